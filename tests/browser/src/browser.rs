@@ -18,8 +18,20 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A browser with at least one window.
 pub struct Browser {
-    _driver: Child,
+    _driver: Driver,
     client: Client,
+}
+
+/// The driver, first of a process group that its browser belongs to.
+struct Driver(Child);
+
+impl Drop for Driver {
+    fn drop(&mut self) {
+        // A driver that is killed alone leaves its browser running.
+        if let Some(group) = self.0.id() {
+            let _gone = std::process::Command::new("sh").args(["-c", &format!("kill -KILL -{group}")]).status();
+        }
+    }
 }
 
 async fn free_port() -> u16 {
@@ -32,8 +44,8 @@ impl Browser {
     pub async fn start(width: u32, height: u32, further: &[&str]) -> Self {
         let port = free_port().await;
         let mut command = Command::new("chromedriver");
-        command.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-        let driver = command.spawn().expect("chromedriver runs: install chromium and chromium-driver");
+        command.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        let driver = Driver(command.spawn().expect("chromedriver runs: install chromium and chromium-driver"));
         let mut arguments = vec!["--headless=new".into(), "--disable-dev-shm-usage".into(), "--disable-gpu".into()];
         arguments.extend([format!("--window-size={width},{height}"), "--lang=en".into()]);
         arguments.extend(further.iter().map(|one| (*one).to_owned()));
