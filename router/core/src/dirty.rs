@@ -5,6 +5,7 @@
 
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
+use tidegate_matcher::primitive::prefetch_slice;
 use tidegate_matcher::room::touch_spare;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -29,6 +30,10 @@ impl Dirty {
     /// Writes the reserved memory once; at most `budget` bytes.
     pub(crate) fn prefault(&mut self, budget: &mut usize) {
         touch_spare(&mut self.words, budget, || 0);
+    }
+
+    pub(crate) fn prefetch(&self, slot: u32) {
+        prefetch_slice(&self.words, slot as usize / 64);
     }
 
     pub(crate) fn mark(&mut self, slot: u32) {

@@ -15,7 +15,9 @@ use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
 use alloc::vec::Vec;
 use thiserror::Error;
-use tidegate_matcher::market::{Choice, Exclusions, LaneId, Market, MarketLimits, Place, SeatSlot, Skill, TicketSlot, TicketSpec};
+use tidegate_matcher::market::{
+    Choice, Exclusions, LaneId, Market, MarketLimits, Place, SeatSlot, Selected, Skill, TicketSlot, TicketSpec,
+};
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::{ClassName, ContactId, Level, QueueName, SeatId, SkillName, Timestamp};
 
@@ -249,6 +251,7 @@ impl Distributor {
     ///
     /// # Panics
     /// If the limit of tickets is reached, or the contact waits already.
+    #[inline(always)]
     pub fn enqueue(
         &mut self,
         kind: Kind,
@@ -301,6 +304,7 @@ impl Distributor {
     }
 
     /// When something of this wait changes by itself; [`Timestamp::NEVER`] for never.
+    #[inline(always)]
     pub fn deadline(&self, ticket: TicketSlot) -> Timestamp {
         let standing = &self.standing[ticket.0 as usize];
         wait::deadline(&self.plan.queues[usize::from(self.kinds[standing.kind as usize].queue)], &standing.wait)
@@ -337,16 +341,16 @@ impl Distributor {
         wait::oldest_wait(&self.market, lent.flat_map(|kind| &kind.lanes), now) < lender.waits_under
     }
 
-    /// The seat for a waiting contact.
+    /// The seat for a waiting contact. Borrow the choice where it stands: it is long, and whoever copies it waits for its last word.
     #[inline]
-    pub fn find_seat(&self, ticket: TicketSlot, now: Timestamp) -> Option<Choice> {
-        self.market.select_agent(ticket, now).choice
+    pub fn find_seat(&self, ticket: TicketSlot, now: Timestamp) -> Selected {
+        self.market.select_agent(ticket, now)
     }
 
     /// The contact for a seat; none for one that is shut or full.
     #[inline]
-    pub fn find_contact(&self, seat: SeatSlot, now: Timestamp) -> Option<Choice> {
-        self.market.select_contact(seat, now).choice
+    pub fn find_contact(&self, seat: SeatSlot, now: Timestamp) -> Selected {
+        self.market.select_contact(seat, now)
     }
 
     /// The offer of a choice goes out: the contact stands in no lane, the seat's units are taken.

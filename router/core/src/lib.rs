@@ -20,6 +20,7 @@ mod dedup;
 mod dirty;
 pub mod distributor;
 pub mod explain;
+mod fields;
 pub mod guard;
 mod index;
 pub mod ledger;

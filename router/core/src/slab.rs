@@ -3,13 +3,15 @@
 //! Space for the limit is reserved at once (untouched pages cost nothing): growth would copy hundreds of megabytes inside one
 //! input. The free list is state and is part of a snapshot: without it a restored machine would hand out other slots.
 
+use crate::fields::{Fields, Malformed};
 use alloc::vec::Vec;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::room::touch_spare;
 
 /// Slots of `T`, at most `limit` in use.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Slab<T> {
     slots: Vec<Option<T>>,
     free: Vec<u32>,
@@ -21,10 +23,15 @@ impl<T> Slab<T> {
         Self { slots: Vec::with_capacity(limit as usize), free: Vec::with_capacity(limit as usize), limit }
     }
 
-    /// After a restore: reserve again what serialisation does not keep.
-    pub(crate) fn reserve(&mut self) {
-        self.slots.reserve_exact((self.limit as usize).saturating_sub(self.slots.len()));
-        self.free.reserve_exact((self.limit as usize).saturating_sub(self.free.len()));
+    /// Reads what was serialised into a slab that is empty.
+    pub(crate) fn read(&mut self, fields: &mut Fields<'_>) -> Result<(), Malformed>
+    where
+        T: DeserializeOwned,
+    {
+        fields.fill(&mut self.slots)?;
+        fields.fill(&mut self.free)?;
+        self.set_limit(fields.next()?);
+        Ok(())
     }
 
     /// Entries that fit without growth: slots, and the free list.
@@ -40,7 +47,8 @@ impl<T> Slab<T> {
 
     pub(crate) fn set_limit(&mut self, limit: u32) {
         self.limit = limit;
-        self.reserve();
+        self.slots.reserve_exact((limit as usize).saturating_sub(self.slots.len()));
+        self.free.reserve_exact((limit as usize).saturating_sub(self.free.len()));
     }
 
     pub(crate) fn len(&self) -> u32 {

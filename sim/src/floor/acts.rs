@@ -20,7 +20,7 @@ const FOR_EVER: f64 = 1e15;
 
 impl Floor<'_> {
     /// A new customer.
-    #[inline]
+    #[inline(always)]
     pub(super) fn arrives(&mut self, d: usize, now: u64) {
         let slot = match self.free.pop() {
             Some(slot) => slot,
@@ -87,32 +87,34 @@ impl Floor<'_> {
             Some(owner) => *owner = slot,
             None => self.owner.push(slot),
         }
-        if let Some(choice) = self.distributor.find_seat(ticket, Timestamp(now)) {
-            return self.matches(&choice, now);
+        if let Some(choice) = &self.distributor.find_seat(ticket, Timestamp(now)).choice {
+            return self.matches(choice, now);
         }
         let contact = &mut self.contacts[slot as usize];
         contact.waits_in_area = true;
         self.queues[usize::from(contact.came_as)].up(now);
         if contact.patience < FOR_EVER && !contact.called_back {
             let until = now + whole_ms(contact.patience);
-            contact.entry = self.agenda.schedule(Timestamp(until), kind::PATIENCE, slot);
+            contact.entry = self.agenda.schedule_later(Timestamp(now), Timestamp(until), kind::PATIENCE, slot);
         }
         if let Some(callback) = &self.setup.demands[d].callback
             && contact.fate.takes_callback
             && !contact.had_agent
         {
-            contact.call = self.agenda.schedule(Timestamp(now + callback.after_ms), kind::CALLBACK, slot);
+            contact.call = self.agenda.schedule_later(Timestamp(now), Timestamp(now + callback.after_ms), kind::CALLBACK, slot);
         }
         self.calls_to_desks(d, now);
-        self.arm(slot);
+        self.arm(slot, now);
     }
 
     /// Asks the distributor when this wait changes by itself.
     #[inline]
-    fn arm(&mut self, slot: u32) {
+    fn arm(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
-        let deadline = self.distributor.deadline(TicketSlot(contact.ticket));
-        contact.due = if deadline == Timestamp::NEVER { EntryId::NONE } else { self.agenda.schedule(deadline, kind::DUE, slot) };
+        contact.due = match self.distributor.deadline(TicketSlot(contact.ticket)) {
+            Timestamp::NEVER => EntryId::NONE,
+            deadline => self.agenda.schedule_later(Timestamp(now), deadline, kind::DUE, slot),
+        };
     }
 
     /// A relaxation step, the overdue tier or the policy's patience has come.
@@ -124,14 +126,14 @@ impl Floor<'_> {
                 self.exits(slot, Exit::TimedOut, now);
                 self.forget(slot);
             }
-            Waits::Look => match self.distributor.find_seat(ticket, Timestamp(now)) {
-                Some(choice) => self.matches(&choice, now),
+            Waits::Look => match &self.distributor.find_seat(ticket, Timestamp(now)).choice {
+                Some(choice) => self.matches(choice, now),
                 None => {
                     self.calls_to_desks(usize::from(self.contacts[slot as usize].demand), now);
-                    self.arm(slot);
+                    self.arm(slot, now);
                 }
             },
-            Waits::On => self.arm(slot),
+            Waits::On => self.arm(slot, now),
         }
     }
 
@@ -150,28 +152,28 @@ impl Floor<'_> {
 
     /// Patience is over.
     pub(super) fn hangs_up(&mut self, slot: u32, now: u64) {
-        let contact = self.contacts[slot as usize];
-        let ticket = TicketSlot(contact.ticket);
-        let offered_to = if contact.state == State::Offered {
-            let seat = self.agents[contact.agent as usize].seat;
+        let Contact { number, arrived, came_as, ticket, agent, state, fate, times, .. } = self.contacts[slot as usize];
+        let ticket = TicketSlot(ticket);
+        let offered_to = if state == State::Offered {
+            let seat = self.agents[agent as usize].seat;
             if let Some(seat) = seat {
                 self.distributor.rescind(ticket, seat, Timestamp(now));
             }
-            Some(contact.agent)
+            Some(agent)
         } else {
             self.distributor.leave(ticket);
             None
         };
-        self.tell(Happened::HangsUp { at_ms: now, contact: contact.number });
+        self.tell(Happened::HangsUp { at_ms: now, contact: number });
         self.waits_no_more(slot, now);
         self.exits(slot, Exit::AbandonedWaiting, now);
-        let again = self.setup.demands[usize::from(contact.came_as)].redial.as_ref();
-        let again = again.filter(|again| contact.fate.redials && contact.times < again.times_max);
+        let again = self.setup.demands[usize::from(came_as)].redial.as_ref();
+        let again = again.filter(|again| fate.redials && times < again.times_max);
         let after = again.map(|again| whole_ms(again.after.sample(&mut self.redial)));
         if !after.is_some_and(|after| self.schedule_again(slot, after, now)) {
             self.forget(slot);
-        } else if self.is_counted(contact.arrived) {
-            self.demands[usize::from(contact.came_as)].redials += 1;
+        } else if self.is_counted(arrived) {
+            self.demands[usize::from(came_as)].redials += 1;
         }
         if let Some(agent) = offered_to {
             self.agents[agent as usize].held -= 1;
@@ -201,8 +203,8 @@ impl Floor<'_> {
     pub(super) fn looks(&mut self, agent: u32, now: u64) {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
-        while let Some(choice) = self.distributor.find_contact(seat, Timestamp(now)) {
-            self.matches(&choice, now);
+        while let Some(choice) = &self.distributor.find_contact(seat, Timestamp(now)).choice {
+            self.matches(choice, now);
             if self.setup.groups[group].profile.units == 1 && !self.parks {
                 break;
             }
@@ -258,7 +260,7 @@ impl Floor<'_> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn serves(&mut self, slot: u32, now: u64) {
         self.waits_no_more(slot, now);
         let contact = &mut self.contacts[slot as usize];
@@ -332,31 +334,31 @@ impl Floor<'_> {
     /// A segment ends: the contact leaves or is handed on, the seat wraps up.
     #[inline]
     pub(super) fn ends(&mut self, slot: u32, now: u64) {
-        let contact = self.contacts[slot as usize];
-        let demand = &self.setup.demands[usize::from(contact.demand)];
-        self.tell(Happened::Ends { at_ms: now, contact: contact.number, agent: contact.agent });
+        let Contact { number, agent, demand, fate, called_back, wrap_up, .. } = self.contacts[slot as usize];
+        let demand = &self.setup.demands[usize::from(demand)];
+        self.tell(Happened::Ends { at_ms: now, contact: number, agent });
         if !demand.slow_down.is_empty() || self.parks {
-            self.agents[contact.agent as usize].beside.retain(|other| *other != slot);
-            if let (true, Some(seat)) = (self.parks, self.agents[contact.agent as usize].seat) {
-                self.distributor.wrap_up(seat, ContactId(contact.number), Timestamp(now));
+            self.agents[agent as usize].beside.retain(|other| *other != slot);
+            if let (true, Some(seat)) = (self.parks, self.agents[agent as usize].seat) {
+                self.distributor.wrap_up(seat, ContactId(number), Timestamp(now));
             }
-            self.share(contact.agent, now);
+            self.share(agent, now);
         }
-        let unreached = contact.called_back && contact.fate.not_reached;
-        let to = demand.transfer.filter(|_| contact.fate.transfers && !unreached);
+        let unreached = called_back && fate.not_reached;
+        let to = demand.transfer.filter(|_| fate.transfers && !unreached);
         match to {
-            Some((_, to)) => self.is_handed_on(contact, to, now),
+            Some((_, to)) => self.is_handed_on(self.contacts[slot as usize], to, now),
             None if unreached => self.exits(slot, Exit::CallbackNotReached, now),
             None => {
                 self.exits(slot, Exit::Served, now);
-                if contact.fate.repeats {
-                    self.repeats(contact, now);
+                if fate.repeats {
+                    self.repeats(self.contacts[slot as usize], now);
                 }
             }
         }
         // The slot is the claim's from here on.
         self.contacts[slot as usize].state = State::After;
-        let wrap_up = if unreached { 0 } else { whole_ms(contact.wrap_up) };
+        let wrap_up = if unreached { 0 } else { whole_ms(wrap_up) };
         if wrap_up == 0 {
             return self.rests(slot, now);
         }
@@ -405,7 +407,7 @@ impl Floor<'_> {
     }
 
     /// Wrap-up is over; unseen idle time may follow.
-    #[inline]
+    #[inline(always)]
     pub(super) fn rests(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
         let agent = &mut self.agents[contact.agent as usize];
@@ -425,7 +427,7 @@ impl Floor<'_> {
     }
 
     /// The claim is over: the seat's units are free.
-    #[inline]
+    #[inline(always)]
     pub(super) fn releases(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
         let (id, units) = (contact.agent, self.setup.demands[usize::from(contact.demand)].weight);
@@ -481,7 +483,7 @@ impl Floor<'_> {
     }
 
     /// A wait is over, for the first time or again.
-    #[inline]
+    #[inline(always)]
     fn waits_no_more(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
         if std::mem::take(&mut contact.waits_in_area) {

@@ -53,7 +53,7 @@ impl Floor<'_> {
                 return agent.desk == Desk::Left;
             }
             if let (Some((_, back_after)), Some(steps)) = (&group.steps_away, &mut agent.steps) {
-                let after = whole_ms(back_after.sample(steps));
+                let after = whole_ms(back_after.sample(steps.as_mut()));
                 agent.desk = Desk::Called(agenda.schedule(Timestamp(now.saturating_add(after)), kind::AT_DESK, *id));
             }
             false

@@ -6,7 +6,7 @@
 
 use super::setup::{DemandSetup, PoolSetup};
 use crate::kernel::sample::{Uniform, pick};
-use crate::kernel::{EntryId, Purpose, Stream, Streams};
+use crate::kernel::{Batched, EntryId, Purpose, Stream, Streams};
 use tidegate_core::distributor::Kind;
 
 /// Where a contact stands.
@@ -100,6 +100,12 @@ pub(super) struct Contact {
 }
 
 impl Contact {
+    /// Whether an entry of the agenda still counts for it.
+    #[inline]
+    pub(super) fn awaits(&self, entry: EntryId) -> bool {
+        [self.entry, self.due, self.call].contains(&entry)
+    }
+
     pub(super) const FREE: Self = Self {
         number: 0,
         arrived: 0,
@@ -134,9 +140,9 @@ impl Contact {
 /// The streams of one demand's customers.
 #[derive(Clone, Debug)]
 pub(super) struct Draws {
-    patience: Stream,
-    handle: Stream,
-    wrap_up: Stream,
+    patience: Batched,
+    handle: Batched,
+    wrap_up: Batched,
     fate: Stream,
 }
 
@@ -148,17 +154,16 @@ impl Draws {
         let entity = demand as u64 + if again { AGAIN } else { 0 };
         let stream = |purpose| Stream::new(streams.for_(purpose, entity), mirrored);
         Self {
-            patience: stream(Purpose::Patience),
-            handle: stream(Purpose::Handle),
-            wrap_up: stream(Purpose::WrapUp),
+            patience: stream(Purpose::Patience).into(),
+            handle: stream(Purpose::Handle).into(),
+            wrap_up: stream(Purpose::WrapUp).into(),
             fate: stream(Purpose::Fate),
         }
     }
 
     /// The draws of one customer who comes at `now`.
-    #[inline]
+    #[inline(always)]
     pub(super) fn draw(&mut self, contact: &mut Contact, demand: &DemandSetup, pool: Option<&PoolSetup>, now: u64) {
-        let repeats_after_ai = pool.map_or(0.0, |pool| pool.repeats);
         contact.patience = match &demand.patience {
             Some(patience) => {
                 let factor = demand.patience_profile.as_ref().map_or(1.0, |profile| profile.at(now));
@@ -167,8 +172,15 @@ impl Draws {
             None => f64::INFINITY,
         };
         self.draw_work(contact, demand, now);
-        let mut says = |share: Option<f64>| share.is_some_and(|share| self.fate.next_u01() < share);
         contact.fate = Fate::NONE;
+        if demand.has_fate {
+            self.draw_fate(contact, demand, pool);
+        }
+    }
+
+    fn draw_fate(&mut self, contact: &mut Contact, demand: &DemandSetup, pool: Option<&PoolSetup>) {
+        let repeats_after_ai = pool.map_or(0.0, |pool| pool.repeats);
+        let mut says = |share: Option<f64>| share.is_some_and(|share| self.fate.next_u01() < share);
         contact.fate.contained = says(demand.pool.map(|(_, share)| share));
         contact.fate.redials = says(demand.redial.as_ref().map(|again| again.share));
         contact.fate.repeats = says(demand.repeat.as_ref().map(|again| again.share));
@@ -185,7 +197,7 @@ impl Draws {
     }
 
     /// The work of one segment and its wrap-up.
-    #[inline]
+    #[inline(always)]
     pub(super) fn draw_work(&mut self, contact: &mut Contact, demand: &DemandSetup, now: u64) {
         let factor = demand.handle_profile.as_ref().map_or(1.0, |profile| profile.at(now));
         contact.work = factor * demand.handle.sample(&mut self.handle);

@@ -22,13 +22,13 @@ pub(super) struct Agent {
     pub away: u16,
     /// Whether he sits at his desk, where his group leaves it at times.
     pub desk: Desk,
-    /// Draws of leaving it and coming back.
-    pub steps: Option<Stream>,
+    /// Draws of leaving it and coming back; elsewhere, because most agents have none and all are read often.
+    pub steps: Option<Box<Stream>>,
     /// Open in the market.
     pub open: bool,
     /// Claims: in service or wrap-up; and those with unseen idle time.
-    pub busy: u16,
-    pub held: u16,
+    pub busy: u32,
+    pub held: u32,
     /// Contacts in service whose pace depends on each other.
     pub beside: Vec<u32>,
     pub factor: f64,
@@ -49,7 +49,7 @@ pub(super) struct Areas {
 }
 
 impl Agent {
-    pub(super) fn new(group: u16, factor: f64, steps: Option<Stream>) -> Self {
+    pub(super) fn new(group: u16, factor: f64, steps: Option<Box<Stream>>) -> Self {
         Self {
             seat: None,
             group,

@@ -19,6 +19,7 @@ use crate::scenario::AtEnd;
 use crate::workload::{ArrivalStream, BusyDay, Intensity};
 use std::collections::BTreeSet;
 use tidegate_core::Distributor;
+use tidegate_model::Timestamp;
 use tidegate_model::output::Chain;
 
 /// What happened on the floor, in the order in which it did; times in milliseconds. Contacts are numbered from 1 in the order of
@@ -211,7 +212,7 @@ impl<'s> Floor<'s> {
                 let differ = group.agents_differ.as_ref();
                 let drawn = differ.map_or(1.0, |d| d.sample(&mut stream(Purpose::AgentFactor, agent as usize)) / 1_000.0);
                 let factor = if dealt.is_empty() { drawn } else { dealt[(agent - first) as usize % dealt.len()] };
-                let steps = group.steps_away.as_ref().map(|_| stream(Purpose::SteppingAway, agent as usize));
+                let steps = group.steps_away.as_ref().map(|_| Box::new(stream(Purpose::SteppingAway, agent as usize)));
                 agents.push(Agent::new(g as u16, factor, steps));
             }
         }
@@ -271,6 +272,8 @@ impl<'s> Floor<'s> {
         let (mut coming, mut at_coming) = self.next_arrival();
         loop {
             let at_change = self.changes.get(self.changed).map_or(u64::MAX, |(at, _)| *at);
+            let contacts = &self.contacts;
+            self.agenda.settle(Timestamp(at_change.min(at_coming)), |entry| contacts[entry.place as usize].awaits(entry.id));
             let at_entry = self.agenda.next_time().map_or(u64::MAX, |at| at.0);
             if at_change <= at_entry && at_change <= at_coming {
                 // Ticks alone do not keep a day going.
@@ -361,8 +364,7 @@ impl<'s> Floor<'s> {
                 if entry.kind == kind::TURN {
                     return pools[entry.place as usize].turn == entry.id;
                 }
-                let contact = &contacts[entry.place as usize];
-                [contact.entry, contact.due, contact.call].contains(&entry.id)
+                contacts[entry.place as usize].awaits(entry.id)
             });
         }
     }

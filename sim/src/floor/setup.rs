@@ -95,6 +95,8 @@ pub(super) struct DemandSetup {
     pub pool: Option<(usize, f64)>,
     /// How sure that pool is of its answers: one value a contact, each as likely.
     pub confidence: Option<Vec<f64>>,
+    /// Whether any of the above asks for a draw of a customer's fate.
+    pub has_fate: bool,
     /// Demand whose stream of busyness it shares, and how it is drawn.
     pub busyness: Option<(usize, Busyness)>,
 }
@@ -322,6 +324,11 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
         slow_down: slow_down.map(|channel| channel.slow_down.clone()).unwrap_or_default(),
         confidence: pool.and_then(|(at, _)| scenario.ai[at].confidence.get(&demand.name)).map(|sure| ranked(sure)),
         pool,
+        has_fate: pool.is_some()
+            || demand.redial.is_some()
+            || demand.repeat.is_some()
+            || demand.transfer.is_some()
+            || demand.callback.is_some(),
         busyness: busyness.map(|busyness| (source, busyness)),
     })
 }

@@ -2,13 +2,15 @@
 //!
 //! An entry is one 128-bit key: time, sequence, kind, place. Nothing is ever taken back: whoever schedules keeps the sequence
 //! number of the entry that counts, and an entry that comes up with another one is left over and discarded. So a patience timer
-//! of somebody who was answered costs nothing until it surfaces; [`Agenda::retain`] sheds such entries when they outnumber the
-//! live ones. Two entries at one time come out in the order in which they were scheduled.
+//! of somebody who was answered costs nothing until it surfaces, and next to nothing then if it came by [`Agenda::schedule_later`];
+//! [`Agenda::retain`] sheds such entries when they outnumber the live ones. Two entries at one time come out in the order in which
+//! they were scheduled.
 //!
 //! It knows neither what a kind means nor how many entries are live. [`super::Calendar`] owns its events and cancels by handle;
 //! this one is for the tight loop (`--bench kernel` has both, beside a calendar queue).
 
 use super::heap::{Heap, Key};
+use super::later::Later;
 use tidegate_model::Timestamp;
 
 /// Names one entry, so that its owner can tell it from one that was left over.
@@ -45,6 +47,7 @@ const SEQUENCE_MAX: u64 = 1 << SEQUENCE_BITS;
 #[derive(Clone, Debug)]
 pub struct Agenda {
     heap: Heap,
+    later: Later,
     next: u64,
 }
 
@@ -57,17 +60,17 @@ impl Default for Agenda {
 impl Agenda {
     /// An empty agenda.
     pub fn new() -> Self {
-        Self { heap: Heap::new(), next: 1 }
+        Self { heap: Heap::new(), later: Later::default(), next: 1 }
     }
 
     /// Entries, left-over ones included.
     pub fn len(&self) -> usize {
-        self.heap.len()
+        self.heap.len() + self.later.len()
     }
 
     /// Whether no entry is left.
     pub fn is_empty(&self) -> bool {
-        self.heap.len() == 0
+        self.len() == 0
     }
 
     /// Entries scheduled so far.
@@ -81,12 +84,40 @@ impl Agenda {
     /// Past 2⁴⁰ entries in the agenda's life, or a time of 2⁴⁸ ms.
     #[inline]
     pub fn schedule(&mut self, at: Timestamp, kind: u8, place: u32) -> EntryId {
+        let (id, key) = self.key(at, kind, place);
+        self.heap.push(key);
+        id
+    }
+
+    /// Schedules an entry that will most likely not count when its time comes. Call [`Self::settle`] before each look at the next
+    /// entry. O(1); as [`Self::schedule`] for times more than 17 minutes from `now`.
+    ///
+    /// # Panics
+    /// As [`Self::schedule`].
+    #[inline(always)]
+    pub fn schedule_later(&mut self, now: Timestamp, at: Timestamp, kind: u8, place: u32) -> EntryId {
+        let (id, key) = self.key(at, kind, place);
+        if let Some(key) = self.later.put(key, at.0, now.0) {
+            self.heap.push(key);
+        }
+        id
+    }
+
+    /// Brings up what was scheduled for later and may be next, if it comes by `until`, but for what does not count any more.
+    #[inline]
+    pub fn settle(&mut self, until: Timestamp, counts: impl Fn(&Entry) -> bool) {
+        while self.later.opens_at() <= until.0.min(self.next_time().map_or(u64::MAX - 1, |at| at.0)) {
+            self.later.open(&mut self.heap, |key| counts(&entry(key)));
+        }
+    }
+
+    #[inline]
+    fn key(&mut self, at: Timestamp, kind: u8, place: u32) -> (EntryId, Key) {
         assert!(self.next < SEQUENCE_MAX && at.0 < AT_MAX, "the agenda is out of numbers");
         let id = EntryId(self.next);
         self.next += 1;
         let low = u128::from(id.0) << (PLACE_BITS + KIND_BITS) | u128::from(kind) << PLACE_BITS | u128::from(place);
-        self.heap.push(Key(u128::from(at.0) << AT_SHIFT | low));
-        id
+        (id, Key(u128::from(at.0) << AT_SHIFT | low))
     }
 
     /// The time of the next entry, left over or not.
@@ -106,6 +137,7 @@ impl Agenda {
     /// Keeps the entries that `keep` says. The order of the kept ones does not change. O(n log n).
     pub fn retain(&mut self, keep: impl Fn(&Entry) -> bool) {
         self.heap.rebuild(|key| keep(&entry(key)));
+        self.later.retain(|key| keep(&entry(key)));
     }
 }
 
@@ -124,6 +156,38 @@ mod tests {
     use proptest::prelude::*;
 
     proptest! {
+        /// Whatever is scheduled for later comes when it would have come, or not at all if it did not count; and whoever has other
+        /// moments to look at than the agenda's misses none.
+        #[test]
+        fn later_changes_no_order(
+            moves in prop::collection::vec((prop_oneof![0_u64..20_000, 0_u64..3_000_000], any::<bool>(), 0_u64..9_000, 0_u32..4), 1..200),
+        ) {
+            let (mut agenda, mut plain, mut now) = (Agenda::new(), Agenda::new(), 0);
+            // Entries of place 0 stop counting as soon as they are scheduled.
+            let counts = |entry: &Entry| entry.place != 0;
+            let step = |agenda: &mut Agenda, plain: &mut Agenda, until: u64| loop {
+                let next = |agenda: &mut Agenda| {
+                    agenda.settle(Timestamp(until), counts);
+                    agenda.next_time().filter(|at| at.0 <= until).and_then(|_| agenda.pop())
+                };
+                let [one, other] = [&mut *agenda, &mut *plain].map(|agenda| std::iter::from_fn(|| next(agenda)).find(counts));
+                if one != other || one.is_none() {
+                    return (one, other);
+                }
+            };
+            for (ahead, later, passes, place) in moves {
+                let at = Timestamp(now + ahead);
+                plain.schedule(at, 0, place);
+                if later { agenda.schedule_later(Timestamp(now), at, 0, place) } else { agenda.schedule(at, 0, place) };
+                now += passes;
+                let (one, other) = step(&mut agenda, &mut plain, now);
+                prop_assert_eq!(one, other);
+            }
+            let (one, other) = step(&mut agenda, &mut plain, u64::MAX);
+            prop_assert_eq!(one, other);
+            prop_assert!(agenda.is_empty() && plain.is_empty());
+        }
+
         /// Against a sorted list: by time, then by order of scheduling, and nothing of an entry is lost.
         #[test]
         fn it_is_a_sorted_list(times in prop::collection::vec((0_u64..50, any::<u8>(), any::<u32>()), 0..300), keep in any::<u8>()) {

@@ -37,9 +37,12 @@ impl Family {
     /// The least key and its lane. Which of the four it is cannot be predicted, so nothing here may branch.
     fn least(&self) -> (usize, Key) {
         let [a, b, c, d] = self.0;
-        let left = select_unpredictable(b < a, (1, b), (0, a));
-        let right = select_unpredictable(d < c, (3, d), (2, c));
-        select_unpredictable(right.1 < left.1, right, left)
+        let (is_b, is_d) = (b < a, d < c);
+        let left = select_unpredictable(is_b, b, a);
+        let right = select_unpredictable(is_d, d, c);
+        let is_right = right < left;
+        let lane = select_unpredictable(is_right, 2 + usize::from(is_d), usize::from(is_b));
+        (lane, select_unpredictable(is_right, right, left))
     }
 }
 
@@ -77,11 +80,12 @@ impl Heap {
         }
         let mut hole = ROOT;
         // A family whose first lane is within the heap has a key; its lanes past the end are vacant and never the least.
-        while (hole - 2) * ARITY < ROOT + self.len {
-            let children = hole - 2;
-            let (lane, least) = self.families[children].least();
-            self.replace(hole, least);
-            hole = children * ARITY + lane;
+        let filled = (ROOT + self.len).div_ceil(ARITY);
+        let families = &mut self.families[..filled];
+        while let Some(family) = families.get(hole - 2) {
+            let (lane, least) = family.least();
+            families[hole / ARITY].0[hole % ARITY] = least;
+            hole = (hole - 2) * ARITY + lane;
         }
         self.rise(hole, last);
     }

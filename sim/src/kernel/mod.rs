@@ -8,6 +8,7 @@
 mod agenda;
 mod calendar;
 mod heap;
+mod later;
 mod mrg32k3a;
 pub mod sample;
 mod streams;
@@ -15,4 +16,4 @@ mod streams;
 pub use agenda::{Agenda, Entry, EntryId};
 pub use calendar::{Calendar, CalendarCounts, Due, Handle};
 pub use mrg32k3a::{Mrg32k3a, SeedError};
-pub use streams::{MAX_ENTITY, Purpose, Stream, Streams};
+pub use streams::{Batched, MAX_ENTITY, Purpose, Stream, Streams};

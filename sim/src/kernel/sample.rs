@@ -38,6 +38,12 @@ pub enum SampleError {
 pub trait Uniform {
     /// The next number, strictly between 0 and 1.
     fn next_u01(&mut self) -> f64;
+
+    /// [`standard_exponential`] of the next number.
+    #[inline]
+    fn next_exponential(&mut self) -> f64 {
+        standard_exponential(self.next_u01())
+    }
 }
 
 impl Uniform for Mrg32k3a {

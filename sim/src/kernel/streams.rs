@@ -6,7 +6,7 @@
 //! Replications stand 64 streams apart. It refuses to hand out "the next" stream: there is no order in which to ask.
 
 use super::mrg32k3a::{Jump, Mrg32k3a};
-use super::sample::Uniform;
+use super::sample::{Uniform, standard_exponential};
 
 /// What random numbers are drawn for. The numbers are part of every recorded digest: never reuse or renumber one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,6 +78,74 @@ impl Uniform for Stream {
     fn next_u01(&mut self) -> f64 {
         let u = self.generator.next_u01();
         if self.mirrored { 1.0 - u } else { u }
+    }
+}
+
+/// Numbers that a [`Batched`] stream makes at a time.
+const BATCH: usize = 16;
+
+/// The numbers of a [`Stream`], one for one, made by the batch.
+///
+/// A number and its logarithm are chains of divisions, each of which waits for the last; those of different numbers do not wait for
+/// each other. Worth it for a stream of which thousands are drawn one by one.
+#[derive(Clone, Debug)]
+pub struct Batched {
+    stream: Stream,
+    next: usize,
+    numbers: [f64; BATCH],
+    /// [`standard_exponential`] of each, from the first on that was asked for, if `has_exponentials`.
+    exponentials: [f64; BATCH],
+    has_exponentials: bool,
+}
+
+impl From<Stream> for Batched {
+    fn from(stream: Stream) -> Self {
+        Self { stream, next: BATCH, numbers: [0.5; BATCH], exponentials: [0.0; BATCH], has_exponentials: false }
+    }
+}
+
+impl Batched {
+    /// The place of the next number.
+    #[inline]
+    fn advance(&mut self) -> usize {
+        if self.next == BATCH {
+            self.fill();
+        }
+        self.next += 1;
+        self.next - 1
+    }
+
+    #[inline(never)]
+    fn fill(&mut self) {
+        for number in &mut self.numbers {
+            *number = self.stream.next_u01();
+        }
+        (self.next, self.has_exponentials) = (0, false);
+    }
+
+    #[inline(never)]
+    fn take_logarithms(&mut self, from: usize) {
+        for (exponential, number) in self.exponentials.iter_mut().zip(&self.numbers).skip(from) {
+            *exponential = standard_exponential(*number);
+        }
+        self.has_exponentials = true;
+    }
+}
+
+impl Uniform for Batched {
+    #[inline]
+    fn next_u01(&mut self) -> f64 {
+        let at = self.advance();
+        self.numbers[at]
+    }
+
+    #[inline]
+    fn next_exponential(&mut self) -> f64 {
+        let at = self.advance();
+        if !self.has_exponentials {
+            self.take_logarithms(at);
+        }
+        self.exponentials[at]
     }
 }
 
@@ -157,6 +225,24 @@ mod tests {
         let streams = Streams::seeded(1);
         let last = streams.for_(Purpose::Arrivals, MAX_ENTITY);
         assert_eq!(last.jumped(76, 1), streams.for_(Purpose::ContactKind, 0));
+    }
+
+    #[test]
+    fn batches_change_no_number() {
+        let streams = Streams::seeded(7);
+        for mirrored in [false, true] {
+            let mut plain = Stream::new(streams.for_(Purpose::Handle, 1), mirrored);
+            let mut batched = Batched::from(plain.clone());
+            for n in 0..200_u32 {
+                // Now and then a run of one kind that begins and ends anywhere in a batch.
+                let [one, other] = if n % 7 < 3 || n / 50 == 2 {
+                    [plain.next_u01(), batched.next_u01()]
+                } else {
+                    [plain.next_exponential(), batched.next_exponential()]
+                };
+                assert_eq!(one.to_bits(), other.to_bits(), "number {n}");
+            }
+        }
     }
 
     #[test]

@@ -5,8 +5,8 @@
 //! are. A stream holds one moment ahead and nothing else: memory does not grow with the day.
 
 use super::busyness::BusyDay;
-use crate::kernel::Stream;
-use crate::kernel::sample::{Uniform, standard_exponential};
+use crate::kernel::sample::Uniform;
+use crate::kernel::{Batched, Stream};
 use crate::scenario::Arrivals;
 
 /// A rate by time, constant in pieces.
@@ -84,13 +84,13 @@ pub struct ArrivalStream {
     piece: usize,
     at_ms: f64,
     given: usize,
-    stream: Stream,
+    stream: Batched,
 }
 
 impl ArrivalStream {
     /// A stream of moments; `recorded` ones instead of the intensity's where there are any.
     pub fn new(intensity: Intensity, recorded: Vec<u64>, stream: Stream) -> Self {
-        Self { intensity, recorded, piece: 0, at_ms: 0.0, given: 0, stream }
+        Self { intensity, recorded, piece: 0, at_ms: 0.0, given: 0, stream: stream.into() }
     }
 
     /// The next moment, not before the last; `None` when nobody comes any more.
@@ -101,7 +101,7 @@ impl ArrivalStream {
             self.given += 1;
             return at;
         }
-        let mut ahead = standard_exponential(self.stream.next_u01());
+        let mut ahead = self.stream.next_exponential();
         loop {
             let (end, rate) = *self.intensity.pieces.get(self.piece)?;
             let room = rate * (end - self.at_ms);

@@ -67,12 +67,19 @@ impl Sampler {
     /// One sample, in milliseconds.
     #[inline]
     pub fn sample(&self, stream: &mut impl Uniform) -> f64 {
-        match &self.0 {
-            Kind::Constant(value) => *value,
-            Kind::Exponential(mean) => mean * standard_exponential(stream.next_u01()),
-            Kind::Plain(distribution) => distribution.sample(stream),
-            Kind::Values(values) => values[pick(stream.next_u01(), values.len())],
-            Kind::Table { at, survival, rest } => {
+        // The commonest takes less than a call.
+        if let Kind::Exponential(mean) = &self.0 { mean * stream.next_exponential() } else { self.0.sample(stream) }
+    }
+}
+
+impl Kind {
+    fn sample(&self, stream: &mut impl Uniform) -> f64 {
+        match self {
+            Self::Constant(value) => *value,
+            Self::Exponential(mean) => mean * stream.next_exponential(),
+            Self::Plain(distribution) => distribution.sample(stream),
+            Self::Values(values) => values[pick(stream.next_u01(), values.len())],
+            Self::Table { at, survival, rest } => {
                 // u is the share that is left: the step at which the curve falls to u or below.
                 let u = stream.next_u01();
                 let step = survival.partition_point(|left| *left > u);
@@ -83,7 +90,7 @@ impl Sampler {
                     _ => f64::INFINITY,
                 }
             }
-            Kind::Mixture(parts) => {
+            Self::Mixture(parts) => {
                 let u = stream.next_u01();
                 let part = parts.partition_point(|(sum, _)| *sum <= u).min(parts.len() - 1);
                 parts[part].1.sample(stream)

@@ -45,7 +45,7 @@ impl Tenant {
     /// As [`Self::handle`], before somebody who looks on: the same state and the same outputs.
     pub fn handle_before<O: Onlooker>(&mut self, now: Timestamp, seq: Seq, input: Input<'_>, onlooker: &mut O) {
         self.now = self.now.max(now);
-        self.run(Some((self.now, seq, input)), onlooker);
+        self.run(Some((self.now, seq, &input)), onlooker);
     }
 
     /// What was found, explained, with the contact's conversation; at most `rows` of each list. For an [`Onlooker`], at the

@@ -87,6 +87,9 @@ pub(super) struct Asked {
 
 impl Tenant {
     pub(super) fn plan_inbound(&self, inbound: &Inbound<'_>) -> Delta {
+        // For drivers that know no input ahead, as the twin: the memory comes while the content is hashed.
+        self.dedup.prefetch(inbound.event.0);
+        self.conversation_index.prefetch(inbound.conversation.0);
         let content = content_of(inbound);
         if !inbound.event.is_none() {
             match self.dedup.find(inbound.event.0) {
@@ -445,6 +448,7 @@ impl Tenant {
         c.contact = ContactId::NONE;
         c.engagement = NOWHERE;
         let (customer, seat, served) = (c.customer, c.seat, exit == Exit::Served);
+        self.customer_index.prefetch(u128::from(customer.0));
         self.ledger.exits[crate::ledger::exit_place(exit)] += 1;
         self.emit(Output::Contact(record));
         if self.is_order(slot) {
@@ -529,6 +533,9 @@ impl Tenant {
             self.customer_hand = hand + 1;
             if let Some(old) = self.customers.remove(hand) {
                 self.customer_index.remove(u128::from(old.id.0), hand);
+            }
+            if let Some(next) = self.customers.get(hand + 1) {
+                self.customer_index.prefetch(u128::from(next.id.0));
             }
         }
         let slot = self.customers.insert(known);

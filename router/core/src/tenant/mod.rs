@@ -53,6 +53,7 @@ use alloc::vec::Vec;
 use beside::Beside;
 use state::{Account, Conversation, Customer, EffectRow, Engagement, Extra, HeldBack, LaneSet, NOWHERE, Owner, Seat, Step};
 use tidegate_matcher::market::{CROWD, Market, MarketLimits};
+use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::codec;
 use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;
@@ -63,6 +64,8 @@ use tidegate_model::{AccountId, ContactId, ConversationId, Millis, OfferId, Seat
 /// The part of a tenant's fuel that an input may spend while earlier work waits: 16 units of 2,048, so that a batch of 256
 /// such inputs costs about two ticks.
 const BEHIND_SHARE: i64 = 128;
+/// Behind so many bytes of an entry the processor has understood by itself.
+const ENTRY_PREFETCHED_BYTES: usize = 320;
 
 /// A tenant's deciding machine. See the crate's head for how to drive it.
 #[derive(Debug)]
@@ -223,12 +226,21 @@ impl Tenant {
     /// lifted to it. O(work of the input), at most the tenant's fuel plus one step.
     pub fn handle(&mut self, now: Timestamp, seq: Seq, input: Input<'_>) {
         self.now = self.now.max(now);
-        self.run(Some((self.now, seq, input)), &mut ());
+        self.run(Some((self.now, seq, &input)), &mut ());
     }
 
     /// The next output; drain to `None` after every [`Self::handle`].
+    #[inline]
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
+    }
+
+    /// Moves every waiting output behind those of `out`: [`Self::poll_output`] until `None`, with one copy of each.
+    pub fn drain_outputs(&mut self, out: &mut Vec<Output>) {
+        let (front, back) = self.outputs.as_slices();
+        out.extend_from_slice(front);
+        out.extend_from_slice(back);
+        self.outputs.clear();
     }
 
     /// When [`Input::Tick`] is wanted next; at once while work waits for fuel.
@@ -238,6 +250,8 @@ impl Tenant {
 
     /// Prefetches what the entry's first look-ups will touch; call some sixteen entries ahead.
     pub fn prefetch_far(&self, entry: &[u8]) {
+        // Its body is hashed, and was written by another thread.
+        prefetch_whole(&entry[..entry.len().min(ENTRY_PREFETCHED_BYTES)]);
         match entry.get(1) {
             Some(1..=15) => {
                 self.conversation_index.prefetch(codec::key(entry));
@@ -257,6 +271,7 @@ impl Tenant {
             Some(1..=15) => {
                 if let Some(slot) = self.conversation_index.guess(codec::key(entry)) {
                     self.conversations.prefetch(slot);
+                    self.dirty_conversations.prefetch(slot);
                 }
             }
             Some(16..=39) => {
@@ -285,8 +300,8 @@ impl Tenant {
         let _ = conversation;
     }
 
-    fn run<O: Onlooker>(&mut self, mut fresh: Option<(Timestamp, Seq, Input<'_>)>, onlooker: &mut O) {
-        let mut fuel = self.fuel_for(&fresh);
+    fn run<O: Onlooker>(&mut self, mut fresh: Option<(Timestamp, Seq, &Input<'_>)>, onlooker: &mut O) {
+        let mut fuel = self.fuel_for(fresh);
         loop {
             while let Some(step) = self.steps.pop_front() {
                 if fuel <= 0 {
@@ -302,7 +317,10 @@ impl Tenant {
                 (None, None) => return,
             };
             let due = if fires_first { self.timers.pop_due(at) } else { None };
-            if let Some(entry) = due {
+            if let Some((entry, soon)) = due {
+                if let Some(Timed::Conversation(slot)) = soon {
+                    self.conversations.prefetch(slot);
+                }
                 // A left-over entry costs nothing: whether one lies in the heap depends on history that a restored
                 // machine shares only because the heap is part of the snapshot.
                 fuel -= i64::from(self.fire(entry));
@@ -325,14 +343,14 @@ impl Tenant {
                     self.take(&entry.input, onlooker);
                 }
             } else if let Some((_, _, input)) = fresh.take() {
-                self.take(&input, onlooker);
+                self.take(input, onlooker);
             }
         }
     }
 
     /// An input that finds work waiting spends a share of the fuel only: ticks do that work, at a pace. With all of it, every
     /// input of a busy tenant would carry on with the cascade, and a batch of them would hold up the cell's other tenants.
-    fn fuel_for(&self, fresh: &Option<(Timestamp, Seq, Input<'_>)>) -> i64 {
+    fn fuel_for(&self, fresh: Option<(Timestamp, Seq, &Input<'_>)>) -> i64 {
         let fuel = i64::from(self.limits.fuel);
         let waits = !self.steps.is_empty() || !self.backlog.is_empty();
         if waits && !matches!(fresh, Some((_, _, Input::Tick))) { (fuel / BEHIND_SHARE).max(1) } else { fuel }
@@ -344,7 +362,7 @@ impl Tenant {
     }
 
     /// Keeps an input that fuel did not reach; past the limit it is refused at once.
-    fn stash(&mut self, fresh: Option<(Timestamp, Seq, Input<'_>)>) {
+    fn stash(&mut self, fresh: Option<(Timestamp, Seq, &Input<'_>)>) {
         let Some((at, seq, input)) = fresh else { return };
         if matches!(input, Input::Tick) {
             // Nothing to keep: while work waits, the next deadline is now and another tick comes.
@@ -355,7 +373,7 @@ impl Tenant {
             return self.emit(Output::Reply { seq, outcome: Outcome::Refused(Refusal::Limit(LimitKind::PendingInputs)) });
         }
         let mut bytes = Vec::new();
-        codec::encode(&mut bytes, self.id, &input);
+        codec::encode(&mut bytes, self.id, input);
         codec::stamp(&mut bytes, seq, at);
         self.backlog.push_back(bytes.into_boxed_slice());
     }
@@ -364,7 +382,11 @@ impl Tenant {
     fn fire(&mut self, entry: crate::timers::Entry) -> bool {
         let (timer, step) = match entry.target {
             Timed::Conversation(slot) => match self.conversations.get_mut(slot) {
-                Some(c) => (&mut c.timer, Step::ConversationDue { conversation: slot }),
+                Some(c) => {
+                    // Most deadlines that come let a conversation leave memory.
+                    self.conversation_index.prefetch(c.id.0);
+                    (&mut c.timer, Step::ConversationDue { conversation: slot })
+                }
                 None => return false,
             },
             Timed::Engagement(slot) => match self.engagements.get_mut(slot) {
@@ -457,17 +479,16 @@ impl Tenant {
             self.poisoned_step(step);
             return 1;
         }
-        let (delta, work) = planned;
         if O::LOOKS {
-            explain::tell(self, step, &delta, onlooker);
+            explain::tell(self, step, &planned.0, onlooker);
         }
-        match delta {
+        match planned.0 {
             Delta::Matched(change) => self.commit_matched(change),
             Delta::Timed(change) => self.commit_timed(change),
             Delta::Fold { table, from } => self.fold_some(table, from),
             _ => {}
         }
-        1 + i64::from(work) + (self.outputs.len() - before) as i64
+        1 + i64::from(planned.1) + (self.outputs.len() - before) as i64
     }
 
     fn plan_step(&self, step: Step) -> (Delta, u32) {
@@ -558,8 +579,16 @@ impl Tenant {
         contact
     }
 
+    /// An output is built where it will wait: most are a fraction of the largest, and a copy would take as long as that one's.
+    #[inline(always)]
     fn emit(&mut self, output: Output) {
-        let decision = if let Output::Decision(record) = &output { Some(record) } else { None };
+        self.outputs.push_back(output);
+        self.digest_newest();
+    }
+
+    fn digest_newest(&mut self) {
+        let Some(output) = self.outputs.back() else { return };
+        let decision = if let Output::Decision(record) = output { Some(record) } else { None };
         self.decision_count += u64::from(decision.is_some());
         if self.version < 4 {
             output.fold(&mut self.output_chain);
@@ -570,7 +599,6 @@ impl Tenant {
             self.output_chain.word(digest.0);
             decision.into_iter().for_each(|_| self.decision_chain.word(digest.0));
         }
-        self.outputs.push_back(output);
     }
 
     fn conversation_slot(&self, id: ConversationId) -> Option<u32> {

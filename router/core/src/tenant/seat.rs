@@ -59,6 +59,7 @@ impl Tenant {
     pub(super) fn plan_seat(&self, input: &SeatInput<'_>) -> Delta {
         let Some(slot) = self.seat_slot(input.seat) else { return Delta::Refuse(Refusal::UnknownSeat) };
         let Some(seat) = self.seats.get(slot) else { return Delta::Refuse(Refusal::UnknownSeat) };
+        seat.prefetch_next_answer();
         let content = content_of(&input.act);
         let kept = if input.command.is_none() { None } else { seat.answer_to(input.command) };
         if let Some(kept) = kept {

@@ -6,27 +6,21 @@
 
 use super::Tenant;
 use super::beside::{Beside, Unbounded, Uncounted, Unordered, Unproved};
-use super::state::{Account, Conversation, Customer, EffectRow, Engagement, HeldBack, LaneSet, NOWHERE, Seat, Step};
+use super::state::NOWHERE;
 use crate::SEM_VERSION;
-use crate::dedup::{Dedup, Kept};
-use crate::dirty::Dirty;
+use crate::fields::{Fields, Malformed};
 use crate::guard::Guard;
-use crate::index::Index;
-use crate::ledger::Ledger;
 use crate::payload::{v1, v2};
 use crate::policy::plan::Plan;
-use crate::slab::Slab;
-use crate::timers::Timers;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
-use serde::{Deserialize, Serialize};
+use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tidegate_matcher::market::Market;
+use tidegate_model::TenantId;
 use tidegate_model::limits::Limits;
-use tidegate_model::output::Chain;
 use tidegate_model::policy::Policy;
-use tidegate_model::{Seq, TenantId, Timestamp};
 
 const VERSION: u8 = 7;
 /// Version 6 counted no answers.
@@ -57,72 +51,10 @@ pub enum RestoreError {
     Unreadable(&'static str),
 }
 
-type Words = [u64; 4];
-
-#[derive(Serialize, Deserialize)]
-struct Records<'a, P = Policy, B = Beside> {
-    id: TenantId,
-    limits: Limits,
-    version: u32,
-    times: (Timestamp, Timestamp, Seq),
-    policy: Option<Named<'a, P>>,
-    previous: Option<(Named<'a, P>, Cow<'a, Vec<LaneSet>>)>,
-    accounts: Cow<'a, Vec<Account>>,
-    conversations: Cow<'a, Slab<Conversation>>,
-    seats: Cow<'a, Slab<Seat>>,
-    engagements: Cow<'a, Slab<Engagement>>,
-    effects: Cow<'a, Slab<EffectRow>>,
-    customers: Cow<'a, Slab<Customer>>,
-    customer_hand: u32,
-    lane_sets: Cow<'a, Vec<LaneSet>>,
-    queue_lengths: Cow<'a, Vec<u32>>,
-    dedup: Vec<(u32, u8, [u64; 8], [Kept; 8])>,
-    timers: Cow<'a, Timers>,
-    next: [u64; 3],
-    ledger: Ledger,
-    held_back: HeldBack,
-    steps: Cow<'a, VecDeque<Step>>,
-    backlog: Cow<'a, VecDeque<Box<[u8]>>>,
-    chains: Words,
-    dirty: (Cow<'a, Dirty>, Cow<'a, Dirty>, Cow<'a, Dirty>),
-    beside: Cow<'a, B>,
-}
-
-/// A policy with its hash.
-type Named<'a, P> = ([u8; 32], Cow<'a, P>);
-
-/// Borrowed when written, owned when read: the same fields in the same order both ways.
-enum Cow<'a, T> {
-    Borrowed(&'a T),
-    Owned(T),
-}
-
-impl<T: Serialize> Serialize for Cow<'_, T> {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::Borrowed(value) => value.serialize(serializer),
-            Self::Owned(value) => value.serialize(serializer),
-        }
+impl From<Malformed> for RestoreError {
+    fn from(_: Malformed) -> Self {
+        Self::Unreadable("records")
     }
-}
-
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for Cow<'_, T> {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        T::deserialize(deserializer).map(Self::Owned)
-    }
-}
-
-impl<T> Cow<'_, T> {
-    fn owned(self) -> Result<T, RestoreError> {
-        match self {
-            Self::Owned(value) => Ok(value),
-            Self::Borrowed(_) => Err(RestoreError::Unreadable("borrowed records")),
-        }
-    }
-}
-
-fn read<'a, P: Deserialize<'a>, B: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Records<'a, P, B>, RestoreError> {
-    postcard::from_bytes(bytes).map_err(|_| RestoreError::Unreadable("records"))
 }
 
 impl Tenant {
@@ -132,38 +64,23 @@ impl Tenant {
     /// If outputs are waiting to be polled: they would be lost.
     pub fn snapshot(&self, out: &mut Vec<u8>) {
         assert!(self.outputs.is_empty(), "drain the outputs before a snapshot");
-        let named = |plan: &'_ Plan| plan.hash;
-        let records = Records {
-            id: self.id,
-            limits: self.limits,
-            version: self.version,
-            times: (self.now, self.at, self.seq),
-            policy: self.plan.as_ref().map(|p| (named(p), Cow::Borrowed(&p.policy))),
-            previous: self.previous.as_ref().map(|p| ((named(&p.0), Cow::Borrowed(&p.0.policy)), Cow::Borrowed(&p.1))),
-            accounts: Cow::Borrowed(&self.accounts),
-            conversations: Cow::Borrowed(&self.conversations),
-            seats: Cow::Borrowed(&self.seats),
-            engagements: Cow::Borrowed(&self.engagements),
-            effects: Cow::Borrowed(&self.effects),
-            customers: Cow::Borrowed(&self.customers),
-            customer_hand: self.customer_hand,
-            lane_sets: Cow::Borrowed(&self.lane_sets),
-            queue_lengths: Cow::Borrowed(&self.queue_lengths),
-            dedup: self.dedup.dump(),
-            timers: Cow::Borrowed(&self.timers),
-            next: [self.next_contact, self.next_offer, self.next_effect],
-            ledger: self.ledger,
-            held_back: self.held_back,
-            steps: Cow::Borrowed(&self.steps),
-            backlog: Cow::Borrowed(&self.backlog),
-            chains: [self.output_chain.0, self.decision_chain.0, self.decision_count, self.state_chain.0],
-            dirty: (
-                Cow::Borrowed(&self.dirty_conversations),
-                Cow::Borrowed(&self.dirty_seats),
-                Cow::Borrowed(&self.dirty_engagements),
-            ),
-            beside: Cow::Borrowed(&self.beside),
-        };
+        // In the order of `read`.
+        let records = (
+            (self.id, self.limits, self.version),
+            (self.now, self.at, self.seq),
+            self.plan.as_ref().map(|plan| (plan.hash, &plan.policy)),
+            self.previous.as_deref().map(|(plan, sets)| ((plan.hash, &plan.policy), sets)),
+            &self.accounts,
+            (&self.conversations, &self.seats, &self.engagements, &self.effects, &self.customers),
+            (self.customer_hand, &self.lane_sets, &self.queue_lengths),
+            self.dedup.dump(),
+            &self.timers,
+            (self.next_contact, self.next_offer, self.next_effect),
+            (self.ledger, self.held_back, &self.steps, &self.backlog),
+            (self.output_chain, self.decision_chain, self.decision_count, self.state_chain),
+            (&self.dirty_conversations, &self.dirty_seats, &self.dirty_engagements),
+            &self.beside,
+        );
         // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
         out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
         out.push(VERSION);
@@ -190,71 +107,56 @@ impl Tenant {
         let length = usize::try_from(u64::from_le_bytes(*length)).map_err(|_| unreadable("length"))?;
         let (records, market) = rest.split_at_checked(length).ok_or(unreadable("cut short"))?;
         let market = Market::decode(market).map_err(|_| unreadable("market"))?;
-        match version {
-            VERSION => Self::assemble(read::<Policy, Beside>(records)?, market, guard),
-            VERSION_UNCOUNTED => Self::assemble(read::<Policy, Uncounted>(records)?, market, guard),
-            VERSION_UNBOUNDED => Self::assemble(read::<Policy, Unbounded>(records)?, market, guard),
-            VERSION_UNORDERED => Self::assemble(read::<v2::Policy, Unordered>(records)?, market, guard),
-            VERSION_UNPROVED => Self::assemble(read::<v2::Policy, Unproved>(records)?, market, guard),
-            _ => Self::assemble(read::<v1::Policy, ()>(records)?, market, guard),
-        }
+        let read = match version {
+            VERSION => Self::read::<Policy, Beside>,
+            VERSION_UNCOUNTED => Self::read::<Policy, Uncounted>,
+            VERSION_UNBOUNDED => Self::read::<Policy, Unbounded>,
+            VERSION_UNORDERED => Self::read::<v2::Policy, Unordered>,
+            VERSION_UNPROVED => Self::read::<v2::Policy, Unproved>,
+            _ => Self::read::<v1::Policy, ()>,
+        };
+        read(&mut Fields(records), market, guard)
     }
 
-    fn assemble<P: Into<Policy>, B: Into<Beside>>(
-        r: Records<'_, P, B>,
+    /// `P` and `B` are policies and what stands beside the records, as the snapshot's version has them.
+    fn read<P: DeserializeOwned + Into<Policy>, B: DeserializeOwned + Into<Beside>>(
+        fields: &mut Fields<'_>,
         market: Market,
         guard: Guard,
     ) -> Result<Self, RestoreError> {
-        let compile = |(hash, policy): Named<'_, P>| {
-            Plan::compile(hash, policy.owned()?.into()).map(Box::new).map_err(|_| RestoreError::Unreadable("policy"))
-        };
-        r.limits.check().map_err(RestoreError::Unreadable)?;
-        let dedup = Dedup::load(r.limits.dedup_events, &r.dedup).ok_or(RestoreError::Unreadable("de-duplication"))?;
-        let mut t = Self::new(r.id, r.limits, guard);
-        (t.now, t.at, t.seq) = r.times;
-        t.plan = r.policy.map(compile).transpose()?;
-        if let Some((named, sets)) = r.previous {
-            t.previous = Some(Box::new((*compile(named)?, sets.owned()?)));
+        let compile =
+            |(hash, policy): ([u8; 32], P)| Plan::compile(hash, policy.into()).map_err(|_| RestoreError::Unreadable("policy"));
+        let (id, limits, version): (TenantId, Limits, u32) = fields.next()?;
+        limits.check().map_err(RestoreError::Unreadable)?;
+        let mut t = Self::new(id, limits, guard);
+        (t.now, t.at, t.seq) = fields.next()?;
+        t.plan = fields.next::<Option<_>>()?.map(compile).transpose()?.map(Box::new);
+        if let Some((named, sets)) = fields.next()? {
+            t.previous = Some(Box::new((compile(named)?, sets)));
         }
-        t.accounts = r.accounts.owned()?;
-        t.conversations = r.conversations.owned()?;
-        t.seats = r.seats.owned()?;
-        t.engagements = r.engagements.owned()?;
-        t.effects = r.effects.owned()?;
-        t.customers = r.customers.owned()?;
-        t.conversations.reserve();
-        t.seats.reserve();
-        t.engagements.reserve();
-        t.effects.reserve();
-        t.customers.reserve();
-        t.customer_hand = r.customer_hand;
-        t.lane_sets = r.lane_sets.owned()?;
-        t.queue_lengths = r.queue_lengths.owned()?;
-        t.dedup = dedup;
-        t.timers = r.timers.owned()?;
-        t.timers.reserve(Self::timer_room(&t.limits));
-        [t.next_contact, t.next_offer, t.next_effect] = r.next;
-        t.ledger = r.ledger;
-        t.held_back = r.held_back;
-        t.beside = r.beside.owned()?.into();
-        t.steps = r.steps.owned()?;
-        t.backlog = r.backlog.owned()?;
-        t.output_chain = Chain(r.chains[0]);
-        t.decision_chain = Chain(r.chains[1]);
-        t.decision_count = r.chains[2];
-        t.state_chain = Chain(r.chains[3]);
-        t.dirty_conversations = r.dirty.0.owned()?;
-        t.dirty_seats = r.dirty.1.owned()?;
-        t.dirty_engagements = r.dirty.2.owned()?;
+        t.accounts = fields.next()?;
+        t.conversations.read(fields)?;
+        t.seats.read(fields)?;
+        t.engagements.read(fields)?;
+        t.effects.read(fields)?;
+        t.customers.read(fields)?;
+        (t.customer_hand, t.lane_sets, t.queue_lengths) = fields.next()?;
+        t.dedup.read(fields)?;
+        t.timers.read(fields)?;
+        (t.next_contact, t.next_offer, t.next_effect) = fields.next()?;
+        (t.ledger, t.held_back, t.steps, t.backlog) = fields.next()?;
+        (t.output_chain, t.decision_chain, t.decision_count, t.state_chain) = fields.next()?;
+        (t.dirty_conversations, t.dirty_seats, t.dirty_engagements) = fields.next()?;
+        t.beside = fields.next::<B>()?.into();
         t.backlog.reserve_exact((t.limits.pending_inputs as usize).saturating_sub(t.backlog.len()));
         t.dirty_conversations.reserve(t.limits.conversations);
         t.dirty_seats.reserve(t.limits.seats);
         t.dirty_engagements.reserve(t.limits.engagements);
         t.market = market;
-        if r.version > SEM_VERSION {
-            return Err(RestoreError::TooNew(r.version));
+        if version > SEM_VERSION {
+            return Err(RestoreError::TooNew(version));
         }
-        t.decide_by(r.version);
+        t.decide_by(version);
         t.rebuild()?;
         Ok(t)
     }
@@ -262,15 +164,16 @@ impl Tenant {
     /// Look-up tables from the records.
     fn rebuild(&mut self) -> Result<(), RestoreError> {
         self.beside.identities.rebuild();
-        let mut index = Index::new(self.limits.conversations);
         let mut owners = BTreeMap::new();
         for (slot, c) in self.conversations.iter() {
-            index.insert(c.id.0, slot);
+            if let Some(ahead) = self.conversations.get(slot + 16) {
+                self.conversation_index.prefetch(ahead.id.0);
+            }
+            self.conversation_index.insert(c.id.0, slot);
             if c.ticket != NOWHERE {
                 owners.insert(c.ticket, slot);
             }
         }
-        self.conversation_index = index;
         for (ticket, slot) in owners {
             if ticket >= self.limits.tickets {
                 return Err(RestoreError::Unreadable("ticket"));
@@ -283,16 +186,12 @@ impl Tenant {
             return Err(RestoreError::Unreadable("lane"));
         }
         self.pin_lanes(&remembered);
-        let mut index = Index::new(self.limits.seats);
         for (slot, s) in self.seats.iter() {
-            index.insert(u128::from(s.id.0), slot);
+            self.seat_index.insert(u128::from(s.id.0), slot);
         }
-        self.seat_index = index;
-        let mut index = Index::new(self.limits.customers);
         for (slot, c) in self.customers.iter() {
-            index.insert(u128::from(c.id.0), slot);
+            self.customer_index.insert(u128::from(c.id.0), slot);
         }
-        self.customer_index = index;
         self.lane_set_index =
             self.lane_sets.iter().enumerate().map(|(i, s)| ((s.queue, s.class, s.weight, s.extra), i as u32)).collect();
         Ok(())

@@ -10,6 +10,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::Skill;
+use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Effect, Outcome, Presence};
@@ -236,6 +237,11 @@ impl Seat {
         let key = hash(command.0);
         let place = self.answered_keys.iter().position(|k| *k == key)?;
         self.answered.get(place).filter(|a| a.command == command)
+    }
+
+    /// Asks for the memory that [`Self::keep`] will write.
+    pub(crate) fn prefetch_next_answer(&self) {
+        self.answered.get(usize::from(self.answered_next)).into_iter().for_each(prefetch_whole);
     }
 
     /// Keeps an answer in place of the oldest.

@@ -18,6 +18,8 @@ const UNROLLED: usize = 3;
 pub(super) struct Bits {
     words: Vec<u64>,
     count: u32,
+    /// Words that ever had a member: those behind them need no look, and small markets have one.
+    used: usize,
 }
 
 impl Bits {
@@ -32,6 +34,7 @@ impl Bits {
 
     #[inline]
     pub(super) fn set(&mut self, at: u32, on: bool) {
+        self.used = self.used.max((at / 64) as usize + 1);
         // Without a branch for what it was: it changes with every other call.
         if let Some(word) = self.words.get_mut((at / 64) as usize) {
             let was = *word >> (at % 64) & 1;
@@ -53,7 +56,7 @@ impl Bits {
             if both.iter().fold(0, |all, w| all | w) == 0 {
                 continue;
             }
-            for (w, mut word) in both.into_iter().enumerate() {
+            for (w, mut word) in both.into_iter().enumerate().take(self.used - g * GROUP) {
                 let base = ((g * GROUP + w) * 64) as u32;
                 if n > BATCH - UNROLLED {
                     visit(&batch[..n]);

@@ -46,6 +46,17 @@ impl Buckets {
         at
     }
 
+    /// One line, or none, where there was one or none.
+    #[inline]
+    pub(super) fn set_one(&mut self, bucket: Option<Bucket>) {
+        let next = bucket.map_or(Self::EMPTY, |bucket| Self::One([bucket]));
+        let before = core::mem::replace(self, next);
+        // Nearly always there is no memory to give back, and asking costs as much as all the rest.
+        if !matches!(&before, Self::Several(all) if all.capacity() > 0) {
+            core::mem::forget(before);
+        }
+    }
+
     /// Whether exactly one seat stands here, and needs no word to leave.
     #[inline]
     pub(super) const fn is_sole(&self) -> bool {

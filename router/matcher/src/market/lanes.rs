@@ -221,7 +221,7 @@ impl Market {
     }
 
     /// Whether anybody stands in the line.
-    #[inline]
+    #[inline(always)]
     fn lane_read_head(&mut self, at: usize) -> bool {
         let line = &self.lanes[at].line;
         let head = &mut self.lane_heads[at];
@@ -238,15 +238,21 @@ impl Market {
     }
 
     /// Brings the lane's mark up to date with its head.
+    #[inline(always)]
     fn lane_mark(&mut self, at: usize) {
         let head = &self.lane_heads[at];
         if head.gate == CLOSED {
             self.marks.shut(at);
         } else if !self.marks.open(at, head) {
-            self.marks.begin(head.key);
-            for (at, head) in self.lane_heads.iter().enumerate().filter(|(_, head)| head.gate != CLOSED) {
-                self.marks.open(at, head);
-            }
+            self.marks_begin(head.key);
+        }
+    }
+
+    #[cold]
+    fn marks_begin(&mut self, key: i64) {
+        self.marks.begin(key);
+        for (at, head) in self.lane_heads.iter().enumerate().filter(|(_, head)| head.gate != CLOSED) {
+            self.marks.open(at, head);
         }
     }
 

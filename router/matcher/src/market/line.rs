@@ -83,6 +83,7 @@ impl Line {
     }
 
     /// Puts `at` where its rank belongs. `true` when it is known to be the last.
+    #[inline(always)]
     pub(super) fn push<T: Linked>(&mut self, slab: &mut [T], at: u32) -> bool {
         let rank = slab[at as usize].link().rank();
         self.len += 1;
@@ -91,6 +92,12 @@ impl Line {
             self.between(slab, at, self.tail, NIL);
             return true;
         }
+        self.push_by_rank(slab, at, rank);
+        false
+    }
+
+    #[inline(never)]
+    fn push_by_rank<T: Linked>(&mut self, slab: &mut [T], at: u32, rank: (i64, u64)) {
         if self.tail == NIL {
             self.between(slab, at, NIL, NIL);
         } else if rank > slab[self.tail as usize].link().rank() {
@@ -100,7 +107,6 @@ impl Line {
         } else {
             self.push_inside(slab, at, rank);
         }
-        false
     }
 
     /// The list has a head before `rank` and a tail behind it.
@@ -136,7 +142,17 @@ impl Line {
         }
     }
 
+    #[cold]
+    fn remove_aside(&mut self, rank: (i64, u64), at: u32) {
+        let side = self.side.as_mut().expect("an entry of the tree has a tree");
+        assert_eq!(side.remove(&rank), Some(at), "an entry left a line it did not stand in");
+        if side.is_empty() {
+            self.side = None;
+        }
+    }
+
     /// Takes `at` out; it must stand in this line.
+    #[inline(always)]
     pub(super) fn remove<T: Linked>(&mut self, slab: &mut [T], at: u32) {
         self.len -= 1;
         let link = slab[at as usize].link_mut();
@@ -144,12 +160,7 @@ impl Line {
         (link.prev, link.next) = (NIL, NIL);
         if prev == SIDE {
             let rank = link.rank();
-            let side = self.side.as_mut().expect("an entry of the tree has a tree");
-            assert_eq!(side.remove(&rank), Some(at), "an entry left a line it did not stand in");
-            if side.is_empty() {
-                self.side = None;
-            }
-            return;
+            return self.remove_aside(rank, at);
         }
         match prev {
             NIL => self.head = next,

@@ -14,6 +14,9 @@ use alloc::vec::Vec;
 /// Lanes that are compared together: a word has a bit for each.
 pub(super) const TOGETHER: usize = 64;
 
+/// Lanes that need little room.
+const FEW: usize = 8;
+
 /// A first contact that came so much later than the epoch begins a new one.
 const EPOCH_MS: i64 = 1 << 30;
 
@@ -86,25 +89,36 @@ impl Marks {
     pub(super) fn score(&self, seen: Threshold, batch: &[u16], free: u16, ahead: i64) -> (Threshold, u64) {
         let Self { values, slopes, weights, .. } = self;
         if self.sloped || free < self.weight_most {
-            leading(values, seen, batch, |l, value| {
+            scored(values, seen, batch, |l, value| {
                 let is_open = value != UNSCORED && weights[l] <= free;
                 if is_open { value + i64::from(slopes[l]) * ahead } else { UNSCORED }
             })
         } else {
-            leading(values, seen, batch, |_, value| value)
+            scored(values, seen, batch, |_, value| value)
         }
     }
 }
 
+/// Most seats serve few lanes, and room for 64 scores takes longer to make ready than these take to compare.
+#[inline]
+fn scored(values: &[i64], seen: Threshold, batch: &[u16], now: impl Fn(usize, i64) -> i64) -> (Threshold, u64) {
+    if batch.len() <= FEW { leading::<FEW>(values, seen, batch, now) } else { leading::<TOGETHER>(values, seen, batch, now) }
+}
+
 /// A function of its own: the loops need the registers.
 #[inline(never)]
-fn leading(values: &[i64], mut seen: Threshold, batch: &[u16], now: impl Fn(usize, i64) -> i64) -> (Threshold, u64) {
-    let mut scores = [UNSCORED; TOGETHER];
+fn leading<const ROOM: usize>(
+    values: &[i64],
+    mut seen: Threshold,
+    batch: &[u16],
+    now: impl Fn(usize, i64) -> i64,
+) -> (Threshold, u64) {
+    let mut scores = [UNSCORED; ROOM];
     for (score, &l) in scores.iter_mut().zip(batch) {
         *score = now(usize::from(l), values[usize::from(l)]);
         seen.note(*score);
     }
-    (seen, seen.admitted(&scores[..batch.len().min(TOGETHER)]))
+    (seen, seen.admitted(&scores[..batch.len().min(ROOM)]))
 }
 
 #[cfg(test)]

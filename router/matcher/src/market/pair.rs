@@ -22,9 +22,14 @@ impl Market {
     }
 
     /// What a queue above its share adds to the term of its lanes, and one below takes away.
+    #[inline]
     pub(super) fn share_term(&self, lane: usize) -> i64 {
+        if self.rule.share_weight_ms == 0 { 0 } else { self.share_of_queue(lane) }
+    }
+
+    fn share_of_queue(&self, lane: usize) -> i64 {
         let spec = &self.lane_specs[lane].spec;
-        if self.rule.share_weight_ms == 0 || spec.tier == Tier::Overdue {
+        if spec.tier == Tier::Overdue {
             return 0;
         }
         let all: i64 = self.queues.values().map(|standing| i64::from(*standing)).sum();
@@ -40,10 +45,14 @@ impl Market {
     }
 
     /// One ticket more, or less, stands in a lane.
+    #[inline]
     pub(super) fn count_standing(&mut self, lane: usize, more: bool) {
-        if self.rule.share_weight_ms == 0 {
-            return;
+        if self.rule.share_weight_ms > 0 {
+            self.count_in_queue(lane, more);
         }
+    }
+
+    fn count_in_queue(&mut self, lane: usize, more: bool) {
         let standing = self.queues.entry(self.lane_specs[lane].spec.queue).or_default();
         *standing = if more { *standing + 1 } else { *standing - 1 };
         if *standing == 0 {

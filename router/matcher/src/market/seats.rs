@@ -293,6 +293,7 @@ impl Market {
         seat
     }
 
+    #[inline(always)]
     fn seat_to_tail(&mut self, slot: SeatSlot, now: Timestamp) {
         self.clock = self.clock.max(now);
         let seat = &mut self.seats[slot.0 as usize];
@@ -301,16 +302,28 @@ impl Market {
         self.settle_some();
     }
 
+    /// A seat of one unit stands either before or after any change: half the calls have nothing to do.
+    #[inline(always)]
     fn seat_leave_line(&mut self, slot: SeatSlot) {
-        let seat = &self.seats[slot.0 as usize];
-        if !seat.stands() {
-            return;
+        if self.seats[slot.0 as usize].stands() {
+            self.seat_leaves_line(slot);
         }
+    }
+
+    #[inline(always)]
+    pub(super) fn seat_join_line(&mut self, slot: SeatSlot) {
+        if self.seats[slot.0 as usize].stands() {
+            self.seat_joins_line(slot);
+        }
+    }
+
+    fn seat_leaves_line(&mut self, slot: SeatSlot) {
+        let seat = &self.seats[slot.0 as usize];
         let (at, free) = (seat.class, seat.free());
         self.rank_leave(slot);
         let class = &mut self.classes[at as usize];
         if class.buckets.is_sole() {
-            class.buckets = Buckets::EMPTY;
+            class.buckets.set_one(None);
             self.class_heads[at as usize].shape = 0;
             return self.idle.set(at, false);
         }
@@ -323,16 +336,13 @@ impl Market {
         self.class_refresh(at);
     }
 
-    pub(super) fn seat_join_line(&mut self, slot: SeatSlot) {
+    fn seat_joins_line(&mut self, slot: SeatSlot) {
         let seat = &self.seats[slot.0 as usize];
-        if !seat.stands() {
-            return;
-        }
         let (at, free) = (seat.class, seat.free());
         self.rank_join(slot);
         let (seat, class) = (&self.seats[slot.0 as usize], &mut self.classes[at as usize]);
         if class.buckets.is_empty() {
-            class.buckets = Buckets::One([Bucket { free, line: Line::of(slot.0, &seat.link) }]);
+            class.buckets.set_one(Some(Bucket { free, line: Line::of(slot.0, &seat.link) }));
             let (place, since) = (seat.link.key, signed_ms(seat.since.0));
             self.class_heads[at as usize] = ClassHead { place, since, seat: slot.0, next: NIL, shape: shape(1, free) };
             return self.idle.set(at, true);
@@ -343,6 +353,7 @@ impl Market {
     }
 
     /// Brings head and idle bit up to date with the lines.
+    #[inline(always)]
     fn class_refresh(&mut self, at: u32) {
         let class = &self.classes[at as usize];
         let head = &mut self.class_heads[at as usize];

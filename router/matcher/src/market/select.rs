@@ -178,6 +178,7 @@ impl Market {
     /// The seat for a waiting ticket: highest score, then longest idle. A reserved ticket looks at its own seat only.
     /// A held ticket finds nothing. O(idle classes that the lane admits); in a market of more than [`super::CROWD`] classes,
     /// where many of them may serve the lane, O(seats that have been idle for longer than the runner-up).
+    #[inline(always)]
     pub fn select_agent(&self, t: TicketSlot, now: Timestamp) -> Selected {
         let ticket = self.live_ticket(t);
         if ticket.stands == Stands::Held {
@@ -194,7 +195,6 @@ impl Market {
     }
 
     /// The seat for a waiting ticket, by one head of every idle class that may serve its lane.
-    #[inline]
     pub(super) fn compare(&self, t: TicketSlot, now: Timestamp) -> Selected {
         let lane = usize::from(self.tickets[t.0 as usize].lane.0);
         if self.eligible.classes(lane).is_list() { self.compare_in::<true>(t, now) } else { self.compare_in::<false>(t, now) }
@@ -322,6 +322,7 @@ impl Market {
         self.chosen_agent(t, &top, passed, by_place, now)
     }
 
+    #[inline(always)]
     pub(super) fn chosen_agent(&self, t: TicketSlot, top: &Top, passed: Passed, by_place: bool, now: Timestamp) -> Selected {
         let seat = SeatSlot(top.best.at);
         let terms = self.terms(t, seat, now);
@@ -356,6 +357,7 @@ impl Market {
     }
 
     /// A choice without an alternative.
+    #[inline(always)]
     pub(super) fn only_choice(&self, ticket: TicketSlot, seat: SeatSlot, terms: Terms) -> Choice {
         let contact = ContactId(self.tickets[ticket.0 as usize].link.tie);
         let seat_id = self.seats[seat.0 as usize].id();
@@ -364,15 +366,28 @@ impl Market {
 
     /// The contact for an open seat with free units: highest score, then earliest virtual arrival, then lowest contact.
     /// O(lanes standing that its class may serve, and the lanes of its private list).
+    #[inline(always)]
     pub fn select_contact(&self, s: SeatSlot, now: Timestamp) -> Selected {
         let seat = self.live_seat(s);
-        let free = seat.free();
-        if !seat.open || free == 0 {
+        if !seat.open || seat.free() == 0 || self.standing.count() == 0 && !seat.private {
             return nothing(1);
         }
+        // Preferences, levels and shares make a score of their own for each lane.
+        let ahead = if self.is_pairwise() { None } else { self.marks.ahead(signed_ms(now.0)) };
+        if ahead.is_some() && !seat.private && self.knotty == 0 && self.eligible.is_settled() {
+            self.look_for_contact::<true>(s, ahead, now)
+        } else {
+            self.look_for_contact::<false>(s, ahead, now)
+        }
+    }
+
+    /// Twice the same code; `PLAIN` has only the part for lanes whose marks speak and whose heads are simply the candidates.
+    fn look_for_contact<const PLAIN: bool>(&self, s: SeatSlot, ahead: Option<i64>, now: Timestamp) -> Selected {
+        let seat = &self.seats[s.0 as usize];
+        let free = seat.free();
         let class = &self.classes[seat.class as usize];
         let now_ms = signed_ms(now.0);
-        let pairwise = self.is_pairwise();
+        let pairwise = !PLAIN && self.is_pairwise();
         let own = self.seat_own(seat, now_ms);
         let mut top = Top::new();
         let mut eligible = 0;
@@ -383,8 +398,6 @@ impl Market {
             }
             head.fixed + self.share_term(l as usize) + ((own + self.pair_base(l as usize, class)) & head.seat_mask())
         };
-        // Preferences, levels and shares make a score of their own for each lane.
-        let ahead = if pairwise { None } else { self.marks.ahead(now_ms) };
         let [few, open] = if self.standing.count() > 0 { self.eligible.lists(seat.class) } else { [&[][..]; 2] };
         for batch in few.chunks(TOGETHER).chain(open.chunks(TOGETHER)) {
             let score = |l: u16| {
@@ -392,8 +405,8 @@ impl Market {
                 around(u32::from(l), head) + head.wait(head.key, now_ms)
             };
             let mut admitted;
-            if let Some(ahead) = ahead {
-                (threshold, admitted) = self.marks.score(threshold, batch, free, ahead);
+            if PLAIN || ahead.is_some() {
+                (threshold, admitted) = self.marks.score(threshold, batch, free, ahead.unwrap_or(0));
             } else {
                 let mut scores = [UNSCORED; TOGETHER];
                 for (place, &l) in scores.iter_mut().zip(batch) {
@@ -408,19 +421,19 @@ impl Market {
                 let head = &self.lane_heads[usize::from(l)];
                 top.offer_of(Bid { score: score(l), key: head.key, tie: head.contact, at: head.ticket }, Group::Line(u32::from(l)));
             }
-            if self.knotty > 0 {
+            if !PLAIN && self.knotty > 0 {
                 let heads = &self.lane_heads;
                 let knots = batch.iter().map(|l| u32::from(*l)).filter(|l| heads[*l as usize].knotty && !heads[*l as usize].loose);
                 eligible += self.unravel(s, knots, &around, now_ms, &mut top);
             }
         }
-        if !self.eligible.is_settled() {
+        if !PLAIN && !self.eligible.is_settled() {
             eligible += self.unravel(s, self.eligible.loose(seat.class), &around, now_ms, &mut top);
         }
         eligible += threshold.noted;
         top.add(threshold.noted);
         // Its private list, lane by lane.
-        let private = if seat.private { self.private.get(&s.0) } else { None };
+        let private = if !PLAIN && seat.private { self.private.get(&s.0) } else { None };
         let mut from = private.and_then(|list| list.first()).map(|entry| entry.0);
         while let (Some(list), Some(lane)) = (private, from) {
             if self.may_serve(seat.class, u32::from(lane.0)) && self.lane_heads[usize::from(lane.0)].weight <= free {
@@ -442,7 +455,7 @@ impl Market {
         }
         let link = |at: u32| self.tickets.get(at as usize).map(|next| (next.link.key, next.link.tie, at));
         let (lane, next) = match top.group {
-            Group::Line(l) if !self.lane_heads[l as usize].knotty => {
+            Group::Line(l) if PLAIN || !self.lane_heads[l as usize].knotty => {
                 // Whoever commits the choice touches these.
                 prefetch_slice(&self.tickets, top.best.at as usize);
                 prefetch_slice(&self.lanes, l as usize);
@@ -557,6 +570,7 @@ impl Market {
     }
 
     /// Every term of a pair's score.
+    #[inline(always)]
     pub(super) fn terms(&self, t: TicketSlot, slot: SeatSlot, now: Timestamp) -> Terms {
         let ticket = &self.tickets[t.0 as usize];
         let is_private = ticket.stands == Stands::Private;
@@ -564,6 +578,7 @@ impl Market {
     }
 
     /// The same of a ticket of this lane and key.
+    #[inline(always)]
     fn terms_at(&self, l: usize, key: i64, is_private: bool, seat: &Seat, now_ms: i64) -> Terms {
         let head = &self.lane_heads[l];
         let wait = head.wait(key, now_ms);

@@ -77,6 +77,7 @@ impl Market {
     ///
     /// # Panics
     /// If there is no free ticket, no such lane, or no seat in the reserved slot.
+    #[inline(always)]
     pub fn ticket_insert(&mut self, spec: TicketSpec) -> TicketSlot {
         let t = self.ticket_put(spec);
         self.stand(t.0);
@@ -84,6 +85,7 @@ impl Market {
     }
 
     /// The ticket of `spec`, held.
+    #[inline(always)]
     pub(super) fn ticket_put(&mut self, spec: TicketSpec) -> TicketSlot {
         assert!(self.tickets_free() > 0, "no free ticket");
         let at = match self.tickets_freed.pop() {

@@ -144,7 +144,8 @@ pub fn canonical(mut skills: Vec<Skill>) -> Vec<Skill> {
 /// Seats that a ticket must not be offered to, at most [`EXCLUSIONS_MAX`], without allocation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Exclusions {
-    len: u8,
+    /// A whole word: copies of a single byte are put together from parts, and wait for each other.
+    len: usize,
     seats: [SeatId; EXCLUSIONS_MAX],
 }
 
@@ -157,7 +158,7 @@ impl Exclusions {
         if self.contains(seat) {
             return true;
         }
-        match self.seats.get_mut(usize::from(self.len)) {
+        match self.seats.get_mut(self.len) {
             Some(place) => {
                 *place = seat;
                 self.len += 1;
@@ -174,7 +175,7 @@ impl Exclusions {
 
     /// The seats, in the order in which they came.
     pub fn as_slice(&self) -> &[SeatId] {
-        &self.seats[..usize::from(self.len)]
+        &self.seats[..self.len]
     }
 }
 

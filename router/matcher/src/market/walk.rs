@@ -165,15 +165,19 @@ impl Market {
     }
 
     /// A seat takes its place among the standing.
-    #[inline]
+    #[inline(always)]
     pub(super) fn rank_join(&mut self, slot: SeatSlot) {
-        let seat = &self.seats[slot.0 as usize];
-        if seat.ranked {
-            let class = &self.classes[seat.class as usize];
-            let (place, since) = (seat.link.key, signed_ms(seat.since.0));
-            let standing = Standing { place, since, skills: class.mask, seat: slot.0, class: seat.class };
-            self.ranks.insert(class.cost_ms, seat.free(), standing);
+        if self.seats[slot.0 as usize].ranked {
+            self.rank_insert(slot);
         }
+    }
+
+    fn rank_insert(&mut self, slot: SeatSlot) {
+        let seat = &self.seats[slot.0 as usize];
+        let class = &self.classes[seat.class as usize];
+        let (place, since) = (seat.link.key, signed_ms(seat.since.0));
+        let standing = Standing { place, since, skills: class.mask, seat: slot.0, class: seat.class };
+        self.ranks.insert(class.cost_ms, seat.free(), standing);
     }
 
     /// A seat leaves it, before anything else about it changes.

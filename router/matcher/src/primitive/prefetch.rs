@@ -29,13 +29,15 @@ pub fn prefetch_slice<T>(slice: &[T], index: usize) {
 
 /// Asks for every cache line of `target`, taking 64 bytes a line.
 #[inline(always)]
-pub fn prefetch_whole<T>(target: &T) {
+pub fn prefetch_whole<T: ?Sized>(target: &T) {
     let first = core::ptr::from_ref(target).cast::<u8>();
     let mut offset = 0;
-    while offset < size_of::<T>() {
+    while offset < size_of_val(target) {
         hint(first.wrapping_add(offset));
         offset += 64;
     }
+    // What begins within a line may end in one more.
+    hint(first.wrapping_add(size_of_val(target).saturating_sub(1)));
 }
 
 #[cfg(all(target_arch = "x86_64", not(any(miri, loom, shuttle))))]

@@ -24,10 +24,14 @@ pub trait Words {
     /// Adds bytes, length included.
     fn bytes(&mut self, bytes: &[u8]) {
         self.word(bytes.len() as u64);
-        for chunk in bytes.chunks(8) {
-            let mut word = [0_u8; 8];
-            word[..chunk.len()].copy_from_slice(chunk);
-            self.word(u64::from_le_bytes(word));
+        // Chunks of a length that is not known would each be a call of `memcpy`.
+        let mut rest = bytes;
+        while let Some((word, behind)) = rest.split_first_chunk() {
+            self.word(u64::from_le_bytes(*word));
+            rest = behind;
+        }
+        if !rest.is_empty() {
+            self.word(rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
     }
 }
@@ -93,6 +97,20 @@ mod tests {
         let mut digest = Swift::default();
         words.iter().for_each(|word| digest.word(*word));
         digest.0
+    }
+
+    #[test]
+    fn bytes_are_their_length_and_little_endian_words_filled_with_zeroes() {
+        for (bytes, words) in [
+            (&[][..], &[0][..]),
+            (&[1, 2, 3], &[3, 0x03_0201]),
+            (&[1, 2, 3, 4, 5, 6, 7, 8], &[8, 0x0807_0605_0403_0201]),
+            (&[1, 2, 3, 4, 5, 6, 7, 8, 9], &[9, 0x0807_0605_0403_0201, 9]),
+        ] {
+            let mut digest = Swift::default();
+            digest.bytes(bytes);
+            assert_eq!(digest.0, of(words));
+        }
     }
 
     /// What happens by accident: small numbers, one bit, another order, a word too many.
