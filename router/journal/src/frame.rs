@@ -121,27 +121,33 @@ fn put(out: &mut Vec<u8>, seal: Seal, offset: u32, kind: u8, group: u32, index: 
     out.reserve(HEAD_BYTES + payload.len() + padding);
     out.extend_from_slice(&head);
     out.extend_from_slice(payload);
-    out.extend_from_slice(&[0; ALIGN][..padding]);
+    out.resize(out.len() + padding, 0);
 }
 
+/// Whole words are written and read: one that is put together from narrower writes waits until all of them have reached the cache.
 fn head_of(seal: Seal, offset: u32, kind: u8, length: u32, group: u32, index: u64, body_crc: u32) -> [u8; HEAD_BYTES] {
-    let mut head = [0; HEAD_BYTES];
-    head[..4].copy_from_slice(&MAGIC.to_le_bytes());
-    head[4] = kind;
-    head[8..12].copy_from_slice(&length.to_le_bytes());
-    head[12..16].copy_from_slice(&group.to_le_bytes());
-    head[16..24].copy_from_slice(&index.to_le_bytes());
-    head[24..28].copy_from_slice(&body_crc.to_le_bytes());
-    let crc = head_crc(seal, offset, &head);
-    head[28..].copy_from_slice(&crc.to_le_bytes());
-    head
+    let front = [pair(MAGIC, u32::from(kind)), pair(length, group), index];
+    let crc = head_crc(seal, offset, front, body_crc);
+    bytes_of(front, pair(body_crc, crc))
 }
 
-fn head_crc(seal: Seal, offset: u32, head: &[u8]) -> u32 {
-    let mut covered = [0; HEAD_BYTES];
-    covered[..28].copy_from_slice(&head[..28]);
-    covered[28..].copy_from_slice(&offset.to_le_bytes());
-    crc32c::crc32c_append(seal.0, &covered)
+/// Over the head with the offset in the checksum's place.
+fn head_crc(seal: Seal, offset: u32, front: [u64; 3], body_crc: u32) -> u32 {
+    /// What is not aligned is taken byte by byte.
+    #[repr(align(8))]
+    struct Covered([u8; HEAD_BYTES]);
+    let covered = Covered(bytes_of(front, pair(body_crc, offset)));
+    crc32c::crc32c_append(seal.0, &covered.0)
+}
+
+fn pair(low: u32, high: u32) -> u64 {
+    u64::from(high) << 32 | u64::from(low)
+}
+
+fn bytes_of([a, b, c]: [u64; 3], d: u64) -> [u8; HEAD_BYTES] {
+    let mut bytes = [0; HEAD_BYTES];
+    bytes.copy_from_slice([a.to_le_bytes(), b.to_le_bytes(), c.to_le_bytes(), d.to_le_bytes()].as_flattened());
+    bytes
 }
 
 fn u32_at(bytes: &[u8], at: usize) -> u32 {
@@ -162,7 +168,7 @@ pub fn read_head(bytes: &[u8], offset: u32, seal: Seal) -> Option<Head> {
     if bytes.len() < HEAD_BYTES || u32_at(bytes, 0) != MAGIC {
         return None;
     }
-    if u32_at(bytes, 28) != head_crc(seal, offset, bytes) {
+    if u32_at(bytes, 28) != head_crc(seal, offset, [u64_at(bytes, 0), u64_at(bytes, 8), u64_at(bytes, 16)], u32_at(bytes, 24)) {
         return None;
     }
     let (group, index) = (u32_at(bytes, 12), u64_at(bytes, 16));

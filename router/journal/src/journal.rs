@@ -288,8 +288,8 @@ impl<D: Disk> Journal<D> {
         lock(&self.shared.spares).ready.len()
     }
 
-    /// Makes one spare ready if there is none, so that the writer's next roll does not wait for a file to be filled with
-    /// zeroes. For a thread beside the writer.
+    /// Makes one spare ready if there is none, filled with zeroes: syncs are dearer in a segment that the writer had to make
+    /// itself. For a thread beside the writer.
     ///
     /// # Errors
     /// The disk's failure; a full disk harms nothing.
@@ -297,7 +297,7 @@ impl<D: Disk> Journal<D> {
         if self.shared.options.on_damage == OnDamage::ReadOnly || self.spares() > 0 {
             return Ok(());
         }
-        let spare = self.shared.make_spare()?;
+        let spare = self.shared.make_spare(DiskFile::preallocate)?;
         lock(&self.shared.spares).ready.push(spare);
         Ok(())
     }
@@ -432,23 +432,23 @@ impl<D: Disk> Shared<D> {
         self.poison.get().cloned()
     }
 
-    /// Makes sure that so many spares are ready.
-    pub fn reserve_spares(&self, wanted: usize) -> Result<(), DiskFault> {
+    /// Makes sure that so many spares are ready; `room` gives new ones their length.
+    pub fn reserve_spares(&self, wanted: usize, room: fn(&D::File, u64) -> std::io::Result<()>) -> Result<(), DiskFault> {
         while lock(&self.spares).ready.len() < wanted {
-            let spare = self.make_spare()?;
+            let spare = self.make_spare(room)?;
             lock(&self.spares).ready.push(spare);
         }
         Ok(())
     }
 
-    fn make_spare(&self) -> Result<Spare<D::File>, DiskFault> {
+    fn make_spare(&self, room: fn(&D::File, u64) -> std::io::Result<()>) -> Result<Spare<D::File>, DiskFault> {
         let mut spares = lock(&self.spares);
         let name = spare_name(spares.next_name);
         spares.next_name += 1;
         drop(spares);
         let file = self.disk.create(&name).named(DiskOp::Create, &name)?;
         let bytes = u64::from(self.options.segment_bytes);
-        if let Err(source) = file.preallocate(bytes) {
+        if let Err(source) = room(&file, bytes) {
             drop(file);
             // Best effort: what stays behind has the wrong length and goes at the next open.
             let _removed = self.disk.remove(&name);
@@ -459,7 +459,7 @@ impl<D: Disk> Shared<D> {
 
     /// Turns a spare into segment `number`, durable by content and by name before it holds a frame.
     pub fn new_segment(&self, number: u32, previous: Position) -> Result<Arc<Segment<D::File>>, DiskFault> {
-        self.reserve_spares(1)?;
+        self.reserve_spares(1, DiskFile::preallocate)?;
         let spare = lock(&self.spares).ready.pop();
         let Some(spare) = spare else {
             return self.new_segment(number, previous);

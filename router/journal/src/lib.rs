@@ -51,7 +51,7 @@ mod walk;
 mod watermark;
 mod writer;
 
-pub use disk::{Disk, DiskFault, DiskFile, DiskOp, FaultyDisk, RealDisk};
+pub use disk::{Disk, DiskFault, DiskFile, DiskOp, FaultyDisk, Paced, RealDisk};
 pub use journal::{Journal, OnDamage, OpenError, Options, PurgeError, Purged, Verify, WriterError};
 pub use reader::{Entry, EntryRef, ReadError, Reader, Scan, ScanError, ScanStep, Scanned};
 pub use report::{GroupSpan, Hole, HoleCause, Note, Recovery, Suspect, Torn};

@@ -240,7 +240,8 @@ impl<D: Disk> Writer<D> {
     }
 
     fn reserve(&self, spares: usize) -> Result<(), AppendError> {
-        self.shared.reserve_spares(spares).map_err(|fault| {
+        // Filling one with zeroes would hold every acknowledgement up for a quarter of a second, and only a flood gets here.
+        self.shared.reserve_spares(spares, DiskFile::allocate).map_err(|fault| {
             if fault.is_full() {
                 return AppendError::DiskFull {
                     bytes: spares as u64 * u64::from(self.shared.options.segment_bytes),

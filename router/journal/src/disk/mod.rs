@@ -9,12 +9,14 @@
 //! written whole or not at all). Nothing is promised about order between two syncs.
 
 mod faulty;
+mod paced;
 mod real;
 
 use std::fmt;
 use std::io;
 
 pub use faulty::FaultyDisk;
+pub use paced::{Paced, PacedFile, patiently};
 pub use real::RealDisk;
 
 /// A flat directory of files. Names hold no separator.
@@ -90,6 +92,15 @@ pub trait DiskFile: Send + Sync + 'static {
     /// # Errors
     /// `StorageFull` when there is no room, and whatever else the disk reports.
     fn preallocate(&self, len: u64) -> io::Result<()>;
+
+    /// As [`Self::preallocate`], for whoever cannot wait: the room is the file's and reads as zeroes, but need not have been written. A
+    /// sync of its first writes may cost more.
+    ///
+    /// # Errors
+    /// As [`Self::preallocate`].
+    fn allocate(&self, len: u64) -> io::Result<()> {
+        self.preallocate(len)
+    }
 
     /// The length in bytes.
     ///

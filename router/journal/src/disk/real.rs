@@ -143,11 +143,7 @@ impl DiskFile for File {
 
     fn preallocate(&self, len: u64) -> io::Result<()> {
         // Asked for first, so that a full disk says so before a long write, and so that the blocks lie together.
-        match rustix::fs::fallocate(self, rustix::fs::FallocateFlags::empty(), 0, len) {
-            Ok(()) => {}
-            Err(error) if error == rustix::io::Errno::OPNOTSUPP || error == rustix::io::Errno::NOSYS => {}
-            Err(error) => return Err(error.into()),
-        }
+        fallocate(self, len)?;
         let zeroes = vec![0_u8; 1 << 20];
         let mut offset = 0;
         while offset < len {
@@ -158,7 +154,38 @@ impl DiskFile for File {
         File::sync_all(self)
     }
 
+    fn allocate(&self, len: u64) -> io::Result<()> {
+        if fallocate(self, len)? { File::sync_all(self) } else { self.preallocate(len) }
+    }
+
     fn len(&self) -> io::Result<u64> {
         Ok(self.metadata()?.len())
+    }
+}
+
+/// False where the file system cannot.
+fn fallocate(file: &File, len: u64) -> io::Result<bool> {
+    match rustix::fs::fallocate(file, rustix::fs::FallocateFlags::empty(), 0, len) {
+        Ok(()) => Ok(true),
+        Err(rustix::io::Errno::OPNOTSUPP | rustix::io::Errno::NOSYS) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Disk, DiskFile, RealDisk};
+    use std::os::unix::fs::MetadataExt;
+
+    #[test]
+    fn allocated_room_is_the_files_own_and_reads_as_zeroes() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let file = RealDisk::open(directory.path()).expect("opened").create("spare").expect("made");
+        file.allocate(1 << 20).expect("room");
+        assert!(
+            file.metadata().expect("there").blocks() * 512 >= 1 << 20,
+            "a hole would meet a full disk in the middle of a batch"
+        );
+        assert!(std::fs::read(directory.path().join("spare")).expect("read") == vec![0; 1 << 20]);
     }
 }
