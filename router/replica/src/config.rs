@@ -94,7 +94,7 @@ pub struct Timing {
 impl Default for Timing {
     fn default() -> Self {
         let ms = Duration::from_millis;
-        Self { heartbeat: ms(50), election_min: ms(200), election_max: ms(400), append: ms(500), snapshot_piece: ms(2_000) }
+        Self { heartbeat: ms(50), election_min: ms(150), election_max: ms(350), append: ms(500), snapshot_piece: ms(2_000) }
     }
 }
 

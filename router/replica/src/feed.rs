@@ -67,8 +67,8 @@ pub struct Record {
 pub enum Event {
     /// The next record.
     Record(Record),
-    /// A new term's first word is committed. Every record of an earlier term that survives was given before, and none comes after: what
-    /// was in doubt and did not come never will. If the leader is this node and [`Group::leads`](crate::Group::leads) the term (it may
+    /// A new term's first word is committed. Every record of an earlier term that survives was given before, or stands in a snapshot that
+    /// was, and none comes after: what was in doubt and did not come never will, unless there was a snapshot in between. If the leader is this node and [`Group::leads`](crate::Group::leads) the term (it may
     /// be an old one, read again after a restart), it can propose from now on.
     Term {
         /// The word's place.
@@ -78,7 +78,8 @@ pub enum Event {
         /// Its leader.
         leader: NodeId,
     },
-    /// Records up to there are not kept any more: load this snapshot, which is among the owner's own; the feed goes on behind it.
+    /// Records up to there are not kept any more: load this snapshot, which is among the owner's own; the feed goes on behind it. It may
+    /// hold records that this node proposed, and the feed will not name them: what is in doubt now stays so.
     Snapshot(Snapshot),
 }
 

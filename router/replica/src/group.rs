@@ -194,7 +194,8 @@ impl Group {
     }
 
     /// Makes these nodes the voters, by way of a joint majority of the old and the new ones; whoever is not among them leaves the group.
-    /// Nodes that are no learners yet are added first.
+    /// Nodes that are no learners yet are added first. A leader that is not among them hands over to one that is, and says
+    /// [`ChangeError::NotLeader`]: ask that one.
     ///
     /// # Errors
     /// [`ChangeError`].

@@ -18,8 +18,8 @@ use crate::{Runtime, Tokio};
 use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tidegate_journal::{Disk, ScanError, WriterError};
+use std::time::{Duration, Instant};
+use tidegate_journal::{Disk, Paced, ScanError, WriterError};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, Wire};
 use tidegate_model::{CellId, NodeId};
@@ -28,6 +28,7 @@ use tidegate_model::{CellId, NodeId};
 #[derive(Clone)]
 pub struct Node {
     site: Arc<dyn Site>,
+    syncs: Arc<Mutex<Syncs>>,
 }
 
 /// A node on some runtime.
@@ -161,20 +162,26 @@ impl Node {
     /// # Errors
     /// [`OpenError`]. Damage is none: [`Opened`] names it, and it is repaired from the peers.
     pub fn open<D: Disk>(disk: D, wire: Arc<dyn Wire>, config: Config) -> Result<(Self, Opened), OpenError> {
-        let Fresh { store, mut pen, records, damage } = Self::checked(disk, &config)?;
+        // New segments are filled while others wait for their flush.
+        let Fresh { store, mut pen, records, damage } = Self::checked(Paced::new(disk), &config)?;
         let queue = Arc::clone(&store.queue);
         let ended: Ended = Arc::default();
         let end = Arc::clone(&ended);
+        let syncs = Arc::<Mutex<Syncs>>::default();
+        let timed = Arc::clone(&syncs);
         let write = move || {
             while let Some(writes) = queue.wait() {
+                lock(&timed).began = Some(Instant::now());
                 if !pen.turn(writes) {
                     break;
                 }
+                lock(&timed).end();
             }
             end.put(pen);
         };
         std::thread::Builder::new().name("replica-log".into()).spawn(write).map_err(OpenError::Thread)?;
-        Ok(Self::with::<Tokio>(store, wire, config, Hands::Threads, ended, records, damage))
+        let (node, opened) = Self::with::<Tokio>(store, wire, config, Hands::Threads, ended, records, damage);
+        Ok((Self { syncs, ..node }, opened))
     }
 
     /// Opens a node within a simulated runtime: no thread is made, and before each sync passes the time that `sync` says for so many
@@ -231,7 +238,7 @@ impl Node {
         let replicas = Arc::<Replicas<R>>::default();
         raft::detach::<R>(raft::beat::<R>(Arc::downgrade(&replicas), desktop.config.timing.heartbeat));
         let site = Here::<R> { desktop, opened: openraft_rt::Instant::now(), replicas, ended };
-        (Self { site: Arc::new(site) }, opened)
+        (Self { site: Arc::new(site), syncs: Arc::default() }, opened)
     }
 
     /// Who this node is.
@@ -263,6 +270,14 @@ impl Node {
         self.site.give_up(cell)
     }
 
+    /// The quickest sync of the log since the last call; if none has ended, how long the one under way has taken so far. `None` when
+    /// nothing was written, and in a simulation.
+    #[must_use]
+    pub fn take_quickest_sync(&self) -> Option<Duration> {
+        let mut syncs = lock(&self.syncs);
+        syncs.quickest.take().or(syncs.began.map(|at| at.elapsed()))
+    }
+
     /// The log as files.
     #[must_use]
     pub fn files(&self) -> Files {
@@ -288,6 +303,19 @@ impl Service for Node {
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node").field("id", &self.id()).field("cells", &self.site.store().cells()).finish()
+    }
+}
+
+/// How long the writer's turns take.
+#[derive(Default)]
+struct Syncs {
+    began: Option<Instant>,
+    quickest: Option<Duration>,
+}
+
+impl Syncs {
+    fn end(&mut self) {
+        self.quickest = self.began.take().map(|at| at.elapsed()).into_iter().chain(self.quickest).min();
     }
 }
 

@@ -116,7 +116,7 @@ impl Host {
         self.life.kill();
         self.net.leave(self.id);
         if let Some(up) = self.up.take() {
-            up.owner.end();
+            up.owner.doubt();
         }
     }
 

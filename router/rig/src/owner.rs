@@ -30,7 +30,7 @@ pub enum Fate {
     Committed,
     /// A later term began without it.
     Never,
-    /// The replica ended first.
+    /// The replica ended first, or a snapshot stands for where its record would have been.
     Unknown,
 }
 
@@ -169,9 +169,11 @@ impl Owner {
                         self.fault(format!("the snapshot at {} does not load: {error}", snapshot.index));
                     }
                     self.lock().installed += 1;
+                    // What was proposed here may stand in it, and no feed will say so.
+                    self.doubt();
                     self.trace.say(self.node, || format!("loads the snapshot at {}", snapshot.index));
                 }
-                Err(FeedError::Ended { .. }) => return self.end(),
+                Err(FeedError::Ended { .. }) => return self.doubt(),
                 Err(error @ (FeedError::NoSnapshot { .. } | FeedError::Damaged { .. })) => {
                     self.trace.say(self.node, || format!("begins anew: {error}"));
                     group.renew(error.to_string()).await;
@@ -243,8 +245,8 @@ impl Owner {
         }
     }
 
-    /// The replica ended, or its process did: nobody here will hear more.
-    pub fn end(&self) {
+    /// Nobody here will hear what became of the proposals that are out.
+    pub fn doubt(&self) {
         let waiting = std::mem::take(&mut self.lock().waiting);
         waiting.into_values().for_each(|tell| tell(Fate::Unknown));
     }

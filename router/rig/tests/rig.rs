@@ -61,6 +61,9 @@ fn lines_that_differ(one: &str, other: &str) -> String {
     pair.map_or_else(|| "one is longer".into(), |(one, other)| format!("\n  {one}\n  {other}"))
 }
 
+/// Seeds beyond the first 50 that found something.
+const FAILED_ONCE: [u64; 4] = [169, 230, 686, 952];
+
 /// No acknowledged record is missing, changed or in another place; the group serves again; and the same seed is the same history.
 #[test]
 fn every_seed_keeps_what_it_acknowledged() {
@@ -75,11 +78,15 @@ fn every_seed_keeps_what_it_acknowledged() {
         Some((from.parse().ok()?, to.parse().ok()?))
     });
     let (from, to): (u64, u64) = asked.unwrap_or(if nightly() { (1, 2_001) } else { (1, 51) });
+    let mut seeds: Vec<u64> = (from..to).collect();
+    if asked.is_none() {
+        seeds.extend(FAILED_ONCE.iter().filter(|seed| **seed >= to));
+    }
     let sums = Mutex::new(Sums::default());
     let failed = Mutex::new(BTreeMap::new());
     let lock = |sums| -> std::sync::MutexGuard<'_, Sums> { Mutex::lock(sums).unwrap_or_else(PoisonError::into_inner) };
     each(
-        |at| (from + at < to).then(|| Plan::new(from + at)),
+        |at| seeds.get(at as usize).copied().map(Plan::new),
         |plan, outcome| {
             // Every fifth is made again: that the same seed is the same history is one fact, not one a seed.
             let again = if plan.seed.is_multiple_of(5) { run(&plan) } else { outcome.clone() };
@@ -106,6 +113,32 @@ fn every_seed_keeps_what_it_acknowledged() {
     let missing: Vec<Fault> = FAULTS.into_iter().filter(|fault| !sums.faults.contains_key(fault)).collect();
     assert!(missing.is_empty(), "faults that never struck: {missing:?}");
     assert!(sums.acknowledged > 0 && sums.in_doubt > 0 && sums.dead > 0 && sums.repairs > 0 && sums.installed > 0, "{sums:#?}");
+}
+
+/// A leader that is to lose its vote hands over, and whoever leads then takes it out: the engine would end over it.
+#[test]
+fn a_leader_that_is_to_go_hands_over_first() {
+    Rig::with_seed(230).block_on(async {
+        let (net, trace) = (Net::new(230, None), Trace::default());
+        let host = |number| Host::new(NodeId(number), net.clone(), trace.clone(), None, number, number == 1);
+        let mut hosts: Vec<Host> = (1..=3).map(host).collect();
+        for host in &mut hosts {
+            host.start().await.expect("it starts");
+        }
+        assert!(until(Duration::from_secs(5), || hosts[0].leads()).await);
+        let group = |host: &Host| host.up.as_ref().expect("it runs").group.clone();
+        group(&hosts[0]).change_members(hosts.iter().map(|host| host.id).collect()).await.expect("all can vote");
+        let stay: std::collections::BTreeSet<NodeId> = hosts[1..].iter().map(|host| host.id).collect();
+        let told = group(&hosts[0]).change_members(stay.clone()).await;
+        assert!(
+            matches!(told, Err(tidegate_replica::ChangeError::NotLeader { leader: Some(heir) }) if stay.contains(&heir)),
+            "{told:?}"
+        );
+        assert!(until(Duration::from_secs(5), || hosts[1..].iter().any(Host::leads)).await);
+        let heir = hosts[1..].iter().find(|host| host.leads()).expect("one of those who stay");
+        group(heir).change_members(stay.clone()).await.expect("it takes the other out");
+        assert!(until(Duration::from_secs(5), || group(heir).status().voters.iter().copied().eq(stay.iter().copied())).await);
+    });
 }
 
 /// A voter is started again at once, while the leader that it heard a moment ago has the lease and the third node, cut off from that

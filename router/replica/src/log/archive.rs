@@ -11,6 +11,7 @@ use crate::files::{FilesError, Place};
 use bytes::Bytes;
 use std::io;
 use std::sync::Arc;
+use tidegate_journal::disk::patiently;
 use tidegate_journal::{Disk, Journal, Position, Purged, ReadError, Scan, ScanError, ScanStep};
 use tidegate_model::CellId;
 
@@ -107,7 +108,7 @@ impl<D: Disk> Archive for Pages<D> {
     }
 
     fn prepare(&self) -> io::Result<()> {
-        self.0.prepare_spare().map_err(|fault| io::Error::other(chain(&fault)))
+        patiently(|| self.0.prepare_spare()).map_err(|fault| io::Error::other(chain(&fault)))
     }
 
     fn purge(&self, upto: Place) -> io::Result<Purged> {

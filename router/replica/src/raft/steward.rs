@@ -3,7 +3,8 @@
 //! A leader also looks after members that began anew. Such a replica answers for its former life with the number of its new one; the
 //! leader makes that a learner, has it sent everything, and then changes the old life for the new one by way of a joint majority, in
 //! which the old one never votes. The same is done for nodes that a caller adds: a node is asked which life its replica is, and the
-//! rest is the engine's.
+//! rest is the engine's. Both take long, and either may come in the middle of the other: so each names the members that it starts from,
+//! and begins again when they are others by then.
 
 use super::peer::{Unanswered, Way};
 use super::replica::{Replica, Running, detach};
@@ -12,10 +13,10 @@ use crate::Runtime;
 use crate::codec::message::{Answer, Question};
 use crate::feed::Index;
 use crate::group::{BarrierError, ChangeError};
-use crate::log::entry::{Member, Members};
+use crate::log::entry::{Member, Members, Reign};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, LinearizableReadError, RaftError};
-use openraft::{ChangeMembers, ReadPolicy, ServerState};
+use openraft::{ChangeMembers, LogId, Precondition, ReadPolicy, ServerState};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -25,6 +26,10 @@ use tidegate_model::wire::Refused;
 
 /// How long a new life may take to catch up before its leader looks again.
 const ADOPTION: Duration = Duration::from_secs(60);
+
+/// How often a change of members begins again because another one came first, and how long it waits before.
+const CHANGE_TRIES: u32 = 50;
+const CHANGE_AGAIN: Duration = Duration::from_millis(20);
 
 /// How long what was proposed may take into the log before the leadership is handed over.
 const HAND_OVER: Duration = Duration::from_secs(2);
@@ -82,29 +87,67 @@ fn members<R: Runtime>(raft: &Running<R>) -> Members {
     types::members(raft.metrics().borrow_watched().membership_config.membership())
 }
 
-/// Gives a node's new life the place of its former ones; false when the node has none.
+/// The voters of both halves of a change.
+fn voters(known: &Members) -> BTreeSet<Member> {
+    known.voters.iter().flatten().copied().collect()
+}
+
+/// Lives of this member's node that are not this one.
+fn former(known: &Members, member: Member) -> BTreeSet<Member> {
+    known.all.iter().filter(|known| known.node == member.node && **known != member).copied().collect()
+}
+
+/// The members as they are known to be, by the entry that made them so.
+fn look_at<R: Runtime>(raft: &Running<R>) -> (Option<LogId<Reign>>, Members) {
+    let seen = raft.metrics().borrow_watched().membership_config.clone();
+    (*seen.log_id(), types::members(seen.membership()))
+}
+
+/// Changes the members if they are still what `seen` made them. Else it waits a moment and says false: look again.
+async fn change_from<R: Runtime>(
+    raft: &Running<R>,
+    seen: Option<LogId<Reign>>,
+    change: ChangeMembers<Member, ()>,
+) -> Result<bool, ChangeError> {
+    let still = Precondition::LastMembershipLogId { last_membership_log_id: seen };
+    match raft.change_membership_if(change, false, [still]).await {
+        Ok(_) => Ok(true),
+        Err(RaftError::APIError(ClientWriteError::PreconditionFailed(_))) => {
+            R::sleep(CHANGE_AGAIN).await;
+            Ok(false)
+        }
+        Err(error) => Err(change_error(error)),
+    }
+}
+
+/// Gives a node's new life the place of its former ones; false when the node has none (any more).
 async fn adopt<R: Runtime>(raft: &Running<R>, member: Member) -> Result<bool, ChangeError> {
-    let known = members(raft);
-    let former: BTreeSet<Member> =
-        known.all.iter().filter(|known| known.node == member.node && **known != member).copied().collect();
-    if former.is_empty() {
+    if former(&members(raft), member).is_empty() {
         return Ok(false);
     }
+    // It may take long to catch up, and others come and go meanwhile.
     raft.add_learner(member, (), true).await.map_err(change_error)?;
-    let voters: BTreeSet<Member> = known.voters.iter().flatten().copied().collect();
-    let change = if voters.is_disjoint(&former) {
-        ChangeMembers::RemoveNodes(former)
-    } else {
-        let kept = voters.difference(&former).copied().chain([member]);
-        ChangeMembers::ReplaceAllVoters(kept.collect())
-    };
-    raft.change_membership(change, false).await.map_err(change_error)?;
-    let learners: BTreeSet<Member> =
-        members(raft).all.into_iter().filter(|known| known.node == member.node && *known != member).collect();
-    if !learners.is_empty() {
-        raft.change_membership(ChangeMembers::RemoveNodes(learners), false).await.map_err(change_error)?;
+    let mut has_place = false;
+    loop {
+        let (seen, known) = look_at(raft);
+        let former = former(&known, member);
+        let voting = &voters(&known) & &former;
+        let change = if !voting.is_empty() {
+            ChangeMembers::Batch(vec![ChangeMembers::AddVoterIds(BTreeSet::from([member])), ChangeMembers::RemoveVoters(voting)])
+        } else if !former.is_empty() {
+            ChangeMembers::RemoveNodes(former)
+        } else if has_place || voters(&known).contains(&member) {
+            return Ok(true);
+        } else {
+            // The node was taken out meanwhile: its new life goes too.
+            let gone = ChangeMembers::RemoveNodes(BTreeSet::from([member]));
+            if change_from(raft, seen, gone).await? {
+                return Ok(false);
+            }
+            continue;
+        };
+        has_place |= change_from(raft, seen, change).await?;
     }
-    Ok(true)
 }
 
 fn change_error<R: Runtime>(error: RaftError<Types<R>, ClientWriteError<Types<R>>>) -> ChangeError {
@@ -132,8 +175,7 @@ fn leading<R: Runtime>(replica: &Replica<R>) -> Result<Running<R>, ChangeError> 
 /// Hands the leadership over.
 pub async fn transfer<R: Runtime>(replica: Arc<Replica<R>>, to: NodeId) -> Result<(), ChangeError> {
     let raft = leading(&replica)?;
-    let voters: BTreeSet<Member> = members(&raft).voters.into_iter().flatten().collect();
-    let Some(heir) = voters.into_iter().find(|member| member.node == to) else {
+    let Some(heir) = voters(&members(&raft)).into_iter().find(|member| member.node == to) else {
         return Err(ChangeError::Unfit { node: to, what: "it has no vote".into() });
     };
     if heir == replica.me() {
@@ -193,23 +235,45 @@ pub async fn change_members<R: Runtime>(replica: Arc<Replica<R>>, nodes: BTreeSe
         return Err(ChangeError::Invalid { what: format!("{} voters; a group has 1 to {limit}", nodes.len()) });
     }
     let raft = leading(&replica)?;
-    let mut voters = BTreeSet::new();
-    for node in nodes {
-        let known = members(&raft);
-        let is_voter = |member: &Member| known.voters.iter().any(|set| set.contains(member));
-        let voter = known.all.iter().copied().find(|member| member.node == node && is_voter(member));
-        let member = match voter.or_else(|| known.all.iter().copied().find(|member| member.node == node)) {
-            Some(member) => member,
-            None => {
-                let member = identify(&replica, node).await?;
-                raft.add_learner(member, (), true).await.map_err(change_error)?;
-                member
-            }
-        };
-        voters.insert(member);
+    if !nodes.contains(&replica.me().node) {
+        return Err(give_way(&replica, &members(&raft), &nodes).await);
     }
-    raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), false).await.map_err(change_error)?;
-    Ok(())
+    for _ in 0..CHANGE_TRIES {
+        let (seen, known) = look_at(&raft);
+        let voting = voters(&known);
+        let mut chosen = BTreeSet::new();
+        let mut is_complete = true;
+        for node in &nodes {
+            match voting.iter().chain(&known.all).find(|member| member.node == *node) {
+                Some(member) => is_complete &= chosen.insert(*member),
+                None => {
+                    let member = identify(&replica, *node).await?;
+                    raft.add_learner(member, (), true).await.map_err(change_error)?;
+                    is_complete = false;
+                }
+            }
+        }
+        // Who was added is a member at the next look.
+        if is_complete && change_from(&raft, seen, ChangeMembers::ReplaceAllVoters(chosen)).await? {
+            return Ok(());
+        }
+    }
+    Err(ChangeError::Busy)
+}
+
+/// A leader that is to go takes nobody out, itself least of all: one of those who stay leads first, and is asked again. The engine ends by an
+/// assertion where a leader is no voter of the group that it appends.
+async fn give_way<R: Runtime>(replica: &Arc<Replica<R>>, known: &Members, stay: &BTreeSet<NodeId>) -> ChangeError {
+    let mut refused = ChangeError::Invalid { what: "none of those who stay has a vote yet: add one first".into() };
+    let heirs: BTreeSet<NodeId> =
+        known.voters.iter().flatten().map(|member| member.node).filter(|node| stay.contains(node)).collect();
+    for heir in heirs {
+        match transfer(Arc::clone(replica), heir).await {
+            Ok(()) => return ChangeError::NotLeader { leader: Some(heir) },
+            Err(error) => refused = error,
+        }
+    }
+    refused
 }
 
 /// A barrier, from whoever leads.
