@@ -35,6 +35,8 @@ use tokio::task::JoinHandle;
 
 /// How long clients are asked to stay away when the node goes down.
 const RETRY_AFTER: Millis = Millis(1_000);
+/// The same when other nodes are there for them.
+const MOVE_AFTER: Millis = Millis(100);
 
 /// What a floor is started with.
 pub struct FloorConfig {
@@ -179,6 +181,14 @@ impl Floor {
                 desks.adopt_seats(tenant, seats);
             }
         });
+        if let Some(cluster) = node.cluster() {
+            let doors = Arc::downgrade(&channels);
+            cluster.shed_with(move |sheds| {
+                if let Some(doors) = doors.upgrade() {
+                    doors.shed(sheds.then_some(MOVE_AFTER));
+                }
+            });
+        }
         // In a cluster whoever leads does it, for the desks of all nodes.
         for (tenant, seats) in tenants.into_iter().filter(|_| cluster.is_none()) {
             // Seats that were signed in before a restart: their leases run from now.

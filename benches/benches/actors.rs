@@ -50,9 +50,10 @@ fn main() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().expect("a runtime");
     let cores = std::thread::available_parallelism().map_or(0, usize::from);
     println!("actors: {cores} cores, load average {}", load());
+    // First: what the others free would be used again, or given back, in the middle of it.
+    runtime.block_on(memory());
     runtime.block_on(costs());
     runtime.block_on(latencies());
-    runtime.block_on(memory());
 }
 
 fn rss_kb() -> u64 {

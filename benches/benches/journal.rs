@@ -180,15 +180,18 @@ fn check_what_is_written(pool: &[Vec<u8>]) {
     }
     drop(store);
     let disk = RealDisk::open(directory.path()).expect("the directory");
-    let (journal, recovery) = Journal::open(disk, Options::default()).expect("the journal again");
-    let mut found = 0;
+    let (journal, _) = Journal::open(disk, Options::default()).expect("the journal again");
+    let (mut found, mut events) = (0, 0);
     let mut scan = journal.scan(Position::START);
     while let Some(step) = scan.step().expect("a scan") {
         let ScanStep::Entry(entry) = step else { panic!("a hole") };
-        found = checksum(found, entry.payload);
+        // The other group's filled a segment before.
+        if entry.group == 1 {
+            (found, events) = (checksum(found, entry.payload), events + 1);
+        }
     }
-    assert_eq!((found, recovery.records), (expected, (batch * flushes) as u64), "what was read is not what was written");
-    println!("\nread back: {} events, checksum {found:016x}, equal", recovery.records);
+    assert_eq!((found, events), (expected, batch * flushes), "what was read is not what was written");
+    println!("\nread back: {events} events, checksum {found:016x}, equal");
 }
 
 /// Opening (recovery reads everything) and scanning a million records, from a warm cache.

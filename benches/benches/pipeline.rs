@@ -8,10 +8,10 @@
 //! the replayed machine's digest compared with the live one's.
 //!
 //! `cargo bench -p tidegate-benches --bench pipeline`; `TIDEGATE_BENCH_INPUTS` (default 2,000,000), `TIDEGATE_BENCH_SECONDS`
-//! (default 5 a stretch: one of nothing but inputs, one with a snapshot beside them), `TIDEGATE_BENCH_DIR`, `TIDEGATE_BENCH_BATCH` (default 256), `TIDEGATE_BENCH_COMPANY_US` (default 50: how
+//! (default 5 a stretch: one of nothing but inputs, one with a snapshot beside them), `TIDEGATE_BENCH_DIR`, `TIDEGATE_BENCH_BATCH` (default: a node's), `TIDEGATE_BENCH_COMPANY_US` (default 50: how
 //! long the proposer waits for company), `TIDEGATE_BENCH_RATES` (default `10000,50000,100000`), `TIDEGATE_BENCH_SEATS`
 //! (default 200), `TIDEGATE_BENCH_SATURATED` (default 1; 0 leaves the limits and the saturated run out), `TIDEGATE_BENCH_PACE_US` (default 20:
-//! how often the open loop's generator wakes).
+//! how often the open loop's generator wakes), `TIDEGATE_BENCH_PREFAULT_MIB` (default 0: a node's `prefault_mib`).
 
 use hdrhistogram::Histogram;
 use std::collections::BTreeMap;
@@ -121,6 +121,7 @@ fn config(batch: usize) -> CellConfig {
         tenants: vec![TenantSeed { id: TENANT, limits: Limits { dedup_events: 1 << 20, ..Limits::LARGE } }],
         batch_entries: batch,
         company: Duration::from_micros(variable("TIDEGATE_BENCH_COMPANY_US", 50)),
+        prefault_bytes: variable("TIDEGATE_BENCH_PREFAULT_MIB", 0) << 20,
         front_per_tenant: 1 << 15,
         retain: Retain::Bytes(256 << 20),
         ..CellConfig::default()
@@ -429,10 +430,11 @@ fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histo
                 late.reset();
             }
             if i == rolling {
+                // Read before the request: the snapshot may stand at the very next entry, and no other one follows.
+                let wanted = node.cell.status().applied;
                 node.cell.request_snapshot();
                 rolled = Some(thread::spawn({
                     let (cell, ordered) = (node.cell.clone(), Instant::now());
-                    let wanted = cell.status().applied;
                     move || {
                         while cell.status().snapshot < wanted && cell.status().snapshot_failures == 0 {
                             thread::park_timeout(Duration::from_millis(2));
@@ -490,7 +492,7 @@ fn main() {
     let directory = std::env::var_os("TIDEGATE_BENCH_DIR").map_or_else(|| scratch.path().to_path_buf(), PathBuf::from);
     let inputs = variable("TIDEGATE_BENCH_INPUTS", 2_000_000);
     let seconds = variable("TIDEGATE_BENCH_SECONDS", 5);
-    let batch = variable("TIDEGATE_BENCH_BATCH", 256) as usize;
+    let batch = variable("TIDEGATE_BENCH_BATCH", CellConfig::default().batch_entries as u64) as usize;
     let bytes = input(1, 16, |input| {
         let mut bytes = Vec::new();
         codec::encode(&mut bytes, TENANT, input);

@@ -1,9 +1,10 @@
 //! Durable replicated events of 256 bytes a second: three replicas in one process, each with its own log on the disk.
 //!
 //! The wire is memory, so that what is measured is agreement and disks. Events are proposed as a cell does, many in a record; each batch
-//! size is kept at so many records under way, and then events come at a fixed rate whatever became of the last (their latency counts from
-//! the moment at which they were due). An event counts when the leader's feed has given it back, and at the end every replica must hold the
-//! same bytes as were proposed. Beside it, in the same run, what one disk allows: a journal, and a bare file, with as many events a flush.
+//! size is kept at so many records under way. Before that, events come at a fixed rate whatever became of the last (their latency counts
+//! from the moment at which they were due); and once more behind the flood, whose segments the disk is still busy with. An event counts
+//! when the leader's feed has given it back, and at the end every replica must hold the same bytes as were proposed. Beside it, in the
+//! same run, what one disk allows: a journal, and a bare file, with as many events a flush.
 //! `cargo bench -p tidegate-benches --bench replica [-- seconds]`; `TIDEGATE_BENCH_DIR` names the disk.
 
 #![forbid(unsafe_code)]
@@ -275,12 +276,13 @@ fn main() {
         let (replicas, nodes) = start(&root).await;
         let mut sum = Given::default();
         let leader = replicas.iter().find(|replica| replica.group.status().role == Role::Leader).expect("a leader");
-        for (events, under_way) in LOADS {
-            closed_loop(leader, events, under_way, seconds, &mut sum).await;
-        }
         for rate in RATES {
             open_loop(leader, rate, seconds, &mut sum).await;
         }
+        for (events, under_way) in LOADS {
+            closed_loop(leader, events, under_way, seconds, &mut sum).await;
+        }
+        open_loop(leader, RATES[0], seconds, &mut sum).await;
         for replica in &replicas {
             while replica.given.lock().expect("whole").events < sum.events {
                 tokio::time::sleep(Duration::from_millis(1)).await;

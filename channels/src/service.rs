@@ -12,6 +12,7 @@ use crate::web::machine::Admission;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use axum::routing::{get, post};
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{Authenticator, Ingress, SeatPort};
@@ -37,6 +38,8 @@ pub(crate) struct Shared {
     pub uploads: Arc<Level>,
     pub downloads: Arc<Level>,
     pub drain: watch::Sender<Option<Millis>>,
+    /// Whether `drain` is for good.
+    goes_down: AtomicBool,
     by_name: HashMap<String, usize>,
     by_account: HashMap<(TenantId, AccountId), usize>,
     sessions: Mutex<Bucket>,
@@ -170,9 +173,17 @@ pub struct Handle {
 impl Handle {
     /// Lets nobody in any more, tells every client `bye` with a pause, and resolves when all connections have ended.
     pub async fn drain(&self, retry_after: Millis) {
+        self.shared.goes_down.store(true, Ordering::SeqCst);
         self.shared.drain.send_replace(Some(retry_after));
         // Every connection holds a receiver.
         self.shared.drain.closed().await;
+    }
+
+    /// With a pause: as [`Self::drain`], but for a while, because other nodes serve better. With none: people are let in again, unless a
+    /// drain has begun.
+    pub fn shed(&self, retry_after: Option<Millis>) {
+        let Shared { drain, goes_down, .. } = &*self.shared;
+        drain.send_if_modified(|now| !goes_down.load(Ordering::SeqCst) && std::mem::replace(now, retry_after) != retry_after);
     }
 
     /// Starts the lease of seats that the router knows as signed in although no desk of this node serves them: after a
@@ -243,6 +254,7 @@ pub fn router(
         uploads: Level::new(config.files.uploads),
         downloads: Level::new(config.files.downloads),
         drain: watch::Sender::new(None),
+        goes_down: AtomicBool::new(false),
         by_name,
         by_account,
         sessions: Mutex::new(Bucket::new(web.sessions_per_second, web.sessions_per_second, Timestamp(0))),

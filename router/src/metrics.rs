@@ -66,12 +66,14 @@ pub async fn render(node: &NodeHandle) -> String {
 fn members(cluster: &Cluster) {
     describe_gauge!("tidegate_cluster_leads", "1 while this node leads the cell");
     describe_gauge!("tidegate_cluster_silent_nodes", "Other nodes that were not heard for two seconds");
+    describe_gauge!("tidegate_cluster_unfit", "1 while this node is cut off or limps, and people are better off at another one");
     describe_gauge!("tidegate_cluster_repair", "1 while this node is given everything anew by the others");
     describe_gauge!("tidegate_cluster_clock_skew_milliseconds", "How far the wall clock of the node that differs most is off");
     let (status, standings) = (cluster.status(), cluster.standings());
     let skew = standings.iter().map(|node| node.skew_ms.unsigned_abs()).max().unwrap_or(0);
     gauge!("tidegate_cluster_leads").set(f64::from(u8::from(cluster.leads())));
     gauge!("tidegate_cluster_silent_nodes").set(cluster.silent().len() as f64);
+    gauge!("tidegate_cluster_unfit").set(f64::from(u8::from(cluster.why_unfit().is_some())));
     gauge!("tidegate_cluster_repair").set(f64::from(u8::from(status.repair.is_some())));
     gauge!("tidegate_cluster_clock_skew_milliseconds").set(skew as f64);
 }

@@ -138,14 +138,16 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         for node in cluster["nodes"].as_array().into_iter().flatten() {
             say(&line(node, lang))?;
         }
-        for (field, what) in [("repair", lang.say("repair", "修复")), ("void", lang.say("no state", "无状态"))] {
+        for (field, english, chinese) in
+            [("repair", "repair", "修复"), ("void", "no state", "无状态"), ("unfit", "unfit", "不宜服务")]
+        {
             if let Some(why) = cluster[field].as_str() {
-                say(&format!("{what}: {why}"))?;
+                say(&format!("{}: {why}", lang.say(english, chinese)))?;
             }
         }
     }
     if cluster["leader"].is_null() || answer["ready"] != true {
-        return Err(Failure::check("the cluster does not serve here: nobody leads, or this node has no state yet"));
+        return Err(Failure::check("the cluster does not serve here: nobody leads, or this node is unfit or has no state yet"));
     }
     Ok(())
 }

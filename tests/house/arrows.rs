@@ -19,7 +19,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-replica", &["tidegate-journal", "tidegate-model"]),
     ("tidegate-rig", &["tidegate-journal", "tidegate-model", "tidegate-replica"]),
     ("tidegate-wire", &["tidegate-model"]),
-    ("tidegate-router", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica"]),
+    ("tidegate-cipher", &[]),
+    (
+        "tidegate-router",
+        &["tidegate-cipher", "tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica"],
+    ),
     ("tidegate-ai", &["tidegate-answers", "tidegate-model", "tidegate-model-client"]),
     ("tidegate-answers", &[]),
     ("tidegate-model-client", &[]),

@@ -193,6 +193,11 @@ impl Drop for Node {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
+        if std::thread::panicking()
+            && let Ok(said) = self.said.text.lock()
+        {
+            eprintln!("the node at {} said:\n{}", self.line["address"], said.0);
+        }
     }
 }
 

@@ -20,6 +20,8 @@ pub use tokens::{
     GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, TOKEN_BYTES, TOKENS_MAX, TokenText, TokenView, Tokens, TokensError,
 };
 
+pub(crate) use tokens::common::name_of as token_name;
+
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 use tidegate_model::ids::{SeatId, TenantId};
 

@@ -6,10 +6,12 @@
 //! node's secret, so the file alone proves nothing about a token. While a token is rotated two secrets are good.
 //!
 //! The file is written whole, synced and renamed before a change is answered, so a revoked token stays revoked after a crash.
-//! It refuses to know HTTP and who may make tokens; the clock is passed in.
+//! It refuses to know HTTP and who may make tokens; the clock is passed in. Nodes of a cluster have one table (`common`).
 //!
 //! Drive it: [`Tokens::open`], then [`Tokens::check`] a request; [`Tokens::create`], [`Tokens::rotate`], [`Tokens::revoke`]
 //! (blocking), [`Tokens::list`].
+
+pub(crate) mod common;
 
 use super::{AdminGrant, Role};
 use arc_swap::ArcSwap;
@@ -172,6 +174,9 @@ struct Row {
     revoked_ms: Option<u64>,
     /// 0 for never.
     last_used_ms: AtomicU64,
+    /// When its secret was drawn; 0 in files of before.
+    #[serde(default)]
+    changed_ms: u64,
     hash: String,
     before: Option<Before>,
 }
@@ -315,6 +320,7 @@ impl Tokens {
                 expires_ms: now.saturating_add(new.life_s * 1_000),
                 revoked_ms: None,
                 last_used_ms: AtomicU64::new(0),
+                changed_ms: now,
                 hash,
                 before: None,
             };
@@ -336,7 +342,8 @@ impl Tokens {
             let row = rows.get(id).filter(|row| row.is_alive(now)).ok_or(TokensError::Unknown)?;
             let (hash, text) = self.secret(id)?;
             let before = (grace_s > 0).then(|| Before { hash: row.hash.clone(), until_ms: now.saturating_add(grace_s * 1_000) });
-            let next = Row { hash, before, ..row.copy() };
+            // Clocks differ between nodes: a rotation is later than what it replaces.
+            let next = Row { hash, before, changed_ms: now.max(row.changed_ms + 1), ..row.copy() };
             let minted = Minted { view: next.view(now), text };
             rows.insert(id.to_owned(), Arc::new(next));
             Ok(minted)
@@ -431,6 +438,7 @@ impl Row {
             expires_ms: self.expires_ms,
             revoked_ms: self.revoked_ms,
             last_used_ms: AtomicU64::new(self.last_used_ms.load(Ordering::Relaxed)),
+            changed_ms: self.changed_ms,
             hash: self.hash.clone(),
             before: self.before.clone(),
         }

@@ -265,6 +265,10 @@ struct Shown<D: Disk> {
 }
 
 impl<D: Disk> Rack for Shown<D> {
+    fn largest(&self) -> u64 {
+        self.store.limits().file_bytes
+    }
+
     fn digests(&self) -> Vec<u64> {
         self.store.digests()
     }

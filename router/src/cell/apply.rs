@@ -23,9 +23,10 @@ use crate::primitive::{Arc, Mutex, PoisonError};
 use std::collections::BTreeMap;
 use std::task::Poll;
 use std::time::Duration;
+use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::ring::{Pop, mpsc, spsc};
 use tidegate_model::output::Output;
-use tidegate_model::{Seq, TenantId, Term, Timestamp};
+use tidegate_model::{Seq, TenantId, Term, Timestamp, codec};
 
 /// Prefetch distances, in entries.
 const FAR: usize = 16;
@@ -255,14 +256,22 @@ impl Apply {
 
     fn batch(&mut self, batch: Committed) {
         let (first, at, durable, resume) = (batch.first, batch.at, batch.durable, batch.resume());
-        let began = Instant::now();
         let mut entries = batch.entries;
         let mut decided = Decided::new(first, durable, entries.len());
         decided.at = at;
         let mut spans: Vec<Duration> = Vec::with_capacity(entries.len());
+        // Nobody is ahead of the first ones, and below saturation they are the whole batch.
+        for (count, far) in [(FAR, true), (NEAR, false)] {
+            entries.iter().take(count).for_each(|entry| self.machines.prefetch(&entry.bytes, far));
+        }
+        let began = Instant::now();
         let mut before = began;
         let mut too_new = None;
         for i in 0..entries.len() {
+            if let Some(ahead) = entries.get(i + FAR + NEAR) {
+                // The keys that the next stage reads.
+                prefetch_whole(&ahead.bytes[..ahead.bytes.len().min(codec::HEAD_BYTES)]);
+            }
             if let Some(ahead) = entries.get(i + FAR) {
                 self.machines.prefetch(&ahead.bytes, true);
             }

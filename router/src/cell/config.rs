@@ -48,7 +48,7 @@ pub struct CellConfig {
     pub front: usize,
     /// Of those, how many one tenant may hold: a noisy one is refused before anybody else is.
     pub front_per_tenant: usize,
-    /// Entries in a batch at most: 16 to 4,096. 256 keeps committed-to-effect short; 1,024 gives about twice the rate.
+    /// Entries in a batch at most: 16 to 4,096. Only a backlog fills one; a smaller limit then shortens committed-to-effect, and lowers the rate.
     pub batch_entries: usize,
     /// Bytes of entries in a batch at most; one entry always fits. 64 KiB to 16 MiB.
     pub batch_bytes: usize,
@@ -101,7 +101,7 @@ impl Default for CellConfig {
             source: Arc::new(SystemClock::new()),
             front: 1 << 15,
             front_per_tenant: 1 << 14,
-            batch_entries: 256,
+            batch_entries: 1_024,
             batch_bytes: 1 << 20,
             batches_ahead: 512,
             company: Duration::from_micros(50),

@@ -288,7 +288,6 @@ pub(crate) fn run(
     shared: &Shared,
 ) {
     let parker = Parker::here();
-    super::paced::may_wait();
     loop {
         match orders.poll_pop(&mut parker.context()) {
             Poll::Ready(Some(order)) => serve(order, vault, files, shared),

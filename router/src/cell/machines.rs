@@ -166,9 +166,7 @@ impl Machines {
         };
         let owed = !matches!(entry.input, Input::Tick);
         tenant.handle(entry.at, entry.seq, entry.input);
-        while let Some(output) = tenant.poll_output() {
-            outputs.push(output);
-        }
+        tenant.drain_outputs(outputs);
         Ok(Replayed { seq: entry.seq, at: entry.at, tenant: entry.tenant, owed })
     }
 }

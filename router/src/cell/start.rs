@@ -14,7 +14,6 @@ use super::handle::{CellHandle, Threads};
 use super::keeper::{self, DiskVault, NoVault, Order, Vault};
 use super::log::{CellLog, LogError, LogFiles};
 use super::memory::MemoryLog;
-use super::paced::Paced;
 use super::propose::Proposer;
 use super::recover::{Found, RecoverError, RecoveryReport, Source, journal_lines, newest, recover};
 use super::reign;
@@ -29,7 +28,8 @@ use crate::transcript::Transcripts;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
-use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, SnapshotStore, Verify, WriterError};
+use tidegate_journal::disk::patiently;
+use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, Paced, SnapshotStore, Verify, WriterError};
 use tidegate_model::{NodeId, Seq, Term, Timestamp};
 
 /// Contacts that may wait for their explanation at once.
@@ -253,7 +253,9 @@ fn run(
     let proposer = Proposer::new(shared.clone(), (log, vault.clone()), rings, steps, &config, Seq(last.seq.0 + 1), first);
     let for_keeper = shared.clone();
     let threads = [
-        spawn("cell-keeper", &shared, move || keeper::run(orders_end, questions_end, &*vault, &*files, &for_keeper)),
+        spawn("cell-keeper", &shared, move || {
+            patiently(|| keeper::run(orders_end, questions_end, &*vault, &*files, &for_keeper));
+        }),
         spawn("cell-egress", &shared, move || egress::run(decided_end, &state, &done)),
         spawn("cell-apply", &shared, move || apply.run()),
         spawn("cell-proposer", &shared, move || proposer.run()),

@@ -44,14 +44,16 @@ pub(super) enum Kind {
     Notes,
     /// Webhooks.
     Hooks,
+    /// API tokens.
+    Tokens,
 }
 
 impl Kind {
-    const ALL: [Self; 3] = [Self::Keys, Self::Notes, Self::Hooks];
+    const ALL: [Self; 4] = [Self::Keys, Self::Notes, Self::Hooks, Self::Tokens];
 
     const fn body_bytes_max(self) -> usize {
         match self {
-            Self::Keys | Self::Notes => BODY_BYTES_MAX,
+            Self::Keys | Self::Notes | Self::Tokens => BODY_BYTES_MAX,
             Self::Hooks => HOOK_BYTES_MAX,
         }
     }
@@ -78,6 +80,8 @@ pub(super) enum Asked {
     Lend(TenantId, ConversationId),
     /// Something about files.
     File(files::Asked),
+    /// Anybody tells of tokens: theirs are joined, whoever leads.
+    Tell(Vec<Object>),
 }
 
 /// What it is answered.
@@ -100,6 +104,7 @@ pub(super) struct Depot {
     keys: OnceLock<Keys>,
     notes: OnceLock<Arc<dyn Shelf>>,
     hooks: OnceLock<Arc<dyn Shelf>>,
+    pub(super) tokens: OnceLock<Arc<dyn Shelf>>,
     pub(super) files: OnceLock<Arc<dyn files::Rack>>,
     pub(super) fetching: Semaphore,
     /// Whether its shelves were compared with a majority's, and how often with all.
@@ -118,6 +123,7 @@ impl Default for Depot {
             keys: OnceLock::new(),
             notes: OnceLock::new(),
             hooks: OnceLock::new(),
+            tokens: OnceLock::new(),
             files: OnceLock::new(),
             fetching: Semaphore::new(files::FETCHING_MAX),
             current: AtomicBool::new(false),
@@ -147,6 +153,7 @@ impl Depot {
             Kind::Keys => self.keys.get().map(|keys| Arc::new(keys.clone()) as Arc<dyn Shelf>),
             Kind::Notes => self.notes.get().cloned(),
             Kind::Hooks => self.hooks.get().cloned(),
+            Kind::Tokens => self.tokens.get().cloned(),
         }
     }
 }
@@ -203,7 +210,7 @@ impl Cluster {
     /// without this node's own. What was asked goes on at the others.
     pub(super) async fn ask_all(&self, asked: Asked, of_all: bool) -> Option<Vec<Told>> {
         let (voters, majority) = self.voters();
-        let patience = if let Asked::File(asked) = &asked { asked.patience() } else { PATIENCE };
+        let patience = if let Asked::File(asked) = &asked { self.patience_with(asked) } else { PATIENCE };
         let ask = |peer| {
             let (cluster, asked, counts) = (self.clone(), asked.clone(), voters.contains(&peer));
             self.inner.runtime.spawn(async move { cluster.ask_depot(peer, &asked, patience).await.filter(|_| counts) })
@@ -275,7 +282,8 @@ impl Cluster {
                 let mut both = true;
                 for kind in Kind::ALL {
                     if let Some(shelf) = self.inner.depot.shelf(kind) {
-                        both &= self.take_over(peer, kind, shelf).await.is_some();
+                        // No conversation waits for tokens: a node whose door is not open yet has none to compare.
+                        both &= self.take_over(peer, kind, shelf).await.is_some() || kind == Kind::Tokens;
                     }
                 }
                 alike += usize::from(both && voters.contains(&peer));
@@ -344,6 +352,13 @@ impl Cluster {
                     }
                 }
             }
+            Asked::Tell(objects) => match shelf(Kind::Tokens)?.keep(&objects) {
+                Ok(()) => Told::Kept,
+                Err(error) => {
+                    tracing::error!(%error, "API tokens of the cluster cannot be kept here");
+                    Told::No
+                }
+            },
             Asked::Look(kind, names) => Told::Objects(shelf(kind)?.read(&names)),
             Asked::Digests(kind) => Told::Digests(shelf(kind)?.digests()),
             Asked::Buckets(kind, mut wanted) => {
@@ -363,6 +378,7 @@ fn check(asked: &Asked) -> Result<(), Refused> {
     let lengths = match asked {
         Asked::Newest(_, _, names) | Asked::Look(_, names) => [("names", names.len(), AT_ONCE), ("", 0, 0)],
         Asked::Keep(kind, _, objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())],
+        Asked::Tell(objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), Kind::Tokens.body_bytes_max())],
         Asked::Buckets(_, wanted) => [("buckets", wanted.len(), BUCKETS), ("", 0, 0)],
         _ => return Ok(()),
     };
@@ -437,12 +453,14 @@ mod tests {
         let objects = |count: usize| Asked::Keep(Kind::Keys, 1, vec![object(1, 0); count]);
         let body = |bytes: usize| Asked::Keep(Kind::Notes, 1, vec![object(1, bytes)]);
         let hook = |bytes: usize| Asked::Keep(Kind::Hooks, 1, vec![object(1, bytes)]);
+        let tokens = |count: usize| Asked::Tell(vec![object(1, 0); count]);
         let buckets = |count: usize| Asked::Buckets(Kind::Keys, vec![0; count]);
         for (asked, most, what) in [
             (&names as &dyn Fn(usize) -> Asked, AT_ONCE, "names: "),
             (&objects, AT_ONCE, "objects: "),
             (&body, BODY_BYTES_MAX, "body: "),
             (&hook, HOOK_BYTES_MAX, "body: "),
+            (&tokens, AT_ONCE, "objects: "),
             (&buckets, BUCKETS, "buckets: "),
         ] {
             assert_eq!(check(&asked(most)), Ok(()));

@@ -24,9 +24,9 @@ use tokio::time::{Instant, sleep};
 
 /// How long another node may take for one answer, at least.
 const PATIENCE: Millis = Millis(2_000);
-/// How long one may take to fetch a file: this, and a second for each so many bytes.
-const FETCH: Millis = Millis(5_000);
-const FETCH_BYTES_A_SECOND: u64 = 4 << 20;
+/// How long one may take to go through a whole file: this, and a second for each so many bytes.
+const PASS: Millis = Millis(5_000);
+const PASS_BYTES_A_SECOND: u64 = 4 << 20;
 /// Files that a node fetches at once.
 pub(super) const FETCHING_MAX: usize = 32;
 /// Between two comparisons.
@@ -38,6 +38,9 @@ const LISTED_MAX: usize = 8_192;
 
 /// One node's files, as the others see them. Everything here blocks for the disk.
 pub(crate) trait Rack: Send + Sync + 'static {
+    /// Bytes of the largest file that may be brought.
+    fn largest(&self) -> u64;
+
     /// Digests of all records.
     fn digests(&self) -> Vec<u64>;
 
@@ -110,10 +113,14 @@ pub(super) enum Told {
 }
 
 impl Asked {
-    /// How long this may take.
-    pub fn patience(&self) -> Millis {
+    /// How long this may take where no file is longer than `largest` bytes.
+    fn patience(&self, largest: u64) -> Millis {
+        let pass = |bytes: u64| PASS.0 + bytes / PASS_BYTES_A_SECOND * 1_000;
         match self {
-            Self::Take(_, _, bytes) => Millis(FETCH.0 + bytes / FETCH_BYTES_A_SECOND * 1_000),
+            // The lender checks all of a file before he gives any of it, and only that answer says how long it is.
+            Self::Part(_, 0) => Millis(pass(largest)),
+            // That check, then the copy.
+            Self::Take(_, _, bytes) => Millis(2 * pass(*bytes)),
             _ => PATIENCE,
         }
     }
@@ -126,8 +133,13 @@ impl Cluster {
         self.inner.runtime.spawn(self.clone().keep_comparing_files());
     }
 
+    /// How long another node may take for this.
+    pub(super) fn patience_with(&self, asked: &Asked) -> Millis {
+        asked.patience(self.inner.depot.files.get().map_or(0, |rack| rack.largest()))
+    }
+
     async fn ask_for_file(&self, peer: NodeId, asked: Asked) -> Option<Told> {
-        let patience = asked.patience();
+        let patience = self.patience_with(&asked);
         match self.ask_depot(peer, &DepotAsked::File(asked), patience).await? {
             DepotTold::File(told) => Some(told),
             _ => None,
@@ -317,4 +329,27 @@ fn listed(rack: &dyn Rack, wanted: &[usize]) -> Told {
         count += part.len();
     }
     Told::Listed(count, found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::talk::{packed, unpacked};
+    use super::*;
+
+    #[test]
+    fn whatever_goes_through_a_whole_file_has_time_for_it() {
+        let (largest, pass_ms) = (1 << 30, 256_000);
+        let patience = |asked: Asked| asked.patience(largest).0;
+        assert!(patience(Asked::Part(String::new(), 0)) > pass_ms);
+        assert!(patience(Asked::Take(NodeId(1), String::new(), largest)) > 2 * pass_ms);
+        assert_eq!(patience(Asked::Part(String::new(), 1)), PATIENCE.0);
+    }
+
+    #[test]
+    fn a_part_travels_as_the_list_of_its_bytes() {
+        let part = Lent { record: vec![1, 2], is_sealed: true, of: 300, bytes: vec![0xff; 300] };
+        let listed = packed(&(&part.record, part.is_sealed, part.of, &part.bytes));
+        assert_eq!(packed(&part), listed);
+        assert_eq!(unpacked(&listed), Ok(part));
+    }
 }

@@ -4,6 +4,7 @@
 //! replaced within a second, and what it had taken already is answered as it was. The answer is given once this node has told everything
 //! up to it, so that whoever is answered here reads here what he wrote. It refuses to know what an input says.
 
+use super::fitness::Fitness;
 use super::talk::{Said, read, write};
 use super::{CELL, Cluster};
 use crate::cell::{CellHandle, Submitted};
@@ -26,7 +27,7 @@ const ANSWER: Millis = Millis(3_000);
 const PAUSE_LEAST: Duration = Duration::from_millis(5);
 const PAUSE_MOST: Duration = Duration::from_millis(80);
 /// What somebody is told for whom nobody could be found to take it.
-const LATER: Millis = Millis(250);
+const BUSY: PortError = PortError::Busy { retry_after: Millis(250) };
 /// How long an answer waits for this node to come as far as the leader.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
@@ -49,12 +50,15 @@ impl Cluster {
         here: fn(&CellHandle, TenantId, &Input<'_>) -> Submitted,
     ) -> BoxFuture<Result<Outcome, PortError>> {
         let Some(cell) = self.inner.cell.get() else { return Box::pin(std::future::ready(Err(PortError::Closed))) };
+        if self.inner.lookout.fitness().is_apart() {
+            return Box::pin(std::future::ready(Err(BUSY)));
+        }
         // At once, wherever that is possible: acts of one connection keep their order.
         let first = if self.need(tenant, input).is_some() { None } else { Some(here(cell, tenant, input)) };
         let mut entry = Vec::new();
         codec::encode(&mut entry, tenant, input);
         let cluster = self.clone();
-        Box::pin(async move {
+        let asked = async move {
             let mut answer = match first {
                 Some(submitted) => submitted.await,
                 None => cluster.give(&entry, here).await,
@@ -84,8 +88,16 @@ impl Cluster {
             }
             match answer {
                 // The id makes it safe: whatever was taken is taken once.
-                Err(PortError::AskAgain { .. }) => Err(PortError::Busy { retry_after: LATER }),
+                Err(PortError::AskAgain { .. }) => Err(BUSY),
                 answer => answer,
+            }
+        };
+        let cluster = self.clone();
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                answer = asked => answer,
+                () = cluster.inner.lookout.apart() => Err(BUSY),
             }
         })
     }
@@ -163,6 +175,9 @@ impl Cluster {
             SeatAct::LinkDown | SeatAct::LeaseEnd if self.moved().contains(&key) => {
                 let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
                 Box::pin(std::future::ready(Ok(outcome)))
+            }
+            SeatAct::LinkDown | SeatAct::LeaseEnd if self.inner.lookout.fitness() == Fitness::Back => {
+                Box::pin(std::future::ready(Err(BUSY)))
             }
             SeatAct::SignIn | SeatAct::LinkUp => {
                 self.moved().remove(&key);

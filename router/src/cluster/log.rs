@@ -27,7 +27,6 @@ pub(super) struct Replicated {
     feed: Feed,
     files: Arc<GroupFiles>,
     runtime: tokio::runtime::Handle,
-    /// Disks that hold what is acknowledged.
     /// What the feed gave and nobody took yet.
     next: Option<Event>,
     /// The newest term whose first word came, if it is this node's.

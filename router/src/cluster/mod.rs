@@ -6,21 +6,26 @@
 //!
 //! Every node applies everything; one leads, takes inputs and lets effects out. [`Cluster`] starts the log (`log`, `shelf`), founds
 //! the group once, sends inputs to whoever leads (`gateway`) and tells the others how this node stands (`peers`). Keys and what accounts
-//! remember lie on a majority of the nodes (`depot`, `settle`, `notes`), and so do webhooks (`hooks`); both work where the cell is led (`helm`). Nodes
-//! come and go with their list (`members`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
+//! remember lie on a majority of the nodes (`depot`, `settle`, `notes`), and so do webhooks (`hooks`); both work where the cell is led
+//! (`helm`). API tokens are good everywhere (`tokens`). Nodes come and go with their list (`members`). One that is cut off or limps
+//! sends its people to the others (`fitness`, `lookout`). It refuses to know the transport:
+//! it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
 
 mod depot;
 mod files;
+mod fitness;
 mod gateway;
 mod helm;
 mod hooks;
 mod log;
+mod lookout;
 mod members;
 mod notes;
 mod peers;
 mod settle;
 mod shelf;
 mod talk;
+mod tokens;
 mod versions;
 
 pub use helm::{Passed, Reign};
@@ -35,6 +40,7 @@ use crate::live::Live;
 use arc_swap::ArcSwap;
 use gateway::Counter;
 use log::{GroupFiles, Replicated};
+use lookout::Lookout;
 use peers::{Desk, Peers};
 use shelf::Shelf;
 use std::collections::BTreeSet;
@@ -143,12 +149,15 @@ struct Inner {
     peers: Mutex<Peers>,
     depot: depot::Depot,
     helm: helm::Helm,
+    lookout: Arc<Lookout>,
     /// Seats whose desks other nodes have.
     moved: Mutex<BTreeSet<(TenantId, SeatId)>>,
     /// The newest entry that a leader had decided when it was first heard.
     goal: OnceLock<u64>,
     /// Whether this node has once come so far.
     caught_up: AtomicBool,
+    /// Whether it has once tried to bring what is configured into the log.
+    bootstrapped: AtomicBool,
     ended: AtomicBool,
 }
 
@@ -164,7 +173,8 @@ impl Cluster {
         if !config.nodes.contains(&me) {
             return Err(JoinError::Stranger { node: me });
         }
-        let (wire, log_disk) = (Arc::new(Way(Arc::clone(&transport))), disk.clone());
+        let lookout = Arc::<Lookout>::default();
+        let (wire, log_disk) = (Arc::new(Way(Arc::clone(&transport), Arc::clone(&lookout))), disk.clone());
         let opened = runtime.spawn_blocking(move || tidegate_replica::Node::open(log_disk, wire, config.log));
         let (log, opened) = opened.await.map_err(|_| JoinError::Runtime)??;
         for damage in &opened.damage {
@@ -192,9 +202,11 @@ impl Cluster {
             peers: Mutex::default(),
             depot: depot::Depot::default(),
             helm: helm::Helm::default(),
+            lookout,
             moved: Mutex::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
+            bootstrapped: AtomicBool::new(false),
             ended: AtomicBool::new(false),
         };
         let cluster = Self { inner: Arc::new(inner) };
@@ -261,6 +273,7 @@ impl Cluster {
         }
         self.inner.runtime.spawn(self.clone().keep_comparing());
         self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
+        self.inner.runtime.spawn(self.clone().keep_looking());
         self.inner.runtime.spawn(self.clone().keep_members());
         self.inner.runtime.spawn(self.clone().keep_versions());
     }
@@ -316,10 +329,19 @@ impl Cluster {
         let Some(cell) = self.inner.cell.get() else { return false };
         let led = match cell.intake() {
             Intake::Open | Intake::NoNewContacts => true,
-            Intake::Follows { .. } => self.inner.group.status().leader.is_some_and(|leader| leader != self.inner.me),
+            // Cut off, it goes on naming the leader that it heard last.
+            Intake::Follows { .. } => {
+                let leader = self.inner.group.status().leader;
+                leader.is_some_and(|leader| leader != self.inner.me && !self.silent().contains(&leader))
+            }
             _ => false,
         };
-        led && cell.why_void().is_none() && self.has_caught_up(cell)
+        led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell)
+    }
+
+    /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
+    pub(crate) fn end_bootstrap(&self) {
+        self.inner.bootstrapped.store(true, Ordering::Release);
     }
 
     /// Whether this node leads and takes inputs.
@@ -404,11 +426,16 @@ impl std::fmt::Debug for Cluster {
     }
 }
 
-/// The transport for whoever only asks.
-struct Way(Arc<dyn Transport>);
+/// The transport as the log has it.
+struct Way(Arc<dyn Transport>, Arc<Lookout>);
 
 impl Wire for Way {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {
+        // A leader that is heard and hears nothing would keep the others from electing. For two seconds at most: the log's progress
+        // never hangs on this judgement.
+        if self.1.fitness() == fitness::Fitness::Apart {
+            return Box::pin(std::future::ready(Err(WireError::Lost)));
+        }
         self.0.request(peer, request, deadline)
     }
 }

@@ -29,6 +29,8 @@ const DIGESTS_MAX: usize = 4_096;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Peer {
     heard: Option<Instant>,
+    /// How often it has answered this node's news.
+    pub answers: u64,
     pub news: News,
     /// How far its wall clock is ahead of this node's.
     skew_ms: i64,
@@ -95,7 +97,8 @@ impl Cluster {
         if self.inner.caught_up.load(Ordering::Acquire) {
             return true;
         }
-        let done = leads(cell) || self.inner.goal.get().is_some_and(|goal| cell.applied().0 >= *goal);
+        let is_bootstrapped = leads(cell) && self.inner.bootstrapped.load(Ordering::Acquire);
+        let done = is_bootstrapped || self.inner.goal.get().is_some_and(|goal| cell.applied().0 >= *goal);
         if done {
             self.inner.caught_up.store(true, Ordering::Release);
         }
@@ -123,6 +126,8 @@ impl Cluster {
         News {
             role: role.to_owned(),
             ready: self.is_ready(),
+            // Before `applied` is read, which then includes all of it.
+            bootstraps: leads && !self.inner.bootstrapped.load(Ordering::Acquire),
             applied: cell.map_or(0, |cell| cell.applied().0),
             log_time: cell.filter(|_| leads).map(|cell| cell.log_time().0),
             wall_ms: wall_ms(),
@@ -130,13 +135,14 @@ impl Cluster {
             current: self.inner.depot.is_current(),
             compared: self.inner.depot.compared(),
             decides: self.inner.decides,
+            vitals: self.inner.lookout.vitals(),
             digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),
         }
     }
 
     fn note(&self, from: NodeId, news: News) {
         // Log time is told by whoever leads; one that does not know yet that it was replaced is not this node's leader.
-        if news.log_time.is_some() && self.inner.group.status().leader == Some(from) {
+        if news.log_time.is_some() && !news.bootstraps && self.inner.group.status().leader == Some(from) {
             self.inner.goal.get_or_init(|| news.applied);
         }
         if let Some(cell) = self.inner.cell.get() {
@@ -168,11 +174,17 @@ impl Cluster {
 
     /// Tells a peer how this node stands, again and again, for as long as it is listed.
     pub(super) async fn keep_telling(self, peer: NodeId) {
+        let mut has_missed = false;
         while !self.inner.ended.load(Ordering::Acquire) && self.inner.nodes.load().contains(&peer) {
             let untold = std::mem::take(&mut self.peers().entry(peer).or_default().untold);
             match self.ask(peer, &Question::News(self.news(untold.clone()))).await {
-                Some(Answer::News(news)) => self.note(peer, news),
+                Some(Answer::News(news)) => {
+                    self.note(peer, news);
+                    self.peers().entry(peer).or_default().answers += 1;
+                    has_missed = has_missed && !self.learn_desks(peer).await;
+                }
                 _ => {
+                    has_missed = true;
                     let mut peers = self.peers();
                     let waiting = &mut peers.entry(peer).or_default().untold;
                     waiting.splice(0..0, untold);
@@ -182,6 +194,15 @@ impl Cluster {
             }
             sleep(EVERY).await;
         }
+    }
+
+    /// Desks that went to a peer while it was out of reach were announced in vain, and this node must not end their leases. False when it
+    /// did not answer.
+    async fn learn_desks(&self, peer: NodeId) -> bool {
+        let Some(Answer::Desks(theirs)) = self.ask(peer, &Question::Desks).await else { return false };
+        let own: BTreeSet<_> = self.inner.live.get().map(|live| live.desks()).unwrap_or_default().into_iter().collect();
+        self.moved().extend(theirs.into_iter().filter(|seat| !own.contains(seat)));
+        true
     }
 
     /// Spreads this replica's digests, and has another one lead when this one is found to differ or has no state.

@@ -3,6 +3,7 @@
 //! Entries on their way to the leader are the cell's own encoding and travel as they are; only the answer is said here. It refuses to
 //! know who is asked and when.
 
+use super::fitness::Vitals;
 use crate::events::{Event, EventNo};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -76,6 +77,10 @@ pub(super) struct News {
     pub compared: u64,
     /// The newest version of the deciding code that it knows.
     pub decides: u32,
+    /// It leads, and is still bringing what is configured into the log.
+    pub bootstraps: bool,
+    /// How its process and its disk do.
+    pub vitals: Vitals,
     /// Digests that it has not told this peer yet: tenant, entry, state, outputs.
     pub digests: Vec<(TenantId, Seq, u64, u64)>,
 }

@@ -32,8 +32,8 @@ pub const REFUSED_WINDOW: Duration = Duration::from_secs(60);
 
 /// What stands behind the API's tokens and its audit.
 pub struct Security {
-    /// Tokens made over the API.
-    pub tokens: Tokens,
+    /// Tokens made over the API; nodes of a cluster have them in common.
+    pub tokens: Arc<Tokens>,
     /// The audit.
     pub audit: Audit,
     /// Who draws desk tokens.
@@ -121,7 +121,7 @@ impl Security {
     /// Tokens, audit and desk tokens, without sign-in of people.
     pub fn new(tokens: Tokens, audit: Audit, desk: Arc<dyn DeskTokens>) -> Self {
         let refused = Mutex::new(Refused { since: None, recorded: 0, left_out: 0 });
-        Self { tokens, audit, desk, oidc: None, refused }
+        Self { tokens: Arc::new(tokens), audit, desk, oidc: None, refused }
     }
 
     /// Whether one more refused attempt is recorded now, and how many were left out since the last.

@@ -146,6 +146,9 @@ impl Api {
     /// door) administrative acts are done unrecorded. Once: what was given first stays.
     #[must_use]
     pub fn guarded(self, security: Security) -> Self {
+        if let Some(cluster) = self.inner.node.cluster() {
+            cluster.keep_tokens(Arc::clone(&security.tokens));
+        }
         let _ = self.inner.security.set(Arc::new(security));
         self
     }

@@ -160,10 +160,14 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         if asked.outcome(outcome, &id.into_iter().collect::<Vec<_>>()).is_err() {
             tracing::error!("the outcome of a sign-in could not be recorded");
         }
-        made.map(|(_, token)| token)
-            .ok_or_else(|| Problem::internal("the token could not be made; see /v1/tokens for their number"))
+        made.ok_or_else(|| Problem::internal("the token could not be made; see /v1/tokens for their number"))
     });
-    done.await.map_err(|_| Problem::internal("the sign-in ended by a panic"))?
+    let (id, token) = done.await.map_err(|_| Problem::internal("the sign-in ended by a panic"))??;
+    if !id.is_empty() {
+        // The page that it is for may ask another node next.
+        api.tell_of_token(&id).await;
+    }
+    Ok(token)
 }
 
 fn actor(name: &str, role: &str, from: &str) -> Actor {

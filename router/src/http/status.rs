@@ -196,6 +196,7 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
         "repair": log.repair,
         "failure": log.failure,
         "void": cell.void,
+        "unfit": cluster.why_unfit(),
         "split": cell.split,
     }))
 }

@@ -30,7 +30,8 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::port::AgentGrant;
+use tidegate_model::port::{AgentGrant, PortError};
+use tidegate_model::time::Millis;
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
 pub(super) const RECORDS_MAX: u64 = (1 << 53) - 1;
@@ -48,6 +49,22 @@ impl Api {
     fn secured(&self) -> Result<Arc<Security>, Problem> {
         let none = || Problem::not_found("no-such-route", "this node was started without API tokens and audit");
         self.security().cloned().ok_or_else(none)
+    }
+
+    /// Refuses to make a token that no majority of nodes would know.
+    async fn may_mint(&self) -> Result<(), Problem> {
+        match self.node().cluster() {
+            Some(cluster) if !cluster.can_tell_of_tokens().await => Err(Problem::of_port(&PortError::AskAgain { leader: None })),
+            _ => Ok(()),
+        }
+    }
+
+    /// Has the other nodes know a token as it stands here; true for a node alone.
+    pub(super) async fn tell_of_token(&self, id: &str) -> bool {
+        match self.node().cluster() {
+            Some(cluster) => cluster.tell_of_token(id).await,
+            None => true,
+        }
     }
 }
 
@@ -68,7 +85,9 @@ async fn minted(
 ) -> Result<Response, Problem> {
     let mut text = None;
     let act = async {
+        ready.api.may_mint().await?;
         let minted = blocking(make).await?;
+        ready.api.tell_of_token(&minted.view.id).await;
         text = Some(minted.text);
         Ok(Answer::of(status, &minted.view))
     };
@@ -94,6 +113,10 @@ pub(super) async fn revoke(
     let (_, security) = known(&api, &headers, &id)?;
     Query::read(query.as_deref(), &[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
+    if !api.tell_of_token(&view.id).await {
+        let why = "it is revoked here, and at the other nodes as soon as they answer; ask again to know it done";
+        return Err(Problem::of("busy", why).after(Millis(1_000)));
+    }
     Ok(detailed(Json(json!(view)).into_response(), &view))
 }
 

@@ -10,14 +10,13 @@
 //! file has a key of its own, derived by its salt; each part names its place and whether it is the last (the STREAM construction of
 //! Hoang, Reyhanitabar, Rogaway and Vizár, 2015), so that parts cannot be left out, moved or cut off. It refuses to know where keys lie.
 
-use aes_gcm_siv::aead::AeadInOut;
-use aes_gcm_siv::{Aes256GcmSiv, KeyInit, Nonce, Tag};
+pub(crate) use tidegate_cipher::Secret;
+use tidegate_cipher::TAG;
 
 /// The first byte of a sealed text: no text in UTF-8 begins so.
 pub const MARK: u8 = 0xff;
 const VERSION: u8 = 1;
 const HEAD: usize = 22;
-const TAG: usize = 16;
 /// By how many bytes a sealed text is longer than what was said.
 pub const OVERHEAD: usize = HEAD + TAG;
 
@@ -28,10 +27,6 @@ pub(crate) const FILE_HEAD: usize = 32;
 pub(crate) const PART: usize = 64 * 1_024;
 /// Bytes of a whole sealed part.
 pub(crate) const SEALED_PART: usize = PART + TAG;
-
-/// 256 secret bits. They have no `Debug`.
-#[derive(Clone, Copy)]
-pub(crate) struct Secret(pub [u8; 32]);
 
 /// Which key: its place, and a number drawn with it, so that a key that has the place later opens nothing of this one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,23 +52,6 @@ impl KeyId {
 
     fn read(bytes: [u8; 8]) -> Self {
         Self::of(u64::from_le_bytes(bytes))
-    }
-}
-
-impl Secret {
-    fn cipher(&self) -> Aes256GcmSiv {
-        Aes256GcmSiv::new(&self.0.into())
-    }
-
-    /// Encrypts in place and gives the tag.
-    pub fn lock(&self, nonce: [u8; 12], beside: &[u8], text: &mut [u8]) -> [u8; TAG] {
-        let sealed = self.cipher().encrypt_inout_detached(&Nonce::from(nonce), beside, text.into());
-        sealed.unwrap_or_else(|_| unreachable!("only texts past 64 GiB are refused")).into()
-    }
-
-    /// Decrypts in place; false when it is not as it was sealed.
-    pub fn unlock(&self, nonce: [u8; 12], beside: &[u8], text: &mut [u8], tag: [u8; TAG]) -> bool {
-        self.cipher().decrypt_inout_detached(&Nonce::from(nonce), beside, text.into(), &Tag::from(tag)).is_ok()
     }
 }
 

@@ -120,6 +120,10 @@ impl Members {
                     Some(_) if !self.bring_up(&node).await => None,
                     term => term,
                 };
+                // Also after a failure: one tenant's wrong roster must not close the doors of all.
+                if term.is_some() {
+                    cluster.end_bootstrap();
+                }
                 self.due = 3;
             }
             if compared.elapsed() >= COMPARE {

@@ -36,6 +36,11 @@ pub(crate) enum Event {
 /// Skills asked for on top of the queue's.
 pub(crate) type Skills = [(SkillName, Level); REQUEST_SKILLS_MAX];
 
+/// Most contacts ask for none, and take no room for them.
+fn if_any(skills: Skills) -> Option<Box<Skills>> {
+    (skills != Skills::default()).then(|| Box::new(skills))
+}
+
 impl Event {
     /// What an output says, if the view needs it.
     pub(crate) fn of(output: &Output) -> Option<Self> {
@@ -79,12 +84,12 @@ enum Stage {
     Served(SeatId),
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 struct Contact {
     contact: ContactId,
     account: AccountId,
     class: ClassName,
-    skills: Skills,
+    skills: Option<Box<Skills>>,
     queue: QueueName,
     /// When it first asked for an agent; kept by transfers and returns.
     seniority: Option<Timestamp>,
@@ -132,7 +137,8 @@ pub(crate) struct Place {
 #[derive(Debug, Default)]
 pub(crate) struct View {
     classes: ClassTable,
-    contacts: HashMap<ConversationId, Contact>,
+    /// Boxed: a table has up to half of its places empty, and moves all rows when it grows, under the readers' lock.
+    contacts: HashMap<ConversationId, Box<Contact>>,
     offers: HashMap<OfferId, ConversationId>,
     queues: HashMap<QueueName, Queue>,
     /// Log time of the newest event.
@@ -172,7 +178,8 @@ impl View {
         let contact = self.contacts.get(&conversation).filter(|contact| !contact.contact.is_none())?;
         let class = if contact.class.is_none() { self.classes.default } else { contact.class };
         let returned = contact.offers > 1 || contact.segments > 0;
-        Some(Asked { account: contact.account, class, skills: contact.skills, returned })
+        let skills = contact.skills.as_deref().copied().unwrap_or_default();
+        Some(Asked { account: contact.account, class, skills, returned })
     }
 
     /// Takes one event; `room` says whether one more contact may be held.
@@ -182,7 +189,7 @@ impl View {
                 let Some(contact) = self.contact(conversation, room) else { return };
                 contact.account = account;
                 if let Some((class, skills)) = request {
-                    (contact.class, contact.skills) = (class, skills);
+                    (contact.class, contact.skills) = (class, if_any(skills));
                 }
             }
             Event::Item { conversation, n, at, item } => self.item(conversation, n, at, item, room),
@@ -335,7 +342,7 @@ impl View {
             contact: row.contact,
             account: row.account,
             class: row.class,
-            skills: row.skills,
+            skills: if_any(row.skills),
             queue: row.queue,
             seniority: row.requested_at,
             n: row.n,
@@ -351,9 +358,10 @@ impl View {
         if !row.offer.is_none() {
             self.offers.insert(row.offer, row.conversation);
         }
-        self.contacts.insert(row.conversation, contact);
+        let (key, waits_from) = (contact.key(), contact.waits_from);
+        self.contacts.insert(row.conversation, Box::new(contact));
         if stage == Stage::Waiting {
-            self.queues.entry(row.queue).or_default().stands(contact.key(), contact.waits_from);
+            self.queues.entry(row.queue).or_default().stands(key, waits_from);
             if row.offer.is_none() {
                 self.stands_in_backlog(row.conversation);
             }

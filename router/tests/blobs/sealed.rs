@@ -336,7 +336,8 @@ fn files_lie_sealed_each_under_its_conversation_and_come_back_as_they_were() {
         let file = disk.open(name).expect("there");
         let mut stored = vec![0; file.len().expect("a length") as usize];
         file.read_full_at(&mut stored, 0).expect("read");
-        for plain in [&contents[5][..40], "票".as_bytes()] {
+        // A needle of three bytes would be met by chance once in fifty runs.
+        for plain in [&contents[5][..40], "票.png".as_bytes()] {
             assert!(!stored.windows(plain.len()).any(|part| part == plain), "{name} holds plain bytes");
         }
     }

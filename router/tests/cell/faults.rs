@@ -9,14 +9,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex};
 use tidegate_journal::rng::SplitMix64;
-use tidegate_journal::{Disk, DiskFile, FaultyDisk};
+use tidegate_journal::{Disk, DiskFile, FaultyDisk, Paced};
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Output};
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, SeatId, TenantId};
 use tidegate_router::cell::{
-    Cell, CellConfig, CellHandle, CellLog, CellSink, Committed, Intake, LogError, LogFiles, LogStatus, NoSink, Paced, Retain,
-    SingleNode,
+    Cell, CellConfig, CellHandle, CellLog, CellSink, Committed, Intake, LogError, LogFiles, LogStatus, NoSink, Retain, SingleNode,
 };
 
 fn small(hand: &Arc<Hand>) -> CellConfig {

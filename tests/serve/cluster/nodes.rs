@@ -78,3 +78,19 @@ async fn a_leader_that_drains_hands_over_and_an_emptied_node_is_given_everything
     soon("end", desk.end(&claim.claim)).await;
     assert_eq!(soon("the end", page.wait_ended()).await.exit, "served");
 }
+
+#[test]
+fn a_new_cluster_knows_its_agents_when_it_is_first_ready() {
+    let stand = Stand::new();
+    std::thread::scope(|scope| {
+        for at in 0..3 {
+            let stand = &stand;
+            scope.spawn(move || {
+                stand.until(at, "the first readiness", |status| status["ready"] == true);
+                let configured = stand.node(at).line["agents"].as_array().expect("agents");
+                let last = configured.last().and_then(|agent| u64::from_str_radix(agent["seat"].as_str()?, 16).ok());
+                stand.get(at, &format!("/v1/tenants/1/agents/{}", last.expect("a seat")));
+            });
+        }
+    });
+}

@@ -14,6 +14,9 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 use tidegate_channels::client::{ClaimSeen, DeskClient, WebClient};
 
+/// A library of this name beside the configurations is loaded into every node.
+pub const PRELOADED: &str = "slow-disk.so";
+
 /// Three nodes and where they live.
 pub struct Stand {
     pub nodes: Vec<Option<Node>>,
@@ -29,8 +32,9 @@ pub struct Stand {
 fn free_ports(count: u16) -> u16 {
     static CALLS: AtomicU16 = AtomicU16::new(0);
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok();
-    let own = u16::try_from(std::process::id() % 100).expect("below 100") * 300;
-    let begin = 20_000 + own + CALLS.fetch_add(1, Ordering::Relaxed) % 10 * 30;
+    // Below the ports that the system hands out by itself: one of those may be taken while its node is down.
+    let own = u16::try_from(std::process::id() % 40).expect("below 40") * 300;
+    let begin = 20_000 + own + CALLS.fetch_add(1, Ordering::Relaxed) % 60 * 5;
     (begin..60_000).step_by(usize::from(count)).find(|first| (*first..first + count).all(is_free)).expect("free ports")
 }
 
@@ -42,7 +46,8 @@ fn serve(file: &Path, port: u16, program: Option<&Path>) -> Serve {
         command.args(serve.command.get_args());
         serve.command = command;
     }
-    serve
+    let preloaded = file.with_file_name(PRELOADED);
+    if preloaded.exists() { serve.env("LD_PRELOAD", preloaded).env("SLOW_WHILE", file.with_extension("slow")) } else { serve }
 }
 
 impl Stand {
@@ -65,7 +70,21 @@ impl Stand {
         Self::made(more, beside, None)
     }
 
+    /// `prepare` is given the configurations and the first node's port before anybody starts.
+    pub fn prepared<T>(prepare: impl FnOnce(&[PathBuf], u16) -> T) -> (Self, T) {
+        let mut stand = Self::written("", &[], None);
+        let prepared = prepare(&stand.files, stand.port);
+        stand.restart_all();
+        (stand, prepared)
+    }
+
     fn made(more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
+        let mut stand = Self::written(more, beside, program);
+        stand.restart_all();
+        stand
+    }
+
+    fn written(more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let path = dir.path().join("cluster");
         // One more, for whoever joins later.
@@ -82,9 +101,7 @@ impl Stand {
             std::fs::write(path.join(name), text).expect("written");
         }
         let token = std::fs::read_to_string(path.join("admin.token")).expect("a token").trim().to_owned();
-        let mut stand = Self { nodes: Vec::new(), files, port, token, program, _dir: dir };
-        stand.restart_all();
-        stand
+        Self { nodes: Vec::new(), files, port, token, program, _dir: dir }
     }
 
     /// Starts all nodes at once: the first start of each waits for the others.

@@ -31,6 +31,7 @@ CREATE INDEX s_idle ON s_agent (place) WHERE idle;
 CREATE TABLE s_waiting (contact int PRIMARY KEY, place bigserial);
 CREATE INDEX s_first ON s_waiting (place);
 CREATE TABLE s_offer (contact int PRIMARY KEY, agent int NOT NULL, accepted boolean NOT NULL) WITH (fillfactor = 50);
+CREATE INDEX s_served ON s_offer (agent);
 CREATE OR REPLACE FUNCTION s_arrive(c int, x int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE a int;
 BEGIN
@@ -43,6 +44,7 @@ END $$;
 CREATE OR REPLACE FUNCTION s_free(a int, x int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE c int;
 BEGIN
+  DELETE FROM s_offer WHERE agent = a;
   SELECT contact INTO c FROM s_waiting ORDER BY place LIMIT 1 FOR UPDATE SKIP LOCKED;
   IF c IS NULL THEN
     INSERT INTO s_agent VALUES (a, true) ON CONFLICT (id) DO UPDATE SET idle = true, place = nextval('s_agent_place_seq');
@@ -117,8 +119,10 @@ impl Server {
                 tell(&self.customers, contact, json!({"type": "assigned", "agent": agent}));
             }
             Some("end") => {
+                let next = self.behind.ask(1, agent, 0).await;
+                // Behind the store: the customer may come back at once.
                 tell(&self.customers, contact, json!({"type": "ended"}));
-                if let Some(next) = self.behind.ask(1, agent, 0).await {
+                if let Some(next) = next {
                     self.offer(next, agent);
                 }
             }

@@ -23,7 +23,8 @@ pub(crate) struct Lent {
     pub is_sealed: bool,
     /// How long that is on the disk.
     pub of: u64,
-    /// The next of it.
+    /// The next of it. Packed by one copy: that happens on the threads that also answer heartbeats.
+    #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
 }
 
