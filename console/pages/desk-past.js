@@ -22,14 +22,13 @@ async function ask(chat, more = {}) {
 }
 
 async function look(chat) {
-  try {
-    const { others } = await ask(chat);
-    // What was read stays open as long as it is his.
-    const before = new Map(chat.past.map((one) => [one.conversation, one]));
-    chat.past = others.map((one) => ({ ...before.get(one.conversation), ...one }));
-  } catch {
-    chat.past = [];
-  }
+  const turn = (chat.looks = {});
+  const { others } = await ask(chat).catch(() => ({ others: [] }));
+  // An answer that a later question overtook may show what is no longer his.
+  if (turn !== chat.looks) return;
+  // What was read, or is being read, stays open as long as it is his.
+  const before = new Map(chat.past.map((one) => [one.conversation, one]));
+  chat.past = others.map((one) => Object.assign(before.get(one.conversation) ?? {}, one));
   update();
 }
 

@@ -67,7 +67,8 @@ impl Browser {
             match builder.capabilities(wanted.clone()).connect(&format!("http://127.0.0.1:{port}")).await {
                 Ok(client) => break client,
                 Err(error) if begun.elapsed() > PATIENCE => panic!("no browser: {error}"),
-                Err(_) => tokio::task::yield_now().await,
+                // Paces: asks again, and leaves the driver the processor.
+                Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
             }
         };
         Self { _driver: driver, client }
@@ -107,6 +108,17 @@ impl Browser {
         }
         let shown = self.ask("document.body.innerText").await;
         panic!("never: {expression}; the page shows: {shown}");
+    }
+
+    /// Has the current page note when an expression is true, for what it shows only a moment; [`Self::until`] is given what comes back.
+    pub async fn watch(&self, expression: &str) -> &'static str {
+        let watch = format!(
+            "window.watcher?.disconnect(); window.seen = false;
+             window.watcher = new MutationObserver(() => {{ window.seen ||= Boolean({expression}); }});
+             window.watcher.observe(document.body, {{ subtree: true, childList: true, attributes: true, characterData: true }});"
+        );
+        self.run(&watch, Vec::new()).await;
+        "window.seen"
     }
 
     /// Types into the element that a selector names, once it is there.

@@ -17,4 +17,4 @@ pub use browser::{Browser, PATIENCE};
 #[cfg(feature = "browser")]
 pub use cutter::{Cutter, Way};
 #[cfg(feature = "browser")]
-pub use node::Node;
+pub use node::{CONFIG, Node, patient};

@@ -13,6 +13,18 @@ use tokio::process::{Child, Command};
 /// Administration's token of [`Node::with`].
 const ADMIN: &str = "operations-0123456789abcdef0123456789abcdef";
 
+/// The example's configuration.
+pub const CONFIG: &str = include_str!("../../../examples/serve/tidegate.toml");
+
+/// The example's policy with offers and wrap-ups that outlast a test: a browser on a slow machine misses none, and none ends by itself.
+pub fn patient() -> String {
+    let lengthen = |line: &str| match line.split_once(" = \"") {
+        Some((key @ ("offer_timeout" | "wrap_up"), _)) => format!("{key} = \"10min\"\n"),
+        _ => format!("{line}\n"),
+    };
+    include_str!("../../../examples/serve/policy.toml").lines().map(lengthen).collect()
+}
+
 /// A running node; ended by force when dropped.
 pub struct Node {
     child: Child,
@@ -29,8 +41,13 @@ fn binary() -> PathBuf {
 }
 
 impl Node {
-    /// Starts the demonstration; returns once it serves.
+    /// Starts the example under [`patient`] rules; returns once it serves.
     pub async fn start() -> Self {
+        Self::with("127.0.0.1:0", CONFIG, &patient(), &[]).await
+    }
+
+    /// Starts what `serve` does without a configuration.
+    pub async fn demonstration() -> Self {
         Self::run(tempfile::tempdir().expect("a directory"), "127.0.0.1:0", &[]).await
     }
 

@@ -3,21 +3,19 @@
 //! Contacts come and are served over sockets; the figures are read off the page. What is late is made so by its target, not by
 //! waiting: nobody is answered within a millisecond who came before the agent signed in.
 
-use crate::support::{AWAKE, LIVE, picture};
-use crate::talk::{POLICY, begin, ends, post, serves, waits};
+use crate::support::{AWAKE, LIVE, assert_is_no_longer, picture};
+use crate::talk::{begin, ends, post, serves, waits};
 use serde_json::json;
-use tidegate_browser::{Browser, Node};
+use std::time::Instant;
+use tidegate_browser::{Browser, CONFIG, Node, patient};
 use tidegate_channels::client::DeskClient;
-
-const CONFIG: &str = include_str!("../../../examples/serve/tidegate.toml");
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_wall_counts_what_happened() {
-    let policy = POLICY.replace(
+    let policy = patient().replace("answer_within = \"20s\"", "answer_within = \"600s\"").replace(
         "  [[desk.queue]]\n  name = \"support\"\n",
         "  [[desk.queue]]\n  name = \"support\"\n  answer_within = \"1ms\"\n  answer_percent = 90\n",
     );
-    assert_ne!(policy, POLICY);
     let node = Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await;
     let browser = Browser::start(1920, 1080, AWAKE).await;
     browser.go(&format!("{}/wall/?lang=en#token={}", node.base(), node.admin())).await;
@@ -27,15 +25,16 @@ async fn the_wall_counts_what_happened() {
     browser.until(&format!("{} === '0'", figure("served"))).await;
     assert_eq!(browser.ask(&figure("level")).await, "–", "nobody has left: there is no level");
     // Two who are served, and one who leaves.
+    let began = Instant::now();
     waits(&node).await;
     waits(&node).await;
     let leaver = waits(&node).await;
     browser.until(&format!("{} === '3'", figure("waiting"))).await;
-    browser.until(&format!("/^0:0\\d$/.test({})", figure("oldest"))).await;
+    assert_is_no_longer(&browser.ask(&figure("oldest")).await, began);
     let left = post(&node, &leaver, "leave", &json!({"client_msg_id": "l"})).await;
     assert_eq!(left.0, 200, "{}", left.1);
     browser.until(&format!("{} === '1' && {} === '0%'", figure("abandoned"), figure("level"))).await;
-    assert_eq!(browser.ask(&format!("{}.slice(3)", cells("sales"))).await, json!(["0% · 0/1", "80/20", "0", "1"]));
+    assert_eq!(browser.ask(&format!("{}.slice(3)", cells("sales"))).await, json!(["0% · 0/1", "80/600", "0", "1"]));
 
     let mut sales = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     sales.ready().await.expect("ready");
@@ -60,7 +59,7 @@ async fn the_wall_counts_what_happened() {
     browser.until("document.querySelector('[data-agents=ready]').textContent === '1'").await;
     browser.until(&format!("{} === '3'", figure("served"))).await;
     // Offered 3 to sales (one left), 2 of them in time; support's one was late by its own target.
-    browser.until(&format!("{}.slice(3).join() === '67% · 2/3,80/20,2,1'", cells("sales"))).await;
+    browser.until(&format!("{}.slice(3).join() === '67% · 2/3,80/600,2,1'", cells("sales"))).await;
     browser.until(&format!("{}.slice(3).join() === '0% · 0/1,90/0.001,1,0'", cells("support"))).await;
     browser.until(&format!("{} === '50%'", figure("level"))).await;
     browser.until("document.querySelector('[data-code=sold]')?.textContent === '2'").await;

@@ -7,7 +7,7 @@
 use serde_json::json;
 use support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, chat, desk, nightly, picture, pictures, shown, told, write};
 use tidegate_browser::{Browser, Cutter, Node, Way};
-use tidegate_channels::client::{DeskClient, DeskEvent};
+use tidegate_channels::client::DeskClient;
 
 mod floor;
 mod past;
@@ -231,7 +231,7 @@ async fn composing_never_triggers_a_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_offer_expires_on_the_nodes_clock() {
-    let node = Node::start().await;
+    let node = Node::demonstration().await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     let customer = browser.window().await;
     chat(&browser, node.base()).await;
@@ -298,8 +298,9 @@ async fn strangers_text_is_text() {
     let paste = "const field = document.getElementById('field'); const clip = new DataTransfer(); clip.setData('text/plain', '潮'.repeat(3500000));
         field.focus(); field.dispatchEvent(new ClipboardEvent('paste', { clipboardData: clip, bubbles: true, cancelable: true }));
         return new TextEncoder().encode(field.value).length";
+    let said = browser.watch("document.querySelector('.note')").await;
     assert_eq!(browser.run(paste, vec![]).await, 4095);
-    browser.until("document.querySelector('.note')").await;
+    browser.until(said).await;
     browser.keys("#field", ENTER).await;
     browser.until("document.querySelectorAll('[data-n][data-kind=customer]').length === 6").await;
     browser.end().await;
@@ -307,7 +308,7 @@ async fn strangers_text_is_text() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_ask_nobody_else() {
-    let node = Node::start().await;
+    let node = Node::demonstration().await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     for path in ["/", "/chat/?lang=zh", "/desk/?lang=zh", "/wall/?lang=zh"] {
         browser.go(&format!("{}{path}", node.base())).await;
@@ -362,6 +363,8 @@ async fn written_offline_is_sent_once_and_in_order() {
     chat(&browser, way.base()).await;
     write(&browser, "one").await;
     browser.until("document.querySelectorAll('[data-n][data-kind=customer]').length === 1").await;
+    // The other language is fetched ahead, and is spoken below.
+    browser.until("performance.getEntriesByType('resource').some((one) => one.name.includes('/zh/'))").await;
     way.set(Way::Shut);
     way.cut();
     browser.until("document.querySelector('main')?.dataset.link === 'reconnecting'").await;
@@ -433,20 +436,16 @@ async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_perso
         ("shop.zh.toml", include_str!("../../../examples/faq/shop.zh.toml")),
     ];
     let node = Node::with("127.0.0.1:0", &config, include_str!("../../../examples/ai/policy.toml"), &faqs).await;
-    let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
-    agent.ready().await.expect("ready");
     let browser = Browser::start(390, 844, AWAKE).await;
     chat(&browser, node.base()).await;
     write(&browser, "How do I track my order?").await;
     browser.until("[...document.querySelectorAll('ol [data-kind=agent]')].some((one) => one.textContent.includes('Track'))").await;
+    // It comes with the inbox's facts, which name the elders' class too.
+    browser.until("document.querySelector('.attach input')").await;
+    let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
+    agent.ready().await.expect("ready");
     browser.press("#elder").await;
-    loop {
-        match agent.next_event().await.expect("an event") {
-            DeskEvent::Offered(offer) => drop(agent.accept(&offer.offer).await),
-            DeskEvent::Assigned(_) => break,
-            _ => {}
-        }
-    }
+    talk::takes(&mut agent).await;
     // The button that asks for a person is gone: one is there.
     browser.until("document.querySelector('main').dataset.stage === 'serving' && !document.querySelector('.human')").await;
     browser.end().await;

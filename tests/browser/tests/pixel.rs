@@ -6,11 +6,11 @@
 //! about time: the figures are printed, and stand in docs/FIGURES.md. `TIDEGATE_NIGHTLY=1`: 1,000 agents and 10,000 waiting.
 
 use crate::support::{ALT, AWAKE, LIVE, desk, nightly};
-use crate::talk::{POLICY, begin, post, waits};
+use crate::talk::{begin, post, waits};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_browser::{Browser, Node};
+use tidegate_browser::{Browser, Node, patient};
 use tidegate_channels::client::{DeskClient, DeskEvent};
 use tokio::time::{Instant, sleep_until};
 
@@ -129,7 +129,7 @@ async fn a_state_change_is_drawn_on_a_full_floor() {
             "  [[tenant.agent]]\n  seat = {seat}\n  name = \"Agent {seat}\"\n  skills = {{ sales = 8 }}\n  units = {units}\n"
         );
     }
-    let node = Arc::new(Node::with("127.0.0.1:0", &config, POLICY, &[]).await);
+    let node = Arc::new(Node::with("127.0.0.1:0", &config, &patient(), &[]).await);
     let at_desk = Browser::start(1280, 860, AWAKE).await;
     let customer = waits(&node).await;
     desk(&at_desk, node.base(), node.agent(0)).await;

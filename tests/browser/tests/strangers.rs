@@ -3,8 +3,9 @@
 //!
 //! What strangers wrote is read back from both pages and must be text, whole and visible as what it is.
 
-use crate::support::{AWAKE, LIVE, chat, desk, picture, pictures, shown, write};
+use crate::support::{AWAKE, LIVE, assert_is_no_longer, chat, desk, picture, pictures, shown, write};
 use serde_json::json;
+use std::time::Instant;
 use tidegate_browser::{Browser, Cutter, Node};
 use tidegate_channels::client::http::send;
 
@@ -62,6 +63,7 @@ async fn file_names_are_text_and_say_what_they_hide() {
     chat(&browser, node.base()).await;
     write(&browser, "hello").await;
     browser.until("document.querySelector('[data-n][data-kind=customer]')").await;
+    browser.until("document.querySelector('.attach input')").await;
     // Names that no disk holds: as a page would give them, by the same act.
     let attach = "const [input] = document.querySelectorAll('.attach input'); const list = new DataTransfer();
         list.items.add(new File(['x'], arguments[0], { type: 'text/plain' })); input.files = list.files;
@@ -107,6 +109,8 @@ async fn file_names_are_text_and_say_what_they_hide() {
     browser.end().await;
 }
 
+/// The time by a clock that `CLOCK` leaves alone.
+const REAL_MS: &str = "(performance.timeOrigin + performance.now())";
 /// What whoever asks the computer's clock is told from then on: an hour off.
 const CLOCK: &str = "const real = Date; globalThis.Date = class extends real { constructor(...a) { a.length ? super(...a) : super(real.now() + arguments_shift); }
     static now() { return real.now() + arguments_shift; } };";
@@ -122,17 +126,23 @@ async fn a_clock_wrong_by_an_hour_changes_nothing_on_any_page() {
         browser.until(LIVE).await;
         browser.run(&clock, vec![]).await;
         let customer = browser.window().await;
+        let (began, began_ms) = (Instant::now(), browser.ask(REAL_MS).await);
         write(&browser, "hello").await;
         // The standing and the times are the node's, and the connection goes on.
         browser.until("document.querySelector('.standing')").await;
         browser.keys("#field", "x").await;
-        let node_time = "document.querySelector('li.own time').textContent";
-        let own = "new Intl.DateTimeFormat('zh-CN', { hour: '2-digit', minute: '2-digit' }).format(performance.timeOrigin + performance.now())";
-        let before = browser.ask(own).await;
-        let shown_time = browser.ask(node_time).await;
-        assert!(shown_time == before || shown_time == browser.ask(own).await, "{shown_time} is not the node's {before}");
+        let shown_time = browser.until("document.querySelector('li.own[data-n] time')?.textContent").await;
+        let minutes = format!(
+            "const minutes = [], format = new Intl.DateTimeFormat('zh-CN', {{ hour: '2-digit', minute: '2-digit' }});
+             for (let at = arguments[0] - 1000; at < {REAL_MS} + 1000; at += 1000) minutes.push(format.format(at));
+             return minutes"
+        );
+        let since = browser.run(&minutes, vec![began_ms]).await;
+        assert!(since.as_array().is_some_and(|since| since.contains(&shown_time)), "{shown_time} is not the node's {since}");
+        // It is back within a tenth of a second: sooner than a slow driver looks.
+        let was_cut = browser.watch("document.querySelector('main').dataset.link !== 'live'").await;
         way.cut();
-        browser.until("document.querySelector('main').dataset.link !== 'live'").await;
+        browser.until(was_cut).await;
         browser.until(LIVE).await;
 
         browser.another(true).await;
@@ -143,10 +153,8 @@ async fn a_clock_wrong_by_an_hour_changes_nothing_on_any_page() {
         browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
         // The customer before may still be wrapped up, in a row and with words of his own.
         let served = "document.querySelector('.row .when:not([data-wrap=true])')";
-        browser.until(served).await;
-        // Nobody has waited for an hour.
-        let waited = browser.ask(&format!("{served}.textContent")).await;
-        assert!(waited.as_str().is_some_and(|waited| waited.starts_with("0:")), "{waited}");
+        // Nobody has waited for an hour. The row is drawn before its words have come.
+        assert_is_no_longer(&browser.until(&format!("{served}?.textContent")).await, began);
         assert_eq!(browser.ask(&format!("{served}.closest('.row').dataset.risk")).await, "calm");
         browser.switch(&customer).await;
         browser.keys("#field", "y").await;
@@ -155,7 +163,8 @@ async fn a_clock_wrong_by_an_hour_changes_nothing_on_any_page() {
         browser.until(LIVE).await;
         browser.run(&clock, vec![]).await;
         browser.until("performance.now() - (window.since ??= performance.now()) > 1200").await;
-        assert_eq!(browser.ask(LIVE).await, true, "its news are as old as they are");
+        // Its news are as old as they are: by that clock they would be stale for ever.
+        browser.until(LIVE).await;
         browser.switch(&customer).await;
         browser.press("#leave").await;
         browser.press(".sure button").await;

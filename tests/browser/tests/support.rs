@@ -4,6 +4,7 @@
 
 use serde_json::{Value, json};
 use std::path::PathBuf;
+use std::time::Instant;
 use tidegate_browser::{Browser, Node};
 
 pub const LIVE: &str = "document.querySelector('main')?.dataset.link === 'live'";
@@ -49,6 +50,17 @@ pub async fn told(node: &Node, conversation: &str) -> Vec<(u64, String, String)>
     let rows = page["items"].as_array().expect("items").iter();
     let row = |row: &Value| Some((row["n"].as_u64()?, kind(row)?.to_owned(), row["text"].as_str()?.to_owned()));
     rows.filter_map(row).collect()
+}
+
+/// A text begins with minutes and seconds, no more of them than have passed.
+#[track_caller]
+pub fn assert_is_no_longer(shown: &Value, since: Instant) {
+    let seconds = |text: &str| {
+        let (minutes, rest) = text.split_once(':')?;
+        Some(60 * minutes.parse::<u64>().ok()? + rest.get(..2)?.parse::<u64>().ok()?).filter(|_| !rest.contains(':'))
+    };
+    let passed = since.elapsed().as_secs();
+    assert!(shown.as_str().and_then(seconds).is_some_and(|shown| shown <= passed + 1), "{shown} after {passed} s");
 }
 
 /// Words of controls and headings that do not fit where they stand, and a page that is wider than its window.

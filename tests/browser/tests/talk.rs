@@ -6,13 +6,11 @@
 use crate::support::{ALT, AWAKE, ENTER, ESCAPE, LIVE, chat, desk, picture, pictures, write};
 use serde_json::{Value, json};
 use std::process::Stdio;
-use tidegate_browser::{Browser, Cutter, Node, Way};
+use tidegate_browser::{Browser, CONFIG, Cutter, Node, PATIENCE, Way, patient};
 use tidegate_channels::client::http::send;
 use tidegate_channels::client::{DeskClient, DeskEvent, NewVisitor, WebClient, open_session};
 use tokio::io::{AsyncBufReadExt, BufReader};
 
-pub const POLICY: &str = include_str!("../../../examples/serve/policy.toml");
-const CONFIG: &str = include_str!("../../../examples/serve/tidegate.toml");
 /// What the page says of the standing, without the isolates that stand around numbers.
 const STANDING: &str = "(document.querySelector('.standing')?.innerText ?? '').replace(/[\\u2068\\u2069]/g, '')";
 
@@ -45,14 +43,18 @@ pub async fn serves(agent: &mut DeskClient, code: &str) {
 
 /// The next contact, taken and ended: the claim is in its wrap-up.
 pub async fn ends(agent: &mut DeskClient) -> String {
+    let claim = takes(agent).await;
+    agent.end(&claim).await.expect("ended");
+    claim
+}
+
+/// The next contact, taken: its claim.
+pub async fn takes(agent: &mut DeskClient) -> String {
     loop {
-        match agent.next_event().await.expect("an event") {
+        match tokio::time::timeout(PATIENCE, agent.next_event()).await.expect("an offer").expect("an event") {
             // One that was withdrawn meanwhile is offered again.
             DeskEvent::Offered(offer) => drop(agent.accept(&offer.offer).await),
-            DeskEvent::Assigned(claim) => {
-                agent.end(&claim.claim).await.expect("ended");
-                return claim.claim;
-            }
+            DeskEvent::Assigned(claim) => return claim.claim,
             _ => {}
         }
     }
@@ -61,12 +63,12 @@ pub async fn ends(agent: &mut DeskClient) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_known() {
     let node = Node::start().await;
+    let browser = Browser::start(1280, 860, AWAKE).await;
+    chat(&browser, node.base()).await;
     let mut before = Vec::new();
     for _ in 0..11 {
         before.push(waits(&node).await);
     }
-    let browser = Browser::start(1280, 860, AWAKE).await;
-    chat(&browser, node.base()).await;
     browser.press(".human").await;
     browser.until(&format!("{STANDING}.startsWith('You are number 12 of 12 in the queue')")).await;
     let said = browser.ask(STANDING).await;
@@ -150,17 +152,19 @@ async fn typing_is_seen_on_the_other_side_and_ends_with_what_was_written() {
         let way = Cutter::before(node.address()).await;
         way.set(if slow_path { Way::NoSockets } else { Way::Open });
         let (customer, agent) = served(&browser, &node, way.base()).await;
+        let customer_types = browser.watch("document.querySelector('.log .typing')").await;
         browser.switch(&customer).await;
         browser.until("document.querySelector('main').dataset.stage === 'serving'").await;
+        let agent_types = browser.watch("document.querySelector('ol .typing')").await;
         browser.keys("#field", "w").await;
         browser.switch(&agent).await;
-        browser.until("document.querySelector('.log .typing')").await;
+        browser.until(customer_types).await;
         if !slow_path {
             pictures(&browser, "desk-typing").await;
         }
         browser.keys("#field", "I").await;
         browser.switch(&customer).await;
-        browser.until("document.querySelector('ol .typing')").await;
+        browser.until(agent_types).await;
         if !slow_path {
             pictures(&browser, "chat-typing").await;
         }
@@ -231,6 +235,7 @@ async fn a_desk_offers_the_choices_of_its_policy() {
     browser.until("document.querySelector('.sheet[data-open=transfer]')").await;
     assert_eq!(browser.ask(choices).await, json!(["Sales", "Support"]));
     browser.keys("body", ESCAPE).await;
+    browser.until("!document.querySelector('.sheet')").await;
     browser.press("#language").await;
     browser.until("document.documentElement.lang === 'zh-CN'").await;
     browser.keys("body", &format!("{ALT}t")).await;
@@ -299,20 +304,24 @@ async fn files_go_both_ways_byte_for_byte() {
     pictures(&browser, "chat-file").await;
     // What the node does not take is said in words, and nothing is written.
     let html = node.file("page.html", b"<script>window.hacked = 1</script>");
-    browser.keys(".attach input", &html).await;
-    browser.until("document.querySelector('.note')?.textContent.includes('page.html')").await;
+    let refuses = async |file: &str, words: &str| {
+        let said = browser.watch(words).await;
+        browser.keys(".attach input", file).await;
+        browser.until(said).await;
+    };
+    refuses(&html, "document.querySelector('.note')?.textContent.includes('page.html')").await;
     let lie = node.file("lie.png", b"<html><script>window.hacked = 1</script></html>");
-    browser.keys(".attach input", &lie).await;
-    browser.until("document.querySelector('.note')?.textContent.includes('lie.png')").await;
+    refuses(&lie, "document.querySelector('.note')?.textContent.includes('lie.png')").await;
     let big = node.file("big.txt", &vec![b'a'; (10 << 20) + 1]);
-    browser.keys(".attach input", &big).await;
-    browser.until("document.querySelector('.note')?.textContent.replace(/[\\u2068\\u2069]/g, '') === 'big.txt is too big: at most 10.0 MiB.'").await;
+    refuses(
+        &big,
+        "document.querySelector('.note')?.textContent.replace(/[\\u2068\\u2069]/g, '') === 'big.txt is too big: at most 10.0 MiB.'",
+    )
+    .await;
     assert_eq!(browser.ask("document.querySelectorAll('li .file').length").await, 2);
     browser.switch(&agent).await;
-    browser.keys(".attach input", &big).await;
-    browser.until("document.querySelector('.toasts').textContent.includes('too big')").await;
-    browser.keys(".attach input", &lie).await;
-    browser.until("document.querySelector('.toasts').textContent.includes('lie.png')").await;
+    refuses(&big, "document.querySelector('.toasts').textContent.includes('too big')").await;
+    refuses(&lie, "document.querySelector('.toasts').textContent.includes('lie.png')").await;
     for window in [&agent, &customer] {
         browser.switch(window).await;
         assert_eq!(browser.ask("window.hacked === undefined && document.querySelectorAll('li img').length === 0").await, true);
@@ -327,7 +336,7 @@ async fn files_go_both_ways_byte_for_byte() {
 async fn where_the_inbox_says_so_the_human_button_is_first_for_everybody() {
     let config = CONFIG.replace("# human_first = false", "human_first = true");
     assert_ne!(config, CONFIG);
-    let node = Node::with("127.0.0.1:0", &config, POLICY, &[]).await;
+    let node = Node::with("127.0.0.1:0", &config, &patient(), &[]).await;
     let browser = Browser::start(390, 844, AWAKE).await;
     for (elder, lang) in [(0, "en"), (1, "zh")] {
         let way = Cutter::before(node.address()).await;
@@ -372,7 +381,8 @@ async fn an_agent_signs_in_at_a_real_provider() {
     );
     let config = CONFIG.replacen("name = \"Lin\"", "name = \"Lin\"\n  login = \"lin@shop.example\"", 1);
     let config = config.replacen("[[tenant]]\n", &format!("{oidc}[[tenant]]\n"), 1);
-    let node = Node::with(&format!("127.0.0.1:{port}"), &config, POLICY, &[("oidc.secret", "the-node-at-its-provider\n")]).await;
+    let node =
+        Node::with(&format!("127.0.0.1:{port}"), &config, &patient(), &[("oidc.secret", "the-node-at-its-provider\n")]).await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     browser.go(&format!("{}/desk/?lang=en", node.base())).await;
     browser.until("document.querySelector('#oidc')").await;
