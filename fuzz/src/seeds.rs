@@ -422,7 +422,7 @@ fn entries() -> Vec<(String, Vec<u8>)> {
         ("begin-bot", inbound(InboundAct::Begin { with: FirstOwner::Bot, request })),
         ("request-agent", inbound(InboundAct::RequestAgent { request })),
         ("message", inbound(InboundAct::Message { body: "你好, is anyone there?".as_bytes() })),
-        ("file", inbound(InboundAct::File { file })),
+        ("file", inbound(InboundAct::File { file, late_s: 0 })),
         ("address", inbound(InboundAct::Address { address: b"oia2TjjewbmiOUlr6X-1crbLOvLw" })),
         ("prove", inbound(InboundAct::Prove { identity: IdentityId(11), by: Evidence::Phone, witness: Witness::Platform })),
         ("late-message", inbound(InboundAct::LateMessage { by: Millis(9_000), body: b"first" })),

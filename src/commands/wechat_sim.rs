@@ -58,6 +58,9 @@ pub struct WechatSim {
     /// Of a hundred so many are overtaken by later ones.
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub reorder: u8,
+    /// A push that was refused at once is tried again so long after the try before.
+    #[arg(long, value_name = "MS", default_value_t = 200, value_parser = clap::value_parser!(u64).range(0..=60_000))]
+    pub tries_apart_ms: u64,
     /// Seed of what goes wrong.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
@@ -130,6 +133,7 @@ pub fn run(args: &WechatSim, lang: Lang) -> Result<(), Failure> {
         open_kfid: args.open_kfid.clone(),
         duplicates: args.duplicates,
         reorder: args.reorder,
+        tries_apart: std::time::Duration::from_millis(args.tries_apart_ms),
         seed: args.seed,
     };
     runtime()?.block_on(serve(args, Standin::new(config, system_clock()), steps, lang))

@@ -571,6 +571,8 @@ pub struct WeCom {
     pub callback_keys_file: PathBuf,
     /// First words to who opens the chat and has not been greeted for two days.
     pub welcome: Option<String>,
+    /// Last words to a customer whose session an agent ends in WeCom itself.
+    pub farewell: Option<String>,
     /// How often messages are fetched without the platform's bell, in seconds: what a lost bell costs at most.
     #[serde(default = "poll_s")]
     #[schemars(range(min = 10, max = 3600))]

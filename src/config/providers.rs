@@ -221,6 +221,7 @@ fn kefu(tenant: &Tenant, one: &WeCom, place: &Place<'_>, faults: &mut Faults<'_>
         answers: Allowance { messages: one.answers, within_s: u64::from(one.answer_hours) * 3_600 },
         rate: Rate { per_second: one.per_second, burst: one.per_second },
         welcome: one.welcome.clone(),
+        farewell: one.farewell.clone(),
         poll: Duration::from_secs(one.poll_s),
         union_ids: one.union_ids,
         api,

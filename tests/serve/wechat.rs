@@ -4,6 +4,7 @@
 //! by the platform's API, as they do there. The node is killed at the moments that matter.
 
 use crate::disk::Strace;
+use crate::erased::{SAID, assert_nothing_plain};
 use crate::node::{Node, PATIENCE, Serve};
 use crate::talk::{soon, take};
 use serde_json::{Value, json};
@@ -145,6 +146,34 @@ async fn one_command_and_a_customer_in_wechat_is_answered() {
     assert_eq!(status.code(), Some(0), "{said}");
 }
 
+/// The desk is told what is left to say; and neither words, nor a picture, nor who he is at WeChat lie on the disk as they came.
+#[tokio::test]
+async fn an_offer_names_the_answers_left_and_no_file_names_the_customer() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let platform = Platform::start(&[]);
+    configured(dir.path(), &platform);
+    let node = node(dir.path(), "127.0.0.1:0");
+    introduced(&platform, &node).await;
+    let who = SAID[2].trim_end_matches(".txt");
+    assert!(platform.say(who, SAID[0]).await);
+    assert!(platform.sends(who, [b"\x89PNG\r\n\x1a\n", SAID[3].as_bytes()].concat()).await);
+    let mut desk = node.desk("Lin").await;
+    let offer = loop {
+        if let DeskEvent::Offered(offer) = soon("an offer", desk.next_event()).await {
+            break offer;
+        }
+    };
+    assert_eq!(offer.replies_left, Some(5));
+    soon("accept", desk.accept(&offer.offer)).await;
+    let claim = take(&mut desk).await.claim;
+    soon("the answer", desk.send_text(&claim, SAID[1])).await;
+    platform.shows(who, SAID[1]).await;
+    let page = node.get(&format!("/v1/tenants/1/conversations/{}/messages?as_written=true", offer.conversation)).json();
+    assert!(page["items"].as_array().expect("items").iter().any(|item| item["file"]["media_type"] == "image/png"), "{page}");
+    node.kill();
+    assert_nothing_plain(&dir.path().join("data"));
+}
+
 /// The customer was acknowledged and nobody has answered yet: the next life of the node knows him, and by what he is reached.
 #[tokio::test]
 async fn a_kill_between_the_commit_and_the_answer_loses_nothing() {
@@ -208,12 +237,14 @@ async fn pushes_over_kills_are_in_the_log_once() {
     let nightly = std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1");
     let (rounds, each) = if nightly { (20, 5_000) } else { (3, 60) };
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let platform = Platform::start(&["--duplicates", "5", "--reorder", "1", "--seed", "618"]);
+    // At night the tries are five seconds apart, as the platform's are: a node is back before the last one.
+    let apart = if nightly { "5000" } else { "200" };
+    let platform = Platform::start(&["--duplicates", "5", "--reorder", "1", "--seed", "618", "--tries-apart-ms", apart]);
     configured(dir.path(), &platform);
     let mut running = node(dir.path(), "127.0.0.1:0");
     introduced(&platform, &running).await;
     let address = running.address();
-    let mut acknowledged = Vec::new();
+    let (mut acknowledged, mut turns) = (Vec::new(), Vec::new());
     for round in 0..rounds {
         let say = async |n: u32| {
             let text = format!("{round}.{n}");
@@ -229,12 +260,22 @@ async fn pushes_over_kills_are_in_the_log_once() {
             running.kill();
             node(dir.path(), &address)
         };
-        let (said, restarted) = tokio::join!(all, killed);
+        // One customer says the next thing when the last one was acknowledged: the log must have them so.
+        let in_turn = async {
+            for _ in 0..each / 20 {
+                let text = format!("in turn {}", turns.len());
+                turns.push((platform.say("c7", &text).await, text));
+            }
+        };
+        let (said, restarted, ()) = tokio::join!(all, killed, in_turn);
         running = restarted;
         acknowledged.extend(said.into_iter().filter_map(|(taken, text)| taken.then_some(text)));
     }
     assert!(acknowledged.len() as u32 > rounds * each / 3, "{}", acknowledged.len());
-    let mut logged = logged(7, |path| running.get(path).json());
+    let mut logged = logged(8, |path| running.get(path).json());
+    let turns: Vec<&String> = turns.iter().filter_map(|(taken, text)| taken.then_some(text)).collect();
+    assert!(!turns.is_empty());
+    assert_eq!(logged.iter().filter(|text| turns.contains(text)).collect::<Vec<_>>(), turns, "in the order of arrival");
     let count = logged.len();
     logged.sort();
     logged.dedup();

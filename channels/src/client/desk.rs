@@ -49,6 +49,8 @@ pub struct OfferSeen {
     pub waited_ms: u64,
     /// It was offered or assigned before.
     pub returned: bool,
+    /// Answers that the customer's provider still takes, where it counts them.
+    pub replies_left: Option<u64>,
 }
 
 /// A claim as the desk sees it.
@@ -516,6 +518,7 @@ fn offer(frame: &Value) -> OfferSeen {
         customer: text(frame, "customer"),
         waited_ms: number(frame, "waited_ms"),
         returned: frame["returned"] == true,
+        replies_left: frame["replies"]["left"].as_u64(),
     }
 }
 

@@ -23,7 +23,6 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
-use tidegate_model::file::FileRef;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Egress, FileFacts, PortError, Watch};
@@ -285,13 +284,15 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
     if provider.tells_union_ids() && event.said.is_there() {
         identify(shared, provider, &event).await;
     }
+    // The log has words and files as they came; whoever shows them knows by this where they belong.
+    let late_s = if event.at_s == 0 { 0 } else { provider.peers().overtaken_s(event.conversation, event.at_s) };
     let done = match &event.said {
         Said::Media { key, instead } => {
             let copied = timeout(COPY_TIME, provider.copy(event.conversation, key)).await;
             match copied.unwrap_or(Err(CopyError::Later { why: String::new() })) {
-                Ok(copied) => commit_file(&shared.ports, account, &event, event.event, &copied, until).await,
+                Ok(copied) => commit_file(&shared.ports, account, &event, event.event, &copied, late_s, until).await,
                 Err(error) => {
-                    let done = commit(&shared.ports, account, &event, instead, Millis(0), until).await;
+                    let done = commit(&shared.ports, account, &event, instead, late_s, until).await;
                     if done && matches!(error, CopyError::Later { .. }) {
                         copy_late(shared, provider, &event, key.clone());
                     }
@@ -299,12 +300,7 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
                 }
             }
         }
-        Said::Text(text) => {
-            let overtaken_s = if event.at_s == 0 { 0 } else { provider.peers().overtaken_s(event.conversation, event.at_s) };
-            // The log has words as they came; whoever shows them knows by this where they belong.
-            let late = Millis(overtaken_s.saturating_mul(1_000));
-            commit(&shared.ports, account, &event, text, late, until).await
-        }
+        Said::Text(text) => commit(&shared.ports, account, &event, text, late_s, until).await,
         Said::Leave => submit(&shared.ports, account, &event, event.event, InboundAct::Leave, until).await,
         Said::Undelivered { n, why } => {
             submit(&shared.ports, account, &event, event.event, InboundAct::Undelivered { n: *n, why: *why }, until).await
@@ -389,7 +385,8 @@ impl Egress for Typist {
     }
 }
 
-async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, late: Millis, until: Instant) -> bool {
+async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, late_s: u64, until: Instant) -> bool {
+    let late = Millis(late_s.saturating_mul(1_000));
     for (step, body) in (0_u32..).zip(bodies(text)) {
         let body = body.as_bytes();
         let is_late = step == 0 && late > Millis(0);
@@ -401,9 +398,17 @@ async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, lat
     true
 }
 
-async fn commit_file(ports: &Ports, account: &Account, event: &Event, id: EventId, file: &FileFacts, until: Instant) -> bool {
-    let file: FileRef<'_> = file.as_ref();
-    submit(ports, account, event, id, InboundAct::File { file }, until).await
+async fn commit_file(
+    ports: &Ports,
+    account: &Account,
+    event: &Event,
+    id: EventId,
+    file: &FileFacts,
+    late_s: u64,
+    until: Instant,
+) -> bool {
+    let act = InboundAct::File { file: file.as_ref(), late_s: u16::try_from(late_s).unwrap_or(u16::MAX) };
+    submit(ports, account, event, id, act, until).await
 }
 
 async fn submit(ports: &Ports, account: &Account, event: &Event, id: EventId, act: InboundAct<'_>, until: Instant) -> bool {
@@ -446,7 +451,7 @@ fn copy_late(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: &Event, 
                     Ok(Ok(copied)) => {
                         let id = following(event.event, FILE_STEP);
                         let until = Instant::now() + Duration::from_secs(60);
-                        return commit_file(&shared.ports, provider.account(), &event, id, &copied, until).await;
+                        return commit_file(&shared.ports, provider.account(), &event, id, &copied, 0, until).await;
                     }
                     Err(_) | Ok(Err(CopyError::Later { .. })) => {}
                     Ok(Err(_)) => return false,

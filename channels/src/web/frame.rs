@@ -113,7 +113,7 @@ impl Submission {
                 CustomerAct::Begin { with, request } => InboundAct::Begin { with: *with, request: *request },
                 CustomerAct::RequestAgent { request } => InboundAct::RequestAgent { request: *request },
                 CustomerAct::Message { text } => InboundAct::Message { body: text.as_bytes() },
-                CustomerAct::File { .. } => InboundAct::File { file: found.as_ref() },
+                CustomerAct::File { .. } => InboundAct::File { file: found.as_ref(), late_s: 0 },
                 CustomerAct::Leave => InboundAct::Leave,
                 CustomerAct::CallBack { after } => InboundAct::CallBack { after: *after },
                 CustomerAct::Answer { contact, word } => InboundAct::Answer { contact: *contact, word: *word },

@@ -50,6 +50,14 @@ pub const BAD_DOORBELL: i64 = 95007;
 mod tests {
     use super::*;
 
+    #[test]
+    fn codes_of_wecoms_customer_service() {
+        use Undelivered::{Account, Refused, Spent, TooLate};
+        let never = [(95000, Account), (95001, Spent), (95002, TooLate), (95004, Account), (95012, Account), (95999, Refused)];
+        never.iter().for_each(|(code, why)| assert_eq!(meaning(*code), Meaning::Never(*why), "{code}"));
+        assert_eq!([95013, 95016, 95018].map(meaning), [Meaning::State; 3]);
+    }
+
     /// Source: the names that WxJava's `WxMpErrorMsgEnum` gives to the platform's codes.
     #[test]
     fn codes_mean_what_another_client_takes_them_for() {

@@ -55,6 +55,44 @@ pub struct Signed {
     machine: Machine,
 }
 
+impl Signed {
+    /// What proves a message.
+    fn headers(&self, id: u32, body: &str) -> [(String, String); 3] {
+        let (id, now) = (format!("msg-{id}"), NOW_S.to_string());
+        let mut headers = HeaderMap::new();
+        headers.insert("webhook-id", id.parse().expect("a value"));
+        headers.insert("webhook-timestamp", now.parse().expect("a value"));
+        let request = Request { method: "POST", query: "", headers: &headers, body: body.as_bytes(), now_s: NOW_S };
+        let Some((Spot::Header(name), signature)) = self.machine.sign(&request) else { panic!("signed in a header") };
+        [("webhook-id".into(), id), ("webhook-timestamp".into(), now), (name.to_string(), signature)]
+    }
+}
+
+/// The signature covers the body and not its pieces, and the limit holds without an announced length.
+#[tokio::test]
+async fn a_body_in_chunks_is_one_body() {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    let port = Reference::new();
+    let signed = Signed::open(&port).await;
+    let limit = KitAccount::new(config(builtin("signed").expect("a profile"), "http://127.0.0.1:9"), ports(&port)).body_bytes_max();
+    for (id, bytes, chunk, status) in [(1, 64, 7, 200), (2, limit, 4_096, 200), (3, limit + 1, 4_096, 413)] {
+        let mut body = json!({"customer": "c1", "text": format!("你好 {id}")}).to_string();
+        body += &" ".repeat(bytes - body.len());
+        let headers = signed.headers(id, &body).map(|(name, value)| format!("{name}: {value}\r\n")).concat();
+        let mut sent =
+            format!("POST /v1/callbacks/contract HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n{headers}\r\n").into_bytes();
+        for part in body.as_bytes().chunks(chunk).chain([&[][..]]) {
+            sent.extend([format!("{:x}\r\n", part.len()).as_bytes(), part, b"\r\n"].concat());
+        }
+        let mut socket = tokio::net::TcpStream::connect(signed.rim.address).await.expect("it listens");
+        socket.write_all(&sent).await.expect("it reads");
+        let mut answer = [0; 12];
+        socket.read_exact(&mut answer).await.expect("it answers");
+        assert_eq!(String::from_utf8_lossy(&answer), format!("HTTP/1.1 {status}"), "{bytes} bytes");
+    }
+    assert_eq!(heard(&port, "c1"), ["你好 1", "你好 2"]);
+}
+
 impl Channel for Signed {
     async fn open(port: &Reference) -> Self {
         // Nothing is sent here.
@@ -65,13 +103,8 @@ impl Channel for Signed {
 
     async fn say(&mut self, who: usize, id: u32, text: &str) -> Answer {
         let body = json!({"customer": format!("c{who}"), "text": text}).to_string();
-        let (id, now) = (format!("msg-{id}"), NOW_S.to_string());
-        let mut headers = HeaderMap::new();
-        headers.insert("webhook-id", id.parse().expect("a value"));
-        headers.insert("webhook-timestamp", now.parse().expect("a value"));
-        let request = Request { method: "POST", query: "", headers: &headers, body: body.as_bytes(), now_s: NOW_S };
-        let Some((Spot::Header(name), signature)) = self.machine.sign(&request) else { panic!("signed in a header") };
-        let headers = [("webhook-id", &*id), ("webhook-timestamp", &*now), (&*name, &*signature)];
+        let headers = self.headers(id, &body);
+        let headers = headers.each_ref().map(|(name, value)| (name.as_str(), value.as_str()));
         match post(self.rim.address, &headers, body.as_bytes()).await {
             200 => Answer::Taken,
             503 => Answer::Busy,

@@ -59,7 +59,7 @@ pub fn key() -> Key {
 }
 
 /// A platform that outlives the rims of one test: kept beside the reference router.
-pub async fn platform(kind: Kind) -> (Arc<Standin>, String) {
+pub async fn platform(kind: Kind, clock: Clock) -> (Arc<Standin>, String) {
     let config = standin::Config {
         kind,
         mode: Mode::Safe,
@@ -70,9 +70,10 @@ pub async fn platform(kind: Kind) -> (Arc<Standin>, String) {
         open_kfid: KFID.to_owned(),
         duplicates: 0,
         reorder: 0,
+        tries_apart: Duration::from_millis(200),
         seed: 1,
     };
-    let standin = Standin::new(config, clock());
+    let standin = Standin::new(config, clock);
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let base = format!("http://{}", listener.local_addr().expect("an address"));
     let routes = http::routes(Arc::clone(&standin));
@@ -157,6 +158,7 @@ pub fn kefu(api: &str) -> KefuConfig {
         answers: ANSWERS,
         rate: RATE,
         welcome: Some("您好".to_owned()),
+        farewell: Some("再见".to_owned()),
         poll: Duration::from_secs(3_600),
         union_ids: false,
         api: api.to_owned(),
@@ -239,7 +241,7 @@ impl WeCom {
 
 impl Channel for WeCom {
     async fn open(port: &Reference) -> Self {
-        let (standin, api) = port.beside.platform.get_or_init(|| platform(Kind::Kefu)).await.clone();
+        let (standin, api) = port.beside.platform.get_or_init(|| platform(Kind::Kefu, clock())).await.clone();
         let config = kefu(&api);
         let ports = ports(port);
         let rim = rim(Kefu::new(config, ports.clone(), Bells::default()), ports).await;

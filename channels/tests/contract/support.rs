@@ -365,7 +365,7 @@ impl State {
                 Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::Undelivered { n, why }, b"") }
             }
             InboundAct::Address { address } => Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::Address, address) },
-            InboundAct::File { file } => {
+            InboundAct::File { file, .. } => {
                 if self.owner(id) == Owner::None {
                     self.begin(id, FirstOwner::Queue);
                 }

@@ -85,3 +85,27 @@ fn standard_webhooks() {
         assert!(matches!(rig.receive_at(&signed, 1_614_265_330), Ok(Verdict::Taken { .. })), "{signature}");
     }
 }
+
+/// Neither publishes an example: these are by `openssl dgst`, of the texts that their documents describe.
+#[test]
+fn dingtalk_and_douyin() {
+    let at = Callback::post("{}").header("timestamp", "1760000000000");
+    let cases = [
+        (
+            rig("dingtalk", "app_secret", "this is a secret", "https://a.example"),
+            at,
+            "sign",
+            "tp1lFa6nPVpM40xu0CNFlJfD3dYD8jmaxQg9MMhuMGw=",
+        ),
+        (
+            rig("douyin", "client_secret", "douyin-secret", "https://a.example"),
+            Callback::post(r#"{"event":"other"}"#),
+            "x-douyin-signature",
+            "ce0811e76c77bd9896cd911dd6e672b9402f79f1",
+        ),
+    ];
+    for (rig, callback, header, signature) in cases {
+        assert!(rig.receive(&callback.clone().header(header, signature)).is_ok(), "{header}");
+        assert!(rig.receive(&callback.header(header, &format!("00{}", &signature[2..]))).is_err(), "{header}");
+    }
+}

@@ -6,8 +6,8 @@ use crate::support::{Reference, TENANT};
 use axum::http::{HeaderMap, Method};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::provider::{Callback, Provider, Received};
-use tidegate_channels::wechat::{Bells, Kefu};
+use tidegate_channels::provider::{Account, Callback, Provider, Received};
+use tidegate_channels::wechat::{Bells, Kefu, KefuConfig};
 use tidegate_model::port::{BoxFuture, NoteError, Notes, PushAnswer, Undelivered};
 use tidegate_model::{AccountId, TenantId};
 use tokio::sync::Semaphore;
@@ -75,6 +75,133 @@ async fn a_session_taken_over_in_wecom_leaves_the_router() {
     assert!(stand.phone("wm2").is_empty());
 }
 
+/// Nobody is told when a session lapses.
+#[tokio::test]
+async fn whoever_was_taken_over_is_heard_again_when_that_session_is_gone() {
+    let stand = Stand::kefu(|_| {}).await;
+    assert!(stand.platform.take_over("wm1").await);
+    for (after_s, text) in [(100, "仍归同事"), (172_900, "还有一件事")] {
+        stand.clocks([after_s; 2]);
+        if after_s > 172_800 {
+            stand.platform.world().end("wm1");
+        }
+        assert!(stand.platform.say("wm1", text).await);
+        stand.settles().await;
+    }
+    assert_eq!(heard(&stand.port, "wm1"), ["还有一件事"]);
+    assert_eq!(stand.answer("wm1", "请讲").await, PushAnswer::Sent);
+}
+
+#[tokio::test]
+async fn a_session_that_an_agent_takes_a_moment_before_us_is_his() {
+    let stand = Stand::kefu(|_| {}).await;
+    stand.platform.world().is_raced = true;
+    assert!(stand.platform.say("wm1", "在吗").await);
+    soon("the race", stand.platform.until(|world| !world.is_raced)).await;
+    stand.settles().await;
+    assert!(heard(&stand.port, "wm1").is_empty());
+}
+
+#[tokio::test]
+async fn first_and_last_words_go_within_twenty_seconds_or_not_at_all() {
+    let stand = Stand::kefu(|_| {}).await;
+    // The platform would still take it: only the node's own count holds it back.
+    stand.clocks([0, 20]);
+    assert!(stand.platform.act("wm1", "enter_session", "").await && stand.platform.end("wm1").await);
+    stand.settles().await;
+    stand.clocks([0, 19]);
+    assert!(stand.platform.end("wm2").await);
+    soon("the farewell", stand.platform.until(|world| !world.phone("wm2", 0).is_empty())).await;
+    assert_eq!((stand.phone("wm1"), stand.phone("wm2")), (vec![], vec!["再见".to_owned()]));
+}
+
+#[tokio::test]
+async fn clocks_that_differ_by_minutes_lose_nothing() {
+    for clocks in [[240, 0], [0, 240]] {
+        let stand = Stand::kefu(|_| {}).await;
+        stand.clocks(clocks);
+        assert!(stand.platform.say("wm1", "在吗").await);
+        stand.hears("wm1", &["在吗"]).await;
+        assert_eq!(stand.answer("wm1", "在的").await, PushAnswer::Sent, "{clocks:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_cursor_that_leads_back_is_not_followed() {
+    let stand = Stand::kefu(|config| config.poll = Duration::from_millis(20)).await;
+    let pulled_from = async || {
+        let pulls = stand.platform.world().pulls;
+        soon("two pulls", stand.platform.until(|world| world.pulls > pulls + 1)).await;
+        stand.platform.world().pulled_by["cursor"].as_str().expect("a cursor").to_owned()
+    };
+    let mut cursors = Vec::new();
+    for texts in [&["一"][..], &["一", "二"]] {
+        assert!(stand.platform.say("wm1", texts[texts.len() - 1]).await);
+        stand.hears("wm1", texts).await;
+        cursors.push(pulled_from().await);
+    }
+    let accepted = stand.port.trace().len();
+    stand.platform.world().leads_back = Some(cursors[0].clone());
+    assert_eq!([pulled_from().await, pulled_from().await], [cursors[1].clone(), cursors[1].clone()]);
+    assert_eq!(stand.port.trace().len(), accepted, "nothing came again");
+}
+
+#[tokio::test]
+async fn a_bells_token_is_used_for_ten_minutes() {
+    let stand = Stand::kefu(|config| config.poll = Duration::from_millis(20)).await;
+    assert!(stand.platform.say("wm1", "在吗").await);
+    stand.clocks([599; 2]);
+    let pulls = stand.platform.world().pulls;
+    soon("pulls by the token", stand.platform.until(|world| world.pulls > pulls + 2 && world.pulled_by["token"].is_string())).await;
+    // The platform would still take it.
+    stand.clocks([599, 600]);
+    soon("a pull without it", stand.platform.until(|world| world.pulled_by["token"].is_null())).await;
+}
+
+#[tokio::test]
+async fn files_go_both_ways() {
+    assert_eq!(Stand::kefu(|_| {}).await.returns_a_picture("wm1").await, ["[image] image/png, 18 bytes"]);
+}
+
+/// Another company's account would be given a token that is none of its own, and pull at the slow rate.
+#[tokio::test]
+async fn a_bell_rings_for_its_own_company_alone() {
+    let (ports, bells) = (ports(&Reference::new()), Bells::default());
+    let [ours, ..] = [(21, "ours"), (22, "ours"), (23, "theirs")].map(|(number, corp_id)| {
+        let usual = kefu("http://127.0.0.1:9");
+        let account = Account { account: AccountId(number), ..usual.account.clone() };
+        let config = KefuConfig { account, corp_id: corp_id.to_owned(), open_kfid: format!("wk{number}"), ..usual };
+        Kefu::new(config, ports.clone(), bells.clone())
+    });
+    for (named, expected) in [("wk23", [false; 3]), ("wk22", [false, true, false]), ("", [true, true, false])] {
+        assert!(ring(&ours, &format!("<OpenKfId>{named}</OpenKfId>")).await);
+        for (number, expected) in (21..).zip(expected) {
+            let note = ports.notes.read(TENANT, AccountId(number)).await.expect("read");
+            assert_eq!(note.is_some(), expected, "{named:?} at {number}");
+        }
+    }
+}
+
+/// A bell at an account's door; it is kept when what comes back has been awaited.
+fn ring(account: &Kefu, more: &str) -> BoxFuture<bool> {
+    let (query, body) = sealed(format!("<xml><Event>kf_msg_or_event</Event><Token>bell</Token>{more}</xml>").as_bytes(), NOW_S);
+    let (headers, body) = (HeaderMap::new(), body.as_bytes());
+    let call = Callback { method: &Method::POST, path: "/", query: &query, headers: &headers, body, now_s: NOW_S };
+    let Received::Taken { kept: Some(kept), .. } = account.receive(&call) else { panic!("a bell is kept") };
+    kept
+}
+
+impl Stand<Kefu> {
+    /// Waits until all that lies at the platform has been handed over. Customers of one page go side by side, so it takes two pages.
+    async fn settles(&self) {
+        for _ in 0..2 {
+            let before = heard(&self.port, "witness").len();
+            assert!(self.platform.say("witness", "x").await);
+            soon("a witness", self.port.until(|| heard(&self.port, "witness").len() > before)).await;
+        }
+    }
+}
+
 /// The platform took a message, and finds a minute later that nobody got it.
 #[tokio::test]
 async fn a_message_that_fails_later_is_named_to_the_agent() {
@@ -115,10 +242,7 @@ async fn a_bell_that_rings_before_the_cursor_is_read_does_not_cost_it() {
     let mut ports = ports(&Reference::new());
     ports.notes = Arc::new(notes.clone());
     let account = Kefu::new(kefu("http://127.0.0.1:9"), ports, Bells::default());
-    let (query, body) = sealed(b"<xml><Event>kf_msg_or_event</Event><Token>bell</Token></xml>", NOW_S);
-    let (headers, body) = (HeaderMap::new(), body.as_bytes());
-    let call = Callback { method: &Method::POST, path: "/", query: &query, headers: &headers, body, now_s: NOW_S };
-    let Received::Taken { kept: Some(mut kept), .. } = account.receive(&call) else { panic!("a bell is kept") };
+    let mut kept = ring(&account, "");
     let is_early = futures_util::poll!(&mut kept).is_ready();
     notes.1.add_permits(1);
     assert!(is_early || kept.await);

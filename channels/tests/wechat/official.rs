@@ -1,9 +1,12 @@
 //! An official account against the platform's rules: one token for a burst, answers counted and cut, files copied at receipt.
 
 use super::support::{Stand, sealed, soon};
-use crate::providers::NOW_S;
+use crate::providers::{ID, NOW_S, key};
+use crate::support::TENANT;
+use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{Mode, Standin};
-use tidegate_model::port::{PushAnswer, Undelivered};
+use tidegate_model::SeatId;
+use tidegate_model::port::{PushAnswer, SeatPort, Undelivered};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_token_taken_back_in_a_burst_costs_one_refresh() {
@@ -60,6 +63,46 @@ async fn files_are_copied_at_receipt_and_late_ones_follow() {
 }
 
 #[tokio::test]
+async fn files_go_both_ways() {
+    assert_eq!(Stand::official(|_| {}).await.returns_a_picture("o1").await, ["[image] image/png, 18 bytes"]);
+}
+
+#[tokio::test]
+async fn an_agents_typing_is_shown_on_the_phone() {
+    let stand = Stand::official(|_| {}).await;
+    assert!(stand.platform.say("o1", "在吗").await && stand.platform.say("o2", "在吗").await);
+    SeatPort::typing(&stand.port, TENANT, SeatId(1), stand.conversation("o1"));
+    soon("the sign", stand.platform.until(|world| world.typings("o1") == 1)).await;
+    assert_eq!(stand.platform.world().typings("o2"), 0);
+}
+
+#[tokio::test]
+async fn who_opens_a_mini_programs_chat_may_be_told_two_things_within_a_minute() {
+    let stand = Stand::official(|_| {}).await;
+    for who in ["o1", "o2"] {
+        assert!(stand.platform.act(who, "user_enter_tempsession", "").await);
+    }
+    // On the node alone: the platform would take what is refused for its time.
+    stand.clocks([0, 59]);
+    for expected in [PushAnswer::Sent, PushAnswer::Sent, PushAnswer::Refused(Undelivered::Spent)] {
+        assert_eq!(stand.answer("o1", "x").await, expected);
+    }
+    stand.clocks([0, 60]);
+    assert_eq!(stand.answer("o2", "x").await, PushAnswer::Refused(Undelivered::TooLate));
+}
+
+#[tokio::test]
+async fn two_keys_hold_while_they_are_changed() {
+    let other = |token: &str| Key::new(token, "abcdefghijklmnopqrstuvwxyz0123456789ABCDEFG", ID).expect("a good key");
+    // A new token with a new key, and a new key under the old token.
+    for new in [other("new"), other(&format!("{}-token", crate::every::SECRET))] {
+        for (keys, is_taken) in [(vec![new.clone(), key()], true), (vec![key(), new.clone()], true), (vec![new], false)] {
+            assert_eq!(Stand::official(|config| config.keys = keys).await.platform.say("o1", "在吗").await, is_taken);
+        }
+    }
+}
+
+#[tokio::test]
 async fn every_way_of_writing_a_push_is_read() {
     for (mode, json) in [(Mode::Plain, false), (Mode::Plain, true), (Mode::Compatible, false), (Mode::Safe, true)] {
         let stand = Stand::official(|config| config.safe_only = false).await;
@@ -93,4 +136,10 @@ async fn what_was_overtaken_says_by_how_much() {
     let by = |ms: u64| late.iter().filter(|said| said.contains(&format!("by: {ms}ms"))).count();
     assert_eq!((by(2_000), by(3_000)), (1, 2), "one, another one, and its repetition, which the machine knows: {late:?}");
     assert_eq!(late.len(), 3, "{late:?}");
+    // A picture is the likeliest to be overtaken.
+    stand.clocks([4; 2]);
+    assert!(stand.platform.say("o2", "看这个").await);
+    stand.clocks([1; 2]);
+    assert!(stand.platform.show("o2", "image/png", b"\x89PNG\r\n\x1a\n".to_vec()).await);
+    assert!(stand.port.trace().last().is_some_and(|said| said.contains("late_s: 3")), "{:?}", stand.port.trace().last());
 }

@@ -1,21 +1,31 @@
 //! An account with its platform, its router and its files, for tests that play all of them.
 
 use crate::blobs::Memory;
-use crate::providers::{ACCOUNT, Rim, delivery, heard, kefu, key, official, platform, ports, rim};
+use crate::providers::{ACCOUNT, NOW_S, Rim, delivery, heard, kefu, key, official, platform, ports, rim};
 use crate::support::Reference;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use tidegate_channels::auth::Clock;
 use tidegate_channels::provider::{Ports, Provider, event};
 use tidegate_channels::wechat::standin::{Kind, Standin};
 use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
-use tidegate_model::ConversationId;
-use tidegate_model::port::PushAnswer;
+use tidegate_model::output::Item;
+use tidegate_model::port::{Delivery, PushAnswer};
+use tidegate_model::{ConversationId, SeatId};
 
 pub struct Stand<P> {
     pub account: Arc<P>,
     pub platform: Arc<Standin>,
     pub port: Reference,
     pub rim: Rim,
+    /// The platform's, and the node's.
+    clocks: [Arc<AtomicU64>; 2],
+}
+
+fn read(seconds: &Arc<AtomicU64>) -> Clock {
+    let seconds = Arc::clone(seconds);
+    Arc::new(move || seconds.load(Ordering::Relaxed))
 }
 
 impl Stand<Official> {
@@ -43,13 +53,31 @@ impl Stand<Kefu> {
 impl<P: Provider> Stand<P> {
     async fn on(kind: Kind, open: impl FnOnce(&str, Ports) -> Arc<P>) -> Self {
         let port = Reference::new();
-        let (platform, api) = platform(kind).await;
-        let mut ports = ports(&port);
+        let clocks = [NOW_S; 2].map(|now_s| Arc::new(AtomicU64::new(now_s)));
+        let (platform, api) = platform(kind, read(&clocks[0])).await;
+        let mut ports = Ports { clock: read(&clocks[1]), ..ports(&port) };
         ports.blobs = Some(Arc::new(Memory::new(port.clone(), 10 << 20)));
         let account = open(&api, ports.clone());
         let rim = rim(Arc::clone(&account) as Arc<dyn Provider>, ports).await;
         platform.call_back_at(format!("http://{}/v1/callbacks/contract", rim.address));
-        Self { account, platform, port, rim }
+        Self { account, platform, port, rim, clocks }
+    }
+
+    /// Sets the platform's clock and the node's, in seconds after the beginning.
+    pub fn clocks(&self, after_s: [u64; 2]) {
+        self.clocks.iter().zip(after_s).for_each(|(clock, after_s)| clock.store(NOW_S + after_s, Ordering::Relaxed));
+    }
+
+    /// A customer sends a picture, and an agent sends the node's copy back: what the phone shows.
+    pub async fn returns_a_picture(&self, peer: &str) -> Vec<String> {
+        assert!(self.platform.show(peer, "image/png", b"\x89PNG\r\n\x1a\n and so on".to_vec()).await);
+        let files = || self.port.files(self.conversation(peer));
+        soon("the copy", self.port.until(|| !files().is_empty())).await;
+        let mut body = Vec::new();
+        files()[0].as_ref().encode(&mut body);
+        let back = Delivery { item: Item::FileFromSeat { seat: SeatId(1) }, body: body.into(), ..delivery(peer, 1, "") };
+        assert_eq!(self.account.send(back).await, PushAnswer::Sent);
+        self.phone(peer)
     }
 
     /// A POST to the callback; its status.

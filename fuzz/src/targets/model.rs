@@ -31,7 +31,7 @@ pub fn entry_codec(data: &[u8]) {
         }
         _ => {}
     }
-    if let Input::Inbound(Inbound { act: InboundAct::File { file }, .. })
+    if let Input::Inbound(Inbound { act: InboundAct::File { file, .. }, .. })
     | Input::Seat(SeatInput { act: SeatAct::SendFile { file, .. }, .. }) = &entry.input
     {
         assert!(codec::holds_body(data), "a file's entry holds what is said of it");

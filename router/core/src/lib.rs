@@ -50,4 +50,5 @@ pub use tenant::{
 ///   256 supply classes, and not only among more than 2,048, so what it looked at is counted otherwise.
 /// - 4: a contact to whose customer the provider takes no more answers is offered to nobody until he writes again.
 ///   The digest of outputs is a chain of their own digests.
-pub const SEM_VERSION: u32 = 4;
+/// - 5: a file that was overtaken on its way says by how much, as a text does.
+pub const SEM_VERSION: u32 = 5;

@@ -269,7 +269,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::RequestAgent { .. } => (kind::REQUEST_AGENT, 0),
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
-                InboundAct::File { .. } => (kind::FILE, 0),
+                InboundAct::File { late_s, .. } => (kind::FILE, late_s),
                 InboundAct::CallBack { .. } => (kind::CALL_BACK, 0),
                 InboundAct::Address { .. } => (kind::ADDRESS, 0),
                 InboundAct::Answer { word, .. } => (kind::ANSWER, u16::from(word.code())),
@@ -289,7 +289,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } => w.request(request),
                 InboundAct::Message { body } | InboundAct::Address { address: body } => w.out.extend_from_slice(body),
                 InboundAct::Leave => {}
-                InboundAct::File { file } => file.encode(w.out),
+                InboundAct::File { file, .. } => file.encode(w.out),
                 InboundAct::CallBack { after } => w.u64(after.0),
                 InboundAct::Answer { contact, .. } => w.u64(contact.0),
                 InboundAct::Undelivered { n, .. } => w.u32(*n),
@@ -560,7 +560,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         }
         kind::REQUEST_AGENT => InboundAct::RequestAgent { request: r.request()? },
         kind::MESSAGE => InboundAct::Message { body: r.rest() },
-        kind::FILE => InboundAct::File { file: r.file()? },
+        kind::FILE => InboundAct::File { file: r.file()?, late_s: small },
         kind::CALL_BACK => InboundAct::CallBack { after: Millis(r.u64()?) },
         kind::ADDRESS => InboundAct::Address { address: r.rest() },
         kind::ANSWER => {

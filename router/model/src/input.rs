@@ -87,6 +87,8 @@ pub enum InboundAct<'a> {
     File {
         /// The file, durable already; never read by a decision.
         file: FileRef<'a>,
+        /// Seconds by which it was overtaken, as in [`Self::LateMessage`]; 0 when it was not.
+        late_s: u16,
     },
     /// The waiting customer wants to be called back instead: the contact keeps its seniority.
     CallBack {

@@ -60,7 +60,7 @@ proptest! {
             1 => InboundAct::Begin { with: FirstOwner::Queue, request },
             2 => InboundAct::RequestAgent { request },
             3 => InboundAct::Message { body: &body },
-            4 => InboundAct::File { file: facts.as_ref() },
+            4 => InboundAct::File { file: facts.as_ref(), late_s: event as u16 },
             5 => InboundAct::CallBack { after: Millis(event as u64) },
             6 => InboundAct::Address { address: &body },
             7 => InboundAct::Prove {
@@ -217,7 +217,7 @@ fn the_encoding_of_files_is_what_it_was() {
         event: EventId(0x11),
         customer: CustomerId(0x22),
         known_n: 3,
-        act: InboundAct::File { file },
+        act: InboundAct::File { file, late_s: 0 },
     };
     let of_file = format!("{HASH_HEX}040302010000000009696d6167652f706e67e7a5a82e706e67");
     let hex = |input: &Input<'_>| {

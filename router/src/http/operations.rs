@@ -20,6 +20,9 @@ use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
 
+const AS_WRITTEN: &str = "In the order of the provider's clock, within the page: what was overtaken by two seconds at most stands where it was \
+                          written, without its `late`.";
+
 fn page(op: Op, after: RefOr<Schema>) -> Op {
     let op = op.query("after", after, "`next` of the page before; absent for the first.");
     op.query("max", integer(1, conversations::PAGE_MAX), "Most rows of the page.")
@@ -249,6 +252,7 @@ fn contacts() -> Vec<Op> {
             Op::get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
                 .named("messages", "readMessages", "A conversation's transcript")
                 .says("Items are numbered from 1 without a gap; `after` is a number, 0 for the beginning.")
+                .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
                 .needs(Permission::ReadTranscripts)
                 .answers::<transcripts::TranscriptPage>(200, "A page.")
                 .problems(&["unknown-conversation", "busy", "closed"]),
@@ -257,6 +261,7 @@ fn contacts() -> Vec<Op> {
         page(
             Op::get("/v1/tenants/{tenant}/conversations/{conversation}/transcript", transcripts::messages)
                 .named("messages", "readTranscript", "The same as `readMessages`")
+                .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
                 .needs(Permission::ReadTranscripts)
                 .answers::<transcripts::TranscriptPage>(200, "A page.")
                 .problems(&["unknown-conversation", "busy", "closed"]),

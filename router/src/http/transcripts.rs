@@ -15,7 +15,11 @@ use tidegate_model::ids::SeatId;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 use tidegate_model::survey::Question;
+use tidegate_model::{Millis, Timestamp};
 use utoipa::ToSchema;
+
+/// What was overtaken by no more than this goes to its place, for whoever asks so.
+const WINDOW: Millis = Millis(2_000);
 
 /// An item of a transcript.
 #[derive(Serialize, ToSchema)]
@@ -176,10 +180,11 @@ pub(super) async fn messages(
     Path((tenant, conversation)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<TranscriptPage>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadTranscripts, &tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(Permission::ReadTranscripts, &tenant, &["after", "max", "as_written"])?;
     let api = &asked.api;
     let after = query.integer("after", 0..=u64::from(u32::MAX), 0)? as u32;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
+    let is_as_written = query.switch("as_written")?;
     let id = gate::conversation(&conversation)?;
     let names = Names::read(api, tenant).await.unwrap_or_default();
     let items = match api.node().transcript(tenant, id, after, max).await {
@@ -188,8 +193,38 @@ pub(super) async fn messages(
         Err(error) => return Err(Problem::of_port(&error)),
     };
     let next = if items.len() == max { items.last().map(|item| item.n) } else { None };
-    let items = items.iter().map(|item| transcript_row(item, &names)).collect();
+    let items = if is_as_written { as_written(&items) } else { items.iter().collect() };
+    let items = items.into_iter().map(|item| transcript_row(item, &names)).collect();
     Ok(Json(TranscriptPage { conversation: id_text(id), items, next }))
+}
+
+/// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark; as `desk-order.js` does it.
+fn as_written(items: &[TranscriptItem]) -> Vec<&TranscriptItem> {
+    let is_customers = |item: &TranscriptItem| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer);
+    let (mut shown, mut behind, mut newest) = (Vec::with_capacity(items.len()), Millis(0), Timestamp(0));
+    for (at, item) in items.iter().enumerate() {
+        let mut place = shown.len();
+        if let Item::Late { by } = item.item {
+            behind = by;
+            // At a page's end it is all that says so.
+            if by <= WINDOW && at + 1 < items.len() {
+                continue;
+            }
+        } else if is_customers(item) {
+            match std::mem::take(&mut behind) {
+                Millis(0) => newest = item.at,
+                behind if behind <= WINDOW => {
+                    let is_younger = |other: &&&TranscriptItem| {
+                        matches!(other.item, Item::Late { .. }) || is_customers(other) && newest.since(other.at) < behind
+                    };
+                    place -= shown.iter().rev().take_while(is_younger).count();
+                }
+                _ => {}
+            }
+        }
+        shown.insert(place, item);
+    }
+    shown
 }
 
 fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
@@ -282,5 +317,34 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
             TranscriptRow { by: Some(by.slug()), ..row(kind) }
         }
         _ => row(RowKind::Other),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The items and the order of the desk's own test.
+    #[test]
+    fn what_was_overtaken_within_two_seconds_goes_to_its_place() {
+        let (text, late) = (Item::FromCustomer, |ms| Item::Late { by: Millis(ms) });
+        let came = [
+            (1_000, text),
+            (2_000, Item::FromSeat { seat: SeatId(1) }),
+            (9_000, text),
+            (10_500, text),
+            (10_900, late(1_000)),
+            (10_900, Item::FileFromCustomer),
+            (11_000, text),
+            (11_100, late(3_000)),
+            (11_100, text),
+            (11_200, late(2_000)),
+            (11_200, text),
+        ];
+        let item = |(n, (at, item))| TranscriptItem { n, at: Timestamp(at), item, body: [].as_slice().into() };
+        let items: Vec<_> = (1..).zip(came).map(item).collect();
+        let numbers = |items| as_written(items).iter().map(|item| item.n).collect::<Vec<_>>();
+        assert_eq!(numbers(&items), [1, 2, 3, 11, 6, 4, 7, 8, 9]);
+        assert_eq!(numbers(&items[..5]), [1, 2, 3, 4, 5]);
     }
 }

@@ -498,7 +498,7 @@ impl Keys {
                     | InboundAct::LateMessage { body, .. }
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),
-                    InboundAct::File { file } => Words::Name(file.name),
+                    InboundAct::File { file, .. } => Words::Name(file.name),
                     _ => Words::None,
                 };
                 // Whoever says who he is has a key: what an agent writes to him first is his, too.

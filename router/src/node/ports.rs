@@ -175,7 +175,7 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     named("event", inbound.event.is_none())?;
     match inbound.act {
         InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => check_body(body),
-        InboundAct::File { file } => check_file(&file),
+        InboundAct::File { file, .. } => check_file(&file),
         InboundAct::Address { address } if address.len() > ADDRESS_BYTES_MAX => {
             Err(PortError::Invalid { what: format!("address: {} bytes; expected at most {ADDRESS_BYTES_MAX}", address.len()) })
         }

@@ -26,7 +26,7 @@ const PATIENCE_OF_COPIES_MS: u64 = 2_000;
 /// The file that an entry names.
 fn file_of(entry: &[u8]) -> Option<FileHash> {
     match codec::decode(entry).ok()?.input {
-        Input::Inbound(Inbound { act: InboundAct::File { file }, .. }) => Some(file.hash),
+        Input::Inbound(Inbound { act: InboundAct::File { file, .. }, .. }) => Some(file.hash),
         _ => None,
     }
 }

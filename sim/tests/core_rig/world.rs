@@ -296,7 +296,7 @@ impl World {
         let mut hash = FileHash::default();
         hash.0[..16].copy_from_slice(&inbound.event.0.to_le_bytes());
         let file = FileRef { hash, bytes: 1_000, media_type: "image/png", name: "receipt.png" };
-        self.encoded(floor, &Input::Inbound(Inbound { act: InboundAct::File { file }, ..inbound }))
+        self.encoded(floor, &Input::Inbound(Inbound { act: InboundAct::File { file, late_s: 0 }, ..inbound }))
     }
 
     /// Sends a request to who is taken for the leader, and will send it again.

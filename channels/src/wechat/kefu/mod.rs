@@ -50,8 +50,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 const BARE_EVERY: Duration = Duration::from_secs(10);
 /// A bell's token is good for ten minutes.
 const TOKEN_S: u64 = 600;
-/// A welcome is taken within this span of the customer's coming, by the platform's clock.
-const WELCOME_S: u64 = 20;
+/// A welcome or a farewell is taken within this span of its event, by the platform's clock.
+const EVENT_CODE_S: u64 = 20;
 /// Pages whose beginnings are remembered.
 const BEEN_MAX: usize = 64;
 /// Largest file that the platform takes.
@@ -76,6 +76,8 @@ pub struct KefuConfig {
     pub rate: Rate,
     /// First words to who opens the chat; none for none.
     pub welcome: Option<String>,
+    /// Last words to him whose session is ended in WeCom; none for none.
+    pub farewell: Option<String>,
     /// How often the account pulls without being rung for.
     pub poll: Duration,
     /// Whether the platform is asked for customers' UnionIDs, by which they are known on its owner's other accounts.
@@ -89,9 +91,9 @@ impl KefuConfig {
     pub const API: &'static str = "https://qyapi.weixin.qq.com";
 }
 
-/// Bells of all accounts of a node: one application's callback rings for each of its accounts.
+/// Bells of all accounts of a node: one application's callback rings for each account of its company, and for no other.
 #[derive(Clone, Default)]
-pub struct Bells(Arc<Mutex<HashMap<String, Arc<Bell>>>>);
+pub struct Bells(Arc<Mutex<Vec<Arc<Bell>>>>);
 
 /// What an account remembers.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -106,6 +108,8 @@ struct Note {
 
 struct Bell {
     account: Account,
+    corp_id: String,
+    open_kfid: String,
     /// Read before anybody changes it: a bell that rings at the start must not cost the cursor.
     note: OnceCell<Mutex<Note>>,
     rung: Notify,
@@ -165,8 +169,12 @@ impl Kefu {
     /// An account with what the router gives to it; `bells` are the node's.
     pub fn new(config: KefuConfig, ports: Ports, bells: Bells) -> Arc<Self> {
         let credentials = Credentials::WeCom { corp_id: config.corp_id.clone(), secret: config.secret.clone() };
-        let bell = Arc::new(Bell { account: config.account.clone(), note: OnceCell::new(), rung: Notify::new() });
-        lock(&bells.0).insert(config.open_kfid.clone(), Arc::clone(&bell));
+        let (account, corp_id, open_kfid) = (config.account.clone(), config.corp_id.clone(), config.open_kfid.clone());
+        let bell = Arc::new(Bell { account, corp_id, open_kfid, note: OnceCell::new(), rung: Notify::new() });
+        let mut all = lock(&bells.0);
+        all.retain(|other| (&other.corp_id, &other.open_kfid) != (&bell.corp_id, &bell.open_kfid));
+        all.push(Arc::clone(&bell));
+        drop(all);
         let inner = Inner {
             door: Door::new(config.keys.clone(), Mode::WeCom),
             peers: Peers::default(),
@@ -205,11 +213,10 @@ impl Provider for Kefu {
             return Received::Answered(answer);
         }
         let (token, now_s) = (fields.filled("Token").unwrap_or_default().to_owned(), call.now_s);
-        // Older versions of the platform do not say whose bell it is: then everybody looks.
-        let bells: Vec<_> = match fields.filled("OpenKfId") {
-            Some(open_kfid) => lock(&self.inner.bells.0).get(open_kfid).cloned().into_iter().collect(),
-            None => lock(&self.inner.bells.0).values().cloned().collect(),
-        };
+        // Older versions of the platform do not say whose bell it is: then every account of the company looks.
+        let named = fields.filled("OpenKfId");
+        let is_meant = |bell: &&Arc<Bell>| bell.corp_id == self.inner.config.corp_id && named.is_none_or(|id| id == bell.open_kfid);
+        let bells: Vec<_> = lock(&self.inner.bells.0).iter().filter(is_meant).cloned().collect();
         let ports = self.inner.ports.clone();
         let kept = Box::pin(async move {
             for bell in bells {
@@ -330,17 +337,20 @@ impl Puller {
             tracing::warn!(account = config.account.name, items = page.unreadable, "items of the platform were passed over");
         }
         let is_stuck = page.next_cursor.is_empty() || page.next_cursor == note.cursor || self.been.contains(&page.next_cursor);
-        self.been.push_back(note.cursor.clone());
+        if self.been.back() != Some(&note.cursor) {
+            self.been.push_back(note.cursor.clone());
+        }
         if self.been.len() > BEEN_MAX {
             self.been.pop_front();
         }
         for customers in by_customer(&page.items).chunks(AT_ONCE) {
-            let taken = futures_util::future::join_all(customers.iter().map(|items| self.customer(items, now_s))).await;
+            let taken = futures_util::future::join_all(customers.iter().map(|items| self.customer(items))).await;
             if taken.contains(&false) {
                 return Err("an item did not become durable".to_owned());
             }
         }
-        if !page.next_cursor.is_empty() && !bell.keep(ports, |note| note.cursor.clone_from(&page.next_cursor)).await {
+        // A cursor that leads back is not followed: everything behind it would come again.
+        if !is_stuck && !bell.keep(ports, |note| note.cursor.clone_from(&page.next_cursor)).await {
             return Err("the cursor could not be kept".to_owned());
         }
         // A platform that says "more" and does not move on would be asked in a circle.
@@ -348,9 +358,9 @@ impl Puller {
     }
 
     /// Hands one customer's items over, one after the other: whose session it is may have to be asked at the first.
-    async fn customer(&self, items: &[&Item], now_s: u64) -> bool {
+    async fn customer(&self, items: &[&Item]) -> bool {
         for item in items {
-            if !self.item(item, now_s).await {
+            if !self.item(item).await {
                 return false;
             }
         }
@@ -358,7 +368,7 @@ impl Puller {
     }
 
     /// Hands one item over; false when it did not become durable.
-    async fn item(&self, item: &Item, now_s: u64) -> bool {
+    async fn item(&self, item: &Item) -> bool {
         let Inner { config, peers, sessions, .. } = &*self.kefu;
         let account = config.account.account;
         let thread = conversation(account, &item.from);
@@ -366,17 +376,16 @@ impl Puller {
             What::Text(text) => Said::Text(text.clone()),
             What::Media { media_id, instead } => Said::Media { key: media_id.clone(), instead: instead.clone() },
             What::Entered { welcome_code } => {
-                if let (Some(welcome), Some(code)) = (&config.welcome, welcome_code) {
-                    self.welcome(welcome, code, item.at_s, now_s);
-                }
+                self.greet(config.welcome.as_deref(), welcome_code.as_deref(), item.at_s);
                 return true;
             }
             What::TakenOver => {
-                sessions.set(&item.from, State::Theirs);
+                sessions.set(&item.from, State::Theirs, item.at_s);
                 Said::Leave
             }
-            What::Ended => {
-                sessions.set(&item.from, State::Ended);
+            What::Ended { farewell_code } => {
+                sessions.set(&item.from, State::Ended, item.at_s);
+                self.greet(config.farewell.as_deref(), farewell_code.as_deref(), item.at_s);
                 return true;
             }
             What::NotDelivered { msgid, why } => {
@@ -389,7 +398,7 @@ impl Puller {
             }
         };
         if said.is_there() {
-            match self.kefu.claim(&item.from).await {
+            match self.kefu.claim(&item.from, item.at_s).await {
                 // An agent in WeCom has him: one owner is enough.
                 Ok(false) => return true,
                 Ok(true) => {}
@@ -410,17 +419,19 @@ impl Puller {
         self.intake.take(event, ITEM_PATIENCE).await
     }
 
-    /// Sends the first words beside the pull: they are worth nothing when they are late.
-    fn welcome(&self, welcome: &str, code: &str, at_s: u64, now_s: u64) {
-        if now_s.saturating_sub(at_s) >= WELCOME_S {
-            tracing::info!(account = self.kefu.config.account.name, "a welcome came too late and was left out");
+    /// Sends first or last words beside the pull, by the code of an event of that second: they are worth nothing when they are late.
+    fn greet(&self, words: Option<&str>, code: Option<&str>, at_s: u64) {
+        let (Some(words), Some(code)) = (words, code) else { return };
+        let age_s = (self.kefu.ports.clock)().saturating_sub(at_s);
+        if age_s >= EVENT_CODE_S {
+            tracing::info!(account = self.kefu.config.account.name, age_s, "a greeting came too late and was left out");
             return;
         }
-        let message = json!({"code": code, "msgtype": "text", "text": {"content": welcome}});
+        let message = json!({"code": code, "msgtype": "text", "text": {"content": words}});
         let kefu = Arc::clone(&self.kefu);
         drop(tokio::spawn(async move {
             if let Err(error) = kefu.api.post("/cgi-bin/kf/send_msg_on_event", &message).await {
-                tracing::info!(account = kefu.config.account.name, %error, "a welcome was not taken");
+                tracing::info!(account = kefu.config.account.name, %error, "a greeting was not taken");
             }
         }));
     }
@@ -449,31 +460,34 @@ fn by_customer(items: &[Item]) -> Vec<Vec<&Item>> {
     customers
 }
 
-/// Whose each customer's session is, as far as is known. What is not known is asked.
+/// Whose each customer's session was at some second. What is not known is asked.
 #[derive(Default)]
-struct Sessions(Mutex<HashMap<String, State>>);
+struct Sessions(Mutex<HashMap<String, (State, u64)>>);
 
+/// For so long that is believed: a session also ends by itself, and nobody is told.
+const SESSION_BELIEVED_S: u64 = 60;
 /// Sessions remembered; then all are forgotten and asked for again.
 const SESSIONS_MAX: usize = 65_536;
 
 impl Sessions {
-    fn set(&self, customer: &str, state: State) {
+    fn set(&self, customer: &str, state: State, at_s: u64) {
         let mut known = lock(&self.0);
         if known.len() >= SESSIONS_MAX {
             known.clear();
         }
-        known.insert(customer.to_owned(), state);
+        known.insert(customer.to_owned(), (state, at_s));
     }
 
-    fn get(&self, customer: &str) -> Option<State> {
-        lock(&self.0).get(customer).copied()
+    fn get(&self, customer: &str, at_s: u64) -> Option<State> {
+        let (state, known_s) = lock(&self.0).get(customer).copied()?;
+        (at_s.abs_diff(known_s) < SESSION_BELIEVED_S).then_some(state)
     }
 }
 
 impl Inner {
-    /// Makes a session ours for who has just written; whether it is.
-    async fn claim(&self, customer: &str) -> Result<bool, ApiError> {
-        match self.sessions.get(customer) {
+    /// Makes a session ours for who wrote at this second; whether it is.
+    async fn claim(&self, customer: &str, at_s: u64) -> Result<bool, ApiError> {
+        match self.sessions.get(customer, at_s) {
             Some(State::Ours) => return Ok(true),
             Some(State::Theirs) => return Ok(false),
             _ => {}
@@ -489,7 +503,7 @@ impl Inner {
                 Err(error) => return Err(error),
             };
         }
-        self.sessions.set(customer, state);
+        self.sessions.set(customer, state, at_s);
         Ok(!state.is_elsewhere())
     }
 
@@ -544,9 +558,10 @@ impl Inner {
         if !is_state {
             return answer_of(error, &self.config.account.name);
         }
+        let now_s = (self.ports.clock)();
         match self.session(to).await {
             Ok(state) if state.is_elsewhere() => {
-                self.sessions.set(to, State::Theirs);
+                self.sessions.set(to, State::Theirs, now_s);
                 if let Some(intake) = self.intake.get() {
                     let event = id(self.config.account.account, &format!("taken-over/{:x}", delivery.effect.0));
                     let left = Event {
@@ -562,7 +577,7 @@ impl Inner {
                 PushAnswer::Refused(Undelivered::Recipient)
             }
             Ok(_) => {
-                self.sessions.set(to, State::Ended);
+                self.sessions.set(to, State::Ended, now_s);
                 PushAnswer::Refused(Undelivered::TooLate)
             }
             Err(_) => PushAnswer::Later { after: BUSY_PAUSE },

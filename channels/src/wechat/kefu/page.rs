@@ -56,8 +56,11 @@ pub enum What {
     },
     /// Somebody serves him in WeCom itself from now on.
     TakenOver,
-    /// Whoever served him in WeCom has ended it.
-    Ended,
+    /// Whoever served him in WeCom has ended it; last words may be sent with this code, once and at once.
+    Ended {
+        /// The code, where the platform gives one.
+        farewell_code: Option<String>,
+    },
     /// A message of ours did not arrive after all.
     NotDelivered {
         /// The id that we gave it.
@@ -117,7 +120,7 @@ fn event_of(event: &Value) -> Option<What> {
         ("enter_session", _) => Some(What::Entered { welcome_code: event["welcome_code"].as_str().map(str::to_owned) }),
         // From the pool, handed on, taken up again.
         ("session_status_change", Some(1 | 2 | 4)) => Some(What::TakenOver),
-        ("session_status_change", Some(3)) => Some(What::Ended),
+        ("session_status_change", Some(3)) => Some(What::Ended { farewell_code: event["msg_code"].as_str().map(str::to_owned) }),
         ("msg_send_fail", _) => {
             let why = match event["fail_type"].as_u64() {
                 Some(1 | 2 | 8 | 11) => Undelivered::Account,

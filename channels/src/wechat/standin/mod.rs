@@ -66,6 +66,8 @@ pub struct Config {
     pub duplicates: u8,
     /// Of a hundred so many are overtaken by later ones.
     pub reorder: u8,
+    /// Least time from the beginning of one try to that of the next.
+    pub tries_apart: Duration,
     /// Seed of all mischief.
     pub seed: u64,
 }
@@ -244,7 +246,7 @@ impl Standin {
 
     /// A customer follows, presses a menu, opens the chat: an event of this name with this key.
     pub async fn act(self: &Arc<Self>, from: &str, event: &str, key: &str) -> bool {
-        self.world().comes(from, self.now_s());
+        self.world().comes(from, event, self.now_s());
         match self.config.kind {
             Kind::Official => {
                 let record = vec![
@@ -258,7 +260,7 @@ impl Standin {
                 self.push(from, Record(record)).await
             }
             Kind::Kefu => {
-                let code = self.world().welcome(from, self.now_s());
+                let code = self.world().event_code(from, self.now_s());
                 let inner =
                     json!({"event_type": event, "open_kfid": self.config.open_kfid, "external_userid": from, "welcome_code": code});
                 self.ring_for(json!({"origin": 4, "msgtype": "event", "event": inner})).await
@@ -272,6 +274,16 @@ impl Standin {
         let inner = json!({
             "event_type": "session_status_change", "open_kfid": self.config.open_kfid, "external_userid": who, "change_type": 1,
             "new_servicer_userid": "zhangsan",
+        });
+        self.ring_for(json!({"origin": 4, "msgtype": "event", "event": inner})).await
+    }
+
+    /// That agent ends the session.
+    pub async fn end(self: &Arc<Self>, who: &str) -> bool {
+        self.world().end(who);
+        let inner = json!({
+            "event_type": "session_status_change", "open_kfid": self.config.open_kfid, "external_userid": who, "change_type": 3,
+            "old_servicer_userid": "zhangsan", "msg_code": self.world().event_code(who, self.now_s()),
         });
         self.ring_for(json!({"origin": 4, "msgtype": "event", "event": inner})).await
     }

@@ -104,8 +104,7 @@ impl Standin {
                 return true;
             }
             self.told(Told::NotAcknowledged { tries: number });
-            // A refusal that comes at once is tried again after a moment.
-            sleep(Duration::from_millis(200).saturating_sub(began.elapsed())).await;
+            sleep(self.config.tries_apart.saturating_sub(began.elapsed())).await;
         }
         self.world().shows(from, "该公众号提供的服务出现故障，请稍后再试", self.now_s());
         false

@@ -9,6 +9,10 @@ use std::collections::HashMap;
 /// Answers after a customer's word, and after he came.
 const SPOKE: (u16, u64) = (5, 48 * 3_600);
 const CAME: (u16, u64) = (3, 60);
+/// Answers after he opened a mini-program's chat.
+const ENTERED: u16 = 2;
+/// Life of a bell's token.
+const BELL_S: u64 = 600;
 /// Life of a token.
 const TOKEN_S: u64 = 7_200;
 /// Items of a page at most, whatever is asked for: short pages are the rule to be tested.
@@ -31,7 +35,7 @@ const BAD_TYPE: Code = Code(40_008, "invalid message type");
 const BAD_BELL: Code = Code(95_007, "invalid msgtoken");
 const BAD_STATE: Code = Code(95_018, "send msg session status invalid");
 const NO_CHANGE: Code = Code(95_016, "invalid service state change");
-const BAD_WELCOME: Code = Code(41_051, "invalid or used code");
+const BAD_EVENT_CODE: Code = Code(41_051, "invalid or used code");
 
 /// One line on a customer's phone.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,6 +63,8 @@ struct Customer {
     state: u64,
     /// Id of the last message to him, as its sender named it.
     msgid: Value,
+    /// Signs that somebody types.
+    typings: u64,
 }
 
 /// A customer's UnionID: the same for a name, whichever stand-in is asked.
@@ -74,12 +80,18 @@ pub struct World {
     pub tokens: u64,
     /// Pages pulled so far.
     pub pulls: u64,
+    /// What the last one was asked with.
+    pub pulled_by: Value,
+    /// The next page leads to this cursor, wherever it should.
+    pub leads_back: Option<String>,
+    /// An agent in WeCom is a moment faster than whoever changes a session's state next.
+    pub is_raced: bool,
     customers: HashMap<String, Customer>,
     media: HashMap<String, (String, Vec<u8>)>,
     /// What WeCom's pages hold.
     items: Vec<Value>,
-    bells: Vec<String>,
-    welcomes: HashMap<String, (String, u64)>,
+    bells: HashMap<String, u64>,
+    event_codes: HashMap<String, (String, u64)>,
     number: u64,
 }
 
@@ -91,11 +103,14 @@ impl World {
             token: None,
             tokens: 0,
             pulls: 0,
+            pulled_by: Value::Null,
+            leads_back: None,
+            is_raced: false,
             customers: HashMap::new(),
             media: HashMap::new(),
             items: Vec::new(),
-            bells: Vec::new(),
-            welcomes: HashMap::new(),
+            bells: HashMap::new(),
+            event_codes: HashMap::new(),
             number: 0,
         }
     }
@@ -143,8 +158,21 @@ impl World {
     }
 
     /// The customer follows, scans, opens the chat.
-    pub fn comes(&mut self, who: &str, now_s: u64) {
-        self.customers.entry(who.to_owned()).or_default().came = Grant { left: CAME.0, until_s: now_s + CAME.1 };
+    pub fn comes(&mut self, who: &str, event: &str, now_s: u64) {
+        let left = if event == "user_enter_tempsession" { ENTERED } else { CAME.0 };
+        self.customers.entry(who.to_owned()).or_default().came = Grant { left, until_s: now_s + CAME.1 };
+    }
+
+    /// `message/custom/typing`.
+    pub fn typing(&mut self, asked: &Value) -> Result<Value, Code> {
+        let customer = self.customers.get_mut(asked["touser"].as_str().unwrap_or_default()).ok_or(NOBODY)?;
+        customer.typings += u64::from(asked["command"] == "Typing");
+        Ok(json!({"errcode": 0, "errmsg": "ok"}))
+    }
+
+    /// How often a customer was shown that somebody types.
+    pub fn typings(&self, who: &str) -> u64 {
+        self.customers.get(who).map_or(0, |customer| customer.typings)
     }
 
     /// What a phone shows after so many lines.
@@ -212,30 +240,32 @@ impl World {
 
     /// Puts an item where WeCom's accounts pull it; gives the token of the bell that rings for it.
     pub fn item(&mut self, item: Value) -> String {
-        self.items.push(item);
         let bell = format!("bell-{}", self.fresh());
-        self.bells.push(bell.clone());
+        self.bells.insert(bell.clone(), item["send_time"].as_u64().unwrap_or(0) + BELL_S);
+        self.items.push(item);
         bell
     }
 
-    /// A welcome's code for who has just come.
-    pub fn welcome(&mut self, who: &str, now_s: u64) -> String {
-        let code = format!("welcome-{}", self.fresh());
-        self.welcomes.insert(code.clone(), (who.to_owned(), now_s + 20));
+    /// A code for first words to who has just come, or last ones to him whose session has ended.
+    pub fn event_code(&mut self, who: &str, now_s: u64) -> String {
+        let code = format!("event-{}", self.fresh());
+        self.event_codes.insert(code.clone(), (who.to_owned(), now_s + 20));
         code
     }
 
     /// `kf/sync_msg`.
-    pub fn page(&mut self, asked: &Value) -> Result<Value, Code> {
+    pub fn page(&mut self, asked: &Value, now_s: u64) -> Result<Value, Code> {
         self.pulls += 1;
-        match asked["token"].as_str() {
-            Some(token) if !self.bells.iter().any(|bell| bell == token) => return Err(BAD_BELL),
-            _ => {}
+        self.pulled_by = asked.clone();
+        if asked["token"].as_str().is_some_and(|token| self.bells.get(token).is_none_or(|until_s| now_s >= *until_s)) {
+            return Err(BAD_BELL);
         }
+        let leads_back = self.leads_back.take();
         let cursor = asked["cursor"].as_str().and_then(|cursor| cursor.strip_prefix('c')).unwrap_or("0");
         let (from, is_second) = cursor.strip_suffix('e').map_or((cursor, false), |from| (from, true));
         let from = from.parse().unwrap_or(0_usize).min(self.items.len());
         let answer = |next: String, has_more: bool, list: &[Value]| {
+            let next = leads_back.unwrap_or(next);
             Ok(json!({"errcode": 0, "errmsg": "ok", "next_cursor": next, "has_more": u8::from(has_more), "msg_list": list}))
         };
         // Some pages are empty, and there is more all the same; others are shorter than they could be.
@@ -250,9 +280,9 @@ impl World {
     /// `kf/send_msg_on_event`: once, within twenty seconds.
     pub fn send_on_event(&mut self, message: &Value, now_s: u64) -> Result<Value, Code> {
         let code = message["code"].as_str().unwrap_or_default();
-        let (who, until_s) = self.welcomes.remove(code).ok_or(BAD_WELCOME)?;
+        let (who, until_s) = self.event_codes.remove(code).ok_or(BAD_EVENT_CODE)?;
         if now_s >= until_s {
-            return Err(BAD_WELCOME);
+            return Err(BAD_EVENT_CODE);
         }
         let text = self.shown(message)?;
         self.shows(&who, &text, now_s);
@@ -283,6 +313,9 @@ impl World {
     /// `kf/service_state/trans`.
     pub fn change(&mut self, asked: &Value) -> Result<Value, Code> {
         let customer = self.customers.get_mut(asked["external_userid"].as_str().unwrap_or_default()).ok_or(NOBODY)?;
+        if std::mem::take(&mut self.is_raced) {
+            customer.state = 3;
+        }
         let next = asked["service_state"].as_u64().unwrap_or(9);
         let is_allowed = match customer.state {
             0 => (1..=4).contains(&next),
@@ -300,5 +333,10 @@ impl World {
     /// An agent takes a session in WeCom itself.
     pub fn take_over(&mut self, who: &str) {
         self.customers.entry(who.to_owned()).or_default().state = 3;
+    }
+
+    /// A session ends: an agent ends it in WeCom, or it lapses.
+    pub fn end(&mut self, who: &str) {
+        self.customers.entry(who.to_owned()).or_default().state = 4;
     }
 }

@@ -180,7 +180,11 @@ impl Tenant {
             return Delta::Refuse(Refusal::Limit(LimitKind::Conversations));
         }
         let Inbound { event, conversation, account, known_n, .. } = *inbound;
-        let late = if let InboundAct::LateMessage { by, .. } = inbound.act { by } else { Millis(0) };
+        let late = match inbound.act {
+            InboundAct::LateMessage { by, .. } => by,
+            InboundAct::File { late_s, .. } if self.version >= 5 => Millis(u64::from(late_s) * 1_000),
+            _ => Millis(0),
+        };
         Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, act })
     }
 
@@ -674,7 +678,7 @@ fn content_of(inbound: &Inbound<'_>) -> u32 {
             chain.word(4);
             chain.bytes(body);
         }
-        InboundAct::File { file } => {
+        InboundAct::File { file, .. } => {
             chain.word(6);
             file.fold(&mut chain);
         }

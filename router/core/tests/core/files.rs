@@ -27,7 +27,7 @@ fn a_file_is_a_message_in_every_way_but_its_item() {
     let story = |file: bool| {
         let mut floor = Floor::new(PLAIN, 1);
         let mut outputs = Vec::new();
-        let said = if file { InboundAct::File { file: FILE } } else { InboundAct::Message { body: b"hello" } };
+        let said = if file { InboundAct::File { file: FILE, late_s: 0 } } else { InboundAct::Message { body: b"hello" } };
         // It begins a contact, goes on with one, and is answered through a provider.
         for _ in 0..2 {
             floor.customer(PUSH, 1, said);
@@ -49,16 +49,32 @@ fn a_file_is_a_message_in_every_way_but_its_item() {
 }
 
 #[test]
+fn a_file_that_was_overtaken_says_so_from_version_5_on() {
+    use tidegate_model::{Millis, input::Admin};
+    let late = Item::Late { by: Millis(3_000) };
+    for (version, expected) in [(4, &[Item::FileFromCustomer][..]), (5, &[late, Item::FileFromCustomer])] {
+        let mut floor = Floor::new(PLAIN, 0);
+        floor.send(&Input::Admin(Admin::Version(version)));
+        floor.begin(1);
+        floor.customer(WEB, 1, InboundAct::File { file: FILE, late_s: 3 });
+        let item = |output: &Output| if let Output::Transcript { item, .. } = output { Some(*item) } else { None };
+        assert_eq!(floor.outputs.iter().filter_map(item).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
 fn the_facts_of_a_file_are_its_content() {
     let mut floor = Floor::new(PLAIN, 1);
     let event = |act| {
         let (event, conversation) = (EventId(1 << 70), ConversationId(1));
         Input::Inbound(Inbound { account: WEB, conversation, event, customer: CustomerId::NONE, known_n: 0, act })
     };
-    let first = floor.send(&event(InboundAct::File { file: FILE }));
+    let first = floor.send(&event(InboundAct::File { file: FILE, late_s: 0 }));
     let Outcome::Done { n, .. } = first else { panic!("{first:?}") };
     assert!(floor.outputs.iter().any(|o| matches!(o, Output::Transcript { item: Item::FileFromCustomer, .. })));
-    assert_eq!(floor.send(&event(InboundAct::File { file: FILE })), Outcome::Duplicate { n });
+    for late_s in [0, 9] {
+        assert_eq!(floor.send(&event(InboundAct::File { file: FILE, late_s })), Outcome::Duplicate { n });
+    }
     let others = [
         FileRef { hash: FileHash([8; 32]), ..FILE },
         FileRef { bytes: 10, ..FILE },
@@ -66,7 +82,7 @@ fn the_facts_of_a_file_are_its_content() {
         FileRef { name: "b.png", ..FILE },
     ];
     for file in others {
-        assert_eq!(floor.send(&event(InboundAct::File { file })), Outcome::Conflict, "{file:?}");
+        assert_eq!(floor.send(&event(InboundAct::File { file, late_s: 0 })), Outcome::Conflict, "{file:?}");
     }
     let mut body = Vec::new();
     FILE.encode(&mut body);
