@@ -220,6 +220,9 @@ pub struct Simulate {
     /// Write the result as one page to read, print and send, in the language of --lang.
     #[arg(long, value_name = "FILE.html")]
     pub report: Option<PathBuf>,
+    /// Read the run as a steady state too: its warm-up by MSER-5, batch means (one replication is enough), and Erlang control variates.
+    #[arg(long, conflicts_with_all = ["shard", "verify"])]
+    pub steady: bool,
     /// Exit code 1 when a goal of the scenario's `fairness` table did not hold.
     #[arg(long)]
     pub check: bool,

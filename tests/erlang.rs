@@ -153,3 +153,22 @@ fn the_planners_page_is_what_the_command_prints() {
     }
     assert!(runs >= 4, "{runs} transcripts");
 }
+
+#[test]
+fn chats_days_and_the_square_root_rule() {
+    // Without a slow-down, four agents with three places are twelve.
+    let pool = "--arrivals 4.2/min --aht 2min --patience 1min";
+    let twelve = figures(&format!("erlang a {pool} --agents 12"))["p_abandon"].as_f64().expect("a number");
+    near(&figures(&format!("erlang a {pool} --agents 4 --slow-down 1,1,1"))["p_abandon"], twelve);
+    // Halfin and Whitt's β for one half is 0.5061.
+    let rule = figures("erlang c --arrivals 20/min --aht 5min --max-waiting 50%")["square_root_agents"].as_f64();
+    assert!(rule.is_some_and(|agents| (agents - 105.061).abs() < 0.002), "{rule:?}");
+    let day = figures("erlang c --arrivals 4/min,0/min --interval 30min --aht 5min --target 80/20s");
+    assert_eq!([0, 1].map(|at| day["intervals"][at]["agents"]["sipp"].as_u64()), [Some(25), Some(0)]);
+    assert!(day["intervals"][1]["agents"]["mol"].as_u64() >= Some(24), "they are still being served: {day}");
+    mistake("erlang c --arrivals 4/min,5/min --aht 5min --target 80/20s", 3, &["--interval"]);
+    mistake("erlang c --arrivals 4/min,5/min --aht 5min --interval 30min", 3, &["--target"]);
+    mistake("erlang c --arrivals 4/min --aht 5min --agents 9.5 --slow-down 1,1.2,1.4", 3, &["whole agents"]);
+    mistake("erlang c --arrivals 4/min --aht 5min --agents 30 --slow-down 1,2.5", 3, &["lower the cap"]);
+    mistake("erlang b --arrivals 4/min --aht 5min --agents 30 --slow-down 1,1.2", 3, &["c or a"]);
+}

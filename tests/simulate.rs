@@ -107,3 +107,25 @@ fn an_interrupted_run_is_a_valid_one_of_fewer() {
     let report = put(&dir, "partial.json", &result);
     tidegate(["simulate", &file, "--verify", &report]).ends(0, &["verified"]);
 }
+
+#[test]
+fn a_steady_state_is_read_of_mirrored_replications_and_its_result_is_verified() {
+    let dir = tempdir().expect("a temporary directory");
+    let long = |text: String| text.replace("length = \"8h\"", "length = \"12h\"\nwarm_up = \"2h\"");
+    let file = scenario(&dir, long);
+    let ran = tidegate(["simulate", &file, "--reps", "24", "--antithetic", "--steady", "--json"]).ends(0, &[]);
+    let result: serde_json::Value = serde_json::from_str(&ran.out).expect("JSON");
+    assert_eq!(result["steady"]["controlled"]["wait_s"]["n"], 12, "pairs: {}", result["steady"]);
+    tidegate(["simulate", &file, "--verify", &put(&dir, "result.json", &ran.out)]).ends(0, &[]);
+    let said = tidegate(["simulate", &scenario(&dir, short), "--reps", "8", "--steady"]).ends(0, &[]).out;
+    assert!(said.contains("make its grid finer") && said.contains("warm_up is too short"), "{said}");
+}
+
+#[test]
+fn the_page_of_steady_states_is_what_the_command_prints() {
+    let page = include_str!("../docs/scenarios/steady.md");
+    let block = page.split("```console\n$ tidegate ").nth(1).and_then(|rest| rest.split("```").next()).expect("a transcript");
+    let (line, expected) = block.split_once('\n').expect("a line of arguments");
+    let from_root = |word: &str| word.replace("examples/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/"));
+    assert_eq!(tidegate(line.split(' ').map(from_root)).ends(0, &[]).out, expected);
+}

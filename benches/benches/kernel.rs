@@ -490,7 +490,7 @@ fn main() {
         println!("  {what:44} {:>6} MiB with 100 servers, {:>4} with 1,000", mib[0], mib[1]);
     }
     if std::env::var_os("TIDEGATE_BENCH_DAY").is_some() {
-        day();
+        fine &= day();
     }
     if !fine {
         std::process::exit(1);
@@ -538,22 +538,23 @@ fn peak(what: &str, servers: u32) {
     println!("{}", resident_mib());
 }
 
-/// A day of a million contacts and one of a hundred million, on 120,000 agents: the memory of both.
-fn day() {
-    println!("a day of 24 h, handle time 100 s, 120,000 agents");
-    for millions in [1_u64, 100] {
+/// A tenth of a day of a hundred million contacts, and then all of it: whether the whole took no more than a tenth more memory.
+fn day() -> bool {
+    println!("100 million contacts a day, handle time 100 s, 120,000 agents");
+    let [tenth, whole] = ["144min", "24h"].map(|length| {
         let demands = format!(
-            "[[demand]]\nname = \"a\"\narrivals = {{ rate = \"{}/d\" }}\nhandle = {{ kind = \"exponential\", mean = \"100s\" }}\n\
+            "length = \"{length}\"\n[[demand]]\nname = \"a\"\narrivals = {{ rate = \"100000000/d\" }}\nhandle = {{ kind = \"exponential\", mean = \"100s\" }}\n\
              patience = {{ kind = \"exponential\", mean = \"2min\" }}\n[[group]]\nname = \"g\"\nskills = {{ a = 1 }}\n\
-             staffing = {{ agents = 120000 }}\n",
-            millions * 1_000_000
+             staffing = {{ agents = 120000 }}\n"
         );
-        let setup = floor(&queue("a", "0s"), &format!("length = \"24h\"\n{demands}"));
+        let setup = floor(&queue("a", "0s"), &demands);
         let from = cpu_ns();
         let run = setup.replicate(1, 0, false, &mut setup.tallies());
         let contacts = run.demands[0].counts.contacts;
         show(&format!("{contacts} contacts, at most {} MiB resident so far", resident_mib()), contacts, cpu_ns() - from, None);
-    }
+        resident_mib()
+    });
+    10 * whole <= 11 * tenth
 }
 
 fn resident_mib() -> u64 {

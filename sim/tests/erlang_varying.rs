@@ -1,18 +1,12 @@
-//! Rates that change over the day: the infinite-server load against closed forms and quadrature, and iterative staffing against
-//! the exact forward equations of a queue whose number in the system is Poisson.
+//! Rates that change over the day: the infinite-server load against closed forms and quadrature.
 
-use std::convert::Infallible;
-use tidegate_sim::erlang::varying::{Approach, Handling, InSystem, IsaError, Profile, iterative_staffing, staff};
+use tidegate_sim::erlang::varying::{Approach, Handling, Profile, staff};
 use tidegate_sim::erlang::{Formula, Patience, Target};
 
 const STEP: f64 = 0.05;
 const STEPS: usize = 400;
 
-fn wave(t: f64) -> f64 {
-    100.0 + 20.0 * libm::sin(t)
-}
-
-/// The wave on a fine grid, each interval at its mean rate, after a long time at its mean.
+/// 100 + 20 sin t on a fine grid, each interval at its mean rate, after a long time at its mean.
 fn wave_profile() -> Profile {
     let rates = (0..STEPS).map(|at| {
         let (from, to) = (at as f64 * STEP, (at + 1) as f64 * STEP);
@@ -85,79 +79,6 @@ fn the_three_approaches_differ_where_they_should() {
     let needs =
         staff(Approach::Sipp, &night, &handling, Formula::Queue(Patience::Endless), &[Target::Wait(0.2)]).expect("reachable");
     assert!(needs[0].is_none() && needs[1].is_some());
-}
-
-/// Number in the system of M(t)/M/s(t)+M by the forward equations (Euler, 200 steps an interval), as probabilities.
-fn forward(staffing: &[u32], patience_rate: f64) -> Vec<InSystem> {
-    const STATES: usize = 260;
-    let small = STEP / 200.0;
-    // Poisson with mean 100, as after a long time at that rate.
-    let mut p = vec![0.0; STATES];
-    p[0] = libm::exp(-100.0);
-    for count in 1..STATES {
-        p[count] = p[count - 1] * 100.0 / count as f64;
-    }
-    let mut seen = Vec::new();
-    for (at, agents) in staffing.iter().enumerate() {
-        for step in 0..200 {
-            let rate = wave(at as f64 * STEP + f64::from(step) * small);
-            let leaves = |count: usize| {
-                let busy = count.min(*agents as usize);
-                busy as f64 + (count - busy) as f64 * patience_rate
-            };
-            let next = (0..STATES).map(|n| {
-                let mut change = -leaves(n) * p[n];
-                if n + 1 < STATES {
-                    change += -rate * p[n] + leaves(n + 1) * p[n + 1];
-                }
-                if n > 0 {
-                    change += rate * p[n - 1];
-                }
-                p[n] + small * change
-            });
-            p = next.collect();
-        }
-        seen.push(InSystem(p.clone()));
-    }
-    seen
-}
-
-/// With patience as long as the service the number in the system is Poisson whatever the staffing (Feldman et al. 2008): the
-/// algorithm settles in its second round at the Poisson quantiles of the offered load.
-#[test]
-fn iterative_staffing_finds_the_poisson_quantiles() {
-    let intervals = 40;
-    let mut rounds = 0;
-    let (staffing, took) = iterative_staffing(vec![250; intervals], 0.3, 0, 5, |staffing| {
-        rounds += 1;
-        Ok::<_, Infallible>(forward(staffing, 1.0))
-    })
-    .expect("it settles");
-    assert_eq!((took, rounds), (2, 2));
-    for (at, agents) in staffing.iter().enumerate() {
-        let t = (at + 1) as f64 * STEP;
-        let mean = 100.0 + 10.0 * (libm::sin(t) - libm::cos(t)) + 10.0 * libm::exp(-t);
-        let (mut term, mut below, mut count) = (libm::exp(-mean), 0.0, 0);
-        while 1.0 - below > 0.3 {
-            below += term;
-            count += 1;
-            term *= mean / f64::from(count);
-        }
-        assert!(agents.abs_diff(count) <= 1, "{at}: {agents}, {count} by the closed form");
-    }
-}
-
-#[test]
-fn iterative_staffing_says_when_it_does_not_settle() {
-    let mut flip = 0;
-    let unsettled = iterative_staffing(vec![9], 0.2, 0, 3, |_| {
-        flip += 1;
-        Ok::<_, Infallible>(vec![InSystem(vec![0.0; 3 + flip % 2].into_iter().chain([1.0]).collect())])
-    });
-    let text = unsettled.expect_err("it flips").to_string();
-    assert!(text.contains("after 3 rounds staffing still moves by 1"), "{text}");
-    let short = iterative_staffing(vec![5, 5], 0.2, 0, 3, |_| Ok::<_, Infallible>(vec![InSystem::default()]));
-    assert!(matches!(short, Err(IsaError::Intervals { found: 1, expected: 2 })));
 }
 
 #[test]

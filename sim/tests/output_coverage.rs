@@ -14,8 +14,8 @@ use tidegate_sim::kernel::sample::{normal_quantile, standard_exponential};
 use tidegate_sim::kernel::{Mrg32k3a, Purpose, Streams};
 use tidegate_sim::output::student::binomial_distribution;
 use tidegate_sim::output::{
-    Interval, Kn, Moments, OutputError, RatioMoments, Stopping, Verdict, WarmUp, batch_means, bonferroni, control, holm,
-    mean_interval, mser5, ocba, paired, quantile_interval, ratio_delta, ratio_jackknife, select_kn, welch,
+    Interval, Kn, Moments, OutputError, RatioMoments, WarmUp, batch_means, bonferroni, control, holm, mean_interval, mser5, ocba,
+    paired, quantile_interval, ratio_delta, ratio_jackknife, select_kn, welch,
 };
 
 fn seed() -> u64 {
@@ -159,39 +159,6 @@ fn one_long_run() {
     assert_eq!(mser5(&climbing), Ok(WarmUp::NotSeen));
     assert!(matches!(mser5(&climbing[..24]), Err(OutputError::TooFew { found: 24, least: 25 })));
     assert!(batch_means(&climbing[..19], 20, 0.9).is_err() && batch_means(&climbing, 1, 0.9).is_err());
-}
-
-#[test]
-fn stopping_keeps_its_promise() {
-    let of = runs(300);
-    let rule = Stopping { relative: Some(0.05), absolute: None, level: 0.95, least: 20, most: 100_000 };
-    let (mut close, mut used) = (0, 0);
-    let covering = count(of, |run| {
-        let mut stream = stream(run);
-        let mut so_far = Moments::default();
-        loop {
-            so_far.add(5.0 + standard_exponential(stream.next_u01_53())).expect("finite");
-            match rule.judge(&so_far).expect("a level") {
-                Verdict::GoOn { expected } => assert!(expected > so_far.count() || so_far.count() < 20),
-                Verdict::Enough(interval) => {
-                    close += u64::from((interval.estimate - 6.0).abs() <= 0.05 * 6.0);
-                    used += interval.count;
-                    return interval.covers(6.0);
-                }
-                Verdict::Spent(_) => return false,
-            }
-        }
-    });
-    // Some 47 replications: sequential looking costs a few points.
-    covered("sequential stopping", covering, of, 0.90, 0.96);
-    covered("within the promised 5 %", close, of, 0.90, 0.99);
-    assert!((35..60).contains(&(used / of)), "{used} in {of}");
-    let absolute = Stopping { relative: None, absolute: Some(0.5), most: 20, ..rule };
-    let spread = moments((0..20).map(f64::from));
-    assert!(matches!(absolute.judge(&spread), Ok(Verdict::Spent(_))));
-    let narrow = moments(std::iter::repeat_n(1.0, 20));
-    assert!(matches!(absolute.judge(&narrow), Ok(Verdict::Enough(_))));
-    Stopping { level: 1.0, ..rule }.judge(&narrow).expect_err("no level");
 }
 
 /// Two pools that see the same customers; what the second one's formula says of itself tells what the first one's luck was.

@@ -13,9 +13,10 @@ use serde_json::{Value, json};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use tidegate_sim::erlang::units::{self, Goal};
+use tidegate_sim::erlang::varying::{Approach, Handling, Profile, staff};
 use tidegate_sim::erlang::{
-    Agents, Checked, Demand, ErlangError, Formula, Need, Patience, ServiceLevelKind, TOLERANCE, Target, Waiting, WaitsOf,
-    agents_for, blocking, check_table,
+    Agents, Checked, Demand, ErlangError, Formula, Need, Patience, ServiceLevelKind, Slowdown, TOLERANCE, Target, Waiting, WaitsOf,
+    agents_for, blocking, chat_agents_for, chats, check_table, square_root_agents,
 };
 
 /// The most bytes of a table of reference values.
@@ -29,9 +30,20 @@ pub struct Erlang {
     /// b: nobody can wait. c: everybody waits. a: everybody waits until their patience ends.
     #[arg(required_unless_present = "check")]
     model: Option<Model>,
-    /// Contacts in a time, as in 4.2/min, 250/h or 100/30min.
-    #[arg(long, value_parser = units::rate, required_unless_present = "check")]
-    arrivals: Option<f64>,
+    /// Contacts in a time, as in 4.2/min, 250/h or 100/30min; with --interval one rate for each, parted by commas.
+    #[arg(long, value_parser = units::rate, value_delimiter = ',', required_unless_present = "check")]
+    arrivals: Vec<f64>,
+    /// Length of the intervals of a day that begins empty: agents for each by SIPP, lagged SIPP and modified offered load.
+    #[arg(long, value_parser = units::span, conflicts_with_all = ["agents", "slow_down"])]
+    interval: Option<f64>,
+    /// Chats: how many times --aht each takes while its agent has 1, 2, … at once, as in 1,1.35,1.7; no agent has more.
+    #[arg(
+        long,
+        value_name = "FACTORS",
+        value_delimiter = ',',
+        conflicts_with_all = ["of", "max_asa", "max_abandon", "max_block", "max_occupancy", "max_waiting"]
+    )]
+    slow_down: Vec<f64>,
     /// Average handle time: service and wrap-up, as in 2min, 90s or 1h30m.
     #[arg(long, value_parser = units::span, required_unless_present = "check")]
     aht: Option<f64>,
@@ -56,6 +68,9 @@ pub struct Erlang {
     /// Share of contacts that leave unserved to be kept below, as in 5%.
     #[arg(long, value_parser = units::share)]
     max_abandon: Option<f64>,
+    /// Share of contacts that wait at all to be kept below; what the square-root rule says is shown beside.
+    #[arg(long, value_parser = units::share)]
+    max_waiting: Option<f64>,
     /// Share of blocked contacts to be kept below (for b).
     #[arg(long, value_parser = units::share)]
     max_block: Option<f64>,
@@ -66,7 +81,8 @@ pub struct Erlang {
     #[arg(
         long,
         value_name = "CSV",
-        conflicts_with_all = ["model", "arrivals", "aht", "agents", "patience", "awt", "target", "max_asa", "max_abandon", "max_block", "max_occupancy"]
+        conflicts_with_all = ["model", "arrivals", "aht", "agents", "patience", "awt", "target", "max_asa", "max_abandon", "max_block", "max_occupancy",
+            "max_waiting", "interval", "slow_down"]
     )]
     check: Option<PathBuf>,
     /// Figures as JSON on stdout.
@@ -118,6 +134,8 @@ struct Figures {
     awt_s: f64,
     service_level: [(ServiceLevelKind, f64); 3],
     wait_quantiles: [(&'static str, f64); 4],
+    /// Agents for `--max-waiting` by the rule.
+    square_root: Option<f64>,
 }
 
 pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
@@ -125,13 +143,32 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
         return check(path, args.json, lang);
     }
     // clap has seen to it that these are there.
-    let (Some(model), Some(arrivals), Some(aht)) = (args.model, args.arrivals, args.aht) else {
+    let (Some(model), Some(aht)) = (args.model, args.aht) else {
         return Err(input(anyhow!("a formula, --arrivals and --aht are needed; or --check with a table")));
     };
-    let demand = Demand::new(arrivals, aht).map_err(refused)?;
     let formula = formula(model, args.patience)?;
     let targets = targets(args, model)?;
-    let need = if targets.is_empty() { None } else { Some(agents_for(formula, demand, &targets).map_err(refused)?) };
+    let arrivals = match (args.interval, &args.arrivals[..]) {
+        (Some(interval), _) => return day(args, interval, aht, formula, &targets, lang),
+        (None, [arrivals]) => *arrivals,
+        (None, _) => {
+            return Err(input(anyhow!("--arrivals: several rates are a day; say how long each holds, as in --interval 30min")));
+        }
+    };
+    let demand = Demand::new(arrivals, aht).map_err(refused)?;
+    let chat = match formula {
+        _ if args.slow_down.is_empty() => None,
+        Formula::Queue(patience) => Some((Slowdown::new(aht, args.slow_down.clone()).map_err(refused)?, patience)),
+        Formula::Loss => return Err(input(anyhow!("--slow-down: chats wait; ask formula c or a"))),
+    };
+    let need = match (&chat, args.target) {
+        _ if targets.is_empty() => None,
+        (Some((slowdown, patience)), Some(goal)) => {
+            let agents = chat_agents_for(arrivals, slowdown, *patience, goal.share, goal.within_s).map_err(refused)?;
+            Some(Need { agents, fractional: f64::from(agents) })
+        }
+        _ => Some(agents_for(formula, demand, &targets).map_err(refused)?),
+    };
     let agents = match (args.agents, need) {
         (Some(agents), _) => agents,
         (None, Some(need)) => f64::from(need.agents),
@@ -140,8 +177,47 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
         }
     };
     let awt_s = args.awt.or(args.target.map(|goal| goal.within_s)).unwrap_or(20.0);
-    let figures = figures(formula, agents, demand, awt_s).map_err(refused)?;
+    let mut figures = match &chat {
+        Some(_) if agents.fract() > 0.0 => {
+            return Err(input(anyhow!("--agents: chats are shared among whole agents, found {agents}")));
+        }
+        Some((slowdown, patience)) => {
+            chats(agents as u32, arrivals, slowdown, *patience).and_then(|solved| of_queue(&solved, agents, demand.load(), awt_s))
+        }
+        None => figures(formula, agents, demand, awt_s),
+    }
+    .map_err(refused)?;
+    if let (Some(p_wait), Formula::Queue(patience)) = (args.max_waiting, formula) {
+        figures.square_root = Some(square_root_agents(p_wait, demand, patience).map_err(refused)?);
+    }
     if args.json { print_json(&document(model, &figures, need)) } else { print(model, &figures, need, lang) }
+}
+
+/// Agents for each interval of a day, by three approaches; handle times are exponential.
+fn day(args: &Erlang, interval_s: f64, aht: f64, formula: Formula, targets: &[Target], lang: Lang) -> Result<(), Failure> {
+    if targets.is_empty() {
+        return Err(input(anyhow!("--interval: no target is given; name one, as in --target 80/20s")));
+    }
+    let profile = Profile::new(interval_s, args.arrivals.clone(), 0.0).map_err(refused)?;
+    let by = |approach| staff(approach, &profile, &Handling::Exponential { mean: aht }, formula, targets).map_err(refused);
+    let needs = [by(Approach::Sipp)?, by(Approach::LaggedSipp)?, by(Approach::ModifiedOfferedLoad)?];
+    let rows = args.arrivals.iter().enumerate().map(|(at, rate)| {
+        (at as f64 * interval_s, rate * interval_s, needs.each_ref().map(|needs| needs[at].map_or(0, |need| need.agents)))
+    });
+    if args.json {
+        let row = |(from_s, contacts, [sipp, lagged, mol]): (f64, f64, [u32; 3])| json!({"from_s": from_s, "contacts": contacts, "agents": {"sipp": sipp, "lagged_sipp": lagged, "mol": mol}});
+        return print_json(&json!({ "intervals": rows.map(row).collect::<Vec<_>>() }));
+    }
+    let mut out = std::io::stdout().lock();
+    heard(writeln!(
+        out,
+        "{}",
+        lang.say("from min  contacts    SIPP  lagged     MOL", "起始分钟    接触量    SIPP    滞后     MOL")
+    ))?;
+    for (from_s, contacts, [sipp, lagged, mol]) in rows {
+        heard(writeln!(out, "{:>8} {contacts:>9.1} {sipp:>7} {lagged:>7} {mol:>7}", from_s / 60.0))?;
+    }
+    Ok(())
 }
 
 fn input(error: anyhow::Error) -> Failure {
@@ -166,8 +242,11 @@ fn formula(model: Model, patience: Option<f64>) -> Result<Formula, Failure> {
 
 fn targets(args: &Erlang, model: Model) -> Result<Vec<Target>, Failure> {
     let level = args.target.map(|goal| Target::ServiceLevel { kind: args.of.kind(), share: goal.share, within: goal.within_s });
-    let queue =
-        [("--max-asa", args.max_asa.map(Target::MeanWaitOfServed)), ("--max-abandon", args.max_abandon.map(Target::Abandonment))];
+    let queue = [
+        ("--max-asa", args.max_asa.map(Target::MeanWaitOfServed)),
+        ("--max-abandon", args.max_abandon.map(Target::Abandonment)),
+        ("--max-waiting", args.max_waiting.map(Target::Wait)),
+    ];
     let misplaced = |flag: &str, wants: &str| {
         input(anyhow!("{flag}: formula {model:?} has no such figure; leave it out, or ask formula {wants}"))
     };
@@ -212,9 +291,13 @@ fn figures(formula: Formula, agents: f64, demand: Demand, awt_s: f64) -> Result<
             awt_s,
             service_level,
             wait_quantiles,
+            square_root: None,
         });
     };
-    let waiting = Waiting::new(of, demand, patience)?;
+    of_queue(&Waiting::new(of, demand, patience)?, agents, load, awt_s)
+}
+
+fn of_queue(waiting: &Waiting, agents: f64, load: f64, awt_s: f64) -> Result<Figures, ErlangError> {
     let mut wait_quantiles = QUANTILES;
     for (_, value) in &mut wait_quantiles {
         *value = waiting.wait_quantile(*value, WaitsOf::Everybody)?;
@@ -233,6 +316,7 @@ fn figures(formula: Formula, agents: f64, demand: Demand, awt_s: f64) -> Result<
         awt_s,
         service_level: ServiceLevelKind::ALL.map(|kind| (kind, waiting.service_level(kind, awt_s))),
         wait_quantiles,
+        square_root: None,
     })
 }
 
@@ -256,6 +340,7 @@ fn document(model: Model, figures: &Figures, need: Option<Need>) -> Value {
         "occupancy": figures.occupancy,
         "awt_s": figures.awt_s,
         "service_level": levels,
+        "square_root_agents": figures.square_root,
         "need": need.map(|need| json!({"agents": need.agents, "fractional": need.fractional})),
     })
 }
@@ -269,6 +354,9 @@ fn print(model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Res
     if let Some(need) = need {
         let value = format!("{} ({:.2})", need.agents, need.fractional);
         rows.push((say("agents that the targets need", "达标所需坐席").to_owned(), value));
+    }
+    if let Some(agents) = figures.square_root {
+        rows.push((say("by the square-root rule", "按平方根法则").to_owned(), format!("{agents:.2}")));
     }
     rows.push((say("agents", "坐席数").to_owned(), figures.agents.to_string()));
     rows.push((say("occupancy", "工时利用率").to_owned(), percent(figures.occupancy)));

@@ -16,7 +16,7 @@ use std::io::Write;
 use std::path::Path;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{
-    Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, WaitReport, observations, simulate,
+    Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
 };
 use tidegate_sim::scenario::{Scenario, parse};
 
@@ -55,6 +55,10 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     if crew.stopped() {
         eprintln!("stopped: a valid result of {} replications", outcome.replications.len());
     }
+    let steady = args.steady.then(|| {
+        let same = RunConfig { replications: outcome.replications.len() as u64, precision: None, ..config };
+        Steady::of(&setup, &outcome, |pools| simulate(pools, &same, &crew))
+    });
     let into_book = known.is_none() && args.shard.is_none() && workbook::is_one(&args.scenario);
     if let Some(known) = known {
         known.verify(&outcome, setup.scenario())?;
@@ -63,7 +67,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     let in_book = if into_book { workbook::put(&args.scenario, &outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
     let written = page.map(|page| results::write_page(page, &outcome, setup.scenario(), &args.scenario, lang)).transpose();
-    print(&outcome, args.json)?;
+    print_with(&outcome, steady.as_ref(), args.json)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -165,15 +169,26 @@ pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
 
 /// Prints an outcome, for programs or for people.
 pub fn print(outcome: &Outcome, json: bool) -> Result<(), Failure> {
-    let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-    if json {
-        let written = serde_json::to_writer_pretty(&mut out, outcome).map_err(std::io::Error::from);
-        return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
-    }
-    heard(table(outcome, &mut out).and_then(|()| out.flush()))
+    print_with(outcome, None, json)
 }
 
-fn table(outcome: &Outcome, out: &mut impl Write) -> std::io::Result<()> {
+fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool) -> Result<(), Failure> {
+    #[derive(serde::Serialize)]
+    struct Both<'a> {
+        #[serde(flatten)]
+        outcome: &'a Outcome,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        steady: Option<&'a Steady>,
+    }
+    let mut out = std::io::BufWriter::new(std::io::stdout().lock());
+    if json {
+        let written = serde_json::to_writer_pretty(&mut out, &Both { outcome, steady }).map_err(std::io::Error::from);
+        return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
+    }
+    heard(table(outcome, steady, &mut out).and_then(|()| out.flush()))
+}
+
+fn table(outcome: &Outcome, steady: Option<&Steady>, out: &mut impl Write) -> std::io::Result<()> {
     let report = &outcome.report;
     writeln!(out, "{}: {} replications, seed {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
     let alone = report.demands.len() == 1;
@@ -200,7 +215,28 @@ fn table(outcome: &Outcome, out: &mut impl Write) -> std::io::Result<()> {
         writeln!(out, "\nfairness")?;
         outcome.goals.iter().try_for_each(|goal| held(goal, out))?;
     }
+    steady.into_iter().try_for_each(|steady| steady_state(steady, out))?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", outcome.config_sha256, outcome.digest)
+}
+
+fn steady_state(steady: &Steady, out: &mut impl Write) -> std::io::Result<()> {
+    writeln!(out, "\nsteady state")?;
+    match &steady.settled {
+        Ok(settled) => {
+            writeln!(out, "  {:36} {:>12} min", "settled after (MSER-5)", settled.warm_up_s / 60.0)?;
+            line(out, "waiting from then on (batch means)", &settled.waiting, 1.0, "")?;
+        }
+        Err(why) => writeln!(out, "  no warm-up found: {why}")?,
+    }
+    match &steady.controlled {
+        Ok(all) => {
+            writeln!(out, "\nwith Erlang's controls, which explain {:.0} % of the mean wait's variance", all.explained * 100.0)?;
+            line(out, "abandoned", &all.abandoned_share, 100.0, "%")?;
+            line(out, "served in time of offered", &all.served_within_of_offered, 100.0, "%")?;
+            line(out, "mean wait", &all.wait_s, 1.0, "s")
+        }
+        Err(why) => writeln!(out, "  no Erlang controls: {why}"),
+    }
 }
 
 fn held(goal: &GoalReport, out: &mut impl Write) -> std::io::Result<()> {
@@ -230,9 +266,13 @@ fn figures(demand: &DemandReport, one: bool, out: &mut impl Write) -> std::io::R
         ("AI not sure, to people", &demand.abstained),
         ("AI at its limit, waited", &demand.stood_in_line),
         ("AI at its limit, to people", &demand.over_budget),
+        ("took a callback", &demand.callbacks),
     ];
     for (name, figure) in beside.into_iter().filter(|(_, figure)| figure.mean.is_some_and(|mean| mean > 0.0)) {
         line(out, name, figure, 1.0, "")?;
+    }
+    if demand.late_share.mean.is_some_and(|mean| mean > 0.0) {
+        line(out, "waited past the deadline", &demand.late_share, 100.0, "%")?;
     }
     let levels = &demand.service_level;
     let within = if one { format!("{} s", levels.within_s) } else { "its wait".into() };

@@ -1,18 +1,17 @@
-//! Staffing for rates that change over the day: SIPP, lagged SIPP, modified offered load, and the hook of iterative staffing.
+//! Staffing for rates that change over the day: SIPP, lagged SIPP and modified offered load.
 //!
 //! [`Profile`] is the day as rates on a grid of equal intervals. SIPP (stationary, independent, period by period) takes each
 //! interval for itself; lagged SIPP takes the rates one mean handle time earlier, because load follows arrivals; MOL takes the
 //! number of agents that would be busy if there were infinitely many, which is exact for any law of handle times
-//! ([`Handling`]); ISA asks a simulator again and again ([`iterative_staffing`]). All of them hand rates to [`agents_for`].
+//! ([`Handling`]). All of them hand rates to [`agents_for`].
 //! Nothing here knows skills or rosters.
 //!
 //! Sources: L. Green, P. Kolesar, J. Soares, Operations Research 49 (2001) 549-564 (lagged SIPP); O. Jennings, A. Mandelbaum,
 //! W. Massey, W. Whitt, Management Science 42 (1996) 1383-1394 (MOL); S. Eick, W. Massey, W. Whitt, Operations Research 41 (1993)
-//! 731-742 (the infinite-server load); Z. Feldman, A. Mandelbaum, W. Massey, W. Whitt, Management Science 54 (2008) 324-338 (ISA).
+//! 731-742 (the infinite-server load).
 
 use super::demand::{Demand, ErlangError, positive};
 use super::inverse::{Formula, Need, Target, agents_for};
-use thiserror::Error;
 
 /// The most intervals of one profile: a year of minutes.
 pub const INTERVALS_MAX: usize = 366 * 24 * 60;
@@ -212,82 +211,4 @@ pub fn staff(
             rate => agents_for(formula, Demand::new(rate, mean)?, targets).map(Some),
         })
         .collect()
-}
-
-/// How many contacts are in the system in one interval: weights of 0, 1, 2, …, in any common unit (counts, probabilities).
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct InSystem(pub Vec<f64>);
-
-impl InSystem {
-    /// The fewest agents of whom all are taken at most a share `p_wait` of the time: at least one.
-    fn agents_for(&self, p_wait: f64) -> u32 {
-        let total: f64 = self.0.iter().sum();
-        let mut taken = 0.0;
-        for (count, weight) in self.0.iter().enumerate().rev() {
-            taken += weight;
-            if taken > p_wait * total {
-                return u32::try_from(count + 1).unwrap_or(u32::MAX);
-            }
-        }
-        1
-    }
-}
-
-/// Why iterative staffing ended without an answer.
-#[derive(Debug, Error)]
-#[non_exhaustive]
-pub enum IsaError<E: std::error::Error + 'static> {
-    /// The simulator failed.
-    #[error("the simulator stopped")]
-    Simulator(#[source] E),
-    /// It gave another number of intervals than it was asked about.
-    #[error("the simulator gave {found} intervals, expected {expected}")]
-    Intervals {
-        /// How many.
-        found: usize,
-        /// How many there are.
-        expected: usize,
-    },
-    /// It did not settle.
-    #[error("after {rounds} rounds staffing still moves by {by} agents; allow more rounds, or more replications a round")]
-    Unsettled {
-        /// Rounds done.
-        rounds: u32,
-        /// The largest move of the last one.
-        by: u32,
-    },
-    /// The target.
-    #[error(transparent)]
-    Target(#[from] ErlangError),
-}
-
-/// The iterative staffing algorithm: `simulate` says for a staffing how many are in the system in each interval; the next staffing is
-/// the least with which all agents are taken at most a share `p_wait` of the time. It starts from `first` (as many agents as can
-/// come, say) and ends when no interval moves by more than `within` agents. Gives the staffing and the rounds it took.
-///
-/// # Errors
-/// [`IsaError`].
-pub fn iterative_staffing<E: std::error::Error + 'static>(
-    first: Vec<u32>,
-    p_wait: f64,
-    within: u32,
-    rounds_max: u32,
-    mut simulate: impl FnMut(&[u32]) -> Result<Vec<InSystem>, E>,
-) -> Result<(Vec<u32>, u32), IsaError<E>> {
-    super::demand::share("target probability of waiting", p_wait)?;
-    let mut staffing = first;
-    let mut by = u32::MAX;
-    for round in 1..=rounds_max {
-        let seen = simulate(&staffing).map_err(IsaError::Simulator)?;
-        if seen.len() != staffing.len() {
-            return Err(IsaError::Intervals { found: seen.len(), expected: staffing.len() });
-        }
-        let next: Vec<u32> = seen.iter().map(|seen| seen.agents_for(p_wait)).collect();
-        by = next.iter().zip(&staffing).map(|(a, b)| a.abs_diff(*b)).max().unwrap_or(0);
-        staffing = next;
-        if by <= within {
-            return Ok((staffing, round));
-        }
-    }
-    Err(IsaError::Unsettled { rounds: rounds_max, by })
 }

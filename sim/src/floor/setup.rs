@@ -214,6 +214,17 @@ impl Setup {
         Self { by_demand: true, ..self }
     }
 
+    /// Who takes long, or waits long, in another scenario does so here, demand by demand ([`Sampler::in_step_with`]).
+    pub(crate) fn in_step_with(mut self, other: &Scenario) -> Self {
+        for (own, other) in self.demands.iter_mut().zip(&other.demand) {
+            own.handle = own.handle.clone().in_step_with(&other.handle);
+            if let Some(patience) = &other.patience {
+                own.patience = own.patience.take().map(|own| own.in_step_with(patience));
+            }
+        }
+        self
+    }
+
     /// The scenario.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario

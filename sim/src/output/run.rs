@@ -15,12 +15,15 @@ const MSER_BATCH: usize = 5;
 /// Batches below which nobody can tell.
 const BATCHES_MIN: usize = 5;
 
+/// A cut in the second half counts when its error is so many times smaller: it is half of it under a steady climb, and often a little smaller by chance.
+const CLEARLY: f64 = 1.5;
+
 /// Where a run's warm-up ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WarmUp {
     /// This many observations are to be left out.
     Ends(usize),
-    /// The best cut lies in the second half: the run is too short to say.
+    /// A clearly better cut lies in the second half: the run is too short to say.
     NotSeen,
 }
 
@@ -39,22 +42,24 @@ pub fn mser5(observations: &[f64]) -> Result<WarmUp, OutputError> {
     // Around the overall mean, so that the subtraction below keeps its digits.
     let centre = batches.iter().copied().collect::<Sum>().value() / batches.len() as f64;
     let (mut sum, mut squares) = (Sum::default(), Sum::default());
-    let mut best = (f64::INFINITY, 0);
+    let (mut best, mut late) = ((f64::INFINITY, 0), f64::INFINITY);
     for (cut, mean) in batches.iter().enumerate().rev() {
         sum.add(mean - centre);
         squares.add((mean - centre) * (mean - centre));
         let left = (batches.len() - cut) as f64;
-        // Of few batches the error looks small by chance.
-        if left < BATCHES_MIN as f64 {
+        // Of few batches the error looks small by chance, the sooner the more skewed they are.
+        if left < BATCHES_MIN.max(batches.len() / 4) as f64 {
             continue;
         }
         let around = squares.value() - sum.value() * sum.value() / left;
         let error = libm::fmax(0.0, around) / (left * left);
-        if error <= best.0 {
+        if cut > batches.len() / 2 {
+            late = libm::fmin(late, error);
+        } else if error <= best.0 {
             best = (error, cut);
         }
     }
-    Ok(if best.1 > batches.len() / 2 { WarmUp::NotSeen } else { WarmUp::Ends(best.1 * MSER_BATCH) })
+    Ok(if late * CLEARLY < best.0 { WarmUp::NotSeen } else { WarmUp::Ends(best.1 * MSER_BATCH) })
 }
 
 /// An interval for the mean of a run in steady state from `batches` batches of equal length; a rest at the beginning that fills no

@@ -14,6 +14,7 @@ mod figure;
 mod outcome;
 mod report;
 mod series;
+mod steady;
 mod waits;
 
 pub use bands::{BAND, IntervalShares, Place, Shares};
@@ -25,6 +26,7 @@ pub use report::{
     WaitReport,
 };
 pub use series::{IntervalSums, SeriesSums};
+pub use steady::{Controls, Settled, Steady};
 pub use waits::{StepSums, WaitSums};
 
 use crate::floor::{Replication, Setup};
@@ -209,7 +211,7 @@ pub fn simulate(setup: &Setup, config: &RunConfig, crew: &dyn Crew) -> Part {
 }
 
 /// How many times as many replications it takes until both figures are known to this relative half-width, which falls with their
-/// root; `None` when they are.
+/// root; `None` when they are. Stopping on a width that is itself estimated costs a little coverage (Chow and Robbins 1965).
 fn more(part: &Part, antithetic: bool, wanted: f64) -> Option<f64> {
     let all = |of: fn(&crate::report::Counts) -> u64| {
         move |rows: &[Replication]| rows.iter().flat_map(|row| &row.demands).map(|demand| of(&demand.counts)).sum::<u64>()

@@ -73,6 +73,9 @@ pub struct DemandReport {
     /// Hung up in such a wait, of these waits.
     #[serde(default)]
     pub left_again_share: Figure,
+    /// Took the offer to be called back.
+    #[serde(default)]
+    pub callbacks: Figure,
     /// Waited longer than the promise, of the offered.
     pub late_share: Figure,
     /// Service level.
@@ -349,6 +352,7 @@ impl DemandReport {
             transfers: number(|d| d.transfers),
             wait_again_s: each_wait(|d| d.wait_again_ms, 0.001),
             left_again_share: each_wait(|d| d.left_again, 1.0),
+            callbacks: number(|d| d.callbacks),
             late_share: share(|d| d.late, |c| c.offered),
             service_level: ServiceLevels {
                 within_s,

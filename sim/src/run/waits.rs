@@ -11,6 +11,9 @@ use crate::floor::{STEPS, WaitCounts};
 use crate::output::student::t_quantile;
 use serde::{Deserialize, Serialize};
 
+/// The farthest percentile that a few days know well enough.
+const NEAR: f64 = 0.95;
+
 /// Contacts that had waited no longer than a step: their sum over observations, its squares, and its products with all contacts.
 type AtStep = [u128; 3];
 
@@ -70,6 +73,17 @@ impl StepSums {
     /// The shares between which the true share of those lies who do not wait longer than the percentile at `share` (95 %); none below two
     /// observations, or of nobody, and where less than one contact waited longer than its end.
     pub fn around(&self, share: f64) -> Option<[f64; 2]> {
+        let half = self.logit_half_width(share)?;
+        // A run that met none of the few bad days believes the far tail both short and well known. So it is known no better than a nearer
+        // one foretells: its contacts are fewer, and come in crowds that grow with the wait, which grows as the logarithm of their share.
+        let times = (1.0 - NEAR) / (1.0 - share) * libm::log(1.0 - share) / libm::log(1.0 - NEAR);
+        let least = if share > NEAR { self.logit_half_width(NEAR)? * times.sqrt() } else { 0.0 };
+        let odds = libm::log(share / (1.0 - share));
+        let ends = [-half, half.max(least)].map(|by| 1.0 / (1.0 + libm::exp(-odds - by)));
+        (self.of[0] as f64 * (1.0 - ends[1]) >= 1.0).then_some(ends)
+    }
+
+    fn logit_half_width(&self, share: f64) -> Option<f64> {
         let all = self.of[0] as f64;
         if self.n < 2 || self.of[0] == 0 {
             return None;
@@ -87,9 +101,7 @@ impl StepSums {
         let squares = (1.0 - part) * squares(under) + part * squares(over) + part * (1.0 - part) * within;
         let n = self.n as f64;
         let half = t_quantile(0.975, n - 1.0) * (squares * n / (n - 1.0)).sqrt() / all;
-        let odds = libm::log(share / (1.0 - share));
-        let ends = [-1.0, 1.0].map(|side| 1.0 / (1.0 + libm::exp(-odds - side * half / (share * (1.0 - share)))));
-        (all * (1.0 - ends[1]) >= 1.0).then_some(ends)
+        Some(half / (share * (1.0 - share)))
     }
 
     fn fits(&self) -> bool {

@@ -15,9 +15,15 @@ pub struct Sampler(Kind);
 enum Kind {
     Constant(f64),
     Exponential(f64),
+    /// Longer for a greater random number.
+    RisingExponential(f64),
     Plain(Distribution),
     Values(Vec<f64>),
-    Table { at: Vec<f64>, survival: Vec<f64>, rest: f64 },
+    Table {
+        at: Vec<f64>,
+        survival: Vec<f64>,
+        rest: f64,
+    },
     Mixture(Vec<(f64, Sampler)>),
 }
 
@@ -64,6 +70,15 @@ impl Sampler {
         }))
     }
 
+    /// An exponential one that gives a long span for the random number for which one of `other` does, where that takes one number a sample.
+    #[must_use]
+    pub fn in_step_with(self, other: &Spread) -> Self {
+        match (self.0, other) {
+            (Kind::Exponential(mean), Spread::LogNormal { .. } | Spread::Empirical { .. }) => Self(Kind::RisingExponential(mean)),
+            (kind, _) => Self(kind),
+        }
+    }
+
     /// One sample, in milliseconds.
     #[inline]
     pub fn sample(&self, stream: &mut impl Uniform) -> f64 {
@@ -77,6 +92,7 @@ impl Kind {
         match self {
             Self::Constant(value) => *value,
             Self::Exponential(mean) => mean * stream.next_exponential(),
+            Self::RisingExponential(mean) => mean * standard_exponential(1.0 - stream.next_u01()),
             Self::Plain(distribution) => distribution.sample(stream),
             Self::Values(values) => values[pick(stream.next_u01(), values.len())],
             Self::Table { at, survival, rest } => {

@@ -62,13 +62,14 @@ impl Held {
 /// Service level, abandonment, occupancy.
 type Three = [Held; 3];
 
-/// Calibrates one centre's record and looks the following weeks up in its bands.
+/// Calibrates one centre's record and looks the following weeks up in its bands. A single fit is that of the record as it is.
 fn judged(world: World, seed: u64, draws: u64, replications: u64) -> Three {
     let mut history = History::default();
     let days = world.days(seed, HISTORY_DAYS + DAYS_AHEAD, history.names());
     let (seen, ahead) = days.split_at(HISTORY_DAYS);
     seen.iter().for_each(|day| day.tell(&mut history));
-    let (_, draws) = history.drawn(1_800, draws, &Streams::seeded(seed)).expect("contacts");
+    let (whole, drawn) = history.drawn(1_800, draws, &Streams::seeded(seed)).expect("contacts");
+    let draws = if draws == 1 { vec![whole] } else { drawn };
     let mut bands: BTreeMap<usize, Vec<IntervalShares>> = BTreeMap::new();
     for weekday in 0..5 {
         let shares = bands.entry(weekday).or_insert_with(|| vec![IntervalShares::default(); 48]);
@@ -119,12 +120,29 @@ fn nine_days_of_ten_lie_within_their_bands() {
             all = std::array::from_fn(|i| all[i].plus(held[i]));
         }
         row(world.name(), records, &all);
+        // Each centre by itself, where it has days enough.
+        assert!(!nightly || all.iter().all(|held| (least..=most).contains(&held.percent())), "{}", world.name());
         together = std::array::from_fn(|i| together[i].plus(all[i]));
     }
     row("all", records.iter().sum(), &together);
     for (what, held) in ["service level", "abandonment", "occupancy"].into_iter().zip(together) {
         assert!((least..=most).contains(&held.percent()), "{what}: bands hold {:.1} %", held.percent());
     }
+}
+
+/// The command line plays one fit, and leaves its error out.
+#[test]
+fn bands_of_a_single_fit_hold_nearly_as_well() {
+    let nightly = std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|value| value == "1");
+    let (records, least) = if nightly { (17, 87.0) } else { (1, 83.0) };
+    let mut all = Three::default();
+    for (world, seed) in World::ALL.into_iter().flat_map(|world| (FIRST_SEED..FIRST_SEED + records).map(move |seed| (world, seed)))
+    {
+        let held = judged(world, seed, 1, 200);
+        all = std::array::from_fn(|i| all[i].plus(held[i]));
+    }
+    row("one fit", 3 * records, &all);
+    assert!(all.iter().all(|held| held.percent() >= least));
 }
 
 fn row(name: &str, records: u64, held: &Three) {

@@ -6,6 +6,7 @@
 //! runs of this test; the seeds are fixed, so it does not). `TIDEGATE_NIGHTLY=1` takes 1,000 seeds and asks for 98 to 100 %.
 
 use crate::kit::{erlang, example, figure, nightly, run};
+use tidegate_sim::erlang::{Agents, Demand, Patience, ServiceLevelKind, Waiting};
 use tidegate_sim::floor::{Replication, Setup};
 
 /// Student's 99.5 % point at 19 degrees of freedom, as tabulated.
@@ -105,6 +106,12 @@ fn one_queue_is_exact() {
         let patience = (theta > 0.0).then(|| 60.0 / theta);
         let setup = erlang("6h", ends, load * 60.0, 60.0, servers, patience);
         let mut figures = vec![("waiting", queue(0), waits), ("occupancy", occupancy(0), busy)];
+        // By the formulas, which a table of reference values judges.
+        let (agents, demand) =
+            (Agents::new(f64::from(servers)).expect("agents"), Demand::new(load / 60.0, 60.0).expect("a demand"));
+        let solved = Waiting::new(agents, demand, patience.map_or(Patience::Endless, |mean| Patience::Exponential { mean }));
+        let level = solved.expect("a floor").service_level(ServiceLevelKind::ServedWithinOfOffered, 20.0);
+        figures.push(("served in 20 s", Box::new(|r| (r.demands[0].counts.served_within, r.demands[0].counts.offered)), level));
         if theta > 0.0 {
             figures.push(("abandoned", abandoned(0), hangs_up));
         }

@@ -11,6 +11,8 @@
 //! - `machines`: how sure AI pools are, and what they may ask in a minute;
 //! - `fairness`: how evenly equal agents are busy, waits by class, goals of both;
 //! - `reckoned`: how long a run to a precision takes is foreseen;
+//! - `steady`: warm-up, batch means, Erlang's controls and runs to a precision cover at their rate;
+//! - `workload`: each thing that customers and agents do, on a day that can be worked out by hand;
 //! - `bad_input`: every fault is told where it stands; `kit`: what they build.
 //!
 //! `TIDEGATE_NIGHTLY=1` raises counts.
@@ -29,3 +31,5 @@ mod parity;
 mod percentiles;
 mod published;
 mod reckoned;
+mod steady;
+mod workload;

@@ -13,11 +13,15 @@ type Reading = fn(&Percentiles) -> Option<[f64; 2]>;
 
 #[test]
 fn intervals_of_percentiles_cover_at_their_rate() {
-    let (load, agents) = (0.6, 1);
+    cover(0.6, 1, "30h");
+    cover(9.0, 10, "12h");
+}
+
+fn cover(load: f64, agents: u32, length: &str) {
     let demand = Demand::new(load, 1.0).expect("a demand");
     let exact = Waiting::new(Agents::new(f64::from(agents)).expect("agents"), demand, Patience::Endless).expect("a floor");
     let exact_s = |share: f64| (60.0 * libm::log(exact.p_wait() / (1.0 - share)) / (f64::from(agents) - load)).max(0.0);
-    let setup = erlang("30h", "warm_up = \"3h\"", load * 60.0, 60.0, agents, None);
+    let setup = erlang(length, "warm_up = \"3h\"", load * 60.0, 60.0, agents, None);
     let seeds: u64 = if nightly() { 1_000 } else { 250 };
     let run = |seed| {
         let config = RunConfig { seed, replications: 20, antithetic: false, precision: None, shard: (1, 1) };
@@ -31,7 +35,10 @@ fn intervals_of_percentiles_cover_at_their_rate() {
         let exact_s = exact_s(share);
         let covering = intervals.iter().filter(|[low, high]| (low..=high).contains(&&exact_s)).count() as u64;
         let width = intervals.iter().map(|[low, high]| high - low).sum::<f64>() / seeds as f64;
-        println!("{:.0} % wait at most {exact_s:.3} s: {covering} of {seeds} cover; {width:.3} s wide", 100.0 * share);
+        println!(
+            "M/M/{agents}: {:.0} % wait at most {exact_s:.3} s: {covering} of {seeds} cover; {width:.3} s wide",
+            100.0 * share
+        );
         let (low, high) =
             (binomial_distribution(covering, seeds, 0.93), binomial_distribution(covering.saturating_sub(1), seeds, 0.965));
         assert!(low > 1e-6 && high < 1.0 - 1e-6, "{share}: {covering} of {seeds} at 95 %");

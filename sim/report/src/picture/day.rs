@@ -52,6 +52,8 @@ pub enum Look {
     Second,
     /// A filled area behind the others.
     Area,
+    /// The same between the ends of its intervals, without a line.
+    Band,
 }
 
 /// A point that is worth naming.
@@ -126,6 +128,9 @@ impl Day<'_> {
         for line in self.lines.iter().filter(|line| line.look == Look::Area) {
             self.filled(canvas, &frame, line, |figure| figure.mean.map(|mean| [0.0, mean]), AREA);
         }
+        for line in self.lines.iter().filter(|line| line.look == Look::Band) {
+            self.filled(canvas, &frame, line, |figure| figure.ci95, AREA);
+        }
         // At most a handful of ticks, so the count is exact.
         for tick in 0..=ticks as u32 {
             let height = f64::from(tick) * step;
@@ -138,6 +143,7 @@ impl Day<'_> {
                 Look::Main => MAIN,
                 Look::Second => SECOND,
                 Look::Area => Stroke { width: 1.5, ..AXIS },
+                Look::Band => continue,
             };
             if line.look == Look::Main {
                 self.filled(canvas, &frame, line, |figure| figure.ci95, BAND);
@@ -171,7 +177,7 @@ impl Day<'_> {
             match look {
                 Some(Look::Main) => canvas.line((x, middle), (x + 26.0, middle), MAIN),
                 Some(Look::Second) => canvas.line((x, middle), (x + 26.0, middle), SECOND),
-                Some(Look::Area) => canvas.rectangle((x, middle - 6.0), (26.0, 12.0), AREA),
+                Some(Look::Area | Look::Band) => canvas.rectangle((x, middle - 6.0), (26.0, 12.0), AREA),
                 None => canvas.rectangle((x, middle - 6.0), (26.0, 12.0), AWAY),
             }
             canvas.write((x + 33.0, y - 4.0), Anchor::Start, SMALL, &name);

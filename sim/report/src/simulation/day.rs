@@ -60,6 +60,10 @@ impl View<'_> {
         if report.all.abandoned.mean.is_some_and(|mean| mean > 0.0) {
             shares.push(line("hung-up", Look::Second, values(|i| i.abandoned_share), None));
         }
+        let days = values(|i| Figure { ci95: i.band90.served_within_of_offered, ..Figure::default() });
+        if days.iter().any(|day| day.ci95.is_some()) {
+            shares.push(line("nine-days", Look::Band, days, None));
+        }
         html.push(panel("day-level", Unit::Share, shares));
         html.push(folded(&words.text("day-table", &[]), self.intervals()));
         section("day", &words.text("day-heading", &[]), html)

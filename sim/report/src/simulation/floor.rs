@@ -36,7 +36,27 @@ impl View<'_> {
         };
         let mut html = table.html(&words.text("demands", &[]));
         html.push(paragraph(Html::tag("small", &[], words.say("demands-reading", &[]))));
+        html.push(self.promises());
         section("demands", &words.text("demands-heading", &[]), html)
+    }
+
+    /// Deadlines that were missed and callbacks that were taken; nothing where the scenario has neither.
+    fn promises(&self) -> Html {
+        let words = self.words;
+        if self.scenario.demand.iter().all(|demand| demand.deadline.is_none() && demand.callback.is_none()) {
+            return Html::new();
+        }
+        let cells = |demand: &DemandReport| {
+            vec![cell(&demand.late_share, Unit::Share, words), cell(&demand.callbacks, Unit::Number, words)]
+        };
+        let table = Table {
+            caption: words.say("promises", &[]),
+            heads: self.heads(&["demand", "late", "callbacks"]),
+            rows: self.rows().map(|(name, demand)| (name, cells(demand))).collect(),
+            sum: self.outcome.report.demands.len() > 1,
+            ..Table::default()
+        };
+        table.html(&words.text("promises", &[]))
     }
 
     pub(super) fn agents(&self) -> Html {
