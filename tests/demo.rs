@@ -42,6 +42,7 @@ fn the_storms_first_hour_holds_every_promise() {
         let quantile = |name: &str| figures[key][name].as_f64().expect("a number");
         assert!(quantile("p50") > 0.02 && quantile("p50") < quantile("max"), "{key}: {}", figures[key]);
     }
+    assert!(figures["flush_ms"]["n"].as_u64() > Some(0), "the disk is measured beside them: {}", figures["flush_ms"]);
     let digest = figures["digest"].as_str().expect("a digest");
     assert_eq!(digest.len(), 16, "{digest}");
 
@@ -125,4 +126,15 @@ fn a_directory_that_holds_something_is_refused() {
     let ran = slice("7-8", dir.path(), &[]);
     assert!(ran.err.contains("is not empty; name an empty directory"), "{}", ran.err);
     assert_eq!(std::fs::read_to_string(dir.path().join("log/precious")).expect("still there"), "mine");
+}
+
+#[test]
+fn a_bad_row_is_named_and_the_others_are_played() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let trace = dir.path().join("day.csv");
+    let head = "day,type,priority,customer,vru_entry_s,vru_s,q_start_s,q_s,outcome,ser_start_s,ser_s,agent";
+    std::fs::write(&trace, format!("{head}\n1999-05-23,PS,0,0,867,23,,0,HANG,,0,\n1999-05-23,PS,0,0,noon,23,,0,HANG,,0,\n"))
+        .expect("written");
+    let ran = slice("0-1", dir.path(), &["--trace", trace.to_str().expect("UTF-8")]).ends(0, &["day.csv:3", "vru_entry_s"]);
+    assert_eq!(serde_json::from_str::<Value>(&ran.out).expect("JSON")["rows"], 1);
 }

@@ -135,12 +135,46 @@ async fn costs() {
     let cast = begun.elapsed();
     assert_eq!(seen.0.load(Ordering::Relaxed), CASTS, "every cast arrived");
     drop((actors, tasks));
+    let (thread_spawned, thread_idle, thread_cast) = threads();
 
-    println!("\n| of {ACTORS} | ractor actor | tokio task + bounded channel (limit) |");
-    println!("|---|---|---|");
-    println!("| spawn, us | {:.2} | {:.2} |", per(spawned, ACTORS as u64) / 1e3, per(raw_spawned, ACTORS as u64) / 1e3);
-    println!("| idle, kB each | {:.2} | {:.2} |", idle as f64 / ACTORS as f64, raw_idle as f64 / ACTORS as f64);
-    println!("| cast to handled, ns ({CASTS} to one) | {:.0} | {:.0} |", per(cast, CASTS), per(raw_cast, CASTS));
+    println!(
+        "\n| of {ACTORS} | ractor actor | tokio task + bounded channel (limit) | {THREADS} threads, each with a queue under a mutex (naive) |"
+    );
+    println!("|---|---|---|---|");
+    let spawn_us = [(spawned, ACTORS), (raw_spawned, ACTORS), (thread_spawned, THREADS)].map(|(took, n)| per(took, n as u64) / 1e3);
+    println!("| spawn, us | {:.2} | {:.2} | {:.2} |", spawn_us[0], spawn_us[1], spawn_us[2]);
+    let idle_kb = [(idle, ACTORS), (raw_idle, ACTORS), (thread_idle, THREADS)].map(|(kb, n)| kb as f64 / n as f64);
+    println!("| idle, kB each | {:.2} | {:.2} | {:.2} |", idle_kb[0], idle_kb[1], idle_kb[2]);
+    let cast_ns = [cast, raw_cast, thread_cast].map(|took| per(took, CASTS));
+    println!("| cast to handled, ns ({CASTS} to one) | {:.0} | {:.0} | {:.0} |", cast_ns[0], cast_ns[1], cast_ns[2]);
+}
+
+/// Fewer than of the others: a system has no more to give.
+const THREADS: usize = 1_000;
+
+/// A thread an actor: time to make all, their kB, time for all casts to one.
+fn threads() -> (Duration, u64, Duration) {
+    #[derive(Default)]
+    struct Mailbox(std::sync::Mutex<std::collections::VecDeque<bool>>, std::sync::Condvar);
+    let send = |to: &Mailbox, goes_on: bool| {
+        to.0.lock().expect("sound").push_back(goes_on);
+        to.1.notify_one();
+    };
+    let serve = |own: &Mailbox| {
+        let next = || own.1.wait_while(own.0.lock().expect("sound"), |queue| queue.is_empty()).expect("sound").pop_front();
+        std::iter::from_fn(next).take_while(|goes_on| *goes_on).count() as u64
+    };
+    let mailboxes: Vec<Mailbox> = (0..THREADS).map(|_| Mailbox::default()).collect();
+    std::thread::scope(|scope| {
+        let (before, begun) = (rss_kb(), Instant::now());
+        let mut all: Vec<_> = mailboxes.iter().map(|own| scope.spawn(move || serve(own))).collect();
+        let (spawned, idle, begun) = (begun.elapsed(), rss_kb().saturating_sub(before), Instant::now());
+        (0..=CASTS).for_each(|n| send(&mailboxes[0], n < CASTS));
+        assert_eq!(all.swap_remove(0).join().expect("it ends"), CASTS, "every message arrived");
+        let cast = begun.elapsed();
+        mailboxes.iter().for_each(|own| send(own, false));
+        (spawned, idle, cast)
+    })
 }
 
 // ---- From an output to a connection --------------------------------------------------------------------------------------

@@ -90,6 +90,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not write a snapshot"
           action: "Nothing is lost, but a restart replays more. Look at the disk's room."
+      - alert: TidegateDiskDamaged
+        expr: tidegate_damaged_places > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} has found damage in its log or snapshots"
+          action: "/v1/status names the files. Restart a node of a cluster, and the others repair it. For one alone, keep the last backup."
       - alert: TidegateEgressPanics
         expr: increase(tidegate_sink_panics_total[5m]) > 0
         labels: { severity: warn }

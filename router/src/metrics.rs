@@ -129,6 +129,10 @@ fn cell(node: &NodeHandle) {
         "Snapshots not written: the log's replay and the live machines differ"
     );
     counter!("tidegate_snapshot_differences_total").absolute(status.snapshot_differences);
+    describe_counter!("tidegate_scrub_rounds_total", "Times that log and snapshots were read again, whole");
+    counter!("tidegate_scrub_rounds_total").absolute(status.scrubbed.rounds);
+    describe_gauge!("tidegate_damaged_places", "Places of log and snapshots that did not check then; /v1/status names them");
+    gauge!("tidegate_damaged_places").set(status.scrubbed.damaged.len() as f64);
     describe_counter!("tidegate_inputs_refused_total", "Inputs answered Busy, by cause");
     counter!("tidegate_inputs_refused_total", "cause" => "tenant_share").absolute(status.refused.tenant_share);
     counter!("tidegate_inputs_refused_total", "cause" => "front_full").absolute(status.refused.front_full);

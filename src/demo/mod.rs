@@ -9,6 +9,7 @@ mod clock;
 pub mod cluster;
 mod customer;
 mod desk;
+mod flush;
 mod history;
 mod plan;
 pub mod talks;
@@ -60,6 +61,7 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     if let Some(token) = &viewer {
         wall(&format!("{}/wall/#token={token}", floor.base()), lang);
     }
+    let flushes = flush::Flushes::begin(&dir).context("the disk cannot be measured")?;
     let clock = Scaled::new(floor.node.cell().log_time(), plan.speed, plan.first_ms(), LEAD);
     let base = floor.base();
     let histories = Arc::new(Histories::default());
@@ -93,7 +95,7 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     players.shutdown().await;
     progress.finish_and_clear();
 
-    let live = verdict::Live::of(&floor).await?;
+    let live = verdict::Live::of(&floor, flushes.end().context("the disk cannot be measured")?).await?;
     floor.drain().await?;
     verdict::judge(args, &plan, &live, &histories, &dir, clock, lang)
 }

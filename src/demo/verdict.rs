@@ -29,11 +29,13 @@ pub struct Live {
     ledger: Ledger,
     sound: Result<(), &'static str>,
     stages: Vec<StageSummary>,
+    /// Bare writes with their syncs, on its disk in the same minutes.
+    flushes: Vec<Duration>,
 }
 
 impl Live {
     /// Asks the node before it goes down.
-    pub async fn of(floor: &Floor) -> anyhow::Result<Self> {
+    pub async fn of(floor: &Floor, flushes: Vec<Duration>) -> anyhow::Result<Self> {
         let (ledger, sound, digest) = floor
             .node
             .query(TENANT, |machine| (machine.ledger(), machine.check(), machine.digests().decisions))
@@ -45,6 +47,7 @@ impl Live {
             ledger,
             sound,
             stages: floor.node.cell().stages().summaries(),
+            flushes,
         })
     }
 }
@@ -67,6 +70,7 @@ impl Live {
                 ledger: told.ledger,
                 sound: Ok(()),
                 stages: Vec::new(),
+                flushes: Vec::new(),
             };
             let same = live.as_ref().is_none_or(|other| other.decisions == told.decisions);
             anyhow::ensure!(same, "two nodes decided differently");
@@ -92,7 +96,7 @@ pub fn judge(
     let proof = parity(&live.decisions, &tenant.decision_digests);
     let twin = play(&plan.script, Play { habits: desk::habits(plan.speed), ..Play::default() }).context("the twin")?;
 
-    let speeds = Latencies::of(histories, tenant);
+    let speeds = Latencies::of(histories, tenant, &live.flushes);
     let figures = Figures::of(plan, tenant, &twin, clock);
     std::fs::write(&args.picture, figures.picture(plan))
         .with_context(|| format!("{} cannot be written", args.picture.display()))?;
@@ -146,10 +150,12 @@ struct Latencies {
     accept: Histogram<u64>,
     /// From asking to the acknowledgement of it.
     acknowledged: Histogram<u64>,
+    /// The limit: a bare write and its sync.
+    flush: Histogram<u64>,
 }
 
 impl Latencies {
-    fn of(histories: &Histories, tenant: &TenantReport) -> Self {
+    fn of(histories: &Histories, tenant: &TenantReport, flushes: &[Duration]) -> Self {
         // Microseconds, up to an hour: a histogram that is given its range does not clamp to another.
         let empty = || Histogram::new_with_max(3_600_000_000, 3).unwrap_or_else(|_| unreachable!("the bounds are right"));
         let (mut offer, mut accept, mut acknowledged) = (empty(), empty(), empty());
@@ -171,7 +177,9 @@ impl Latencies {
         for span in histories.acknowledgements() {
             record(&mut acknowledged, span);
         }
-        Self { offer, accept, acknowledged }
+        let mut flush = empty();
+        flushes.iter().for_each(|span| record(&mut flush, *span));
+        Self { offer, accept, acknowledged, flush }
     }
 }
 
@@ -272,6 +280,7 @@ fn report(
         "offer_ms": quantiles(&speeds.offer),
         "accept_ms": quantiles(&speeds.accept),
         "acknowledged_ms": quantiles(&speeds.acknowledged),
+        "flush_ms": quantiles(&speeds.flush),
         "commit_ms": stages.get("commit").cloned().unwrap_or(Value::Null),
         "stages_ms": stages,
         "figures": sides,
@@ -307,7 +316,11 @@ fn print(value: &Value, live: &Live, found: &Findings, speeds: &Latencies, figur
         (lang.say("asked to offer on the wire, idle agent there", "请求到坐席端可见（有空闲坐席）"), &speeds.offer),
         (lang.say("acceptance to its acknowledgement", "接受到确认"), &speeds.accept),
         (lang.say("request to its acknowledgement", "请求到确认"), &speeds.acknowledged),
+        (lang.say("the limit: a bare write and fdatasync beside them", "下限：同期一次裸写入加 fdatasync"), &speeds.flush),
     ] {
+        if h.is_empty() {
+            continue;
+        }
         let ms = |q| h.value_at_quantile(q) as f64 / 1_000.0;
         println!("  {name}: p50 {:.2}  p95 {:.2}  p99 {:.2}  n {}", ms(0.5), ms(0.95), ms(0.99), h.len());
     }

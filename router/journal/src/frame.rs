@@ -10,6 +10,8 @@
 //!
 //! It refuses to know files. [`decode_stream`] is the door for fuzzing: any bytes, no panic, bounded work.
 
+use crate::checksum;
+
 /// Bytes of a frame's head.
 pub const HEAD_BYTES: usize = 32;
 
@@ -31,7 +33,7 @@ impl Seal {
         let mut bytes = [0; 12];
         bytes[..8].copy_from_slice(&salt.to_le_bytes());
         bytes[8..].copy_from_slice(&segment.to_le_bytes());
-        Self(crc32c::crc32c(&bytes))
+        Self(checksum::append(0, &bytes))
     }
 }
 
@@ -104,16 +106,16 @@ pub fn put_record(out: &mut Vec<u8>, seal: Seal, offset: u32, group: u32, index:
 /// When `out` is shorter than a head.
 pub fn set_mark(out: &mut [u8], seal: Seal, offset: u32, durable: (u32, u32), batch_bytes: u32) {
     let index = (u64::from(durable.1) << 32) | u64::from(batch_bytes);
-    let body_crc = crc32c::crc32c_append(seal.0, &[]);
+    let body_crc = checksum::append(seal.0, &[]);
     let head = head_of(seal, offset, KIND_MARK, 0, durable.0, index, body_crc);
     out[..HEAD_BYTES].copy_from_slice(&head);
 }
 
 fn put(out: &mut Vec<u8>, seal: Seal, offset: u32, kind: u8, group: u32, index: u64, payload: &[u8]) {
     let padding = payload.len().next_multiple_of(ALIGN) - payload.len();
-    let mut body_crc = crc32c::crc32c_append(seal.0, payload);
+    let mut body_crc = checksum::append(seal.0, payload);
     if padding > 0 {
-        body_crc = crc32c::crc32c_append(body_crc, &[0; ALIGN][..padding]);
+        body_crc = checksum::append(body_crc, &[0; ALIGN][..padding]);
     }
     // The limits keep a payload within 32 bits.
     let length = payload.len() as u32;
@@ -133,11 +135,7 @@ fn head_of(seal: Seal, offset: u32, kind: u8, length: u32, group: u32, index: u6
 
 /// Over the head with the offset in the checksum's place.
 fn head_crc(seal: Seal, offset: u32, front: [u64; 3], body_crc: u32) -> u32 {
-    /// What is not aligned is taken byte by byte.
-    #[repr(align(8))]
-    struct Covered([u8; HEAD_BYTES]);
-    let covered = Covered(bytes_of(front, pair(body_crc, offset)));
-    crc32c::crc32c_append(seal.0, &covered.0)
+    checksum::append(seal.0, &bytes_of(front, pair(body_crc, offset)))
 }
 
 fn pair(low: u32, high: u32) -> u64 {
@@ -193,7 +191,7 @@ pub fn inspect(bytes: &[u8], offset: u32, seal: Seal) -> Found {
     if bytes.len() < whole {
         return Found::Short(head, whole);
     }
-    if crc32c::crc32c_append(seal.0, &bytes[HEAD_BYTES..whole]) == head.body_crc { Found::Good(head) } else { Found::BadBody(head) }
+    if checksum::append(seal.0, &bytes[HEAD_BYTES..whole]) == head.body_crc { Found::Good(head) } else { Found::BadBody(head) }
 }
 
 /// The payload of a whole frame that [`inspect`] found good.

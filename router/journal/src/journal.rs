@@ -17,7 +17,7 @@ use crate::limits::{
 use crate::reader::{Reader, Scan};
 use crate::recover::{Looked, Tail, look};
 use crate::report::{Note, Recovery};
-use crate::scrub::Scrub;
+use crate::scrub::{OfLog, Scrub};
 use crate::segment::{FIRST_FRAME, FORMAT_VERSION, Position, Segment, SegmentHead, segment_name, spare_name};
 use crate::watermark::WatermarkFile;
 use crate::writer::Writer;
@@ -259,8 +259,8 @@ impl<D: Disk> Journal<D> {
 
     /// A scrubber of this journal.
     #[must_use]
-    pub fn scrub(&self) -> Scrub<D> {
-        Scrub::new(self.clone())
+    pub fn scrub(&self) -> Box<dyn Scrub> {
+        Box::new(OfLog { journal: self.clone(), at: Position::START })
     }
 
     /// Everything before is durable.

@@ -39,6 +39,7 @@ pub mod frame;
 pub mod limits;
 pub mod rng;
 
+mod checksum;
 mod journal;
 mod reader;
 mod recover;

@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use crate::disk::{Disk, DiskFault, DiskFile, DiskOp, Named};
 use crate::limits::{SNAPSHOT_BLOCK_BYTES, SNAPSHOT_NAME_BYTES, SNAPSHOTS_KEPT};
+use crate::scrub::{OfSnapshots, Scrub};
 use crate::segment::Position;
 
 const MAGIC: &[u8; 8] = b"TGSNAPSH";
@@ -177,6 +178,12 @@ impl<D: Disk> Clone for SnapshotStore<D> {
 }
 
 impl<D: Disk> SnapshotStore<D> {
+    /// A scrubber of these snapshots.
+    #[must_use]
+    pub fn scrub(&self) -> Box<dyn Scrub> {
+        Box::new(OfSnapshots { store: self.clone(), todo: None, open: None })
+    }
+
     /// A store on a disk, which may be the journal's own.
     #[must_use]
     pub fn new(disk: D) -> Self {

@@ -61,6 +61,12 @@ impl Files {
     pub fn newest(&self) -> Place {
         self.0.newest()
     }
+
+    /// A scrubber of the node's whole log.
+    #[must_use]
+    pub fn scrub(&self) -> Box<dyn tidegate_journal::Scrub> {
+        self.0.scrub()
+    }
 }
 
 impl std::fmt::Debug for Files {

@@ -66,6 +66,8 @@ pub struct CellConfig {
     pub snapshot_entries: u64,
     /// A snapshot after so many bytes of entries.
     pub snapshot_bytes: u64,
+    /// How long the keeper rests after it has read log and snapshots again.
+    pub scrub_rest: Duration,
     /// Old segments.
     pub retain: Retain,
     /// Bytes of message bodies kept in memory for transcripts.
@@ -110,6 +112,7 @@ impl Default for CellConfig {
             hash_every: 4_096,
             snapshot_entries: 1 << 20,
             snapshot_bytes: 512 << 20,
+            scrub_rest: Duration::from_secs(6 * 3_600),
             retain: Retain::Bytes(8 << 30),
             tail_bytes: 16 << 20,
             queries: 1_024,

@@ -391,6 +391,7 @@ impl CellHandle {
             snapshot_failures: shared.snapshot_failures.load(Ordering::Relaxed),
             snapshot_failure: shared.snapshot_failure.lock().unwrap_or_else(PoisonError::into_inner).clone(),
             snapshot_differences: shared.snapshot_differences.load(Ordering::Relaxed),
+            scrubbed: shared.scrubbed.lock().unwrap_or_else(PoisonError::into_inner).clone(),
             void: shared.why_void(),
             split: shared.judge.split(),
             tenants: shared.front.tenants(),

@@ -17,6 +17,7 @@ use super::log::LogFiles;
 use super::machines::Replayed;
 use super::park::Parker;
 use super::recover::{Found, PassedOver, RecoverError, Source, newest, recover};
+use super::scrubber::Scrubber;
 use super::shared::Shared;
 use super::single::chain;
 use super::snapshots::{self, NAME};
@@ -28,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::task::Poll;
 use std::time::Duration;
 use tidegate_core::Guard;
-use tidegate_journal::{Disk, Position, SnapshotError, SnapshotId, SnapshotStore};
+use tidegate_journal::{Disk, Position, Scrub, SnapshotError, SnapshotId, SnapshotStore};
 use tidegate_matcher::ring::{Pop, mpsc, spsc};
 use tidegate_model::output::Output;
 use tidegate_model::{NodeId, Seq, TenantId, Term};
@@ -108,6 +109,11 @@ pub(crate) trait Vault: Send + Sync {
 
     /// Removes every snapshot: they were made of a state that is not the others'.
     fn forget(&self) -> Result<(), SnapshotError>;
+
+    /// A scrubber of its snapshots.
+    fn scrub(&self) -> Option<Box<dyn Scrub>> {
+        None
+    }
 }
 
 /// An embedder without a disk keeps none.
@@ -184,6 +190,10 @@ impl<D: Disk> Vault for DiskVault<D> {
     fn forget(&self) -> Result<(), SnapshotError> {
         let ours = self.store.list()?.into_iter().filter(|id| id.name == NAME);
         ours.into_iter().try_for_each(|id| self.store.remove(&id))
+    }
+
+    fn scrub(&self) -> Option<Box<dyn Scrub>> {
+        Some(self.store.scrub())
     }
 }
 
@@ -285,6 +295,7 @@ pub(crate) fn run(
     mut questions: mpsc::Consumer<Question>,
     vault: &dyn Vault,
     files: &dyn LogFiles,
+    mut scrubber: Scrubber,
     shared: &Shared,
 ) {
     let parker = Parker::here();
@@ -297,6 +308,7 @@ pub(crate) fn run(
                 _ => {
                     parker.park(Some(HOUSE));
                     prepare(files);
+                    scrubber.step(shared);
                 }
             },
         }

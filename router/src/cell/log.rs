@@ -9,6 +9,7 @@ use super::batch::Committed;
 use super::past::{Past, PastError};
 use crate::primitive::Arc;
 use std::task::Context;
+use tidegate_journal::Scrub;
 use tidegate_model::{NodeId, Seq, Term};
 
 /// What this node is to the log.
@@ -195,6 +196,11 @@ pub trait LogFiles: Send + Sync + 'static {
     /// # Errors
     /// [`LogError`]; the proposer will meet the same one.
     fn prepare(&self) -> Result<(), LogError>;
+
+    /// A scrubber of what is kept; none where nothing lies on a disk.
+    fn scrub(&self) -> Option<Box<dyn Scrub>> {
+        None
+    }
 
     /// The entry at a position that the log gave.
     ///

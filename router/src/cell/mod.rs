@@ -55,6 +55,7 @@ mod past;
 mod propose;
 mod recover;
 mod reign;
+mod scrubber;
 mod seal;
 mod shared;
 mod single;
@@ -74,6 +75,7 @@ pub use machines::{Machines, ReplayError, Replayed};
 pub use memory::{MemoryLog, MemoryTap};
 pub use past::{Old, Past, PastError, Read};
 pub use recover::{RecoverError, RecoveryReport};
+pub use scrubber::Scrubbed;
 pub use seal::Sealer;
 pub use single::SingleNode;
 pub use snapshots::StateError;
@@ -192,6 +194,8 @@ pub struct CellStatus {
     /// Of those, snapshots that were not written because the replay of the log did not agree with the live machines: a fault
     /// of ours or of the memory; report it, and keep the log.
     pub snapshot_differences: u64,
+    /// What reading the disk again has found.
+    pub scrubbed: Scrubbed,
     /// Why this replica has no state to answer from, when it waits for another one's.
     pub void: Option<String>,
     /// Digests of other replicas that differ from this one's, and nobody knows which is right.

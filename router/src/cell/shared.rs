@@ -68,6 +68,8 @@ pub(crate) struct Shared {
     pub snapshot_failure: Mutex<Option<String>>,
     /// Snapshots whose replay did not agree with the live machines; by the keeper.
     pub snapshot_differences: AtomicU64,
+    /// By the keeper.
+    pub scrubbed: Mutex<super::Scrubbed>,
     /// A snapshot is on its way; set by apply, cleared by the keeper.
     pub snapshot_under_way: AtomicBool,
     /// Somebody wants one now.
@@ -143,6 +145,7 @@ impl Shared {
             snapshot_failures: AtomicU64::new(0),
             snapshot_failure: Mutex::new(None),
             snapshot_differences: AtomicU64::new(0),
+            scrubbed: Mutex::new(super::Scrubbed::default()),
             snapshot_under_way: AtomicBool::new(false),
             snapshot_wanted: AtomicBool::new(false),
             stages: StageBook::new(),

@@ -12,7 +12,7 @@ use crate::primitive::Arc;
 use std::collections::VecDeque;
 use std::error::Error;
 use tidegate_journal::{
-    AppendError, Disk, DiskFault, Journal, Position, ReadError, Reader, Record, SyncError, Writer, WriterError,
+    AppendError, Disk, DiskFault, Journal, Position, ReadError, Reader, Record, Scrub, SyncError, Writer, WriterError,
 };
 use tidegate_model::{Seq, Term};
 
@@ -163,6 +163,10 @@ impl<D: Disk> LogFiles for Files<D> {
 
     fn past(&self, place: u64) -> Result<Box<dyn Past + '_>, PastError> {
         Ok(Box::new(Scanned { scan: self.journal.scan(Position::from_bits(place)), group: GROUP }))
+    }
+
+    fn scrub(&self) -> Option<Box<dyn Scrub>> {
+        Some(self.journal.scrub())
     }
 
     fn prepare(&self) -> Result<(), LogError> {

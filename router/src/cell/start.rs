@@ -17,6 +17,7 @@ use super::memory::MemoryLog;
 use super::propose::Proposer;
 use super::recover::{Found, RecoverError, RecoveryReport, Source, journal_lines, newest, recover};
 use super::reign;
+use super::scrubber::Scrubber;
 use super::shared::{Parts, Shared};
 use super::single::SingleNode;
 use crate::log_time::LogClock;
@@ -252,9 +253,10 @@ fn run(
     let apply = Apply::new(shared.clone(), ends, begin, &config);
     let proposer = Proposer::new(shared.clone(), (log, vault.clone()), rings, steps, &config, Seq(last.seq.0 + 1), first);
     let for_keeper = shared.clone();
+    let scrubber = Scrubber::new(files.scrub().into_iter().chain(vault.scrub()), config.scrub_rest);
     let threads = [
         spawn("cell-keeper", &shared, move || {
-            patiently(|| keeper::run(orders_end, questions_end, &*vault, &*files, &for_keeper));
+            patiently(|| keeper::run(orders_end, questions_end, &*vault, &*files, scrubber, &for_keeper));
         }),
         spawn("cell-egress", &shared, move || egress::run(decided_end, &state, &done)),
         spawn("cell-apply", &shared, move || apply.run()),

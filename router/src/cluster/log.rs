@@ -325,6 +325,10 @@ impl LogFiles for GroupFiles {
         Ok(Box::new(Again { feed, record: None, part: 0 }))
     }
 
+    fn scrub(&self) -> Option<Box<dyn tidegate_journal::Scrub>> {
+        Some(self.files.scrub())
+    }
+
     fn prepare(&self) -> Result<(), LogError> {
         // The log's own writer does it, for all cells at once.
         Ok(())

@@ -147,6 +147,7 @@ async fn document(node: &NodeHandle) -> Value {
             "snapshot": cell.snapshot.0,
             "snapshot_failures": cell.snapshot_failures,
             "snapshot_differences": cell.snapshot_differences,
+            "scrubbed": {"rounds": cell.scrubbed.rounds, "damaged": cell.scrubbed.damaged},
             "log_time_ms": cell.log_time.0,
             "log_time_behind_ms": cell.log_time_behind.0,
             "log_failure": cell.log_failure,

@@ -21,6 +21,7 @@ use tidegate_router::cell::{
     Cell, CellConfig, CellHandle, CellLog, CellSink, Committed, ENTRY_BYTES_MAX, Intake, LogError, LogFiles, LogStatus, Machines,
     NoSink, SingleNode, TenantSeed,
 };
+use tidegate_sim::twin::Replay;
 
 /// A gate in front of the log.
 #[derive(Clone, Default)]
@@ -405,6 +406,11 @@ fn poison_under_load_costs_its_own_contact_and_replays_the_same() {
     }
     assert_eq!(machines.get(TENANT).unwrap().full_digest(), digest);
     assert!(PLANTED.load(Ordering::Relaxed) >= 2 * ledger.poisoned);
+    PLANS.set(0);
+    let mut twin = Replay::default().guarded(Guard(planted));
+    log.iter().take(until.0 as usize).for_each(|entry| twin.push(entry));
+    let twin = &twin.finish().tenants[&TENANT];
+    assert_eq!((twin.full_digest, twin.ledger), (digest, ledger));
 }
 
 #[test]

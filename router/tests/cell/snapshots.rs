@@ -341,3 +341,34 @@ fn memory_written_ahead_changes_nothing_in_a_cell() {
         Cell::start(ahead(1 << 41), FaultyDisk::new(1), Box::new(NoSink)).is_err_and(|e| e.to_string().contains("prefault_bytes"))
     );
 }
+
+/// Nobody asks for the record or the snapshot.
+#[test]
+fn a_running_cell_finds_damage_by_itself() {
+    let (hand, disk, kept) = (Arc::new(Hand::default()), FaultyDisk::new(1), Kept::new(1));
+    let config = CellConfig { snapshot_entries: 300, retain: Retain::All, scrub_rest: std::time::Duration::ZERO, ..config(&hand) };
+    let (cell, _) = Cell::start(config.clone(), disk.clone(), Box::new(kept.clone())).unwrap();
+    bootstrap(&cell, TENANT);
+    Driver::new(RigConfig::small(seed(82)), 0, 0, &kept).run(&cell, &hand, 1_000).unwrap();
+    cell.drain().unwrap();
+    drop(cell);
+    // No further snapshot reads the old ones, or takes their place.
+    let (cell, _) = Cell::start(CellConfig { snapshot_entries: 1 << 30, ..config }, disk.clone(), Box::new(NoSink)).unwrap();
+    let after_a_round = || {
+        let (before, began) = (cell.status().scrubbed.rounds, std::time::Instant::now());
+        while cell.status().scrubbed.rounds < before + 2 {
+            assert!(began.elapsed().as_secs() < 120, "no round ends");
+            std::thread::park_timeout(std::time::Duration::from_millis(10));
+        }
+        cell.status().scrubbed.damaged
+    };
+    assert_eq!(after_a_round(), [""; 0]);
+    let first = |begin: &str| disk.list().unwrap().into_iter().filter(|name| name.starts_with(begin)).min().unwrap();
+    let files = [first("wal-0"), first("snap-")];
+    let flip = || files.iter().zip([20_000, 3_000]).for_each(|(file, byte)| assert!(disk.flip_bit(file, byte, 2)));
+    flip();
+    let damaged = after_a_round();
+    assert!(damaged.len() == 2 && damaged.iter().zip(&files).all(|(what, file)| what.contains(file)), "{damaged:?}");
+    flip();
+    assert_eq!(after_a_round(), [""; 0], "what checks again is named no longer");
+}

@@ -172,7 +172,7 @@ impl<'s> Floor<'s> {
         Self {
             script,
             options,
-            machine: Follower::new(options.tenant, options.limits, options.keep),
+            machine: Follower::new(options.tenant, options.limits, options.keep, None),
             calendar,
             patience,
             desks: BTreeMap::new(),

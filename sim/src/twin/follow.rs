@@ -57,8 +57,8 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    pub(super) fn new(id: TenantId, limits: Limits, keep: Keep) -> Self {
-        let tenant = Tenant::new(id, limits, Guard(tidegate_matcher::guard::catch_plan));
+    pub(super) fn new(id: TenantId, limits: Limits, keep: Keep, guard: Option<Guard>) -> Self {
+        let tenant = Tenant::new(id, limits, guard.unwrap_or(Guard(tidegate_matcher::guard::catch_plan)));
         Self { tenant, keep, decision_digests: Vec::new(), contacts: Vec::new(), decisions: Vec::new(), inputs: 0 }
     }
 

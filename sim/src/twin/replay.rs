@@ -10,6 +10,7 @@ use super::follow::{Follower, Keep, TenantReport};
 use super::recorded::Witness;
 use std::collections::BTreeMap;
 use std::fmt;
+use tidegate_core::Guard;
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Output;
@@ -89,6 +90,7 @@ impl fmt::Display for Unreadable {
 pub struct Replay {
     keep: Keep,
     only: Option<TenantId>,
+    guard: Option<Guard>,
     machines: BTreeMap<TenantId, Follower>,
     last: Seq,
     places: u64,
@@ -107,6 +109,12 @@ impl Replay {
     #[must_use]
     pub fn only(self, tenant: TenantId) -> Self {
         Self { only: Some(tenant), ..self }
+    }
+
+    /// Plans run under this guard: for a log that was decided under another one than a node's own.
+    #[must_use]
+    pub fn guarded(self, guard: Guard) -> Self {
+        Self { guard: Some(guard), ..self }
     }
 
     /// Replays all of a log. O(entries).
@@ -143,7 +151,7 @@ impl Replay {
         if let Some(machine) = self.machines.get_mut(&entry.tenant) {
             machine.handle(&entry, &mut see);
         } else if let Input::Admin(Admin::Limits(limits)) = entry.input {
-            let mut machine = Follower::new(entry.tenant, limits, self.keep);
+            let mut machine = Follower::new(entry.tenant, limits, self.keep, self.guard);
             machine.handle(&entry, &mut see);
             self.machines.insert(entry.tenant, machine);
         } else {

@@ -15,20 +15,20 @@ fn damage_is_found_within_a_round_in_small_steps() {
     let id = SnapshotId { name: "state".into(), sequence: 1 };
     store.write(id.clone(), Position::START, [vec![5; 200_000]]).expect("a snapshot");
 
-    let mut scrub = journal.scrub().with_snapshots(store);
+    let mut scrubs = [journal.scrub(), store.scrub()];
     let mut round = |budget: u64| {
         let (mut holes, mut snapshots, mut bytes, mut steps) = (Vec::new(), Vec::new(), 0, 0);
-        loop {
+        let mut at = 0;
+        while let Some(scrub) = scrubs.get_mut(at) {
             let report = scrub.step(budget).expect("a disk that works");
             assert!(report.bytes < budget + (64 << 10) + 300, "{} bytes for {budget}", report.bytes);
             bytes += report.bytes;
             holes.extend(report.holes);
             snapshots.extend(report.snapshots);
             steps += 1;
-            if report.round_ended {
-                return (holes, snapshots, bytes, steps);
-            }
+            at += usize::from(report.round_ended);
         }
+        (holes, snapshots, bytes, steps)
     };
     let (holes, snapshots, bytes, steps) = round(1_000);
     assert!(holes.is_empty() && snapshots.is_empty());

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use std::io;
 use std::sync::Arc;
 use tidegate_journal::disk::patiently;
-use tidegate_journal::{Disk, Journal, Position, Purged, ReadError, Scan, ScanError, ScanStep};
+use tidegate_journal::{Disk, Journal, Position, Purged, ReadError, Scan, ScanError, ScanStep, Scrub};
 use tidegate_model::CellId;
 
 /// A scan goes on to the next entry wanted when it stands no more bytes before it; else a new one begins there.
@@ -43,6 +43,9 @@ pub trait Archive: Send + Sync + 'static {
 
     /// Bytes of a segment.
     fn segment_bytes(&self) -> u32;
+
+    /// A scrubber of all of it.
+    fn scrub(&self) -> Box<dyn Scrub>;
 
     /// Makes room ready for the writer's next segment.
     ///
@@ -105,6 +108,10 @@ impl<D: Disk> Archive for Pages<D> {
 
     fn segment_bytes(&self) -> u32 {
         self.0.options().segment_bytes
+    }
+
+    fn scrub(&self) -> Box<dyn Scrub> {
+        self.0.scrub()
     }
 
     fn prepare(&self) -> io::Result<()> {

@@ -1,0 +1,54 @@
+//! CRC32C (RFC 3720, B.4) of frames, which are mostly short.
+//!
+//! The library is quick on long texts, and on a record of 256 bytes spends as long getting ready as reckoning. Here the processor's own
+//! instruction runs in a bare loop, short enough that the loops of successive frames overlap in it. Long texts and other processors are the
+//! library's, which is also what this is tested against.
+
+/// From so many bytes on the library reckons three streams side by side.
+#[cfg(target_arch = "x86_64")]
+const LONG: usize = 768;
+
+/// The checksum of a text that goes on with `bytes`, given that of its beginning. O(bytes).
+#[inline]
+pub fn append(crc: u32, bytes: &[u8]) -> u32 {
+    #[cfg(target_arch = "x86_64")]
+    if bytes.len() < LONG
+        && let Some(has) = fearless_simd::Level::new().as_sse4_2()
+    {
+        return short(has, crc, bytes);
+    }
+    crc32c::crc32c_append(crc, bytes)
+}
+
+#[cfg(target_arch = "x86_64")]
+fearless_simd::kernel!(
+    fn short(_has: Sse4_2, crc: u32, bytes: &[u8]) -> u32 {
+        use std::arch::x86_64::{_mm_crc32_u8, _mm_crc32_u64};
+        let (words, rest) = bytes.as_chunks::<8>();
+        let mut wide = u64::from(!crc);
+        for word in words {
+            wide = _mm_crc32_u64(wide, u64::from_le_bytes(*word));
+        }
+        let mut crc = wide as u32;
+        for byte in rest {
+            crc = _mm_crc32_u8(crc, *byte);
+        }
+        !crc
+    }
+);
+
+#[cfg(test)]
+mod tests {
+    use super::append;
+
+    #[test]
+    fn it_is_the_published_checksum_and_the_librarys_at_every_length_and_alignment() {
+        assert_eq!([append(0, &[0; 32]), append(0, &[0xff; 32])], [0x8a91_36aa, 0x62a8_ab43]);
+        let mut bytes = [0; 808];
+        crate::rng::SplitMix64::new(1).fill(&mut bytes);
+        for (from, length) in (0..8).flat_map(|from| (0..=800).map(move |length| (from, length))) {
+            let (text, before) = (&bytes[from..from + length], length as u32 * 0x0001_0203);
+            assert_eq!(append(before, text), crc32c::crc32c_append(before, text), "{length} bytes from {from}");
+        }
+    }
+}
