@@ -134,6 +134,14 @@ pub mod model {
         }
     }
 
+    impl std::ops::Add<Duration> for Instant {
+        type Output = Self;
+
+        fn add(self, span: Duration) -> Self {
+            Self(self.0 + span.as_nanos() as u64)
+        }
+    }
+
     /// Runs `f` with one bug planted; it is pulled out again however `f` ends.
     pub fn with<R>(plant: Plant, f: impl FnOnce() -> R) -> R {
         struct Pull;

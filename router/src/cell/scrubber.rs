@@ -6,8 +6,8 @@
 
 use super::shared::Shared;
 use super::single::chain;
-use std::sync::PoisonError;
-use std::time::{Duration, Instant};
+use crate::primitive::{Instant, PoisonError};
+use std::time::Duration;
 use tidegate_journal::Scrub;
 
 /// Bytes of a step: with ten steps a second, a gigabyte takes under two minutes.
