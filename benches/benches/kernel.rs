@@ -447,10 +447,11 @@ fn show(what: &str, customers: u64, cpu: u64, loop_cpu: Option<u64>) {
 fn main() {
     as_the_binary();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    if let [first, what, servers] = arguments.as_slice()
+    if let [first, what, size] = arguments.as_slice()
         && first == PEAK
     {
-        return peak(what, servers.parse().expect("a number of servers"));
+        let size = size.parse().expect("a number of servers or minutes");
+        return if what == DAY { part_of_the_day(size) } else { peak(what, size) };
     }
     println!("kernel, one thread, best of {ROUNDS} rounds of {CUSTOMERS} customers; load average {}", load());
     let mut fine = true;
@@ -517,9 +518,9 @@ const PARTS: [&str; 4] =
     ["hand-written loop", "kernel: agenda, streams, samplers", "the real distributor, full statistics", "the whole tenant"];
 
 /// Peak resident memory of one part, run once by this program started anew.
-fn in_a_process_of_its_own(what: &str, servers: u32) -> u64 {
+fn in_a_process_of_its_own(what: &str, size: u32) -> u64 {
     let program = std::env::current_exe().expect("this program has a path");
-    let run = std::process::Command::new(program).args([PEAK, what, &servers.to_string()]).output().expect("it starts again");
+    let run = std::process::Command::new(program).args([PEAK, what, &size.to_string()]).output().expect("it starts again");
     String::from_utf8_lossy(&run.stdout).trim().parse().expect("a number of MiB")
 }
 
@@ -538,23 +539,30 @@ fn peak(what: &str, servers: u32) {
     println!("{}", resident_mib());
 }
 
-/// A tenth of a day of a hundred million contacts, and then all of it: whether the whole took no more than a tenth more memory.
+const DAY: &str = "a part of the day";
+
+/// A tenth of a day of a hundred million contacts, and all of it: whether the whole took no more than a tenth more memory. Each has a process of
+/// its own: a second run in the same one takes 20 MiB more.
 fn day() -> bool {
     println!("100 million contacts a day, handle time 100 s, 120,000 agents");
-    let [tenth, whole] = ["144min", "24h"].map(|length| {
-        let demands = format!(
-            "length = \"{length}\"\n[[demand]]\nname = \"a\"\narrivals = {{ rate = \"100000000/d\" }}\nhandle = {{ kind = \"exponential\", mean = \"100s\" }}\n\
-             patience = {{ kind = \"exponential\", mean = \"2min\" }}\n[[group]]\nname = \"g\"\nskills = {{ a = 1 }}\n\
-             staffing = {{ agents = 120000 }}\n"
-        );
-        let setup = floor(&queue("a", "0s"), &demands);
-        let from = cpu_ns();
-        let run = setup.replicate(1, 0, false, &mut setup.tallies());
-        let contacts = run.demands[0].counts.contacts;
-        show(&format!("{contacts} contacts, at most {} MiB resident so far", resident_mib()), contacts, cpu_ns() - from, None);
-        resident_mib()
+    let [tenth, whole] = [144, 1_440].map(|minutes| {
+        let mib = in_a_process_of_its_own(DAY, minutes);
+        println!("  {minutes:>5} minutes: at most {mib} MiB resident");
+        mib
     });
     10 * whole <= 11 * tenth
+}
+
+fn part_of_the_day(minutes: u32) {
+    let demands = format!(
+        "length = \"{minutes}min\"\n[[demand]]\nname = \"a\"\narrivals = {{ rate = \"100000000/d\" }}\nhandle = {{ kind = \"exponential\", mean = \"100s\" }}\n\
+         patience = {{ kind = \"exponential\", mean = \"2min\" }}\n[[group]]\nname = \"g\"\nskills = {{ a = 1 }}\n\
+         staffing = {{ agents = 120000 }}\n"
+    );
+    let setup = floor(&queue("a", "0s"), &demands);
+    let contacts = setup.replicate(1, 0, false, &mut setup.tallies()).demands[0].counts.contacts;
+    assert!(contacts > 69_000 * u64::from(minutes), "{contacts} contacts");
+    println!("{}", resident_mib());
 }
 
 fn resident_mib() -> u64 {
