@@ -8,10 +8,10 @@
 //! the replayed machine's digest compared with the live one's.
 //!
 //! `cargo bench -p tidegate-benches --bench pipeline`; `TIDEGATE_BENCH_INPUTS` (default 2,000,000), `TIDEGATE_BENCH_SECONDS`
-//! (default 5 a stretch: one of nothing but inputs, one with a snapshot beside them), `TIDEGATE_BENCH_DIR`, `TIDEGATE_BENCH_BATCH` (default: a node's), `TIDEGATE_BENCH_COMPANY_US` (default 50: how
-//! long the proposer waits for company), `TIDEGATE_BENCH_RATES` (default `10000,50000,100000`), `TIDEGATE_BENCH_SEATS`
+//! (default 5 a stretch: one of nothing but inputs, one with a snapshot beside them), `TIDEGATE_BENCH_DIR`, `TIDEGATE_BENCH_BATCH` (default: a node's), `TIDEGATE_BENCH_COMPANY_US` (default: a node's; how
+//! long a batch gathers at most), `TIDEGATE_BENCH_RATES` (default `10000,50000,100000`), `TIDEGATE_BENCH_SEATS`
 //! (default 200), `TIDEGATE_BENCH_SATURATED` (default 1; 0 leaves the limits and the saturated run out), `TIDEGATE_BENCH_PACE_US` (default 20:
-//! how often the open loop's generator wakes), `TIDEGATE_BENCH_PREFAULT_MIB` (default 0: a node's `prefault_mib`).
+//! how often the open loop's generator wakes), `TIDEGATE_BENCH_PREFAULT_MIB` (default 512: the `prefault_mib` of a node that expects a peak, in the open loop).
 
 use hdrhistogram::Histogram;
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
-use tidegate_benches::{as_the_binary, cpu_ns, load, variable};
+use tidegate_benches::{Steal, as_the_binary, cpu_ns, load, variable};
 use tidegate_core::{payload, policy};
 use tidegate_journal::{Journal, Options, Position, RealDisk, Record, ScanStep, SnapshotStore};
 use tidegate_model::codec;
@@ -120,8 +120,7 @@ fn config(batch: usize) -> CellConfig {
     CellConfig {
         tenants: vec![TenantSeed { id: TENANT, limits: Limits { dedup_events: 1 << 20, ..Limits::LARGE } }],
         batch_entries: batch,
-        company: Duration::from_micros(variable("TIDEGATE_BENCH_COMPANY_US", 50)),
-        prefault_bytes: variable("TIDEGATE_BENCH_PREFAULT_MIB", 0) << 20,
+        company: Duration::from_micros(variable("TIDEGATE_BENCH_COMPANY_US", CellConfig::default().company.as_micros() as u64)),
         front_per_tenant: 1 << 15,
         retain: Retain::Bytes(256 << 20),
         ..CellConfig::default()
@@ -401,10 +400,13 @@ fn saturated(directory: &std::path::Path, inputs: u64, batch: usize) {
 struct Stretch {
     late: Histogram<u64>,
     stages: Stages,
+    /// See [`Steal`].
+    stolen: f64,
 }
 
 fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histogram<u64>, batch: usize) {
-    let node = start(directory, &format!("open-{rate}"), config(batch));
+    let prefault_bytes = variable("TIDEGATE_BENCH_PREFAULT_MIB", 512) << 20;
+    let node = start(directory, &format!("open-{rate}"), CellConfig { prefault_bytes, ..config(batch) });
     let mut late = Histogram::<u64>::new_with_bounds(1, 60_000_000_000, 3).expect("bounds");
     let pace = Duration::from_micros(variable("TIDEGATE_BENCH_PACE_US", 20));
     let before = cpu();
@@ -413,6 +415,7 @@ fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histo
     let began = Instant::now();
     // A second to warm up, not counted; a stretch of nothing but inputs; and one that begins with a snapshot.
     let (calm, rolling, total) = (rate, rate * (seconds + 1), rate * (2 * seconds + 1));
+    let mut steal = Steal::from_now();
     let mut in_calm = None;
     let mut rolled = None;
     while sent < total {
@@ -423,11 +426,12 @@ fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histo
         }
         for i in sent..due.min(total) {
             if i == rolling {
-                in_calm = Some(Stretch { late: late.clone(), stages: node.cell.stages() });
+                in_calm = Some(Stretch { late: late.clone(), stages: node.cell.stages(), stolen: steal.share() });
             }
             if i == calm || i == rolling {
                 node.cell.reset_stages();
                 late.reset();
+                steal = Steal::from_now();
             }
             if i == rolling {
                 // Read before the request: the snapshot may stand at the very next entry, and no other one follows.
@@ -454,7 +458,7 @@ fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histo
     quiesce(&node.cell);
     println!("  open loop {rate}/s for twice {seconds} s (refused {refused}); load {}", load());
     report_cpu(&before, total);
-    let with_snapshot = Stretch { late, stages: node.cell.stages() };
+    let with_snapshot = Stretch { late, stages: node.cell.stages(), stolen: steal.share() };
     if let Some(calm) = in_calm {
         tell(&calm, "nothing beside it", flush);
     }
@@ -474,7 +478,7 @@ fn open_loop(directory: &std::path::Path, rate: u64, seconds: u64, flush: &Histo
 fn tell(stretch: &Stretch, what: &str, flush: &Histogram<u64>) {
     let of = |stage| stretch.stages.of(stage).map_or(0.0, |h| us(h.value_at_quantile(0.99)));
     let (late, raw, committed) = (&stretch.late, us(flush.value_at_quantile(0.99)), of(Stage::SubmitToCommitted));
-    println!("   {what}");
+    println!("   {what}; the host kept {:.0} % of the time in which a processor had work", 100.0 * stretch.stolen);
     println!(
         "    submit-to-committed p99 {committed:.0} us = raw flush p99 {raw:.0} us {:+.0}; committed-to-effect p99 {:.0} us; generator late \
          p50 {:.0} p99 {:.0} us",

@@ -43,6 +43,33 @@ pub fn load() -> String {
     averages + if cfg!(feature = "system-allocator") { ", the system's allocator" } else { "" }
 }
 
+/// Time in which a virtual processor had work and its host ran something else. The load average does not show it, and each such gap is
+/// in the tail of whatever is timed by the wall.
+#[derive(Debug, Clone, Copy)]
+pub struct Steal {
+    worked: u64,
+    stolen: u64,
+}
+
+impl Steal {
+    /// Begins to count.
+    pub fn from_now() -> Self {
+        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
+        let ticks: Vec<u64> = stat.split_whitespace().skip(1).take(8).filter_map(|ticks| ticks.parse().ok()).collect();
+        match ticks[..] {
+            [user, nice, system, _idle, _disk, hard, soft, stolen] => Self { worked: user + nice + system + hard + soft, stolen },
+            _ => Self { worked: 0, stolen: 0 },
+        }
+    }
+
+    /// Its share of the time with work since then, 0 to 1; 0 where the system does not tell.
+    pub fn share(&self) -> f64 {
+        let now = Self::from_now();
+        let stolen = now.stolen.saturating_sub(self.stolen);
+        stolen as f64 / (stolen + now.worked.saturating_sub(self.worked)).max(1) as f64
+    }
+}
+
 /// A whole number from the environment, or `default`.
 pub fn variable(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|v| v.parse().ok()).unwrap_or(default)

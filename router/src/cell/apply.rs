@@ -32,9 +32,9 @@ use tidegate_model::{Seq, TenantId, Term, Timestamp, codec};
 const FAR: usize = 16;
 const NEAR: usize = 8;
 /// Batches up to this many entries are emitted by the apply thread itself when nothing else is under way.
-const INLINE: usize = 32;
+const INLINE: usize = 128;
 /// And up to this many outputs: a tick that ends two thousand contacts says thousands of things.
-const INLINE_OUTPUTS: usize = 256;
+const INLINE_OUTPUTS: usize = 512;
 /// Queries between two batches.
 const QUERIES: usize = 64;
 

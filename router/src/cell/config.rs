@@ -54,7 +54,7 @@ pub struct CellConfig {
     pub batch_bytes: usize,
     /// Batches between commit and apply, and between apply and egress. 1 to 1,024.
     pub batches_ahead: usize,
-    /// How long the proposer waits for company when batches are nearly empty. 0 to 1 ms.
+    /// How long a batch gathers at most, from the beginning of the one before, while entries come fast: 25,000 a second reach the default. 0 to 1 ms.
     pub company: Duration,
     /// New customer contacts are refused while the age from commit to apply is above this.
     pub apply_age_max: Duration,
@@ -106,7 +106,7 @@ impl Default for CellConfig {
             batch_entries: 1_024,
             batch_bytes: 1 << 20,
             batches_ahead: 512,
-            company: Duration::from_micros(50),
+            company: Duration::from_micros(500),
             apply_age_max: Duration::from_millis(200),
             apply_backlog_max: 1 << 15,
             hash_every: 4_096,

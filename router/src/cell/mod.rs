@@ -50,6 +50,7 @@ mod keeper;
 mod log;
 mod machines;
 mod memory;
+mod pace;
 mod park;
 mod past;
 mod propose;

@@ -2,7 +2,7 @@
 //!
 //! It drains the rings into [`Fair`], takes a batch (precedence, tenants in turn), stamps it (sequence, log time), hands it to
 //! the log, publishes the commit and passes the batch on to apply. Batching is natural: what came while the last sync ran is
-//! the next batch; only when batches are nearly empty does it wait a moment for company. It also proposes what nobody submits:
+//! the next batch; only when entries come fast does it wait for company ([`Pace`]). It also proposes what nobody submits:
 //! `Tick` when a tenant's deadline is due and nothing of that tenant is in flight, `Hash` every few thousand entries,
 //! `LeaderStarted` first of all. When the log fails it answers everything that waits and stops.
 //!
@@ -17,6 +17,7 @@ use super::fair::Fair;
 use super::front::{Door, Submission};
 use super::keeper::Vault;
 use super::log::{CellLog, LogError, Turn};
+use super::pace::Pace;
 use super::park::Parker;
 use super::reign::{Accession, Step};
 use super::shared::Shared;
@@ -38,13 +39,9 @@ const CLASSES: [Precedence; 3] = [Precedence::First, Precedence::Second, Precede
 const NAP_MAX: Duration = Duration::from_millis(500);
 /// A due tenant is ticked although other entries wait, but not more often than this.
 const TICK_AFTER: Millis = Millis(10);
-/// How long the pace is watched before it is judged.
-const PACE_WINDOW: Duration = Duration::from_millis(10);
 /// With so many batches in front of apply the next ones come slower and larger; how slow they may become.
 const SPARE_FROM: usize = 128;
 const SPACING_MAX: Duration = Duration::from_millis(400);
-/// A batch of so few entries is nearly empty.
-const NEARLY_EMPTY: usize = 4;
 
 /// See the module head.
 pub(crate) struct Proposer {
@@ -62,7 +59,6 @@ pub(crate) struct Proposer {
     own: VecDeque<Vec<u8>>,
     next: Seq,
     limits: Limits,
-    last_batch: usize,
     pace: Pace,
     /// When it proposed last.
     proposed: Instant,
@@ -87,7 +83,6 @@ struct Limits {
     front: usize,
     entries: usize,
     bytes: usize,
-    company: Duration,
     hash_every: u64,
     age_max: Duration,
     backlog_max: u64,
@@ -106,26 +101,6 @@ struct Own {
     ticked: Timestamp,
 }
 
-/// Whether entries come fast enough for company to be worth a wait, looked at every few milliseconds.
-struct Pace {
-    since: Instant,
-    entries: usize,
-    brisk: bool,
-}
-
-impl Pace {
-    fn count(&mut self, entries: usize, company: Duration) {
-        self.entries += entries;
-        let span = self.since.elapsed();
-        if span < PACE_WINDOW {
-            return;
-        }
-        // Brisk: more than one entry is expected within twice the wait. A lone caller who waits for each answer never is.
-        let expected = self.entries as f64 * (2.0 * company.as_secs_f64()) / span.as_secs_f64();
-        *self = Self { since: Instant::now(), entries: 0, brisk: expected > 1.0 };
-    }
-}
-
 impl Proposer {
     /// `first` are the cell's own entries of this start, unstamped, and `next` is the place of the first of them. Without them the
     /// node follows until its log says that it leads.
@@ -142,7 +117,6 @@ impl Proposer {
             front: config.front,
             entries: config.batch_entries,
             bytes: config.batch_bytes,
-            company: config.company,
             hash_every: config.hash_every,
             age_max: config.apply_age_max,
             backlog_max: config.apply_backlog_max,
@@ -162,8 +136,7 @@ impl Proposer {
             own: first.unwrap_or_default().into(),
             next,
             limits,
-            last_batch: 0,
-            pace: Pace { since: Instant::now(), entries: 0, brisk: false },
+            pace: Pace::new(config.company, Instant::now()),
             proposed: Instant::now(),
             looked: Timestamp(0),
             unapplied: VecDeque::new(),
@@ -213,16 +186,15 @@ impl Proposer {
                 self.sleep(&parker);
                 continue;
             }
-            if !ended && self.pace.brisk && self.last_batch < NEARLY_EMPTY && self.fair.waiting() < NEARLY_EMPTY {
+            let gathering = self.pace.span().saturating_sub(self.proposed.elapsed());
+            if !ended && !gathering.is_zero() && self.fair.waiting() < self.limits.entries / 2 {
                 // Unarmed: a push does not wake us, the whole wait is for company.
-                self.last_batch = usize::MAX;
-                parker.park(Some(self.limits.company));
+                parker.park(Some(gathering));
                 continue;
             }
             self.proposed = Instant::now();
             let batch = self.batch(now);
-            self.last_batch = batch.len();
-            self.pace.count(batch.len(), self.limits.company);
+            self.pace.count(batch.len(), self.proposed);
             if let Some(Err(error)) = self.shared.sealer.as_ref().map(|sealer| sealer.make_durable()) {
                 return self.failed(&error, Some(batch));
             }

@@ -8,29 +8,38 @@ use super::Tenant;
 use alloc::vec::Vec;
 
 impl Tenant {
-    /// Writes the memory that the tables have reserved, once, those first that an arrival touches; at most `budget` bytes.
+    /// Writes the memory that the tables have reserved, once, the hashed ones first and then a share of each other; at most `budget` bytes.
     /// Gives the bytes that were written. State-neutral. O(bytes), one to two seconds a gigabyte.
     ///
     /// With [`Limits::LARGE`](tidegate_model::limits::Limits::LARGE), room for two million conversations, it is 1 GB.
     pub fn prefault(&mut self, budget: usize) -> usize {
         let mut left = budget;
         let left = &mut left;
-        // The one that was seen: a new conversation in a fresh 2 MiB page, 0.1 ms, and 4.7 ms when the system had to compact.
-        self.conversations.prefault(left);
-        self.conversation_index.prefault(left);
+        // A key may land on any page of these, so that nearly every input meets a fresh one until all are written.
         self.dedup.prefault(left);
+        self.conversation_index.prefault(left);
         self.seat_index.prefault(left);
         self.customer_index.prefault(left);
-        self.market.prefault(left);
-        self.timers.prefault(left);
-        self.engagements.prefault(left);
-        self.effects.prefault(left);
-        self.seats.prefault(left);
-        for dirty in [&mut self.dirty_conversations, &mut self.dirty_seats, &mut self.dirty_engagements] {
-            dirty.prefault(left);
+        // These fill from their beginnings: better the first part of each than all of one.
+        let tables: [fn(&mut Self, &mut usize); 10] = [
+            |tenant, share| tenant.dirty_conversations.prefault(share),
+            |tenant, share| tenant.dirty_seats.prefault(share),
+            |tenant, share| tenant.dirty_engagements.prefault(share),
+            |tenant, share| tidegate_matcher::room::touch_spare(&mut tenant.ticket_owner, share, || 0),
+            |tenant, share| tenant.seats.prefault(share),
+            |tenant, share| tenant.effects.prefault(share),
+            |tenant, share| tenant.engagements.prefault(share),
+            |tenant, share| tenant.customers.prefault(share),
+            |tenant, share| tenant.timers.prefault(share),
+            |tenant, share| tenant.market.prefault(share),
+        ];
+        for (done, table) in tables.iter().enumerate() {
+            let share = *left / (tables.len() + 1 - done);
+            let mut unused = share;
+            table(self, &mut unused);
+            *left -= share - unused;
         }
-        tidegate_matcher::room::touch_spare(&mut self.ticket_owner, left, || 0);
-        self.customers.prefault(left);
+        self.conversations.prefault(left);
         budget - *left
     }
 
