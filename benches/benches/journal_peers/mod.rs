@@ -108,10 +108,9 @@ impl OurLog {
 impl Store for OurLog {
     fn flush(&mut self, first: u64, events: &[&[u8]]) {
         self.positions.clear();
-        for (index, payload) in (first..).zip(events) {
-            let record = Record { group: 1, index, payload };
-            self.positions.push(self.writer.append_one(record).expect("an append"));
-        }
+        // As a cell hands its batch over.
+        let records: Vec<Record<'_>> = (first..).zip(events).map(|(index, payload)| Record { group: 1, index, payload }).collect();
+        self.writer.append(&records, &mut self.positions).expect("an append");
         let durable = self.writer.sync().expect("a sync");
         // The segment before the last one stays for whoever checks the result.
         if durable.position.segment != self.segment {

@@ -97,7 +97,12 @@ pub enum Found {
 
 /// Appends a record's frame to `out`, which will be written at `offset` of the segment.
 pub fn put_record(out: &mut Vec<u8>, seal: Seal, offset: u32, group: u32, index: u64, payload: &[u8]) {
-    put(out, seal, offset, KIND_RECORD, group, index, payload);
+    put_summed(out, seal, offset, (group, index), payload, checksum::append(seal.0, payload));
+}
+
+/// What [`put_summed`] wants to know of four payloads.
+pub fn sum_four(seal: Seal, payloads: [&[u8]; 4]) -> [u32; 4] {
+    checksum::append_four(seal.0, payloads)
 }
 
 /// Writes a mark's frame over the first [`HEAD_BYTES`] of `out`, which will be written at `offset` of the segment.
@@ -111,15 +116,16 @@ pub fn set_mark(out: &mut [u8], seal: Seal, offset: u32, durable: (u32, u32), ba
     out[..HEAD_BYTES].copy_from_slice(&head);
 }
 
-fn put(out: &mut Vec<u8>, seal: Seal, offset: u32, kind: u8, group: u32, index: u64, payload: &[u8]) {
+/// As [`put_record`], with the payload's checksum under this seal.
+#[inline]
+pub fn put_summed(out: &mut Vec<u8>, seal: Seal, offset: u32, (group, index): (u32, u64), payload: &[u8], mut body_crc: u32) {
     let padding = payload.len().next_multiple_of(ALIGN) - payload.len();
-    let mut body_crc = checksum::append(seal.0, payload);
     if padding > 0 {
         body_crc = checksum::append(body_crc, &[0; ALIGN][..padding]);
     }
     // The limits keep a payload within 32 bits.
     let length = payload.len() as u32;
-    let head = head_of(seal, offset, kind, length, group, index, body_crc);
+    let head = head_of(seal, offset, KIND_RECORD, length, group, index, body_crc);
     out.reserve(HEAD_BYTES + payload.len() + padding);
     out.extend_from_slice(&head);
     out.extend_from_slice(payload);

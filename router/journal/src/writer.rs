@@ -9,7 +9,7 @@
 use std::sync::Arc;
 
 use crate::disk::{Disk, DiskFault, DiskFile, DiskOp, Named};
-use crate::frame::{HEAD_BYTES, put_record, set_mark};
+use crate::frame::{HEAD_BYTES, put_record, put_summed, set_mark, sum_four};
 use crate::journal::{Shared, lock, record_bytes};
 use crate::limits::WRITE_BUFFER_BYTES;
 use crate::segment::{FIRST_FRAME, Position, Segment};
@@ -135,7 +135,11 @@ impl<D: Disk> Writer<D> {
         }
         let before = positions.len();
         positions.reserve(records.len());
-        for record in records {
+        // The usual batch: within one segment, and written at once.
+        let is_plain = rolls == 0 && ((at - self.written) as usize) < WRITE_BUFFER_BYTES;
+        let (fours, rest) = if is_plain { records.as_chunks() } else { (&[][..], records) };
+        fours.iter().for_each(|four| self.push_four(four, positions));
+        for record in rest {
             match self.push(record) {
                 Ok(position) => positions.push(position),
                 Err(error) => {
@@ -273,6 +277,20 @@ impl<D: Disk> Writer<D> {
             })?;
         }
         Ok(position)
+    }
+
+    /// Segment and buffer have room for them.
+    fn push_four(&mut self, records: &[Record<'_>; 4], positions: &mut Vec<Position>) {
+        if !self.in_batch {
+            self.begin_batch();
+        }
+        let seal = self.segment.seal;
+        for (record, sum) in records.iter().zip(sum_four(seal, records.each_ref().map(|record| record.payload))) {
+            let position = self.position();
+            put_summed(&mut self.buffer, seal, position.offset, (record.group, record.index), record.payload, sum);
+            positions.push(position);
+        }
+        self.pending_records += 4;
     }
 
     fn begin_batch(&mut self) {

@@ -58,7 +58,7 @@ mod tests {
         let mut pace = Pace::new(company, now);
         stretches.map(|(entries, apart_us)| {
             for _ in 0..100_000 / apart_us {
-                now = now + Duration::from_micros(apart_us);
+                now += Duration::from_micros(apart_us);
                 pace.count(entries, now);
             }
             (pace.span().as_secs_f64() * 1e6).round() as u64
