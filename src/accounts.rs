@@ -9,6 +9,7 @@
 //! of answers. They end with it. So an account has one refresher of its token and one puller in the whole cluster. It refuses to know any
 //! provider's protocol.
 
+use crate::home;
 use crate::providers::ProviderConfig;
 use anyhow::Context;
 use axum::Router;
@@ -27,11 +28,13 @@ use tidegate_channels::wechat::Bells;
 use tidegate_model::port::{Blobs, BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
 use tidegate_router::cluster::{Cluster, Passed, Reign};
 use tidegate_router::live::OutboxKey;
-use tidegate_router::node::NodeHandle;
+use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout_at};
 
+/// Where a cell keeps what its accounts remember.
+const NOTES: &str = "accounts";
 /// Between two looks for somebody who leads.
 const PAUSE: Duration = Duration::from_millis(20);
 /// Longest answer to a callback.
@@ -41,24 +44,19 @@ const ANSWER_BYTES_MAX: usize = 64 << 10;
 pub enum Accounts {
     /// Of a node alone.
     Own(Arc<provider::Handle>),
-    /// Of a node among others.
-    Shared(Arc<Shared>, JoinHandle<()>),
+    /// Of a node among others, for each cell that has any.
+    Shared(Vec<(Arc<Shared>, JoinHandle<()>)>),
 }
 
 impl Accounts {
     /// Opens them: their callbacks' routes, and their ways out in the node's outbox.
-    pub fn open(
-        configs: Vec<ProviderConfig>,
-        node: &NodeHandle,
-        blobs: Arc<dyn Blobs>,
-        notes: &Path,
-    ) -> anyhow::Result<(Router, Self)> {
-        if let Some(cluster) = node.cluster() {
-            cluster.open_notes(notes)?;
-            return Ok(Shared::open(configs, node, cluster, blobs));
+    pub fn open(configs: Vec<ProviderConfig>, cells: &Cells, blobs: &Arc<dyn Blobs>, dir: &Path) -> anyhow::Result<(Router, Self)> {
+        let node = cells.first();
+        if node.cluster().is_some() {
+            return Self::shared(&configs, cells, blobs, dir);
         }
-        let notes = Arc::new(NoteFiles::open(notes.to_owned()).context("the directory of accounts")?);
-        let ports = ports(node, Some(blobs), notes);
+        let notes = Arc::new(NoteFiles::open(dir.join(NOTES)).context("the directory of accounts")?);
+        let ports = ports(node, Some(Arc::clone(blobs)), notes);
         let providers = providers(&configs, &ports);
         for provider in &providers {
             node.live().register_push(key(&**provider), Arc::new(Outward::new(Arc::clone(provider), ports.clone())));
@@ -69,15 +67,31 @@ impl Accounts {
         Ok((callbacks, Self::Own(handle)))
     }
 
+    fn shared(configs: &[ProviderConfig], cells: &Cells, blobs: &Arc<dyn Blobs>, dir: &Path) -> anyhow::Result<(Router, Self)> {
+        let mut all = Vec::new();
+        for (place, node) in cells.all().iter().enumerate() {
+            let Some(cluster) = node.cluster() else { continue };
+            cluster.open_notes(&home::of(dir, cluster.cell()).join(NOTES))?;
+            let own: Vec<_> = configs.iter().filter(|config| cells.place_of(config.account().tenant) == place).cloned().collect();
+            if !own.is_empty() {
+                all.push(Shared::open(own, node, cluster, Arc::clone(blobs)));
+            }
+        }
+        let answering: Arc<[Arc<Shared>]> = all.iter().map(|(shared, _)| Arc::clone(shared)).collect();
+        Ok((Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(answering), Self::Shared(all)))
+    }
+
     /// Takes no more callbacks, and waits for those under way.
     pub async fn drain(&self) {
         match self {
             Self::Own(handle) => handle.drain().await,
-            Self::Shared(shared, following) => {
-                following.abort();
-                let last = shared.now().take();
-                if let Some(working) = last {
-                    working.handle.drain().await;
+            Self::Shared(all) => {
+                for (shared, following) in all {
+                    following.abort();
+                    let last = shared.now().take();
+                    if let Some(working) = last {
+                        working.handle.drain().await;
+                    }
                 }
             }
         }
@@ -106,7 +120,7 @@ fn watch(node: &NodeHandle, handle: &Arc<provider::Handle>) {
     }
 }
 
-/// The accounts of a node among others.
+/// The accounts of one cell of a node among others.
 pub struct Shared {
     configs: Vec<ProviderConfig>,
     node: NodeHandle,
@@ -130,7 +144,12 @@ struct Working {
 }
 
 impl Shared {
-    fn open(configs: Vec<ProviderConfig>, node: &NodeHandle, cluster: &Cluster, blobs: Arc<dyn Blobs>) -> (Router, Accounts) {
+    fn open(
+        configs: Vec<ProviderConfig>,
+        node: &NodeHandle,
+        cluster: &Cluster,
+        blobs: Arc<dyn Blobs>,
+    ) -> (Arc<Self>, JoinHandle<()>) {
         // None of these ever works: they say what an account promises.
         let idle = providers(&configs, &ports(node, None, cluster.notes(None)));
         let known = idle.iter().map(|provider| {
@@ -150,9 +169,8 @@ impl Shared {
             let shared = answering.upgrade();
             Box::pin(async move { shared?.answer_passed(passed).await })
         });
-        let callbacks = Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(Arc::clone(&shared));
         let following = tokio::spawn(follow(Arc::downgrade(&shared), cluster.clone()));
-        (callbacks, Accounts::Shared(shared, following))
+        (shared, following)
     }
 
     fn now(&self) -> MutexGuard<'_, Option<Working>> {
@@ -234,8 +252,9 @@ async fn follow(shared: Weak<Shared>, cluster: Cluster) {
     }
 }
 
-async fn callback(State(shared): State<Arc<Shared>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
-    let Some(known) = shared.known.get(&name) else { return StatusCode::NOT_FOUND.into_response() };
+async fn callback(State(all): State<Arc<[Arc<Shared>]>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
+    let found = all.iter().find_map(|shared| Some((shared, shared.known.get(&name)?)));
+    let Some((shared, known)) = found else { return StatusCode::NOT_FOUND.into_response() };
     // A tenth is left for the way back.
     let until = Instant::now() + known.patience * 9 / 10;
     let (head, body) = request.into_parts();

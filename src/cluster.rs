@@ -14,7 +14,7 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
 use tidegate_router::cluster::{ClusterConfig, Transport};
-use tidegate_router::node::{Node, NodeConfig, NodeHandle};
+use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
 
 /// The transport as the router knows it.
@@ -32,14 +32,16 @@ impl Transport for Carrier {
     }
 }
 
-/// Starts the node's transport and the node on it.
-pub async fn join(membership: &Membership, node: NodeConfig, disk: RealDisk) -> anyhow::Result<(NodeHandle, NodeWire)> {
+/// Starts the node's transport and its cells on it; `dir` is its data directory.
+pub async fn join(membership: &Membership, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, NodeWire)> {
+    let (first, _) = cells.first().context("a node without a cell")?;
     let wire = transport(membership).await?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
-    let mut cluster = ClusterConfig::new(nodes, membership.me, entropy()?, &node.cell);
+    let mut cluster = ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
+    cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
     let runtime = tokio::runtime::Handle::current();
-    let joined = Node::join(node, cluster, Arc::new(Carrier(wire.clone())), disk, &runtime).await;
+    let joined = Node::join_cells(cells, cluster, Arc::new(Carrier(wire.clone())), &runtime).await;
     Ok((joined.context("the node did not join its cluster")?, wire))
 }
 
@@ -73,14 +75,14 @@ async fn addresses(membership: &Membership) -> anyhow::Result<Vec<(NodeId, Socke
 }
 
 /// Has a running node know another list: whom it trusts and calls, and who is to vote.
-pub async fn list(membership: &Membership, wire: &NodeWire, node: &NodeHandle) -> anyhow::Result<()> {
+pub async fn list(membership: &Membership, wire: &NodeWire, cells: &Cells) -> anyhow::Result<()> {
     let addresses = addresses(membership).await?;
     wire.allow(allowed(membership));
     let gone =
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !membership.nodes.iter().any(|member| member.id == *node));
     gone.for_each(|node| wire.forget(node));
     addresses.into_iter().for_each(|(node, address)| wire.meet(node, address));
-    if let Some(cluster) = node.cluster() {
+    for cluster in cells.all().iter().filter_map(NodeHandle::cluster) {
         cluster.list(membership.nodes.iter().map(|member| member.id).collect());
     }
     Ok(())

@@ -9,6 +9,7 @@ use crate::ai::{self, AiConfig, AiSeats, Beside};
 use crate::cluster;
 use crate::config::Membership;
 use crate::hearing::Hearing;
+use crate::home;
 use crate::keys;
 use crate::providers::ProviderConfig;
 use anyhow::Context;
@@ -22,12 +23,12 @@ use tidegate_channels as channels;
 use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
-use tidegate_model::{Millis, SeatId, TenantId};
+use tidegate_model::{CellId, Millis, SeatId, TenantId};
 use tidegate_router::audit::Audit;
 use tidegate_router::auth::{AdminGrant, Admins, OidcConfig, Provider, Role, Tokens};
-use tidegate_router::blobs::{self, BlobLimits, Files, Tree};
+use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::http::{self, Security, SignIn};
-use tidegate_router::node::{Node, NodeConfig, NodeHandle, TenantConfig};
+use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
 use tidegate_wire::NodeWire;
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, oneshot};
@@ -42,8 +43,8 @@ const MOVE_AFTER: Millis = Millis(100);
 pub struct FloorConfig {
     /// Address to listen on.
     pub listen: String,
-    /// The node.
-    pub node: NodeConfig,
+    /// The node's cells, the first one first; one without a cluster.
+    pub cells: Vec<NodeConfig>,
     /// Its place among others, if it has one.
     pub cluster: Option<Membership>,
     /// Whether what people say is stored under keys, which lie beside the log.
@@ -71,6 +72,13 @@ pub struct FloorConfig {
     pub tune: fn(&mut Config),
 }
 
+impl FloorConfig {
+    /// The tenants of all cells.
+    pub fn tenants(&self) -> impl Iterator<Item = &TenantConfig> {
+        self.cells.iter().flat_map(|cell| &cell.tenants)
+    }
+}
+
 /// What files are taken, and how many.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileSettings {
@@ -82,8 +90,8 @@ pub struct FileSettings {
 
 /// A running floor.
 pub struct Floor {
-    /// The node.
-    pub node: NodeHandle,
+    /// The node's cells.
+    pub cells: Cells,
     /// Who mints tokens.
     pub authority: Arc<TokenAuthority>,
     /// Where it listens.
@@ -96,7 +104,7 @@ pub struct Floor {
     channels: Arc<channels::Handle>,
     providers: Accounts,
     ai: AiSeats,
-    hearing: Option<Hearing>,
+    hearing: Vec<Hearing>,
     learning: Option<JoinHandle<()>>,
     /// The way to the other nodes; the last to go.
     wire: Option<NodeWire>,
@@ -111,16 +119,17 @@ impl Floor {
     /// An address that cannot be resolved; nothing has changed.
     pub async fn list(&self, membership: &Membership) -> anyhow::Result<()> {
         match &self.wire {
-            Some(wire) => cluster::list(membership, wire, &self.node).await,
+            Some(wire) => cluster::list(membership, wire, &self.cells).await,
             None => Ok(()),
         }
     }
 
     /// Starts node, channels and listener; returns once it serves.
     pub async fn start(config: FloorConfig, dir: &Path) -> anyhow::Result<Self> {
+        let configured: Vec<TenantConfig> = config.tenants().cloned().collect();
         let FloorConfig {
             listen,
-            mut node,
+            cells,
             cluster,
             sealed,
             inboxes,
@@ -134,54 +143,48 @@ impl Floor {
             rates,
             tune,
         } = config;
-        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = node.events.is_some());
-        let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
-        let machines = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
+        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
+        let home_of = |tenant| (1..).map(CellId).zip(&cells).find(|(_, cell)| cell.tenants.iter().any(|t| t.id == tenant));
+        let pupils: Vec<Pupil> = ai.iter().filter_map(|ai| Pupil::of(ai, home_of(ai.tenant)?.0)).collect();
+        let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
         // Seats of people: AI agents keep theirs without a lease.
         let is_person = |tenant: TenantId, seat: SeatId| !ai.iter().any(|ai| (ai.tenant, ai.seat) == (tenant, seat));
         let people = |t: &TenantConfig| t.agents.iter().map(|(seat, _)| *seat).filter(|seat| is_person(t.id, *seat)).collect();
-        let tenants: Vec<(TenantId, Vec<SeatId>)> = node.tenants.iter().map(|t| (t.id, people(t))).collect();
-        let names = NameTable::new(names_of(&node.tenants));
+        let tenants: Vec<(TenantId, Vec<SeatId>)> = configured.iter().map(|t| (t.id, people(t))).collect();
+        let names = NameTable::new(names_of(&configured));
         ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
         let learnt = ai::learn(ai).await?;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
-        let disk = RealDisk::open(&log_dir).with_context(|| format!("{} cannot be used for the log", log_dir.display()))?;
-        node.keys = sealed.then(|| keys::open(dir, cluster.is_some())).transpose().context("the node did not start")?;
-        let (node, wire) = match &cluster {
-            Some(membership) => cluster::join(membership, node, disk).await.map(|(node, wire)| (node, Some(wire)))?,
-            None => {
-                let started = Node::start(node, disk, &tokio::runtime::Handle::current()).await;
-                (started.context("the node did not start")?, None)
-            }
-        };
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), sealed, dir).await?;
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, channels::auth::system_clock()));
         let mut config = Config::new(inboxes, authority.clone(), names);
-        let tree = Tree::open(dir.join("blobs")).context("the directory of files")?;
         config.files.by_inbox = files.by_inbox;
-        let blobs: Arc<dyn Blobs> = Arc::new(Files::start(tree, files.limits, blobs::wall_clock(), &node).await.context("files")?);
+        let blobs = start_files(&cells, files.limits, dir).await?;
         config.blobs = Some(Arc::clone(&blobs));
         config.channels = providers.iter().map(ProviderConfig::account).map(|a| ((a.tenant, a.account), a.name.clone())).collect();
         config.assistant = Beside::of(&learnt, dir)?;
-        let (callbacks, providers) = Accounts::open(providers, &node, blobs, &dir.join("accounts"))?;
+        let (callbacks, providers) = Accounts::open(providers, &cells, &blobs, dir)?;
         tune(&mut config);
         let (customers, channels) =
-            channels::router(config, Arc::new(node.clone()), Arc::new(node.clone()), authority.clone()).context("channels")?;
+            channels::router(config, Arc::new(cells.clone()), Arc::new(cells.clone()), authority.clone()).context("channels")?;
         let channels = Arc::new(channels);
         for gauge in channels.gauges() {
             // Weak: the channels hold the node, and the node's gauges must not hold the channels in turn.
             let (name, handle) = (gauge.name, Arc::downgrade(&channels));
             let used = move || handle.upgrade()?.gauges().iter().find(|g| g.name == name).map(|g| g.used as u64);
-            node.gauges().register(name, gauge.limit as u64, used);
+            cells.first().gauges().register(name, gauge.limit as u64, used);
         }
-        let desks = Arc::downgrade(&channels);
-        node.adopt_seats_with(move |tenant, seats| {
-            if let Some(desks) = desks.upgrade() {
-                desks.adopt_seats(tenant, seats);
-            }
-        });
-        if let Some(cluster) = node.cluster() {
+        for cell in cells.all() {
+            let desks = Arc::downgrade(&channels);
+            cell.adopt_seats_with(move |tenant, seats| {
+                if let Some(desks) = desks.upgrade() {
+                    desks.adopt_seats(tenant, seats);
+                }
+            });
+        }
+        if let Some(cluster) = cells.first().cluster() {
             let doors = Arc::downgrade(&channels);
             cluster.shed_with(move |sheds| {
                 if let Some(doors) = doors.upgrade() {
@@ -192,12 +195,12 @@ impl Floor {
         // In a cluster whoever leads does it, for the desks of all nodes.
         for (tenant, seats) in tenants.into_iter().filter(|_| cluster.is_none()) {
             // Seats that were signed in before a restart: their leases run from now.
-            let signed_in = node.query(tenant, move |machine| signed_in(machine, &seats)).await.unwrap_or_default();
+            let signed_in = cells.of(tenant).query(tenant, move |machine| signed_in(machine, &seats)).await.unwrap_or_default();
             channels.adopt_seats(tenant, &signed_in);
         }
-        let ai = AiSeats::start(learnt, &node);
+        let ai = AiSeats::start(learnt, &cells);
         let learning = learning::start(pupils, log_dir, ai.trusted());
-        let hearing = Hearing::start(&node, reviews, machines);
+        let hearing = cells.all().iter().filter_map(|cell| Hearing::start(cell, reviews.clone(), machines.clone())).collect();
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
@@ -206,7 +209,7 @@ impl Floor {
             guard.oidc = Some(SignIn::new(Provider::new(oidc)?, &secret, is_https));
         }
         let others = Some(channels::openapi());
-        let api = http::Api::beside(node.clone(), table(&admins)?, drain_wanted.clone(), rates, others).guarded(guard);
+        let api = http::Api::beside(cells.clone(), table(&admins)?, drain_wanted.clone(), rates, others).guarded(guard);
         let listener = TcpListener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
@@ -223,7 +226,7 @@ impl Floor {
             axum::serve(listener, routes).with_graceful_shutdown(shutdown).await
         });
         Ok(Self {
-            node,
+            cells,
             authority,
             address,
             drain_wanted,
@@ -258,7 +261,7 @@ impl Floor {
 
     /// Rules by which conversations are reviewed from now on, by tenant.
     pub fn review(&self, reviews: &BTreeMap<TenantId, String>) {
-        if let Some(hearing) = &self.hearing {
+        for hearing in &self.hearing {
             hearing.review(reviews.clone());
         }
     }
@@ -275,14 +278,14 @@ impl Floor {
             learning.abort();
         }
         self.ai.stop().await;
-        if let Some(hearing) = self.hearing {
+        for hearing in self.hearing {
             hearing.stop().await;
         }
-        self.node.begin_drain();
+        self.cells.begin_drain();
         self.providers.drain().await;
         self.channels.drain(RETRY_AFTER).await;
         let _ = self.stop.send(());
-        let drained = self.node.drain().await;
+        let drained = self.cells.drain().await;
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
@@ -290,6 +293,39 @@ impl Floor {
         drained.context("the node could not drain")?;
         Ok(())
     }
+}
+
+/// Starts the cells, each in its directory; with the way to the other nodes, where there are any.
+async fn start_cells(
+    configs: Vec<NodeConfig>,
+    membership: Option<&Membership>,
+    sealed: bool,
+    dir: &Path,
+) -> anyhow::Result<(Cells, Option<NodeWire>)> {
+    let mut cells = Vec::new();
+    for (cell, mut config) in (1..).map(CellId).zip(configs) {
+        let home = home::of(dir, cell);
+        std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be made", home.display()))?;
+        let log = cluster::log_directory(&home, membership.is_some())?;
+        let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
+        config.keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
+        cells.push((config, disk));
+    }
+    if let Some(membership) = membership {
+        return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
+    }
+    let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a node alone has one cell") };
+    let node = Node::start(config, disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
+    Ok((node.into(), None))
+}
+
+async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Arc<dyn Blobs>> {
+    let mut files = Vec::new();
+    for (cell, node) in (1..).map(CellId).zip(cells.all()) {
+        let tree = Tree::open(home::of(dir, cell).join("blobs")).context("the directory of files")?;
+        files.push(Files::start(tree, limits, blobs::wall_clock(), node).await.context("files")?);
+    }
+    Ok(Arc::new(FilesByCell::new(cells.clone(), files)))
 }
 
 /// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.

@@ -15,6 +15,7 @@ mod demo;
 mod failure;
 mod floor;
 mod hearing;
+mod home;
 mod keys;
 mod logs;
 mod panics;

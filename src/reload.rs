@@ -74,7 +74,7 @@ impl Reloader {
         let next = read.await.context("the configuration could not be read")??;
         let change = config::change(&self.current, &next).map_err(|reasons| anyhow!(reasons.join("\n")))?;
         for (tenant, policy) in &change.policies {
-            let tried = floor.node.activate(*tenant, policy.clone(), IfActive::Any, true).await;
+            let tried = floor.cells.of(*tenant).activate(*tenant, policy.clone(), IfActive::Any, true).await;
             tried.with_context(|| format!("the policy of tenant {tenant}"))?;
         }
         Ok((next, change))
@@ -92,14 +92,14 @@ impl Reloader {
             floor.list(membership).await?;
         }
         for (tenant, policy) in &change.policies {
-            let active = floor.node.activate(*tenant, policy.clone(), IfActive::Any, false).await;
+            let active = floor.cells.of(*tenant).activate(*tenant, policy.clone(), IfActive::Any, false).await;
             active.with_context(|| format!("the policy of tenant {tenant}"))?;
         }
         for (tenant, account, profile) in &change.accounts {
-            floor.node.write_roster(*tenant, &[(*account, profile.clone())], &[]).await?;
+            floor.cells.of(*tenant).write_roster(*tenant, &[(*account, profile.clone())], &[]).await?;
         }
         for (tenant, seat, profile) in &change.agents {
-            floor.node.write_roster(*tenant, &[], &[(*seat, profile.clone())]).await?;
+            floor.cells.of(*tenant).write_roster(*tenant, &[], &[(*seat, profile.clone())]).await?;
         }
         if let Some(reviews) = &change.reviews {
             floor.review(reviews);

@@ -7,7 +7,7 @@
 use sd_notify::NotifyState;
 use std::time::Duration;
 use tidegate_model::TenantId;
-use tidegate_router::node::NodeHandle;
+use tidegate_router::node::Cells;
 use tokio::task::JoinHandle;
 
 /// Whether a service manager started this process: what it prints then goes into a journal that others read.
@@ -41,19 +41,19 @@ fn tell(states: &[NotifyState<'_>]) {
 }
 
 /// Feeds the watchdog, if the manager has set one, for as long as the handle is kept running.
-pub fn watchdog(node: NodeHandle, tenants: Vec<TenantId>) -> Option<JoinHandle<()>> {
+pub fn watchdog(cells: Cells, tenants: Vec<TenantId>) -> Option<JoinHandle<()>> {
     let within = sd_notify::watchdog_enabled()?;
-    Some(tokio::spawn(feed(node, tenants, within)))
+    Some(tokio::spawn(feed(cells, tenants, within)))
 }
 
-async fn feed(node: NodeHandle, tenants: Vec<TenantId>, within: Duration) {
+async fn feed(cells: Cells, tenants: Vec<TenantId>, within: Duration) {
     // Twice within the manager's span, as sd_watchdog_enabled(3) advises.
     let mut turns = tokio::time::interval(within / 2);
     loop {
         turns.tick().await;
         let mut decides = true;
         for tenant in &tenants {
-            let answer = tokio::time::timeout(within / 4, node.query(*tenant, |machine| machine.version())).await;
+            let answer = tokio::time::timeout(within / 4, cells.of(*tenant).query(*tenant, |machine| machine.version())).await;
             decides &= matches!(answer, Ok(Ok(_)));
         }
         if decides {

@@ -7,8 +7,11 @@
 use crate::cell::Intake;
 use crate::cluster::Cluster;
 use crate::live::Census;
-use crate::node::{GLANCE, NodeHandle};
-use metrics::{Recorder, counter, describe_counter, describe_gauge, gauge};
+use crate::node::{Cells, GLANCE, NodeHandle};
+use metrics::{
+    Counter, Gauge, Histogram, Key, KeyName, Label, Metadata, Recorder, SharedString, Unit, counter, describe_counter,
+    describe_gauge, gauge,
+};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use tidegate_core::Ledger;
 use tidegate_core::ledger::exit_slugs;
@@ -30,9 +33,48 @@ struct TenantFigures {
     classes: Vec<String>,
 }
 
-/// Renders all figures of a node.
-pub async fn render(node: &NodeHandle) -> String {
-    let (mut tenants, until) = (Vec::new(), Instant::now() + GLANCE);
+/// Renders all figures of a node; where it has several cells, each series says of which one it is by the label `cell`.
+pub async fn render(cells: &Cells) -> String {
+    let (recorder, until) = (PrometheusBuilder::new().build_recorder(), Instant::now() + GLANCE);
+    for (number, node) in (1_u32..).zip(cells.all()) {
+        let tenants = tenants(node, until).await;
+        let labels = (cells.all().len() > 1).then(|| Label::new("cell", number.to_string())).into_iter().collect();
+        metrics::with_local_recorder(&Labelled(&recorder, labels), || record(node, &tenants));
+    }
+    recorder.handle().render()
+}
+
+/// Adds labels to whatever is recorded.
+struct Labelled<'a, R>(&'a R, Vec<Label>);
+
+impl<R: Recorder> Recorder for Labelled<'_, R> {
+    fn describe_counter(&self, key: KeyName, unit: Option<Unit>, description: SharedString) {
+        self.0.describe_counter(key, unit, description);
+    }
+
+    fn describe_gauge(&self, key: KeyName, unit: Option<Unit>, description: SharedString) {
+        self.0.describe_gauge(key, unit, description);
+    }
+
+    fn describe_histogram(&self, key: KeyName, unit: Option<Unit>, description: SharedString) {
+        self.0.describe_histogram(key, unit, description);
+    }
+
+    fn register_counter(&self, key: &Key, metadata: &Metadata<'_>) -> Counter {
+        self.0.register_counter(&key.with_extra_labels(self.1.clone()), metadata)
+    }
+
+    fn register_gauge(&self, key: &Key, metadata: &Metadata<'_>) -> Gauge {
+        self.0.register_gauge(&key.with_extra_labels(self.1.clone()), metadata)
+    }
+
+    fn register_histogram(&self, key: &Key, metadata: &Metadata<'_>) -> Histogram {
+        self.0.register_histogram(&key.with_extra_labels(self.1.clone()), metadata)
+    }
+}
+
+async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
+    let mut tenants = Vec::new();
     for id in node.cell().status().tenants {
         let figures = node.glance(id, until, move |machine| {
             let names = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
@@ -56,10 +98,7 @@ pub async fn render(node: &NodeHandle) -> String {
         // A tenant that cannot be asked now (a busy cell) is missing from this scrape, which its alert sees.
         tenants.extend(figures.await);
     }
-    let recorder = PrometheusBuilder::new().build_recorder();
-    let rendered = recorder.handle();
-    metrics::with_local_recorder(&recorder, || record(&recorder, node, &tenants));
-    rendered.render()
+    tenants
 }
 
 /// How this node sees the others.
@@ -78,7 +117,7 @@ fn members(cluster: &Cluster) {
     gauge!("tidegate_cluster_clock_skew_milliseconds").set(skew as f64);
 }
 
-fn record(_recorder: &impl Recorder, node: &NodeHandle, tenants: &[TenantFigures]) {
+fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
     describe_gauge!("tidegate_queue_length", "Entries standing in a queue of the node");
     describe_gauge!("tidegate_queue_limit", "Most entries that the queue holds");
     for queue in node.gauges().read() {

@@ -11,6 +11,7 @@
 
 mod bootstrap;
 mod catalogue;
+mod cells;
 mod delivery;
 mod erase;
 mod events;
@@ -19,6 +20,7 @@ mod policy;
 mod ports;
 
 pub use bootstrap::{BootstrapError, TenantConfig};
+pub use cells::Cells;
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
@@ -119,7 +121,7 @@ pub enum NodeError {
 #[derive(Debug, Clone, Copy)]
 pub struct Node;
 
-/// A running node. Cheap to clone; the last one to go closes the intake.
+/// A running node's part in one cell; all of them are [`Cells`]. Cheap to clone; the last one to go closes the intake.
 #[derive(Clone)]
 pub struct NodeHandle {
     inner: Arc<Inner>,
@@ -427,6 +429,9 @@ impl NodeHandle {
     pub fn begin_drain(&self) -> bool {
         if let Some(events) = &self.inner.events {
             events.end_streams();
+        }
+        if let Some(cluster) = self.cluster() {
+            cluster.begin_to_leave();
         }
         !self.inner.draining.swap(true, Ordering::AcqRel)
     }

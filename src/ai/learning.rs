@@ -8,12 +8,13 @@ use super::AiConfig;
 use super::trust::{TrustFile, names};
 use crate::backup::{copy_log, standing};
 use crate::commands::outcomes::learnt;
+use crate::home;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_ai::Learnt;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{CellId, SeatId, TenantId};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
@@ -31,6 +32,7 @@ const TRIES: usize = 5;
 /// An AI agent whose trust the node renews.
 #[derive(Clone, Debug)]
 pub struct Pupil {
+    cell: CellId,
     tenant: TenantId,
     seat: SeatId,
     file: PathBuf,
@@ -39,9 +41,9 @@ pub struct Pupil {
 
 impl Pupil {
     /// The AI agent, if its trust is the node's to renew.
-    pub fn of(ai: &AiConfig) -> Option<Self> {
+    pub fn of(ai: &AiConfig, cell: CellId) -> Option<Self> {
         let file = ai.trust.clone().filter(|_| ai.learns)?;
-        Some(Self { tenant: ai.tenant, seat: ai.seat, file, names: names(ai).into_iter().map(str::to_owned).collect() })
+        Some(Self { cell, tenant: ai.tenant, seat: ai.seat, file, names: names(ai).into_iter().map(str::to_owned).collect() })
     }
 
     fn is_due(&self) -> bool {
@@ -51,7 +53,9 @@ impl Pupil {
 }
 
 /// Renews trust until it is aborted. `log` is where the node's log lies.
-pub fn start(pupils: Vec<Pupil>, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) -> Option<JoinHandle<()>> {
+pub fn start(mut pupils: Vec<Pupil>, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) -> Option<JoinHandle<()>> {
+    // The log is read once a cell.
+    pupils.sort_by_key(|pupil| pupil.cell);
     (!pupils.is_empty()).then(|| tokio::spawn(keep(pupils, log, trusted)))
 }
 
@@ -93,8 +97,14 @@ async fn aside(due: Vec<Pupil>, log: PathBuf) -> anyhow::Result<Vec<TrustFile>> 
 
 fn renewed(due: &[Pupil], log: &Path) -> anyhow::Result<Vec<TrustFile>> {
     let copy = copied(log)?;
+    let mut outcomes = Vec::new();
+    for alike in due.chunk_by(|one, next| one.cell == next.cell) {
+        let home = home::of(copy.path(), alike[0].cell);
+        std::fs::create_dir_all(&home)?;
+        outcomes.extend(learnt(&home, alike.iter().map(|pupil| pupil.tenant))?);
+    }
     let mut files = Vec::new();
-    for (pupil, outcomes) in due.iter().zip(learnt(copy.path(), due.iter().map(|pupil| pupil.tenant))?) {
+    for (pupil, outcomes) in due.iter().zip(outcomes) {
         let names = pupil.names.iter().map(String::as_str).collect();
         let before = TrustFile::read(&pupil.file)?;
         let file = outcomes.map_or_else(|| before.clone(), |(machines, last)| before.renewed(&names, &machines, last));

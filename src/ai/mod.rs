@@ -29,7 +29,7 @@ use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::cluster::Cluster;
-use tidegate_router::node::NodeHandle;
+use tidegate_router::node::Cells;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
@@ -213,19 +213,19 @@ pub struct AiSeats {
 
 impl AiSeats {
     /// Signs the seats in.
-    pub fn start(learnt: Vec<Learnt>, node: &NodeHandle) -> Self {
+    pub fn start(learnt: Vec<Learnt>, cells: &Cells) -> Self {
         let (stop, stopped) = watch::channel(false);
         let of = |one: &Learnt| ((one.config.tenant, one.config.seat), one.config.agent.modes.learnt.clone());
         let trusted = learnt.iter().map(of).collect();
         let seated = |Learnt { config: AiConfig { tenant, seat, agent, .. }, mind }| {
-            let ports = Ports { tenant, seat, run: 0, seats: Arc::new(node.clone()), ingress: Arc::new(node.clone()) };
+            let ports = Ports { tenant, seat, run: 0, seats: Arc::new(cells.clone()), ingress: Arc::new(cells.clone()) };
             Seated { ports, agent, mind }
         };
-        let seated: Vec<Seated> = learnt.into_iter().map(seated).collect();
-        let seats = match node.cluster() {
-            None => seated.into_iter().map(|seated| tokio::spawn(keep(seated, stopped.clone()))).collect(),
-            Some(cluster) => vec![tokio::spawn(follow(cluster.clone(), seated, stopped))],
+        let serve = |seated: Seated| match cells.of(seated.ports.tenant).cluster() {
+            None => tokio::spawn(keep(seated, stopped.clone())),
+            Some(cluster) => tokio::spawn(follow(cluster.clone(), seated, stopped.clone())),
         };
+        let seats = learnt.into_iter().map(seated).map(serve).collect();
         Self { stop, seats, trusted }
     }
 
@@ -260,8 +260,8 @@ struct Seated {
     mind: Arc<dyn Mind>,
 }
 
-/// Serves on the seats of a cluster for as long as this node leads.
-async fn follow(cluster: Cluster, seats: Vec<Seated>, stopped: watch::Receiver<bool>) {
+/// Serves on a seat for as long as this node leads its cell.
+async fn follow(cluster: Cluster, seated: Seated, stopped: watch::Receiver<bool>) {
     let mut reign = None;
     loop {
         let mut told = stopped.clone();
@@ -270,10 +270,10 @@ async fn follow(cluster: Cluster, seats: Vec<Seated>, stopped: watch::Receiver<b
         };
         let mut served = JoinSet::new();
         if reign.is_some() {
-            seats.iter().cloned().for_each(|seated| drop(served.spawn(keep(seated, stopped.clone()))));
+            served.spawn(keep(seated.clone(), stopped.clone()));
         }
         tokio::select! {
-            // Dropped without a farewell: whoever leads now has signed the seats in, and would hear that they are gone.
+            // Dropped without a farewell: whoever leads now has signed the seat in, and would hear that it is gone.
             next = cluster.reign_after(reign) => reign = next,
             () = over => {
                 while served.join_next().await.is_some() {}

@@ -3,7 +3,8 @@
 //! Nothing is changed, and what is damaged is named. It refuses to know what an entry says but for its number.
 
 use super::manifest::Span;
-use super::{EVENTS, log_of};
+use super::{EVENTS, log_of, of_each_cell};
+use crate::home;
 use anyhow::{Context, bail, ensure};
 use std::path::Path;
 use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Recovery, SnapshotError, SnapshotStore, Verify};
@@ -15,7 +16,7 @@ use tidegate_sim::twin::journal::GROUP;
 pub(super) struct Checked {
     /// The node's number among others.
     pub node: Option<u64>,
-    /// Entries of the log.
+    /// Entries of the first cell.
     pub entries: Option<Span>,
     /// Whether the log holds what is behind the newest snapshot.
     pub goes_on: bool,
@@ -24,14 +25,14 @@ pub(super) struct Checked {
 /// Reads every record of the logs in a copied directory, and every snapshot.
 pub(super) fn check(data: &Path) -> anyhow::Result<Checked> {
     let (_, log) = log_of(data);
-    if data.join(EVENTS).is_dir() {
-        whole(&data.join(EVENTS), "the journal of events")?;
+    for events in of_each_cell(data, EVENTS).iter().map(|events| data.join(events)).filter(|events| events.is_dir()) {
+        whole(&events, "the journal of events")?;
     }
     let recovery = whole(&log, "the log")?;
-    let newest = newest_snapshot(&log)?;
     if log != data {
-        return among_others(&log, newest.to_bits());
+        return among_others(data, &log);
     }
+    let newest = newest_snapshot(&log)?;
     let span = recovery.groups.get(&GROUP);
     let entries = span.map(|span| Span { first: span.first_index, last: span.last_index });
     Ok(Checked { node: None, entries, goes_on: recovery.first.segment <= 1 || newest >= recovery.first })
@@ -65,13 +66,13 @@ fn newest_snapshot(log: &Path) -> anyhow::Result<Position> {
 }
 
 /// As [`check`], for the log of a node among others: its snapshots name places in the log that they have in common.
-fn among_others(log: &Path, newest: u64) -> anyhow::Result<Checked> {
+fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
     let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a node among others")?;
     let Some(stopped) = stopped else { bail!("{} is not the log of a node among others", log.display()) };
     let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
     for cell in stopped.cells() {
         let told = stopped.read(cell, |record| {
-            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)) {
+            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == home::FIRST) {
                 checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
             }
             Ok(())
@@ -80,6 +81,9 @@ fn among_others(log: &Path, newest: u64) -> anyhow::Result<Checked> {
         if let Some(what) = told.hurt {
             bail!("this node forgot something ({what}) and is repaired by the others: back up one of them");
         }
+        // A cell without a snapshot has nothing to be copied there.
+        let snapshots = log_of(&home::of(data, cell)).1;
+        let newest = if snapshots.is_dir() { newest_snapshot(&snapshots)?.to_bits() } else { 0 };
         checked.goes_on &= told.behind.0 <= newest;
     }
     Ok(checked)

@@ -3,7 +3,8 @@
 use super::check::check;
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
-use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of};
+use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top};
+use crate::home;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
 use std::fs::{self, File};
@@ -41,17 +42,19 @@ pub fn copy_log(dir: &Path, to: &Path) -> anyhow::Result<bool> {
 /// About how many bytes a backup will take.
 pub fn needed(dir: &Path, holds: Holds) -> anyhow::Result<u64> {
     let files = |below: &str| files(dir, below).map(|files| files.iter().map(|path| length(&dir.join(path))).sum::<u64>());
+    let keys = of_each_cell(dir, KEYS).iter().map(|keys| files(keys)).sum::<anyhow::Result<u64>>()?;
     if holds == Holds::Keys {
-        return files(KEYS);
+        return Ok(keys);
     }
     let mut bytes = files("")?;
-    for journal in [dir.join(EVENTS), log_of(dir).1].iter().filter(|journal| journal.is_dir()) {
-        for piece in standing(journal)?.pieces {
+    let events = of_each_cell(dir, EVENTS).into_iter().map(|events| dir.join(events));
+    for journal in events.chain([log_of(dir).1]).filter(|journal| journal.is_dir()) {
+        for piece in standing(&journal)?.pieces {
             // Of the newest part the end is not written yet.
             bytes = bytes.saturating_sub(piece.room - piece.bytes);
         }
     }
-    Ok(if holds == Holds::AllButKeys { bytes - files(KEYS)?.min(bytes) } else { bytes })
+    Ok(if holds == Holds::AllButKeys { bytes.saturating_sub(keys) } else { bytes })
 }
 
 fn length(path: &Path) -> u64 {
@@ -128,8 +131,8 @@ impl Copier<'_> {
         };
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
         for path in files(self.from, "")? {
-            let (top, name) = (path.split('/').next().unwrap_or(""), path.strip_prefix(log).unwrap_or(&path));
-            let is_copied = CURSORS.contains(&top) || top == EVENTS || !name.contains('/') && path.starts_with(log) && is_log(name);
+            let (top, name) = (top(&path), home::within(&path).strip_prefix(log));
+            let is_copied = CURSORS.contains(&top) || top == EVENTS || name.is_some_and(|name| !name.contains('/') && is_log(name));
             let is_apart = top == KEYS && self.manifest.holds == Holds::AllButKeys;
             if !is_copied && !is_apart {
                 self.file(&path)?;
@@ -140,11 +143,18 @@ impl Copier<'_> {
 
     /// Snapshots, events and the log, none ahead of the next. False when a part was let go meanwhile.
     fn histories(&mut self, log: &str) -> anyhow::Result<bool> {
-        let store = SnapshotStore::new(RealDisk::beside(self.from.join(log)).context("the log's directory")?);
-        for snapshot in store.list().context("snapshots")? {
-            self.file(&format!("{log}{}", snapshot.file()))?;
+        for below in of_each_cell(self.from, log) {
+            let store = SnapshotStore::new(RealDisk::beside(self.from.join(&below)).context("the log's directory")?);
+            for snapshot in store.list().context("snapshots")? {
+                self.file(&format!("{below}{}", snapshot.file()))?;
+            }
         }
-        Ok((!self.from.join(EVENTS).is_dir() || self.journal(&format!("{EVENTS}/"))?) && self.journal(log)?)
+        for events in of_each_cell(self.from, EVENTS) {
+            if self.from.join(&events).is_dir() && !self.journal(&format!("{events}/"))? {
+                return Ok(false);
+            }
+        }
+        self.journal(log)
     }
 
     fn journal(&mut self, below: &str) -> anyhow::Result<bool> {
@@ -163,22 +173,25 @@ impl Copier<'_> {
         Ok(true)
     }
 
-    fn below(&mut self, below: &str) -> anyhow::Result<()> {
-        files(self.from, below)?.iter().try_for_each(|path| self.file(path))
+    /// A directory of each cell.
+    fn below(&mut self, name: &str) -> anyhow::Result<()> {
+        of_each_cell(self.from, name)
+            .iter()
+            .try_for_each(|below| files(self.from, below)?.iter().try_for_each(|path| self.file(path)))
     }
 
     /// A file as it is; one that is gone was removed on purpose.
     fn file(&mut self, path: &str) -> anyhow::Result<()> {
         let from = self.from.join(path);
         // Kept elsewhere on purpose: the copy must not undo that.
-        if path == "keys/wrap.key" && from.is_symlink() {
+        if home::within(path) == "keys/wrap.key" && from.is_symlink() {
             let to = fs::read_link(&from).with_context(|| format!("{} cannot be read", from.display()))?;
             let to = to.to_str().with_context(|| format!("{} leads to {to:?}, which is no text", from.display()))?;
             self.manifest.links.push(Link { path: path.to_owned(), to: to.to_owned() });
             return Ok(());
         }
         let is_lines = LINES.iter().any(|end| path.ends_with(end));
-        if !is_lines && !OVERWRITTEN.iter().any(|dir| path.split('/').next() == Some(dir)) {
+        if !is_lines && !OVERWRITTEN.contains(&top(path)) {
             return self.pour(path, u64::MAX, None).map(drop);
         }
         let read = if is_lines { fs::read(&from) } else { settled(|| fs::read(&from)) };

@@ -40,7 +40,7 @@ pub struct Manifest {
     pub holds: Holds,
     /// The node's number among others; none of a node alone.
     pub node: Option<u64>,
-    /// Entries of the log that it covers.
+    /// Entries of the log that it covers; of several cells the first one's.
     pub entries: Option<Span>,
     /// Files that were links and stay where they are: a `wrap.key` that is kept elsewhere.
     pub links: Vec<Link>,

@@ -3,7 +3,7 @@
 //! Nothing is asked of the node and nothing in its directory is locked or changed. What makes the copy consistent is the order. First what
 //! says how far something else was read: cursors of webhooks, notes of accounts. Then snapshots, then events, then the log: each of them
 //! tells of nothing that the next one lacks, so a node that starts on the copy goes on as after a kill. Last what entries speak of and what is
-//! on the disk before they are: keys, files, texts of policies. Whatever was acknowledged before the copy began is in it.
+//! on the disk before they are: keys, files, texts of policies. Each step is taken for all cells. Whatever was acknowledged before the copy began is in it.
 //!
 //! Everything in the directory goes along but what a start makes anew ([`is_passing`]). It refuses to know what an entry says.
 
@@ -19,6 +19,7 @@ pub use manifest::{Holds, Manifest};
 pub use place::{Place, free, is_empty};
 pub use restore::{Part, refuse_unfinished, restore};
 
+use crate::home;
 use std::path::{Path, PathBuf};
 
 /// Where the copied directory lies in a backup.
@@ -32,6 +33,16 @@ const EVENTS: &str = "events";
 fn log_of(dir: &Path) -> (&'static str, PathBuf) {
     let shared = dir.join("cluster");
     if shared.is_dir() { ("cluster/", shared) } else { ("", dir.to_owned()) }
+}
+
+/// The first part of a path within its cell's directory.
+fn top(path: &str) -> &str {
+    home::within(path).split('/').next().unwrap_or("")
+}
+
+/// The paths of something that each cell has.
+fn of_each_cell(dir: &Path, name: &str) -> Vec<String> {
+    home::all(dir).into_iter().map(|cell| home::prefix(cell) + name).collect()
 }
 
 /// Whether a name is of something that a start clears away or makes anew.

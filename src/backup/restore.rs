@@ -5,7 +5,7 @@
 use super::check::check;
 use super::manifest::{Manifest, Stored};
 use super::taken::{create, directory, pour, sync};
-use super::{DATA, KEYS, log_of};
+use super::{DATA, KEYS, log_of, top};
 use anyhow::{Context, bail, ensure};
 use indicatif::ProgressBar;
 use std::fs::{self, File};
@@ -37,7 +37,7 @@ impl<'a> Part<'a> {
     }
 
     fn takes(&self, path: &str) -> bool {
-        self.with_keys || path.split('/').next() != Some(KEYS)
+        self.with_keys || top(path) != KEYS
     }
 
     fn files(&self) -> impl Iterator<Item = &Stored> {

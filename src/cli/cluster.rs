@@ -2,6 +2,7 @@
 
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
+use tidegate_router::cluster::CELLS_MAX;
 
 /// `tidegate cluster`.
 #[derive(Debug, Subcommand)]
@@ -13,6 +14,9 @@ pub enum Cluster {
         /// How many nodes. Three survive the loss of one, five of two.
         #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=7))]
         nodes: u16,
+        /// How many cells: each decides for its own tenants, which name it by `cell`.
+        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
+        cells: u32,
         /// Nodes serve people from this TCP port on, and speak to each other over the UDP ports of the same numbers.
         #[arg(long, default_value_t = 8_081, value_parser = clap::value_parser!(u16).range(1..=65_500))]
         port: u16,
@@ -36,6 +40,17 @@ pub enum Cluster {
     },
     /// Who leads, which nodes are there, how far each has come. Fails while the cluster cannot serve.
     Status {
+        #[command(flatten)]
+        at: Asked,
+        /// As JSON on stdout.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Has the node that is asked lead a cell. Nothing is lost and no connection ends; the lead stays there while that node serves.
+    Move {
+        /// The cell's number.
+        #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
+        cell: u32,
         #[command(flatten)]
         at: Asked,
         /// As JSON on stdout.

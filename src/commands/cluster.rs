@@ -1,4 +1,4 @@
-//! `tidegate cluster`: a cluster to begin with, keys for nodes, how a cluster stands, a node taken out.
+//! `tidegate cluster`: a cluster to begin with, keys for nodes, how a cluster stands, a lead moved, a node taken out.
 //!
 //! `init` and `keys` work alone and never write over a file. The others ask a running node over its API, with an administration token;
 //! any node of the cluster can answer. A cluster that cannot serve is a failed check (exit code 1), so that a script can wait for one
@@ -26,9 +26,17 @@ const DAYS: u32 = 3_650;
 
 pub fn run(command: &Cluster, lang: Lang) -> Result<(), Failure> {
     match command {
-        Cluster::Init { dir, nodes, port, json } => init(dir, *nodes, *port, *json, lang),
+        Cluster::Init { dir, nodes, cells, port, json } => init(dir, (*nodes, *cells), *port, *json, lang),
         Cluster::Keys { dir, name, days, json } => keys(dir, name, *days, *json, lang),
         Cluster::Status { at, json } => status(at, *json, lang),
+        Cluster::Move { cell, at, json } => {
+            let answer = ask(at, "POST", &format!("/v1/cells/{cell}/lead"), Vec::new(), 200)?;
+            if *json {
+                print_json(&answer)
+            } else {
+                say(&format!("{} {} {cell}", at.at, lang.say("leads cell", "现为主节点，单元")))
+            }
+        }
         Cluster::Drain { at, json } => {
             let answer = ask(at, "POST", "/v1/drain", Vec::new(), 202)?;
             if *json {
@@ -40,8 +48,8 @@ pub fn run(command: &Cluster, lang: Lang) -> Result<(), Failure> {
     }
 }
 
-fn init(dir: &Path, nodes: u16, port: u16, as_json: bool, lang: Lang) -> Result<(), Failure> {
-    let files = begin(dir, nodes, port)?;
+fn init(dir: &Path, (nodes, cells): (u16, u32), port: u16, as_json: bool, lang: Lang) -> Result<(), Failure> {
+    let files = begin(dir, nodes, cells, port)?;
     if as_json {
         return print_json(&json!({ "configurations": files, "admin_token_file": dir.join("admin.token") }));
     }
@@ -55,13 +63,13 @@ fn init(dir: &Path, nodes: u16, port: u16, as_json: bool, lang: Lang) -> Result<
 }
 
 /// Writes a cluster of nodes on this machine into a directory, at ports from `port` on: their configurations.
-pub fn begin(dir: &Path, nodes: u16, port: u16) -> Result<Vec<PathBuf>, Failure> {
+pub fn begin(dir: &Path, nodes: u16, cells: u32, port: u16) -> Result<Vec<PathBuf>, Failure> {
     std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be made", dir.display()))?;
     write_new(dir, "cluster.secret", &format!("{}\n", random_token()?), 0o600)?;
     write_new(dir, "admin.token", &format!("{}\n", random_token()?), 0o600)?;
     write_new(dir, "policy.toml", EXAMPLE_POLICY, 0o644)?;
     let names: Vec<String> = (1..=nodes).map(|number| format!("node{number}")).collect();
-    let mut list = String::new();
+    let mut list = if cells > 1 { format!("cells = {cells}\n") } else { String::new() };
     for (name, port) in names.iter().zip(port..) {
         let key = draw(dir, name, DAYS)?.0;
         // A text of this program's own making: names and addresses need no escapes.
@@ -128,9 +136,22 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
     if cluster.is_null() {
         return Err(Failure::Input(anyhow!("this node is alone: its configuration has no [cluster]")));
     }
+    let cells = answer["cells"].as_array().map_or(std::slice::from_ref(&answer), Vec::as_slice);
     if as_json {
-        print_json(cluster)?;
-    } else {
+        let mut shown = cluster.clone();
+        if cells.len() > 1 {
+            shown["cells"] = cells
+                .iter()
+                .map(|cell| json!({ "id": cell["id"], "tenants": cell["tenants"], "cluster": cell["cluster"] }))
+                .collect();
+        }
+        print_json(&shown)?;
+    }
+    for cell in cells.iter().filter(|_| !as_json) {
+        let cluster = &cell["cluster"];
+        if cells.len() > 1 {
+            say(&format!("\n{} {}, {} {}", lang.say("cell", "单元"), cell["id"], lang.say("tenants", "租户"), cell["tenants"]))?;
+        }
         let leader = cluster["leader"].as_str().unwrap_or(lang.say("nobody", "无"));
         say(&format!("{} {leader} ({} {})", lang.say("leader", "主节点"), lang.say("term", "任期"), cluster["term"]))?;
         let disks = lang.say("acknowledged means on so many disks:", "“已确认”表示写入的磁盘数：");
@@ -146,7 +167,7 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
             }
         }
     }
-    if cluster["leader"].is_null() || answer["ready"] != true {
+    if cells.iter().any(|cell| cell["cluster"]["leader"].is_null()) || answer["ready"] != true {
         return Err(Failure::check("the cluster does not serve here: nobody leads, or this node is unfit or has no state yet"));
     }
     Ok(())

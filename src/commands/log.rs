@@ -6,12 +6,13 @@
 
 use super::log_directory;
 use crate::failure::Failure;
-use anyhow::{Context, anyhow, ensure};
+use crate::home;
+use anyhow::{Context, anyhow};
 use std::io;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 use tidegate_journal::{Journal, Options, RealDisk, Record, Writer};
-use tidegate_model::codec;
+use tidegate_model::{CellId, codec};
 use tidegate_replica::Stopped;
 use tidegate_sim::twin::journal::GROUP;
 
@@ -31,9 +32,14 @@ impl AsRef<Path> for Log {
 }
 
 impl Log {
-    /// The log of the node whose data directory this is. O(log) for a node of a cluster, and as much room again in the system's
-    /// temporary directory.
-    pub fn of(dir: &Path) -> Result<Self, Failure> {
+    /// The log of the node whose data directory this is, or of the cell whose directory it is. O(log) for a node of a cluster, and as much
+    /// room again in the system's temporary directory.
+    pub fn of(path: &Path) -> Result<Self, Failure> {
+        let (dir, cell) = home::meant(path);
+        let dir = dir.as_path();
+        if cell == home::FIRST && home::all(dir).len() > 1 {
+            eprintln!("this is cell 1; another one is read by its directory, as {}", home::of(dir, CellId(2)).display());
+        }
         let shared = dir.join("cluster");
         let from = log_directory(if shared.is_dir() { &shared } else { dir })?;
         let is_shared = shared.is_dir() || dir.file_name().is_some_and(|name| name == "cluster");
@@ -46,22 +52,20 @@ impl Log {
             .map_err(Failure::Input)?;
         let stopped = Stopped::open(disk).with_context(|| format!("{shown} cannot be read as a log")).map_err(Failure::Input)?;
         let Some(stopped) = stopped else { return Ok(Self { path: from.to_owned(), _copy: None }) };
-        let copy =
-            written_out(&stopped).with_context(|| format!("{shown} cannot be read as a node's log")).map_err(Failure::Input)?;
+        let copy = written_out(&stopped, cell)
+            .with_context(|| format!("{shown} cannot be read as a node's log"))
+            .map_err(Failure::Input)?;
         Ok(Self { path: copy.path().to_owned(), _copy: Some(copy) })
     }
 }
 
-fn written_out(stopped: &Stopped) -> anyhow::Result<TempDir> {
-    let mut cells = stopped.cells();
-    let cell = cells.next().ok_or_else(|| anyhow!("it holds no cell's log yet"))?;
-    ensure!(cells.next().is_none(), "it holds the logs of several cells");
+fn written_out(stopped: &Stopped, cell: CellId) -> anyhow::Result<TempDir> {
     let copy = tempfile::tempdir().context("no temporary directory")?;
     let (journal, _) = Journal::open(RealDisk::open(copy.path())?, Options::default())?;
     let mut out = Out { writer: journal.writer()?, waits: 0 };
     let told = stopped.read(cell, |record| record.parts.iter().try_for_each(|part| out.put(&part.bytes)))?;
     out.writer.sync()?;
-    let told = told.ok_or_else(|| anyhow!("its log is gone"))?;
+    let told = told.ok_or_else(|| anyhow!("it holds no log of cell {}", cell.0))?;
     if let Some(what) = told.hurt {
         anyhow::bail!("{} forgot something ({what}); read the log of another node", stopped.node());
     }

@@ -9,6 +9,7 @@ use crate::cli::Serve;
 use crate::config::{self, Checked, Environment};
 use crate::failure::Failure;
 use crate::floor::{Floor, FloorConfig, random, random_token};
+use crate::home;
 use crate::logs::Logs;
 use crate::reload::{ReloadError, Reloader};
 use crate::say::Lang;
@@ -17,7 +18,7 @@ use crate::supervise;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::path::{Path, PathBuf};
-use tidegate_model::Millis;
+use tidegate_model::{CellId, Millis};
 use tidegate_router::auth::Role;
 use tidegate_router::cell::CellConfig;
 use tidegate_router::events::EventsConfig;
@@ -89,32 +90,8 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
         Some(membership) => membership.secret.clone(),
         None => secret(dir.path())?,
     };
-    let cell = CellConfig {
-        segment_bytes: checked.segment_bytes,
-        retain: checked.retain,
-        prefault_bytes: checked.prefault_bytes,
-        ..CellConfig::default()
-    };
-    let events = EventsConfig {
-        retain_bytes: checked.events.retain_mib << 20,
-        retain_for: Millis(checked.events.retain_days * 86_400_000),
-        decisions: checked.events.decisions,
-        ..EventsConfig::new(dir.path().join("events"))
-    };
-    let webhooks =
-        WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.path().join("webhooks")) };
-    let node = NodeConfig {
-        name: name_of(&checked),
-        cell,
-        live: LiveConfig::default(),
-        tenants: checked.tenants.clone(),
-        push: Vec::new(),
-        policy_texts: Some(dir.path().join("policies")),
-        events: Some(events),
-        webhooks: Some(webhooks),
-        traces: checked.traces.clone(),
-        keys: None,
-    };
+    let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
+    let cells = (1..=count).map(|cell| cell_of(&checked, dir.path(), CellId(cell))).collect();
     let failures = Rate { per_second: args.auth_failures, burst: args.auth_failures.saturating_mul(20) };
     let rates = RateLimits { failures, ..RateLimits::default() };
     let listen = args.listen.clone().unwrap_or_else(|| checked.listen.clone());
@@ -123,7 +100,7 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
     let (oidc, cluster) = (checked.oidc.clone(), checked.cluster.clone());
     let floor = FloorConfig {
         listen,
-        node,
+        cells,
         cluster,
         sealed: true,
         inboxes,
@@ -139,6 +116,35 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
     };
     let path = args.config.clone().unwrap_or_default();
     Ok(Prepared { floor, platform, dir, drawn, reloader: Reloader { path, environment, current: checked, drawn: own } })
+}
+
+/// What one cell is started with.
+fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
+    let dir = home::of(dir, cell);
+    let tenants: Vec<_> = checked.tenants.iter().filter(|tenant| checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect();
+    let events = EventsConfig {
+        retain_bytes: checked.events.retain_mib << 20,
+        retain_for: Millis(checked.events.retain_days * 86_400_000),
+        decisions: checked.events.decisions,
+        ..EventsConfig::new(dir.join("events"))
+    };
+    NodeConfig {
+        name: name_of(checked),
+        cell: CellConfig {
+            segment_bytes: checked.segment_bytes,
+            retain: checked.retain,
+            prefault_bytes: checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64,
+            ..CellConfig::default()
+        },
+        live: LiveConfig::default(),
+        tenants,
+        push: Vec::new(),
+        policy_texts: Some(dir.join("policies")),
+        events: Some(events),
+        webhooks: Some(WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) }),
+        traces: checked.traces.clone(),
+        keys: None,
+    }
 }
 
 /// The node's name in status and metrics.
@@ -169,10 +175,10 @@ fn secret(dir: &Path) -> anyhow::Result<Vec<u8>> {
 async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> anyhow::Result<()> {
     let Prepared { floor: config, platform, dir, drawn, mut reloader } = prepared;
     let machines: Vec<_> = config.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
-    let seats = config.node.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
+    let seats = config.tenants().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
     let seats: Vec<_> = seats.filter(|(tenant, seat, _)| !machines.contains(&(*tenant, *seat))).collect();
     let inboxes: Vec<String> = config.inboxes.iter().map(|i| i.name.clone()).collect();
-    let tenants = config.node.tenants.iter().map(|t| t.id).collect();
+    let tenants = config.tenants().map(|t| t.id).collect();
     let mut terminate = signal(SignalKind::terminate()).context("signals")?;
     let mut hang_up = signal(SignalKind::hangup()).context("signals")?;
     let floor = Floor::start(config, dir.path()).await?;
@@ -189,7 +195,7 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
         .collect::<anyhow::Result<_>>()?;
     if args.json {
         let line = json!({
-            "address": base, "data_dir": dir.path(), "recovered": floor.node.recovery().last.0,
+            "address": base, "data_dir": dir.path(), "recovered": recovered(&floor),
             "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
         });
         println!("{line}");
@@ -204,7 +210,7 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
         }
     }
     supervise::ready(&base);
-    let watchdog = supervise::watchdog(floor.node.clone(), tenants);
+    let watchdog = supervise::watchdog(floor.cells.clone(), tenants);
     loop {
         tokio::select! {
             result = tokio::signal::ctrl_c() => break result.context("signals")?,
@@ -243,9 +249,13 @@ async fn reload(reloader: &mut Reloader, is_configured: bool, floor: &Floor, log
     supervise::ready(&floor.base());
 }
 
+/// Entries that the start found, of all cells.
+fn recovered(floor: &Floor) -> u64 {
+    floor.cells.all().iter().map(|cell| cell.recovery().last.0).sum()
+}
+
 fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes: &[String], agents: &[serde_json::Value]) {
     let base = floor.base();
-    let recovery = floor.node.recovery();
     println!("{} {base}", lang.say("serving on", "服务地址"));
     println!(
         "{} {}{}",
@@ -257,8 +267,9 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
                 lang.say(" (temporary: gone when it stops; --dir keeps it)", "（临时目录，停止后删除；用 --dir 保留）"),
         }
     );
-    if recovery.last.0 > 0 {
-        println!("{} {} ({:.1} s)", lang.say("entries recovered:", "已恢复条目："), recovery.last.0, recovery.took.as_secs_f64());
+    if recovered(floor) > 0 {
+        let took = floor.cells.all().iter().map(|cell| cell.recovery().took).max().unwrap_or_default();
+        println!("{} {} ({:.1} s)", lang.say("entries recovered:", "已恢复条目："), recovered(floor), took.as_secs_f64());
     }
     pages(&base, lang, inboxes, agents);
     println!(

@@ -73,6 +73,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     for id in before.keys().chain(after.keys()) {
         differs(&format!("the list of tenants (tenant {id})"), before.contains_key(id) != after.contains_key(id));
     }
+    differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
     let pages = |checked: &Checked| -> Vec<_> {
         checked.inboxes.iter().map(|i| (i.name.clone(), i.tenant, i.account, i.origins.clone())).collect()
     };

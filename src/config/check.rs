@@ -20,7 +20,7 @@ use tidegate_channels::{self as channels, MediaType};
 use tidegate_core::policy;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
-use tidegate_model::{AccountId, Level, Millis, SeatId, TenantId};
+use tidegate_model::{AccountId, CellId, Level, Millis, SeatId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
 use tidegate_router::blobs::BlobLimits;
 use tidegate_router::cell::Retain;
@@ -52,6 +52,8 @@ pub struct Checked {
     pub log: (String, LogFormat),
     /// Tenants as the node takes them.
     pub tenants: Vec<TenantConfig>,
+    /// The cell of each.
+    pub homes: BTreeMap<TenantId, CellId>,
     /// Web inboxes.
     pub inboxes: Vec<channels::Inbox>,
     /// Files: limits of the store, and kinds by inbox.
@@ -161,6 +163,7 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
     let oidc = super::people::read_oidc(base, &file, faults);
     let traces = super::traces::read_traces(base, file.traces.as_ref(), faults);
     let cluster = super::cluster::read_cluster(base, file.cluster.as_ref(), faults);
+    let homes = super::cluster::read_homes(&file, faults);
     if file.tenant.is_empty() {
         let problem = "at least one [[tenant]] is needed; see `tidegate config example`";
         faults.add(&Field::key("tenant"), "tenant", problem);
@@ -175,6 +178,7 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         webhooks: file.webhooks,
         log: (file.log.level, file.log.format),
         tenants,
+        homes,
         inboxes,
         files,
         tokens,

@@ -5,13 +5,14 @@
 //! network.
 
 use super::check::Faults;
-use super::file::Cluster;
+use super::file::{Cluster, File};
 use super::layers::Path as Field;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use tidegate_core::SEM_VERSION;
-use tidegate_model::NodeId;
+use tidegate_model::{CellId, NodeId, TenantId};
+use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::{Identity, KeyId};
 
 /// Nodes of a cluster at most.
@@ -36,6 +37,8 @@ pub struct Membership {
     pub secret: Vec<u8>,
     /// The newest version of the deciding code that it decides by.
     pub decides: u32,
+    /// So many cells.
+    pub cells: u32,
 }
 
 /// A node of a cluster.
@@ -49,6 +52,21 @@ pub struct Member {
     pub address: String,
     /// Keys that prove it.
     pub keys: Vec<KeyId>,
+}
+
+/// The cell of each tenant.
+pub(super) fn read_homes(file: &File, faults: &mut Faults<'_>) -> BTreeMap<TenantId, CellId> {
+    for (index, tenant) in file.tenant.iter().enumerate() {
+        let problem = match &file.cluster {
+            None if tenant.cell != 1 => "a node alone has one cell; more need [cluster], which may list a single node".to_owned(),
+            Some(Cluster { cells, .. }) if !(1..=(*cells).max(1)).contains(&tenant.cell) => {
+                format!("is 1 to {cells}, found {}; `cells` of [cluster] says how many there are", tenant.cell)
+            }
+            _ => continue,
+        };
+        faults.add(&Field::key("tenant").at(index).then("cell"), "tenant.cell", problem);
+    }
+    file.tenant.iter().map(|tenant| (TenantId(tenant.id), CellId(tenant.cell))).collect()
 }
 
 /// The cluster as the node needs it.
@@ -87,6 +105,9 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
             format!("1 to {NODES_MAX} nodes, this one included; three survive the loss of one"),
         );
     }
+    if !(1..=CELLS_MAX).contains(&cluster.cells) {
+        faults.add(&at.then("cells"), "cluster.cells", format!("is 1 to {CELLS_MAX}, found {}", cluster.cells));
+    }
     if cluster.name.is_empty() {
         faults.add(&at.then("name"), "cluster.name", "a name; nodes of a cluster with another one are turned away");
     }
@@ -114,7 +135,7 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();
     let id = u64::from_le_bytes(digest[..8].try_into().ok()?);
-    Some(Membership { cluster: id, me: me.id, listen, key_files, nodes, secret: secret?, decides })
+    Some(Membership { cluster: id, me: me.id, listen, key_files, nodes, secret: secret?, decides, cells: cluster.cells })
 }
 
 fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -> Option<Vec<u8>> {

@@ -67,6 +67,10 @@ const fn segment_mib() -> u32 {
     64
 }
 
+const fn one_cell() -> u32 {
+    1
+}
+
 const fn retain_gib() -> u64 {
     8
 }
@@ -91,6 +95,11 @@ pub struct Cluster {
     /// nodes back, so that the release before can return.
     #[serde(default)]
     pub decide_by: Option<u32>,
+    /// So many cells: each decides for its own tenants on threads of its own, and their leaders are spread over the nodes. 1 to 64, never
+    /// fewer than before; more of them need a start of all nodes together.
+    #[serde(default = "one_cell")]
+    #[schemars(range(min = 1, max = 64))]
+    pub cells: u32,
     /// Every node, this one included.
     #[serde(default)]
     pub node: Vec<ClusterNode>,
@@ -319,6 +328,10 @@ pub struct Tenant {
     /// Its number, from 1.
     #[schemars(range(min = 1))]
     pub id: u32,
+    /// The cell that it lives in, for ever: 1 to `cells` of `[cluster]`.
+    #[serde(default = "one_cell")]
+    #[schemars(range(min = 1, max = 64))]
+    pub cell: u32,
     /// Its policy file; relative to this file.
     pub policy: PathBuf,
     /// Rules by which conversations are reviewed while they run, as `tidegate review` reads them; relative to this file.

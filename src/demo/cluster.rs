@@ -50,8 +50,9 @@ pub async fn node(plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure
     let checked = config::read_with(file, &Environment::new()).map_err(Failure::Input)?;
     let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster]", file.display()))?;
     let mut floor = floor_config(plan, None)?;
-    floor.node.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    floor.node.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
+    let cell = &mut floor.cells[0];
+    cell.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+    cell.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
     (floor.listen, floor.secret, floor.admins) = (checked.listen, membership.secret.clone(), checked.tokens);
     floor.cluster = Some(membership);
     std::fs::create_dir_all(&checked.data_dir).with_context(|| format!("{} cannot be made", checked.data_dir.display()))?;
@@ -83,7 +84,7 @@ impl Drop for Nodes {
 impl Nodes {
     fn start(args: &Demo, plan: &Plan, dir: &Path, many: u16, since_ms: u64) -> Result<Self, Failure> {
         let port = free_ports(many)?;
-        let files = begin(dir, many, port)?;
+        let files = begin(dir, many, 1, port)?;
         let bases = (port..port + many).map(|port| format!("http://127.0.0.1:{port}")).collect();
         let token = std::fs::read_to_string(dir.join("admin.token")).context("the administration token")?.trim().to_owned();
         let mut arguments = vec![

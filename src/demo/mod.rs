@@ -62,14 +62,14 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
         wall(&format!("{}/wall/#token={token}", floor.base()), lang);
     }
     let flushes = flush::Flushes::begin(&dir).context("the disk cannot be measured")?;
-    let clock = Scaled::new(floor.node.cell().log_time(), plan.speed, plan.first_ms(), LEAD);
+    let clock = Scaled::new(floor.cells.first().cell().log_time(), plan.speed, plan.first_ms(), LEAD);
     let base = floor.base();
     let histories = Arc::new(Histories::default());
     let progress = progress(&plan, lang);
 
     let mut players = JoinSet::new();
     for place in 0..plan.script.shifts.len() {
-        let shift = desk::Shift::new(&floor.authority, Some(&floor.node), &plan, place, clock)?;
+        let shift = desk::Shift::new(&floor.authority, Some(floor.cells.first()), &plan, place, clock)?;
         players.spawn(shift.play(vec![base.clone()], histories.clone()));
     }
     let visits = Arc::new(plan.script.visits.clone());
@@ -170,7 +170,7 @@ fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<FloorConfig
         sealed: false,
         cluster: None,
         listen: "127.0.0.1:0".into(),
-        node,
+        cells: vec![node],
         inboxes: vec![inbox],
         providers: Vec::new(),
         ai: Vec::new(),
@@ -226,7 +226,7 @@ fn progress(plan: &Plan, lang: Lang) -> ProgressBar {
 
 /// The state of the floor, once a second on a terminal, every ten seconds elsewhere.
 async fn show(floor: &Floor, progress: &ProgressBar, histories: &Histories, clock: Scaled, all: u64) {
-    let Ok(ledger) = floor.node.query(TENANT, |machine| machine.ledger()).await else { return };
+    let Ok(ledger) = floor.cells.first().query(TENANT, |machine| machine.ledger()).await else { return };
     let line = format!(
         "{}  waiting {}  in service {}  served {}  abandoned {}",
         clock.time_of_day(),

@@ -37,16 +37,17 @@ impl Live {
     /// Asks the node before it goes down.
     pub async fn of(floor: &Floor, flushes: Vec<Duration>) -> anyhow::Result<Self> {
         let (ledger, sound, digest) = floor
-            .node
+            .cells
+            .first()
             .query(TENANT, |machine| (machine.ledger(), machine.check(), machine.digests().decisions))
             .await
             .map_err(|error| anyhow!("the node does not answer: {error:?}"))?;
         Ok(Self {
-            decisions: floor.node.cell().decisions(TENANT),
+            decisions: floor.cells.first().cell().decisions(TENANT),
             decisions_digest: digest,
             ledger,
             sound,
-            stages: floor.node.cell().stages().summaries(),
+            stages: floor.cells.first().cell().stages().summaries(),
             flushes,
         })
     }

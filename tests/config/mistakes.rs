@@ -37,7 +37,14 @@ const AI_CIRCLE: &str =
 const AI_MODELS: &str = "  [[tenant.ai]]\n  seat = 9\n  name = \"bot\"\n  faq = []\n  people = \"support\"\n    [tenant.ai.model]\n    address = \"http://a/v1\"\n    \
     model = \"m\"\n    requests_per_minute = 0\n    [tenant.ai.model.second]\n    address = \"b\"\n    model = \"m\"\n    tokens_per_minute = 999\n\n  [[tenant.agent]]\n  seat = 1\n";
 
-const MISTAKES: [Mistake; 83] = [
+/// Too many cells, and a tenant in one that is not among them.
+const CELLS: &str =
+    "[cluster]\nname = \"a\"\ncertificate = \"a\"\nprivate_key = \"a\"\nsecret_file = \"a\"\ncells = 65\n\n[[tenant]]\ncell = 640";
+
+const MISTAKES: [Mistake; 86] = [
+    Mistake(NODE, "[[tenant]]", CELLS, "cells = ", &["cluster.cells: is 1 to 64, found 65"]),
+    Mistake(NODE, "[[tenant]]", CELLS, "cell = ", &["tenant.cell: is 1 to 65, found 640"]),
+    Mistake(NODE, "[[tenant]]", "[[tenant]]\ncell = 2", "cell = ", &["tenant.cell: a node alone has one cell", "[cluster]"]),
     // AI agents.
     Mistake(NODE, FIRST_AGENT, AI, "seat = 1", &["ai \"bot\".seat: a number from 1, unlike any other seat"]),
     Mistake(NODE, FIRST_AGENT, AI, "faq = ", &["ai \"bot\".faq: ", "no.toml cannot be read: No such file"]),

@@ -8,7 +8,6 @@ use crate::wire::{ask, bearer, unhurried};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
-use tidegate_router::auth::Permission;
 use tidegate_router::http::{ACTS, Act, UNRECORDED};
 
 const POLICY: &str = include_str!("../../examples/serve/policy.toml");
@@ -125,7 +124,7 @@ fn each_act_is_recorded_once_and_by_its_own_name() {
     let send = |method: &str, path: &str| {
         ask(&node.address(), method, path, &[bearer(&node.admin()), b"idempotency-key: once".to_vec()], "[]").status
     };
-    let (drains, acts): (Vec<&Act>, Vec<&Act>) = ACTS.iter().partition(|act| act.need == Permission::Drain);
+    let (drains, acts): (Vec<&Act>, Vec<&Act>) = ACTS.iter().partition(|act| act.action == "node.drain");
     assert!(acts.len() >= 18 && drains.len() == 1, "{} acts", acts.len());
     for act in acts {
         let before = lines().len();

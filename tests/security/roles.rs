@@ -27,6 +27,7 @@ fn make(node: &Node, role: Role, tenant: Option<u32>) -> String {
 pub fn path_of(path: &str) -> String {
     path.replace("{tenant}", "1")
         .replace("{id}", "000000000000")
+        .replace("{cell}", "1")
         .replace("{agent}", "0")
         .replace("{account}", "0")
         .replace("{seat}", "99")
@@ -44,7 +45,7 @@ fn every_role_meets_every_administrative_route() {
     for role in Role::ALL {
         let token = make(&node, role, None);
         for act in ACTS {
-            if act.need == Permission::Drain && role.may(act.need) {
+            if act.action == "node.drain" && role.may(act.need) {
                 // It would end the node: `recorded.rs` drains one.
                 continue;
             }

@@ -140,7 +140,12 @@ impl Node {
 
     /// A new customer's page.
     pub async fn customer(&self) -> WebClient {
-        let new = NewVisitor { inbox: "shop".into(), ..NewVisitor::default() };
+        self.customer_of("shop").await
+    }
+
+    /// As [`Self::customer`], at another inbox.
+    pub async fn customer_of(&self, inbox: &str) -> WebClient {
+        let new = NewVisitor { inbox: inbox.into(), ..NewVisitor::default() };
         let session = open_session(&self.base(), &new).await.expect("a session");
         WebClient::connect(&self.base(), &session.token, 0).await.expect("a page")
     }

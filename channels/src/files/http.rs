@@ -227,7 +227,7 @@ async fn download(
         let headers = [(header::ETAG, tag), (header::CACHE_CONTROL, "private, no-cache".to_owned())];
         return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
-    let reader = blobs.open(hash).await.map_err(|error| problem(&error))?;
+    let reader = blobs.open(tenant, hash).await.map_err(|error| problem(&error))?;
     let bytes = reader.bytes();
     let headers = [
         (header::CONTENT_TYPE, MediaType::inert(&facts.media_type).to_owned()),

@@ -83,8 +83,8 @@ fn name(stem: &str, ending: &str) -> String {
 ///
 /// # Errors
 /// [`BlobError`]; [`BlobError::TooBig`] past `bytes_max`.
-pub async fn whole(blobs: &dyn Blobs, hash: FileHash, bytes_max: u64) -> Result<Vec<u8>, BlobError> {
-    let mut reader = blobs.open(hash).await?;
+pub async fn whole(blobs: &dyn Blobs, tenant: TenantId, hash: FileHash, bytes_max: u64) -> Result<Vec<u8>, BlobError> {
+    let mut reader = blobs.open(tenant, hash).await?;
     if reader.bytes() > bytes_max {
         return Err(BlobError::TooBig { limit: bytes_max });
     }

@@ -249,7 +249,7 @@ impl Inner {
             "video/mp4" => ("video", VIDEO_BYTES_MAX),
             _ => return Err(PushAnswer::Refused(Undelivered::Content)),
         };
-        let media_id = upload(&self.api, &self.ports, file, kind, bytes_max, &self.config.account.name).await?;
+        let media_id = upload(&self.api, &self.ports, file, kind, bytes_max, &self.config.account).await?;
         Ok(json!({"msgtype": kind, kind: {"media_id": media_id}}))
     }
 }
@@ -287,11 +287,11 @@ pub(super) async fn upload(
     file: &FileRef<'_>,
     kind: &str,
     bytes_max: u64,
-    account: &str,
+    account: &Account,
 ) -> Result<String, PushAnswer> {
     let refused = PushAnswer::Refused(Undelivered::Content);
     let Some(blobs) = ports.blobs.as_ref().filter(|_| file.bytes <= bytes_max) else { return Err(refused) };
-    let bytes = match media::whole(&**blobs, file.hash, bytes_max).await {
+    let bytes = match media::whole(&**blobs, account.tenant, file.hash, bytes_max).await {
         Ok(bytes) => bytes,
         Err(tidegate_model::port::BlobError::Busy { retry_after }) => return Err(PushAnswer::Later { after: retry_after }),
         Err(_) => return Err(refused),
@@ -299,7 +299,7 @@ pub(super) async fn upload(
     match api.upload(kind, file.name, file.media_type, &bytes).await {
         Ok(media_id) => Ok(media_id),
         Err(ApiError::Call(NoAnswer::Unknown { .. })) => Err(PushAnswer::Later { after: BUSY_PAUSE }),
-        Err(error) => Err(answer_of(&error, account)),
+        Err(error) => Err(answer_of(&error, &account.name)),
     }
 }
 

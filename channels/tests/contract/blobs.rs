@@ -103,7 +103,7 @@ impl Blobs for Memory {
         ready(Ok(self.router.files(of).into_iter().rev().find(|facts| facts.hash == hash)))
     }
 
-    fn open(&self, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
+    fn open(&self, _: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
         let state = self.lock();
         ready(match state.bytes.get(&hash) {
             None => Err(BlobError::Unknown),

@@ -299,9 +299,9 @@ pub trait Blobs: Send + Sync + 'static {
         hash: FileHash,
     ) -> BoxFuture<Result<Option<FileFacts>, BlobError>>;
 
-    /// Opens a file. Its whole content has been checked against its address when this resolves; who may read it is the
+    /// Opens a tenant's file. Its whole content has been checked against its address when this resolves; who may read it is the
     /// caller's matter ([`Self::shared`]).
-    fn open(&self, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>>;
+    fn open(&self, tenant: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>>;
 }
 
 /// A file on its way in. Dropping it forgets what was written.

@@ -6,9 +6,11 @@
 //! recovered transcripts say what is needed. It refuses to know HTTP, tokens and media types.
 
 mod book;
+mod cells;
 pub mod store;
 pub mod tree;
 
+pub use cells::FilesByCell;
 pub use store::{Clock, Opened, Reference, Store, Swept};
 pub use tree::Tree;
 
@@ -389,7 +391,7 @@ impl<D: Disk> Blobs for Files<D> {
         })
     }
 
-    fn open(&self, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
+    fn open(&self, _: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
         let files = self.clone();
         let place = match self.place() {
             Ok(place) => place,

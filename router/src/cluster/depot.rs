@@ -194,7 +194,7 @@ impl Cluster {
 
     /// Asks another node; nothing when it does not answer or has nothing to say to this.
     pub(super) async fn ask_depot(&self, peer: NodeId, asked: &Asked, patience: Millis) -> Option<Told> {
-        let request = Request { service: ServiceId::Blob, cell: super::CELL, body: packed(asked) };
+        let request = Request { service: ServiceId::Blob, cell: self.cell(), body: packed(asked) };
         let answer = self.inner.transport.request(peer, request, patience).await.ok()?;
         unpacked(&answer).ok().filter(|told| *told != Told::No)
     }

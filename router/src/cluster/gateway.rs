@@ -4,9 +4,9 @@
 //! replaced within a second, and what it had taken already is answered as it was. The answer is given once this node has told everything
 //! up to it, so that whoever is answered here reads here what he wrote. It refuses to know what an input says.
 
+use super::Cluster;
 use super::fitness::Fitness;
 use super::talk::{Said, read, write};
-use super::{CELL, Cluster};
 use crate::cell::{CellHandle, Submitted};
 use crate::keys::Need;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, WireError};
 use tidegate_model::{ContactId, Millis, NodeId, SeatId, Seq, TenantId, codec};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// For so long an input is asked again; then whoever gave it must.
 const PATIENCE: Duration = Duration::from_secs(8);
@@ -67,7 +67,8 @@ impl Cluster {
             let mut pause = PAUSE_LEAST;
             let mut alone_since = None;
             while let Err(PortError::AskAgain { leader }) = answer {
-                let leader = leader.or_else(|| cluster.inner.group.status().leader);
+                let status = cluster.inner.group.status();
+                let leader = leader.or(status.leader);
                 if leader.is_some_and(|leader| leader != cluster.inner.me) {
                     alone_since = None;
                 } else if alone_since.get_or_insert_with(Instant::now).elapsed() > ALONE {
@@ -82,8 +83,9 @@ impl Cluster {
                     if Instant::now() + pause > until {
                         break;
                     }
-                    sleep(pause).await;
-                    pause = (pause * 2).min(PAUSE_MOST);
+                    // Another leader is asked at once, and soon again: he may have to begin yet.
+                    let is_news = timeout(pause, cluster.inner.group.changed(status.change)).await.is_ok();
+                    pause = if is_news { PAUSE_LEAST } else { (pause * 2).min(PAUSE_MOST) };
                 }
             }
             match answer {
@@ -104,7 +106,7 @@ impl Cluster {
 
     /// Asks the leader, for as long as it is one.
     async fn send(&self, leader: NodeId, entry: &[u8]) -> Result<Outcome, PortError> {
-        let request = Request { service: ServiceId::Cell, cell: CELL, body: entry.to_vec() };
+        let request = Request { service: ServiceId::Cell, cell: self.cell(), body: entry.to_vec() };
         let asked = self.inner.transport.request(leader, request, ANSWER);
         let answer = tokio::select! {
             answer = asked => answer,

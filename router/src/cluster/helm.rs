@@ -5,8 +5,8 @@
 //! another node is passed on as it came, so that every account has one place: one token, one puller, one count of answers. What an old
 //! leader still does is fenced: his notes by their term, his messages by the log. It refuses to know providers.
 
+use super::Cluster;
 use super::talk::{packed, unpacked};
-use super::{CELL, Cluster};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::OnceLock;
@@ -106,7 +106,7 @@ impl Cluster {
 
     async fn entrust<T: DeserializeOwned>(&self, leader: NodeId, errand: Errand, until: Instant) -> Result<Option<T>, Lost> {
         let patience = until.saturating_duration_since(Instant::now());
-        let request = Request { service: ServiceId::Live, cell: CELL, body: packed(&errand) };
+        let request = Request { service: ServiceId::Live, cell: self.cell(), body: packed(&errand) };
         let asked = self.inner.transport.request(leader, request, Millis(patience.as_millis() as u64));
         let answer = tokio::select! {
             answer = asked => answer,

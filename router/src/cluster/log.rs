@@ -326,7 +326,8 @@ impl LogFiles for GroupFiles {
     }
 
     fn scrub(&self) -> Option<Box<dyn tidegate_journal::Scrub>> {
-        Some(self.files.scrub())
+        // The log is that of all cells.
+        (self.group.cell() == super::FIRST).then(|| self.files.scrub())
     }
 
     fn prepare(&self) -> Result<(), LogError> {

@@ -4,11 +4,11 @@
 //! Stalls are counted by a thread that does nothing else, so that a busy runtime is no stall: at a peak the leader is the busiest node,
 //! and the next one would be too. It refuses to know channels.
 
-use super::Cluster;
 use super::fitness::{Fitness, Judge, LOOK, Other, SYNC_LOOKS, Sight, Vitals};
+use super::{Cluster, FIRST};
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use tidegate_model::NodeId;
 use tokio::sync::watch;
@@ -19,12 +19,11 @@ const STALL: Duration = Duration::from_millis(180);
 /// For so long a stall is a recent one.
 const RECENT: Duration = Duration::from_secs(5);
 
-/// What was seen last, and who is told.
+/// What was seen last.
 #[derive(Default)]
 pub(super) struct Lookout {
     fitness: watch::Sender<Fitness>,
     vitals: watch::Sender<Vitals>,
-    shed: OnceLock<Box<dyn Fn(bool) + Send + Sync>>,
 }
 
 impl Lookout {
@@ -44,9 +43,9 @@ impl Lookout {
 }
 
 impl Cluster {
-    /// `shed` is told `true` when people should go to other nodes, and `false` when they are welcome again. The first one given stays.
+    /// `shed` is told `true` when people should go to other nodes, and `false` when they are welcome again, for all its cells. The first one given stays.
     pub fn shed_with(&self, shed: impl Fn(bool) + Send + Sync + 'static) {
-        let _first = self.inner.lookout.shed.set(Box::new(shed)).is_ok();
+        let _first = self.inner.site.doors.set(Box::new(shed)).is_ok();
     }
 
     /// Why people are better off at another node, if they are.
@@ -57,21 +56,23 @@ impl Cluster {
 
     /// Until the node has left.
     pub(super) async fn keep_looking(self) {
-        self.measure_vitals();
+        if self.cell() == FIRST {
+            self.measure_vitals();
+        }
         let lookout = &self.inner.lookout;
         let (mut judge, mut sheds) = (Judge::default(), false);
         let mut handing_over: Option<JoinHandle<bool>> = None;
         while !self.has_ended() {
             let fitness = judge.look(&self.sight());
             // The doors first: whoever reads that the node is ready finds them open.
-            if let Some(shed) = lookout.shed.get().filter(|_| sheds != fitness.sheds()) {
+            if sheds != fitness.sheds() && self.inner.site.doors.get().is_some() {
                 sheds = fitness.sheds();
-                shed(sheds);
+                self.inner.site.shed(self.cell(), sheds);
             }
             if fitness != lookout.fitness() && lookout.fitness.send_replace(fitness).trouble() != fitness.trouble() {
                 match fitness.trouble() {
-                    Some(why) => tracing::warn!(vitals = ?lookout.vitals(), "this node is not ready: {why}"),
-                    None => tracing::info!("this node serves again"),
+                    Some(why) => tracing::warn!(cell = self.cell().0, vitals = ?lookout.vitals(), "this node is not ready: {why}"),
+                    None => tracing::info!(cell = self.cell().0, "this node serves again"),
                 }
             }
             if fitness == Fitness::Limping && self.leads() && handing_over.as_ref().is_none_or(JoinHandle::is_finished) {
@@ -107,8 +108,11 @@ impl Cluster {
                 }
                 stalls.retain(|at| now - *at < RECENT);
                 syncs.pop_front();
-                syncs.push_back(inner.log.take_quickest_sync());
-                inner.lookout.vitals.send_replace(Vitals::of(stalls.len() as u32, syncs.iter().flatten().copied().collect()));
+                syncs.push_back(inner.site.log.take_quickest_sync());
+                let vitals = Vitals::of(stalls.len() as u32, syncs.iter().flatten().copied().collect());
+                for lookout in inner.site.lookouts.iter() {
+                    lookout.vitals.send_replace(vitals);
+                }
                 before = now;
             }
         };

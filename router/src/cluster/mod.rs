@@ -1,4 +1,4 @@
-//! Several nodes that carry the same conversations: the cell on a replicated log, and what a node needs of the others.
+//! Several nodes that carry the same conversations: a cell on a replicated log, and what a node needs of the others.
 //!
 //! ```text
 //! people ─ any node ─ gateway ──> leader's cell ─> replicated log ─> every node's cell ─> its own connections
@@ -8,8 +8,8 @@
 //! the group once, sends inputs to whoever leads (`gateway`) and tells the others how this node stands (`peers`). Keys and what accounts
 //! remember lie on a majority of the nodes (`depot`, `settle`, `notes`), and so do webhooks (`hooks`); both work where the cell is led
 //! (`helm`). API tokens are good everywhere (`tokens`). Nodes come and go with their list (`members`). One that is cut off or limps
-//! sends its people to the others (`fitness`, `lookout`). It refuses to know the transport:
-//! it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
+//! sends its people to the others (`fitness`, `lookout`). All of that is once a cell. Cells share a log and a transport (`site`), keep their tenants
+//! (`placement`) and have their leads spread (`spread`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
 
 mod depot;
 mod files;
@@ -22,8 +22,11 @@ mod lookout;
 mod members;
 mod notes;
 mod peers;
+mod placement;
 mod settle;
 mod shelf;
+mod site;
+mod spread;
 mod talk;
 mod tokens;
 mod versions;
@@ -31,33 +34,38 @@ mod versions;
 pub use helm::{Passed, Reign};
 pub use notes::NotesError;
 pub use peers::Standing;
+pub use placement::{CELLS_MAX, PlacementError};
 
 pub(crate) use files::Rack;
+pub(crate) use placement::Placement;
+pub(crate) use site::{open, place_of};
+pub(crate) use spread::{keep_snapshots_young, round, spread};
 
 use crate::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
 use crate::events::Events;
 use crate::live::Live;
 use arc_swap::ArcSwap;
-use gateway::Counter;
 use log::{GroupFiles, Replicated};
 use lookout::Lookout;
-use peers::{Desk, Peers};
+use peers::Peers;
 use shelf::Shelf;
+use site::Site;
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use talk::{Answer, Question, Written};
 use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
-use tidegate_model::port::{BoxFuture, PortError, TranscriptItem};
-use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
+use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::wire::{Request, Service, ServiceId, Wire};
 use tidegate_model::{CellId, ConversationId, Millis, NodeId, SeatId, TenantId};
 use tidegate_replica::{ChangeError, Group, Otherwise, Role};
 use tokio::time::{Instant, sleep, timeout};
 
-/// The one cell of this release.
-const CELL: CellId = CellId(1);
+/// The cell that every cluster has: it does what is done once a node.
+const FIRST: CellId = CellId(1);
 /// Between two attempts at founding.
 const AGAIN: Duration = Duration::from_millis(100);
 /// How often an operator is told what a first start waits for.
@@ -81,6 +89,8 @@ pub struct ClusterConfig {
     /// The newest version of the deciding code that this node may be asked to decide by ([`tidegate_core::SEM_VERSION`]). A smaller one holds
     /// all nodes back, so that the release before can return.
     pub decides: u32,
+    /// The file that records which tenant lives in which cell. Without it that is the caller's to keep the same, everywhere and for ever.
+    pub placement: Option<PathBuf>,
 }
 
 impl ClusterConfig {
@@ -98,7 +108,7 @@ impl ClusterConfig {
         log.limits.parts = log.limits.parts.max(cell.batch_entries);
         // A batch may be longer than it should by its last entry.
         log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes + 2 * ENTRY_BYTES_MAX);
-        Self { nodes, log, decides: SEM_VERSION }
+        Self { nodes, log, decides: SEM_VERSION, placement: None }
     }
 }
 
@@ -112,6 +122,9 @@ pub enum JoinError {
     /// Its replica of the cell's log.
     #[error(transparent)]
     Replica(#[from] tidegate_replica::StartError),
+    /// Its tenants are not where they live.
+    #[error(transparent)]
+    Placement(#[from] PlacementError),
     /// It is not in the list.
     #[error("node {node} is not among the cluster's nodes")]
     Stranger {
@@ -123,7 +136,7 @@ pub enum JoinError {
     Runtime,
 }
 
-/// See the module head. Cheap to clone.
+/// A node's part in one cell of a cluster; see the module head. Cheap to clone.
 #[derive(Clone)]
 pub struct Cluster {
     inner: Arc<Inner>,
@@ -137,7 +150,7 @@ struct Inner {
     /// All nodes, as the configuration lists them now.
     nodes: ArcSwap<Vec<NodeId>>,
     transport: Arc<dyn Transport>,
-    log: tidegate_replica::Node,
+    site: Arc<Site>,
     group: Group,
     runtime: tokio::runtime::Handle,
     decides: u32,
@@ -158,42 +171,36 @@ struct Inner {
     caught_up: AtomicBool,
     /// Whether it has once tried to bring what is configured into the log.
     bootstrapped: AtomicBool,
+    /// The term in which an operator wanted this node to lead.
+    kept: AtomicU64,
+    /// Whether the node drains.
+    leaving: AtomicBool,
     ended: AtomicBool,
 }
 
 impl Cluster {
-    /// Opens the node's log and starts its replica. The first start of a cluster returns once its nodes have found each other.
-    pub(crate) async fn open<D: Disk + Clone>(
-        config: ClusterConfig,
-        transport: Arc<dyn Transport>,
+    /// Starts this node's replica of a cell, and puts it into `served` for the others' requests. Founding waits for all of them.
+    async fn start<D: Disk + Clone>(
+        site: Arc<Site>,
+        cell: CellId,
+        (nodes, decides): (Vec<NodeId>, u32),
+        has_log: bool,
         disk: D,
-        runtime: tokio::runtime::Handle,
+        served: &OnceLock<Self>,
     ) -> Result<Self, JoinError> {
-        let me = config.log.node;
-        if !config.nodes.contains(&me) {
-            return Err(JoinError::Stranger { node: me });
-        }
-        let lookout = Arc::<Lookout>::default();
-        let (wire, log_disk) = (Arc::new(Way(Arc::clone(&transport), Arc::clone(&lookout))), disk.clone());
-        let opened = runtime.spawn_blocking(move || tidegate_replica::Node::open(log_disk, wire, config.log));
-        let (log, opened) = opened.await.map_err(|_| JoinError::Runtime)??;
-        for damage in &opened.damage {
-            tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is repaired from the others: {}", damage.what);
-        }
-        transport.serve(ServiceId::Raft, Arc::new(log.clone()));
-        let nodes = config.nodes;
-        let is_first = nodes.first() == Some(&me);
-        let founds = is_first && (opened.cells.contains(&CELL) || nobody_is_member(&*transport, me, &nodes).await);
+        let me = site.log.id();
+        let founds = nodes.first() == Some(&me) && (has_log || nobody_is_member(&*site.transport, cell, me, &nodes).await);
         let otherwise = if founds { Otherwise::Found } else { Otherwise::Wait };
-        let group = log.start(CELL, otherwise, Arc::new(Shelf::new(disk))).await?;
+        let group = site.log.start(cell, otherwise, Arc::new(Shelf::new(disk))).await?;
         let inner = Inner {
             me,
             nodes: ArcSwap::from_pointee(nodes),
-            transport: Arc::clone(&transport),
-            log,
+            transport: Arc::clone(&site.transport),
+            runtime: site.runtime.clone(),
+            lookout: Arc::clone(&site.lookouts[place_of(cell).unwrap_or(0)]),
+            site,
             group,
-            runtime,
-            decides: config.decides,
+            decides,
             cell: OnceLock::new(),
             live: OnceLock::new(),
             events: OnceLock::new(),
@@ -202,18 +209,15 @@ impl Cluster {
             peers: Mutex::default(),
             depot: depot::Depot::default(),
             helm: helm::Helm::default(),
-            lookout,
             moved: Mutex::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),
+            kept: AtomicU64::new(0),
+            leaving: AtomicBool::new(false),
             ended: AtomicBool::new(false),
         };
-        let cluster = Self { inner: Arc::new(inner) };
-        transport.serve(ServiceId::Control, Arc::new(Desk(cluster.clone())));
-        transport.serve(ServiceId::Cell, Arc::new(Counter(cluster.clone())));
-        transport.serve(ServiceId::Blob, Arc::new(depot::Keeper(cluster.clone())));
-        transport.serve(ServiceId::Live, Arc::new(helm::Desk(cluster.clone())));
+        let cluster = served.get_or_init(|| Self { inner: Arc::new(inner) }).clone();
         if founds {
             cluster.form().await;
         }
@@ -233,7 +237,7 @@ impl Cluster {
             }
             if status.role == Role::Leader {
                 match group.change_members(nodes.iter().copied().collect()).await {
-                    Ok(()) => return tracing::info!(nodes = nodes.len(), "the cluster is founded"),
+                    Ok(()) => return tracing::info!(cell = group.cell().0, nodes = nodes.len(), "the cluster is founded"),
                     Err(error) if told.is_none_or(|at| at.elapsed() > TELL_EVERY) => {
                         told = Some(Instant::now());
                         tracing::info!("the cluster is founded once every node is there: {error}");
@@ -252,8 +256,8 @@ impl Cluster {
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
-        let Inner { me, log, group, runtime, .. } = &*self.inner;
-        let files = Arc::new(GroupFiles::new(group.clone(), log.files()));
+        let Inner { me, site, group, runtime, .. } = &*self.inner;
+        let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
         let (place, runtime) = ((*me, group.clone()), runtime.clone());
         Cell::start_replica(config, *me, disk, sink, files, move |after| {
@@ -311,6 +315,12 @@ impl Cluster {
         self.inner.me
     }
 
+    /// The cell.
+    #[must_use]
+    pub fn cell(&self) -> CellId {
+        self.inner.group.cell()
+    }
+
     /// Where this node's replica of the log stands.
     #[must_use]
     pub fn status(&self) -> tidegate_replica::Status {
@@ -353,6 +363,15 @@ impl Cluster {
     pub(crate) fn leading(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
         let inner = Arc::downgrade(&self.inner);
         Arc::new(move || inner.upgrade().is_some_and(|inner| Self { inner }.leads()))
+    }
+
+    /// The node drains: nobody gives it a lead from now on.
+    pub(crate) fn begin_to_leave(&self) {
+        self.inner.leaving.store(true, Ordering::Release);
+    }
+
+    fn is_leaving(&self) -> bool {
+        self.inner.leaving.load(Ordering::Acquire) || self.has_ended()
     }
 
     /// Whether the node has left.
@@ -413,9 +432,10 @@ impl Cluster {
 
     /// The node goes: its part in the log ends, cleanly. Behind the cell's own end.
     pub(crate) async fn leave(&self) {
-        self.inner.ended.store(true, Ordering::Release);
-        if let Err(error) = self.inner.log.close().await {
-            tracing::warn!("{error}");
+        if !self.inner.ended.swap(true, Ordering::AcqRel) {
+            // Its replica votes on until the last cell has gone.
+            self.inner.group.set_eligible(false);
+            self.inner.site.leave().await;
         }
     }
 }
@@ -426,27 +446,13 @@ impl std::fmt::Debug for Cluster {
     }
 }
 
-/// The transport as the log has it.
-struct Way(Arc<dyn Transport>, Arc<Lookout>);
-
-impl Wire for Way {
-    fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {
-        // A leader that is heard and hears nothing would keep the others from electing. For two seconds at most: the log's progress
-        // never hangs on this judgement.
-        if self.1.fitness() == fitness::Fitness::Apart {
-            return Box::pin(std::future::ready(Err(WireError::Lost)));
-        }
-        self.0.request(peer, request, deadline)
-    }
-}
-
 /// Whether every other node is there and none belongs to a group: only then a new one may be founded. A node whose disk was lost hears
 /// here that there is one already.
-async fn nobody_is_member(transport: &dyn Transport, me: NodeId, nodes: &[NodeId]) -> bool {
+async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, nodes: &[NodeId]) -> bool {
     let mut told: Option<Instant> = None;
     let mut asked: BTreeSet<NodeId> = nodes.iter().copied().filter(|node| *node != me).collect();
     while let Some(peer) = asked.first().copied() {
-        let request = Request { service: ServiceId::Control, cell: CELL, body: talk::write(&Question::Member) };
+        let request = Request { service: ServiceId::Control, cell, body: talk::write(&Question::Member) };
         let answer = transport.request(peer, request, Millis(1_000)).await;
         match answer.ok().and_then(|answer| talk::read(&answer).ok()) {
             Some(Answer::Member(true)) => return false,

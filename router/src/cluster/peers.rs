@@ -135,6 +135,7 @@ impl Cluster {
             current: self.inner.depot.is_current(),
             compared: self.inner.depot.compared(),
             decides: self.inner.decides,
+            leaves: self.is_leaving(),
             vitals: self.inner.lookout.vitals(),
             digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),
         }
@@ -167,7 +168,7 @@ impl Cluster {
 
     /// Asks another node something small.
     pub(super) async fn ask(&self, peer: NodeId, question: &Question) -> Option<Answer> {
-        let request = Request { service: ServiceId::Control, cell: super::CELL, body: write(question) };
+        let request = Request { service: ServiceId::Control, cell: self.cell(), body: write(question) };
         let answer = self.inner.transport.request(peer, request, PATIENCE).await.ok()?;
         read(&answer).ok()
     }
@@ -252,6 +253,11 @@ impl Cluster {
                 Answer::News(self.news(Vec::new()))
             }
             Question::Member => Answer::Member(!self.inner.group.status().voters.is_empty()),
+            Question::Yield => {
+                let cluster = self.clone();
+                self.inner.runtime.spawn(async move { cluster.hand_over(Some(from)).await });
+                Answer::Noted
+            }
             Question::Desks => Answer::Desks(self.inner.live.get().map(|live| live.desks()).unwrap_or_default()),
             Question::Moved(tenant, seat) => {
                 self.moved().insert((tenant, seat));

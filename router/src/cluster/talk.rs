@@ -20,6 +20,8 @@ pub(super) enum Question {
     News(News),
     /// Are you a member of the cell's group?
     Member,
+    /// Hand the lead over to me.
+    Yield,
     /// Which seats have a desk at your place?
     Desks,
     /// A seat's desk is at my place from now on.
@@ -79,6 +81,8 @@ pub(super) struct News {
     pub decides: u32,
     /// It leads, and is still bringing what is configured into the log.
     pub bootstraps: bool,
+    /// It drains.
+    pub leaves: bool,
     /// How its process and its disk do.
     pub vitals: Vitals,
     /// Digests that it has not told this peer yet: tenant, entry, state, outputs.

@@ -253,7 +253,7 @@ async fn page(
     max: usize,
     filter: Filter,
 ) -> Result<(Vec<ConversationView>, Option<u32>), Problem> {
-    let question = api.node().query(tenant, move |machine| {
+    let question = api.node(tenant).query(tenant, move |machine| {
         let mut views = Vec::new();
         let next = machine.browse(from, PLACES, |view| {
             if filter.lets(&view) {
@@ -320,7 +320,7 @@ pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, ask
     let (api, id) = (&asked.api, ContactId(gate::id("contact", &contact)?));
     let mut from = Some(0);
     while let Some(at) = from {
-        let question = api.node().query(tenant, move |machine| {
+        let question = api.node(tenant).query(tenant, move |machine| {
             let mut found = None;
             let next = machine.browse(at, PLACES, |view| {
                 found = view.contact.is_some_and(|open| open.contact == id).then_some(view);
@@ -349,7 +349,7 @@ pub(super) async fn one(Path((tenant, conversation)): Path<(String, String)>, as
 }
 
 async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<ConversationView, Problem> {
-    let view = api.node().query(tenant, move |machine| machine.conversation(id)).await;
+    let view = api.node(tenant).query(tenant, move |machine| machine.conversation(id)).await;
     view.map_err(|error| Problem::of_port(&error))?.ok_or_else(|| {
         let detail = "not in the machine: never begun here, or closed after a long silence; begin it again by POST conversations \
                       with the same account and customer. What was said is still read under messages";
@@ -429,7 +429,7 @@ pub(super) async fn begin(Path(tenant): Path<String>, sent: Sent) -> Result<Resp
 
 /// The caller's trace, kept before the event goes its way: the contact that it may begin links to it.
 fn link(ready: &Ready, tenant: TenantId, key: Key) {
-    if let Some(traces) = ready.api.node().traces()
+    if let Some(traces) = ready.api.node(tenant).traces()
         && let Some(header) = ready.headers.get("traceparent").and_then(|value| value.to_str().ok())
     {
         traces.link(tenant, key.event(), header);
@@ -438,7 +438,7 @@ fn link(ready: &Ready, tenant: TenantId, key: Key) {
 
 /// The contact whose beginning gave item `n`: from the transcript, so that a repetition hears the same.
 async fn begun(api: &Api, tenant: TenantId, conversation: ConversationId, n: u32) -> Result<Option<ContactId>, Problem> {
-    let items = api.node().transcript(tenant, conversation, n.saturating_sub(2), 2).await;
+    let items = api.node(tenant).transcript(tenant, conversation, n.saturating_sub(2), 2).await;
     let items = items.map_err(|error| Problem::of_port(&error))?;
     let contact = |item: &TranscriptItem| match item.item {
         Item::Began { contact } if item.n <= n => Some(contact),
@@ -448,7 +448,7 @@ async fn begun(api: &Api, tenant: TenantId, conversation: ConversationId, n: u32
 }
 
 async fn accepted(api: &Api, tenant: TenantId, inbound: Inbound<'_>, act: &Act) -> Result<u32, Problem> {
-    let outcome = api.node().accept(tenant, Inbound { act: act.act(), ..inbound }).await;
+    let outcome = api.node(tenant).accept(tenant, Inbound { act: act.act(), ..inbound }).await;
     match outcome.map_err(|error| Problem::of_port(&error))? {
         Outcome::Done { n, .. } | Outcome::Duplicate { n } => Ok(n),
         Outcome::Conflict => Err(idempotency::conflict()),

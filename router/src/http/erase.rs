@@ -64,7 +64,7 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
     let with_linked = fields.flag("linked")?.unwrap_or(false);
     fields.end()?;
     let whom = whom?;
-    let node = ready.api.node();
+    let node = ready.api.node(id);
     if node.keys().is_none() {
         return Err(Problem::of("no-keys", "what is said is stored as it was said here, and goes with the log's old segments"));
     }

@@ -30,7 +30,7 @@ impl Api {
     pub(super) fn allow_at(&self, headers: &HeaderMap, need: Permission, tenant: &str) -> Result<(AdminGrant, TenantId), Problem> {
         let grant = self.grant(headers, need)?;
         let id = decimal(tenant).and_then(|id| u32::try_from(id).ok()).map(TenantId);
-        let reaches = |id: &TenantId| grant.tenant.is_none_or(|only| only == *id) && self.node().has_tenant(*id);
+        let reaches = |id: &TenantId| grant.tenant.is_none_or(|only| only == *id) && self.node(*id).has_tenant(*id);
         // A tenant of somebody else and one that does not exist look the same.
         match id.filter(reaches) {
             Some(id) => Ok((grant, id)),

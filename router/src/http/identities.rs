@@ -90,7 +90,7 @@ impl Identities {
 
 /// The account of a conversation that is in the machine or had something proved, and what is known of its customer.
 async fn known(api: &Api, tenant: TenantId, id: ConversationId) -> Result<(AccountId, Identities), Problem> {
-    let question = api.node().query(tenant, move |machine| {
+    let question = api.node(tenant).query(tenant, move |machine| {
         let account = machine.account_of(id)?;
         Some((account, Identities::of(id, machine.proofs(id), &machine.linked(id))))
     });
@@ -158,7 +158,7 @@ async fn decide(
     act: InboundAct<'_>,
 ) -> Result<(), Problem> {
     let inbound = Inbound { account, conversation, event, customer: CustomerId::NONE, known_n: 0, act };
-    match api.node().submit(tenant, &Input::Inbound(inbound)).await.map_err(|error| Problem::of_port(&error))? {
+    match api.node(tenant).submit(tenant, &Input::Inbound(inbound)).await.map_err(|error| Problem::of_port(&error))? {
         Outcome::Done { .. } | Outcome::Duplicate { .. } => Ok(()),
         Outcome::Conflict => Err(idempotency::conflict()),
         other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("a refusal that is none"))),

@@ -56,12 +56,13 @@ pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
 
 use crate::auth::Admins;
-use crate::node::NodeHandle;
+use crate::node::{Cells, NodeHandle};
 use arc_swap::ArcSwap;
 use axum::Router;
 use axum::response::{IntoResponse, Response};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_model::ids::TenantId;
 use tokio::sync::Notify;
 use tower_http::timeout::TimeoutLayer;
 use utoipa::openapi::OpenApi;
@@ -76,7 +77,7 @@ pub struct Api {
 }
 
 struct Inner {
-    node: NodeHandle,
+    cells: Cells,
     admins: ArcSwap<Admins>,
     answers: idempotency::Answers,
     drain: Arc<Notify>,
@@ -88,15 +89,17 @@ struct Inner {
 }
 
 impl Api {
-    /// An API over a node; `drain` is notified when an operator asks for a drain: the binary then closes its listeners and
-    /// calls [`NodeHandle::drain`].
-    pub fn new(node: NodeHandle, admins: Admins, drain: Arc<Notify>) -> Self {
-        Self::beside(node, admins, drain, RateLimits::default(), None)
+    /// An API over a node and its cells; `drain` is notified when an operator asks for a drain: the binary then closes its listeners and
+    /// calls [`Cells::drain`].
+    pub fn new(cells: impl Into<Cells>, admins: Admins, drain: Arc<Notify>) -> Self {
+        Self::beside(cells, admins, drain, RateLimits::default(), None)
     }
 
     /// As [`Self::new`], with other rates, and beside routes that somebody else serves on the same listener: their description
     /// becomes part of the document.
-    pub fn beside(node: NodeHandle, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: Option<OpenApi>) -> Self {
+    pub fn beside(cells: impl Into<Cells>, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: Option<OpenApi>) -> Self {
+        let cells: Cells = cells.into();
+        let node = cells.first().clone();
         let answers = idempotency::Answers::default();
         let kept = answers.downgrade();
         node.gauges().register("idempotency_keys", KEYS_MAX as u64, move || kept.len());
@@ -105,7 +108,7 @@ impl Api {
         node.gauges().register("wall_viewers", WALL_VIEWERS_MAX as u64, move || Some(viewers.upgrade()?.viewers()));
         let rates = rates::Rates::new(rates);
         let inner = Arc::new(Inner {
-            node,
+            cells,
             admins: ArcSwap::from_pointee(admins),
             answers,
             drain,
@@ -116,7 +119,7 @@ impl Api {
             security: OnceLock::new(),
         });
         let rated = Arc::downgrade(&inner);
-        inner.node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
+        node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
         led::answer_others(&inner);
         Self { inner }
     }
@@ -146,7 +149,7 @@ impl Api {
     /// door) administrative acts are done unrecorded. Once: what was given first stays.
     #[must_use]
     pub fn guarded(self, security: Security) -> Self {
-        if let Some(cluster) = self.inner.node.cluster() {
+        if let Some(cluster) = self.cells().first().cluster() {
             cluster.keep_tokens(Arc::clone(&security.tokens));
         }
         let _ = self.inner.security.set(Arc::new(security));
@@ -158,8 +161,13 @@ impl Api {
         self.inner.security.get()
     }
 
-    pub(crate) fn node(&self) -> &NodeHandle {
-        &self.inner.node
+    fn cells(&self) -> &Cells {
+        &self.inner.cells
+    }
+
+    /// The node's part in a tenant's cell.
+    fn node(&self, tenant: TenantId) -> &NodeHandle {
+        self.inner.cells.of(tenant)
     }
 
     /// Other administrators from now on: requests that were let in already are finished.

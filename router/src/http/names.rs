@@ -23,9 +23,9 @@ impl Names {
     /// # Errors
     /// As a query.
     pub(super) async fn read(api: &Api, tenant: TenantId) -> Result<Self, Problem> {
-        let names = api.node().query(tenant, |machine| machine.policy().map(Self::of).unwrap_or_default());
+        let names = api.node(tenant).query(tenant, |machine| machine.policy().map(Self::of).unwrap_or_default());
         let mut names = names.await.map_err(|error| Problem::of_port(&error))?;
-        api.node().live().tallies().read(tenant, |tally| {
+        api.node(tenant).live().tallies().read(tenant, |tally| {
             names.texts.extend(tally.rules().map(|rule| (symbol(rule), rule.clone())));
         });
         Ok(names)

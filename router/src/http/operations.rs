@@ -141,7 +141,7 @@ fn node() -> Vec<Op> {
             .problems(&["unknown-parameter"]),
         Op::get("/v1/status", status::status)
             .named("node", "status", "Everything that an operator asks first")
-            .says("Intake, log, stages, queues, live halves, and each tenant with ledger and limits. Members are added, never changed.")
+            .says("Intake, log, stages, queues, live halves, and each tenant with ledger and limits; with several cells, those of each under `cells`. Members are added, never changed.")
             .needs(Permission::ReadFigures)
             .answer(200, "The status.", Some(("application/json", status::document_shape())))
             .problems(&["unknown-parameter"]),
@@ -151,6 +151,12 @@ fn node() -> Vec<Op> {
             .needs(Permission::Drain)
             .answer(202, "It drains.", Some(("application/json", status::drain_shape())))
             .problems(&["unknown-parameter"]),
+        Op::post("/v1/cells/{cell}/lead", status::lead)
+            .named("node", "leadCell", "Has this node lead a cell")
+            .says("Whoever leads hands over; nothing is lost and no connection ends. The lead stays here while this node serves. Repeating it does nothing more.")
+            .needs(Permission::Drain)
+            .answer(200, "It leads.", Some(("application/json", status::lead_shape())))
+            .problems(&["bad-parameter", "unknown", "unknown-parameter", "audit-failed"]),
         Op::get("/v1/wall/events", wall::events)
             .named("metrics", "wallEvents", "A floor at a glance, once a second, as server-sent events")
             .says("The token may come as `token=` for `EventSource`, which cannot set headers. Shape: docs/protocol.md, Wall.")

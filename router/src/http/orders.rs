@@ -65,7 +65,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
     let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["max"])?;
     let max = query.integer("max", 1..=ROWS_MAX, 100)? as usize;
     let names = Names::read(&asked.api, tenant).await?;
-    let found = asked.api.node().query(tenant, Tenant::orders).await;
+    let found = asked.api.node(tenant).query(tenant, Tenant::orders).await;
     let mut found = found.map_err(|error| Problem::of_port(&error))?;
     let total = found.len();
     found.sort_by_key(|order| (order.due, order.contact));

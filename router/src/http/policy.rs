@@ -41,7 +41,7 @@ pub(super) async fn read(
 ) -> Result<Response, Problem> {
     let (_, tenant) = api.allow_at(&headers, Permission::ReadPolicy, &tenant)?;
     Query::read(query.as_deref(), &[])?;
-    let active = api.node().policy_hash(tenant).await.map_err(|error| Problem::of_port(&error))?;
+    let active = api.node(tenant).policy_hash(tenant).await.map_err(|error| Problem::of_port(&error))?;
     let Some(hash) = active else {
         return Err(Problem::not_found("unknown-policy", "the tenant has no active policy: PUT one"));
     };
@@ -49,7 +49,7 @@ pub(super) async fn read(
     if headers.get(header::IF_NONE_MATCH).is_some_and(|value| value.as_bytes() == tag.as_bytes()) {
         return Ok((StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response());
     }
-    match api.node().policy_text(hash).await {
+    match api.node(tenant).policy_text(hash).await {
         Some(text) => {
             let kind = HeaderValue::from_static("application/toml");
             let tag = HeaderValue::from_str(&tag).unwrap_or_else(|_| HeaderValue::from_static(""));
@@ -107,7 +107,7 @@ async fn activate(
     dry_run: bool,
 ) -> Result<Answer, Problem> {
     let source = PolicyText { file: "policy.toml".to_owned(), text };
-    let done = api.node().activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
+    let done = api.node(tenant).activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })
 }

@@ -94,7 +94,7 @@ fn read_account(body: &[u8]) -> Result<AccountProfile, Problem> {
 }
 
 async fn admin(api: &Api, tenant: TenantId, admin: Admin<'_>) -> Result<Outcome, Problem> {
-    let outcome = api.node().submit(tenant, &Input::Admin(admin)).await.map_err(|error| Problem::of_port(&error))?;
+    let outcome = api.node(tenant).submit(tenant, &Input::Admin(admin)).await.map_err(|error| Problem::of_port(&error))?;
     Problem::of_outcome(outcome).map_or(Ok(outcome), Err)
 }
 
@@ -216,7 +216,7 @@ pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let api = &asked.api;
     let after = query.after()?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
-    let views = api.node().query(tenant, move |machine| {
+    let views = api.node(tenant).query(tenant, move |machine| {
         let mut views = machine.agents();
         let of = views.len();
         views.retain(|view| view.seat.0 > after);
@@ -235,7 +235,7 @@ pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<J
 pub(super) async fn read_one_agent(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Agent>, Problem> {
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let (api, id) = (&asked.api, SeatId(gate::id("agent", &agent)?));
-    let view = api.node().query(tenant, move |machine| machine.agent(id)).await.map_err(|error| Problem::of_port(&error))?;
+    let view = api.node(tenant).query(tenant, move |machine| machine.agent(id)).await.map_err(|error| Problem::of_port(&error))?;
     let view = view.ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))?;
     Ok(Json(agent_of(view, &Names::read(api, tenant).await?)))
 }
@@ -259,7 +259,7 @@ fn account_of(view: &AccountView, names: &Names) -> Account {
 pub(super) async fn accounts(Path(tenant): Path<String>, asked: Asked) -> Result<Json<AccountList>, Problem> {
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let api = &asked.api;
-    let views = api.node().query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
+    let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
     let names = Names::read(api, tenant).await?;
     Ok(Json(AccountList { tenant: tenant.0, accounts: views.iter().map(|view| account_of(view, &names)).collect() }))
 }
@@ -271,7 +271,7 @@ pub(super) async fn read_one_account(
 ) -> Result<Json<Account>, Problem> {
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let (api, id) = (&asked.api, AccountId(gate::id("account", &account)?));
-    let views = api.node().query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
+    let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
     let view = views.iter().find(|view| view.account == id);
     let view = view.ok_or_else(|| Problem::not_found("unknown-account", "the tenant has no such channel account"))?;
     Ok(Json(account_of(view, &Names::read(api, tenant).await?)))
@@ -282,7 +282,7 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
-    let question = api.node().query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), machine.now()));
+    let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), machine.now()));
     let (views, supply, ledger, now) = question.await.map_err(|error| Problem::of_port(&error))?;
     let names = Names::read(api, tenant).await?;
     let mut supply: BTreeMap<QueueName, _> = supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();

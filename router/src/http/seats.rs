@@ -150,7 +150,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
     let api = &asked.api;
     let after = query.after()?;
     let max = query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize;
-    let views = api.node().query(tenant, move |machine| {
+    let views = api.node(tenant).query(tenant, move |machine| {
         let mut views = machine.seats();
         views.sort_by_key(|view| view.seat);
         let of = views.len();
@@ -159,7 +159,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
         (of, page, names)
     });
     let (of, page, mut names) = views.await.map_err(|error| Problem::of_port(&error))?;
-    let live = api.node().live();
+    let live = api.node(tenant).live();
     let next = if page.len() == max { page.last().map(|view| view.seat.0.to_string()) } else { None };
     let rows = page.iter().map(|view| SeatRow {
         seat: view.seat.0.to_string(),
@@ -177,7 +177,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
 pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Asked) -> Result<Json<SeatDetail>, Problem> {
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let (api, id) = (&asked.api, SeatId(gate::id("seat", &seat)?));
-    let question = api.node().query(tenant, move |machine| {
+    let question = api.node(tenant).query(tenant, move |machine| {
         let view = machine.seats().into_iter().find(|view| view.seat == id)?;
         Some((view, machine.agent(id)?, machine.seat_snapshot(id)?))
     });
@@ -210,7 +210,7 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
         linked: view.linked,
         used_units: view.used,
         units: view.units,
-        desk_here: api.node().live().has_desk(tenant, id),
+        desk_here: api.node(tenant).live().has_desk(tenant, id),
         at_ms: snapshot.at.0,
         offers: offers.collect(),
         claims: claims.collect(),
@@ -409,7 +409,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             }
         };
         let input = SeatInput { seat, command: key.command(), act };
-        let outcome = ready.api.node().command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
+        let outcome = ready.api.node(tenant).command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
         let (contact, n) = match outcome {
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),

@@ -171,6 +171,7 @@ pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
         "agent" | "seat" => (pattern(decimal(u64::MAX)), "The agent, which is the seat's id too, as decimal text."),
         "account" => (pattern(decimal(u64::from(u32::MAX))), "The channel account."),
         "id" => (pattern(decimal(u64::from(u32::MAX))), "The webhook."),
+        "cell" => (pattern(decimal(u64::from(u32::MAX))), "The cell."),
         "event" => (event(), "The event."),
         "slug" => (pattern("^[a-z-]{1,64}$"), "The problem's slug."),
         _ => (any_text(), "An id."),

@@ -133,7 +133,7 @@ pub(super) async fn callback(
 
 /// The token of a person, recorded before and after.
 async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &str) -> Result<String, Problem> {
-    if person.tenant.is_some_and(|tenant| !api.node().has_tenant(tenant)) {
+    if person.tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
         return Err(problem(&OidcError::Nobody("its tenant is not on this node")));
     }
     let (security, person) = (security.clone(), person.clone());

@@ -4,14 +4,15 @@
 //! that an operator asks first: intake, log, stages, queues, tenants with ledger and pressure, live halves. It refuses to
 //! compute figures of its own: each is read where it is kept.
 
-use super::gate::Query;
+use super::gate::{self, Query};
 use super::policy::hex;
 use super::problem::Problem;
 use super::{Api, shape};
 use crate::auth::Permission;
 use crate::cell::Intake;
+use crate::cluster::CELLS_MAX;
 use crate::live::{Census, LiveStatus};
-use crate::node::{GLANCE, NodeHandle};
+use crate::node::{Cells, GLANCE, NodeHandle};
 use axum::Json;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -19,13 +20,13 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_core::ledger::exit_slugs;
-use tidegate_model::ids::TenantId;
+use tidegate_model::ids::{CellId, TenantId};
 use tokio::time::Instant;
 use utoipa::openapi::{RefOr, Schema};
 
 /// GET /healthz.
 pub(super) async fn healthz(State(api): State<Api>) -> Result<Json<Value>, Problem> {
-    match api.node().cell().status().broken {
+    match api.cells().all().iter().find_map(|node| node.cell().status().broken) {
         None => Ok(Json(json!({ "status": "alive" }))),
         Some(_) => Err(Problem::of("broken", "restart the node; what was acknowledged is in the log")),
     }
@@ -33,10 +34,7 @@ pub(super) async fn healthz(State(api): State<Api>) -> Result<Json<Value>, Probl
 
 /// GET /readyz.
 pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Problem> {
-    let node = api.node();
-    if node.is_ready() {
-        return Ok(Json(json!({ "status": "ready" })));
-    }
+    let Some(node) = api.cells().all().iter().find(|node| !node.is_ready()) else { return Ok(Json(json!({ "status": "ready" }))) };
     let (slug, detail) = match node.cell().intake() {
         Intake::LogFailed => ("log-failed", "the log cannot be written: nothing more is acknowledged"),
         _ if !node.is_draining() && node.cluster().is_some() => {
@@ -51,7 +49,7 @@ pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Proble
 pub(super) async fn metrics(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Response, Problem> {
     api.allow(&headers, Permission::ReadFigures)?;
     Query::read(query.as_deref(), &[])?;
-    let text = crate::metrics::render(api.node()).await;
+    let text = crate::metrics::render(api.cells()).await;
     let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
     Ok(([(header::CONTENT_TYPE, kind)], text).into_response())
 }
@@ -65,27 +63,47 @@ pub(super) async fn tenant_metrics(
 ) -> Result<Json<Value>, Problem> {
     let (_, id) = api.allow_at(&headers, Permission::ReadFigures, &id)?;
     Query::read(query.as_deref(), &[])?;
-    Ok(Json(tenant(api.node(), id, Instant::now() + GLANCE).await))
+    Ok(Json(tenant(api.node(id), id, Instant::now() + GLANCE).await))
 }
 
 /// POST /v1/drain.
 pub(super) async fn drain(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Response, Problem> {
     let grant = api.allow(&headers, Permission::Drain)?;
     Query::read(query.as_deref(), &[])?;
-    let is_first = api.node().begin_drain();
+    let is_first = api.cells().begin_drain();
     tracing::info!(by = grant.name, is_first, "drain asked for");
     api.drain_wanted().notify_one();
     Ok((StatusCode::ACCEPTED, Json(json!({ "draining": true, "first": is_first }))).into_response())
+}
+
+/// POST /v1/cells/{cell}/lead.
+pub(super) async fn lead(
+    State(api): State<Api>,
+    Path(cell): Path<String>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Problem> {
+    api.allow(&headers, Permission::Drain)?;
+    Query::read(query.as_deref(), &[])?;
+    let (id, count) = (CellId(gate::id("cell", &cell)?), api.cells().all().len());
+    let unknown = || Problem::not_found("unknown", format!("this node has the cells 1 to {count}")).at("cell");
+    let node = api.cells().get(id).ok_or_else(unknown)?;
+    if let Some(cluster) = node.cluster()
+        && !cluster.take_lead().await
+    {
+        return Err(Problem::of(
+            "timeout",
+            "this node does not lead the cell: it is not ready, or reaches no leader; see its status",
+        ));
+    }
+    Ok(Json(json!({ "cell": id.0, "term": node.cell().term().0 })))
 }
 
 /// GET /v1/status.
 pub(super) async fn status(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Value>, Problem> {
     api.allow(&headers, Permission::ReadFigures)?;
     Query::read(query.as_deref(), &[])?;
-    let mut shown = document(api.node()).await;
-    if let Some(members) = node_cluster(api.node()) {
-        shown["cluster"] = members;
-    }
+    let mut shown = document(api.cells()).await;
     // To be noted elsewhere: a chain alone does not see its own end cut off.
     shown["audit"] = json!(api.security().map(|security| security.audit.head().to_string()));
     Ok(Json(shown))
@@ -110,12 +128,47 @@ pub(super) fn tenant_shape() -> RefOr<Schema> {
     shape::open_object(&[("tenant", shape::integer(1, u64::from(u32::MAX)))])
 }
 
+/// What a move is answered with.
+pub(super) fn lead_shape() -> RefOr<Schema> {
+    shape::open_object(&[("cell", shape::integer(1, u64::from(CELLS_MAX))), ("term", shape::integer(1, u64::MAX))])
+}
+
 /// What a drain is answered with.
 pub(super) fn drain_shape() -> RefOr<Schema> {
     shape::open_object(&[("draining", shape::switch()), ("first", shape::switch())])
 }
 
-async fn document(node: &NodeHandle) -> Value {
+/// The first cell's members stand at the top; with several, each has its own under `cells`.
+async fn document(cells: &Cells) -> Value {
+    let (mut tenants, until) = (Vec::new(), Instant::now() + GLANCE);
+    for node in cells.all() {
+        for id in node.cell().tenants() {
+            tenants.push(tenant(node, id, until).await);
+        }
+    }
+    let first = cells.first();
+    let mut shown = part(first);
+    shown["node"] = json!(first.name());
+    shown["version"] = json!(env!("CARGO_PKG_VERSION"));
+    shown["uptime_s"] = json!(first.uptime().as_secs());
+    shown["ready"] = json!(cells.is_ready());
+    shown["draining"] = json!(first.is_draining());
+    shown["tenants"] = json!(tenants);
+    if cells.all().len() > 1 {
+        let own = |(id, node): (u32, &NodeHandle)| {
+            let mut shown = part(node);
+            shown["id"] = json!(id);
+            shown["ready"] = json!(node.is_ready());
+            shown["tenants"] = node.cell().tenants().iter().map(|tenant| tenant.0).collect();
+            shown
+        };
+        shown["cells"] = (1..).zip(cells.all()).map(own).collect();
+    }
+    shown
+}
+
+/// What each cell has of its own.
+fn part(node: &NodeHandle) -> Value {
     let cell = node.cell().status();
     let stages: Vec<_> = node
         .cell()
@@ -126,17 +179,8 @@ async fn document(node: &NodeHandle) -> Value {
         .collect();
     let queues: Vec<_> =
         node.gauges().read().iter().map(|q| json!({ "queue": q.name, "length": q.length, "limit": q.limit })).collect();
-    let (mut tenants, until) = (Vec::with_capacity(cell.tenants.len()), Instant::now() + GLANCE);
-    for id in &cell.tenants {
-        tenants.push(tenant(node, *id, until).await);
-    }
     let recovery = node.recovery();
-    json!({
-        "node": node.name(),
-        "version": env!("CARGO_PKG_VERSION"),
-        "uptime_s": node.uptime().as_secs(),
-        "ready": node.is_ready(),
-        "draining": node.is_draining(),
+    let mut shown = json!({
         "cell": {
             "intake": intake(cell.intake),
             "acknowledged_on_disks": cell.acknowledged_on_disks,
@@ -169,8 +213,11 @@ async fn document(node: &NodeHandle) -> Value {
         "stages": stages,
         "queues": queues,
         "live": live(&node.live().status()),
-        "tenants": tenants,
-    })
+    });
+    if let Some(members) = node_cluster(node) {
+        shown["cluster"] = members;
+    }
+    shown
 }
 
 /// Who leads, and how every node stands; nothing for a node alone.

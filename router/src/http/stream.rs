@@ -47,7 +47,7 @@ pub(super) async fn read(
     let conversation = query.value("conversation").map(conversation).transpose()?;
     let resumed = headers.get("last-event-id").map(|value| place("Last-Event-ID", value.to_str().unwrap_or_default()));
     let asked = query.value("after").map(|text| place("after", text)).transpose()?;
-    let node = api.node().clone();
+    let node = api.node(tenant).clone();
     let Some(events) = node.events() else {
         return Err(Problem::not_found("no-events", "this node keeps no events: configure [events]"));
     };

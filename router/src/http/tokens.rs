@@ -53,7 +53,7 @@ impl Api {
 
     /// Refuses to make a token that no majority of nodes would know.
     async fn may_mint(&self) -> Result<(), Problem> {
-        match self.node().cluster() {
+        match self.cells().first().cluster() {
             Some(cluster) if !cluster.can_tell_of_tokens().await => Err(Problem::of_port(&PortError::AskAgain { leader: None })),
             _ => Ok(()),
         }
@@ -61,7 +61,7 @@ impl Api {
 
     /// Has the other nodes know a token as it stands here; true for a node alone.
     pub(super) async fn tell_of_token(&self, id: &str) -> bool {
-        match self.node().cluster() {
+        match self.cells().first().cluster() {
             Some(cluster) => cluster.tell_of_token(id).await,
             None => true,
         }
@@ -138,7 +138,7 @@ pub(super) async fn seat(Path((tenant, seat)): Path<(String, String)>, sent: Sen
     let fields = Fields::read(&ready.body)?;
     let life_s = fields.integer("life_s", LIFE_S_MIN as i64..=DESK_LIFE_S_MAX as i64, Some(3_600))? as u64;
     fields.end()?;
-    let is_there = api.node().query(tenant, move |machine| machine.seat_snapshot(seat).is_some()).await;
+    let is_there = api.node(tenant).query(tenant, move |machine| machine.seat_snapshot(seat).is_some()).await;
     if !is_there.map_err(|error| Problem::of_port(&error))? {
         return Err(Problem::not_found("unknown-seat", "the tenant has no such seat: PUT the agent first").at("seat"));
     }
@@ -179,7 +179,7 @@ fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Pro
     if grant.tenant.is_some() && tenant != grant.tenant {
         return Err(Problem::field("/tenant", "this token makes tokens of its own tenant alone"));
     }
-    if tenant.is_some_and(|tenant| !api.node().has_tenant(tenant)) {
+    if tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
         return Err(Problem::not_found("unknown-tenant", "no such tenant on this node").at("/tenant"));
     }
     // A seat's token is for the one seat: whoever may draw desk tokens may make it.

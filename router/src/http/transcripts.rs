@@ -187,7 +187,7 @@ pub(super) async fn messages(
     let is_as_written = query.switch("as_written")?;
     let id = gate::conversation(&conversation)?;
     let names = Names::read(api, tenant).await.unwrap_or_default();
-    let items = match api.node().transcript(tenant, id, after, max).await {
+    let items = match api.node(tenant).transcript(tenant, id, after, max).await {
         Ok(items) => items,
         Err(PortError::Unknown) => return Err(Problem::unknown_conversation()),
         Err(error) => return Err(Problem::of_port(&error)),

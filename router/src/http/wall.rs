@@ -11,7 +11,7 @@ use super::Api;
 use super::gate::Query;
 use super::problem::Problem;
 use crate::auth::{AdminGrant, Permission};
-use crate::node::NodeHandle;
+use crate::node::Cells;
 use crate::tally::{ClassWaits, Evenness, Tally, WINDOW};
 use axum::body::{Body, Bytes};
 use axum::extract::{RawQuery, State};
@@ -77,7 +77,7 @@ impl Wall {
     }
 
     /// The view as it stands, at most [`FRESH`] old.
-    async fn frame(&self, node: &NodeHandle, only: Option<TenantId>) -> Bytes {
+    async fn frame(&self, cells: &Cells, only: Option<TenantId>) -> Bytes {
         let mut views = self.views.lock().await;
         let now = Instant::now();
         let at = views.kept.iter().position(|(tenant, _)| *tenant == only);
@@ -87,7 +87,7 @@ impl Wall {
             return views.kept[at].1.frame.clone();
         }
         let mut past = at.map(|at| std::mem::take(&mut views.kept[at].1.past)).unwrap_or_default();
-        let mut view = look(node, only).await;
+        let mut view = look(cells, only).await;
         let count = |name: &str| view["totals"][name].as_u64().unwrap_or(0);
         past.push_back((now, view["log_time"].as_u64().unwrap_or(0), count("offered"), count("left")));
         if past.len() > RATE_VIEWS {
@@ -116,13 +116,15 @@ fn rates(view: &mut Value, past: &VecDeque<(Instant, u64, u64, u64)>) {
     view["speed"] = json!((last.1.saturating_sub(first.1) as f64 / 1_000.0 / seconds).round().max(1.0));
 }
 
-async fn look(node: &NodeHandle, only: Option<TenantId>) -> Value {
-    let cell = node.cell().status();
+async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
+    let log_time = only.map_or(cells.first(), |tenant| cells.of(tenant)).cell().log_time();
+    let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.cell().tenants()).collect();
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
     let (mut offered, mut waiting, mut in_service, mut exits) = (0, 0, 0, [0_u64; 16]);
     let (mut evenness, mut classes, mut findings) = (Evenness::default(), Vec::new(), Vec::new());
     let slugs = exit_slugs();
-    for tenant in cell.tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
+    for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
+        let node = cells.of(*tenant);
         let question = node.query(*tenant, |machine| {
             let named = machine.policy().into_iter().flat_map(|policy| &policy.classes);
             let named: HashMap<_, _> = named.map(|class| (ClassName::of(&class.name), class.name.clone())).collect();
@@ -159,8 +161,8 @@ async fn look(node: &NodeHandle, only: Option<TenantId>) -> Value {
     let of = |wanted: &str| slugs.iter().zip(exits).filter(|(slug, _)| **slug == wanted).map(|(_, n)| n).sum::<u64>();
     let (served, abandoned) = (of("served") + of("customer_left"), of("abandoned_waiting"));
     json!({
-        "at": cell.log_time.0,
-        "log_time": cell.log_time.0,
+        "at": log_time.0,
+        "log_time": log_time.0,
         "queues": queues,
         "agents": {
             "ready": agents[0], "busy": agents[1], "wrap_up": agents[2], "paused": agents[3], "not_responding": agents[4],
@@ -168,7 +170,7 @@ async fn look(node: &NodeHandle, only: Option<TenantId>) -> Value {
         },
         "wrap_ups": codes,
         "counted_since": since.map(|since| since.0),
-        "missed": node.live().tallies().missed(),
+        "missed": cells.all().iter().map(|node| node.live().tallies().missed()).sum::<u64>(),
         "evenness": {
             "agents": evenness.agents, "jain": evenness.jain_ppm.map(|ppm| ppm as f64 / FAIREST_PPM as f64),
             "idle_gap_ms": evenness.idle_gap.0, "window_ms": WINDOW.0,
@@ -266,10 +268,10 @@ pub(super) async fn events(State(api): State<Api>, RawQuery(query): RawQuery, mu
     let body = stream::unfold((api, tick, place), move |(api, mut tick, place): (Api, _, OwnedSemaphorePermit)| async move {
         tick.tick().await;
         // A node that goes down closes its streams; the page comes back by itself.
-        if api.node().is_draining() {
+        if api.cells().first().is_draining() {
             return None;
         }
-        let frame = api.wall().frame(api.node(), tenant).await;
+        let frame = api.wall().frame(api.cells(), tenant).await;
         Some((Ok::<_, Infallible>(frame), (api, tick, place)))
     });
     let kind = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];

@@ -65,7 +65,7 @@ pub(super) enum Act {
 /// What somebody who was let in wants of them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Wish {
-    tenant: TenantId,
+    pub tenant: TenantId,
     /// Of which; 0 for all.
     id: u32,
     act: Act,

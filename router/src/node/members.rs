@@ -4,8 +4,9 @@
 //! with another node: their leases run from then on. Every node sees to it that a seat with a desk here counts as linked. All of it
 //! compares what is with what should be, again and again, so that nothing hangs on a message that was lost.
 
-use super::{Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
-use crate::cluster::{Cluster, ClusterConfig, Transport};
+use super::{Cells, Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
+use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Placement, Transport};
+use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,14 +42,45 @@ impl Node {
     where
         D: Disk + Clone + Send + 'static,
     {
-        let cluster = Cluster::open(cluster, transport, disk.clone(), runtime.clone()).await?;
-        let cell = cluster.clone();
-        let started =
-            start_with(config, runtime, Some(cluster.clone()), move |config, sink| cell.start_cell(config, disk, sink)).await;
-        if started.is_err() {
-            cluster.leave().await;
+        Ok(Self::join_cells(vec![(config, disk)], cluster, transport, runtime).await?.first().clone())
+    }
+
+    /// As [`Self::join`], with several cells: cell 1 first, each with its tenants and a disk of its own for its snapshots. The log of all lies
+    /// on the first one's. Every node of a cluster has as many.
+    ///
+    /// # Errors
+    /// [`NodeError`], by cause; no cell runs then.
+    pub async fn join_cells<D>(
+        cells: Vec<(NodeConfig, D)>,
+        cluster: ClusterConfig,
+        transport: Arc<dyn Transport>,
+        runtime: &tokio::runtime::Handle,
+    ) -> Result<Cells, NodeError>
+    where
+        D: Disk + Clone + Send + 'static,
+    {
+        let (configs, disks): (Vec<NodeConfig>, Vec<D>) = cells.into_iter().unzip();
+        let tenants: Vec<Vec<TenantId>> = configs.iter().map(|config| config.tenants.iter().map(|t| t.id).collect()).collect();
+        let placement = Placement::of(&tenants).map_err(JoinError::from)?;
+        let round = cluster::round(&configs[0].cell);
+        let all = cluster::open(cluster, placement, transport, &disks, runtime.clone()).await?;
+        let start = |((config, disk), cell): ((NodeConfig, D), Cluster)| {
+            start_with(config, runtime, Some(cell.clone()), move |config, sink| cell.start_cell(config, disk, sink))
+        };
+        let started = join_all(configs.into_iter().zip(disks).zip(all.clone()).map(start)).await;
+        if started.iter().any(Result::is_err) {
+            join_all(started.iter().flatten().map(NodeHandle::drain)).await;
+            join_all(all.iter().map(Cluster::leave)).await;
         }
-        started
+        let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?, &tenants);
+        if all.len() > 1 {
+            let inhabited = all.iter().zip(&tenants).filter(|(_, tenants)| !tenants.is_empty()).map(|(cell, _)| cell.clone());
+            runtime.spawn(cluster::spread(all.clone(), inhabited.collect()));
+            if let Some(round) = round {
+                runtime.spawn(cluster::keep_snapshots_young(all, round));
+            }
+        }
+        Ok(cells)
     }
 }
 

@@ -36,7 +36,7 @@ pub struct Hub {
 }
 
 /// One node's end of it.
-pub struct End(Arc<Hub>, NodeId);
+pub struct End(pub Arc<Hub>, pub NodeId);
 
 impl Wire for End {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {

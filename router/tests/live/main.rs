@@ -3,6 +3,7 @@
 //! One binary, so that the support is compiled once; `cargo test -p tidegate-router --test live chaos::` runs one part.
 //! `TIDEGATE_NIGHTLY=1` raises the counts to the issue's own, `TIDEGATE_SEED` replays a run.
 
+mod cells;
 mod chaos;
 mod cluster;
 mod events;

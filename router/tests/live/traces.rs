@@ -314,7 +314,7 @@ async fn contacts_do_not_wait_for_a_collector_that_is_down_refuses_or_hangs() {
         within_or(dropped, async || format!("{way}: {:?}", traces.status())).await;
         let status = traces.status();
         assert_eq!((status.exported, status.is_failing), (0, true), "{way}");
-        let scraped = tidegate_router::metrics::render(&node).await;
+        let scraped = tidegate_router::metrics::render(&node.clone().into()).await;
         assert!(scraped.contains("tidegate_trace_export_failing 1"), "{way}");
         assert!(scraped.contains("tidegate_trace_spans_total{what=\"dropped_not_taken\"}"), "{way}");
         // A drain waits a bounded time for the last of them.

@@ -568,7 +568,7 @@ async fn subscriptions_are_checked_limited_masked_and_outlive_a_restart() {
         (&listed[0]["types"], &listed[0]["include_bodies"], &listed[0]["pause"]),
         (&json!(["contact.*"]), &json!(true), &json!("asked"))
     );
-    let metrics = tidegate_router::metrics::render(&node).await;
+    let metrics = tidegate_router::metrics::render(&node.clone().into()).await;
     for line in ["tidegate_webhook_paused{tenant=\"1\",webhook=\"1\"} 1", "tidegate_events_failed 0"] {
         assert!(metrics.lines().any(|found| found == line), "{line} is missing in\n{metrics}");
     }

@@ -76,9 +76,9 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
             faults.push(format!("an agent's desk failed: {error}"));
         }
     }
-    let asked = floor.node.query(tenant, |machine| (machine.ledger(), machine.check())).await;
+    let asked = floor.cells.first().query(tenant, |machine| (machine.ledger(), machine.check())).await;
     let (ledger, sound) = asked.map_err(|error| anyhow!("the node does not answer: {error:?}"))?;
-    let decisions = floor.node.cell().decisions(tenant);
+    let decisions = floor.cells.first().cell().decisions(tenant);
     floor.drain().await?;
     let replayed = journal::replay_dir(&dir, Keep::DecisionDigests).context("the log cannot be replayed")?;
     let twin = replayed.tenants.get(&tenant).ok_or_else(|| anyhow!("the log does not know the tenant"))?;
@@ -116,7 +116,7 @@ fn floor_config(checked: config::Checked) -> anyhow::Result<FloorConfig> {
     Ok(FloorConfig {
         sealed: false,
         listen: "127.0.0.1:0".into(),
-        node,
+        cells: vec![node],
         cluster: None,
         inboxes: checked.inboxes,
         providers: Vec::new(),

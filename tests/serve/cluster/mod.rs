@@ -1,6 +1,7 @@
 //! Three real processes that carry the same conversations: people at any of them, leaders that are killed, stopped, drained, emptied.
 
 mod ai;
+mod cells;
 mod crowd;
 mod erased;
 mod failover;

@@ -57,7 +57,7 @@ impl Stand {
 
     /// Nodes of another release, until [`Self::renew`].
     pub fn of(program: Option<PathBuf>) -> Self {
-        Self::made("", &[], program)
+        Self::made(1, "", &[], program)
     }
 
     /// Whoever starts from now on is of this release.
@@ -67,29 +67,35 @@ impl Stand {
 
     /// With more at the end of every configuration, and files beside them.
     pub fn with(more: &str, beside: &[(&str, &str)]) -> Self {
-        Self::made(more, beside, None)
+        Self::made(1, more, beside, None)
+    }
+
+    /// With so many cells.
+    pub fn of_cells(cells: u32, more: &str) -> Self {
+        Self::made(cells, more, &[], None)
     }
 
     /// `prepare` is given the configurations and the first node's port before anybody starts.
     pub fn prepared<T>(prepare: impl FnOnce(&[PathBuf], u16) -> T) -> (Self, T) {
-        let mut stand = Self::written("", &[], None);
+        let mut stand = Self::written(1, "", &[], None);
         let prepared = prepare(&stand.files, stand.port);
         stand.restart_all();
         (stand, prepared)
     }
 
-    fn made(more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
-        let mut stand = Self::written(more, beside, program);
+    fn made(cells: u32, more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
+        let mut stand = Self::written(cells, more, beside, program);
         stand.restart_all();
         stand
     }
 
-    fn written(more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
+    fn written(cells: u32, more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let path = dir.path().join("cluster");
         // One more, for whoever joins later.
         let (shown, port) = (path.to_str().expect("UTF-8"), free_ports(4));
-        let made = tidegate(["cluster", "init", shown, "--port", &port.to_string(), "--json"]).ends(0, &[]);
+        let made =
+            tidegate(["cluster", "init", shown, "--port", &port.to_string(), "--cells", &cells.to_string(), "--json"]).ends(0, &[]);
         let made: Value = serde_json::from_str(&made.out).expect("JSON");
         let files: Vec<PathBuf> =
             made["configurations"].as_array().expect("files").iter().map(|f| f.as_str().expect("a path").into()).collect();

@@ -28,14 +28,14 @@ fn rounds() -> u32 {
 
 /// What came: `webhook-id` and event, as often as it came.
 #[derive(Default)]
-struct Receiver {
+pub struct Receiver {
     taken: Mutex<Vec<(String, Value)>>,
     asked: AtomicU32,
     bell: Notify,
 }
 
 impl Receiver {
-    async fn open() -> (Arc<Self>, String) {
+    pub async fn open() -> (Arc<Self>, String) {
         let receiver = Arc::new(Self::default());
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let url = format!("http://{}/events", listener.local_addr().expect("an address"));
@@ -54,7 +54,7 @@ impl Receiver {
     }
 
     /// Everything, once so many different events came.
-    async fn until(&self, count: usize) -> Vec<(String, Value)> {
+    pub async fn until(&self, count: usize) -> Vec<(String, Value)> {
         let all = async {
             loop {
                 let more = self.bell.notified();

@@ -531,7 +531,7 @@ impl Inner {
                     "video/mp4" => "video",
                     _ => "file",
                 };
-                match upload(&self.api, &self.ports, &file, kind, FILE_BYTES_MAX, &self.config.account.name).await {
+                match upload(&self.api, &self.ports, &file, kind, FILE_BYTES_MAX, &self.config.account).await {
                     Ok(media_id) => vec![json!({"msgtype": kind, kind: {"media_id": media_id}})],
                     Err(answer) => return answer,
                 }

@@ -1,0 +1,121 @@
+//! All cells of a node behind one pair of ports: each tenant's inputs, reads and watchers go to the cell that it lives in.
+//!
+//! Cells share nothing that decides. Each has its own threads, live halves, events and keys, and a leader of its own; a [`NodeHandle`] is
+//! the node's part in one. The first also has what belongs to no tenant, and answers for tenants that nobody knows. It refuses to know
+//! which node leads.
+
+use super::NodeHandle;
+use crate::cell::DrainError;
+use crate::cluster::place_of;
+use futures_util::future::join_all;
+use std::collections::HashMap;
+use std::sync::Arc;
+use tidegate_model::ids::{CellId, ConversationId, SeatId, TenantId};
+use tidegate_model::input::{Inbound, SeatInput};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{
+    BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
+    SeatSnapshot, Standing, TranscriptItem, Watch,
+};
+
+/// See the module head. Cheap to clone.
+#[derive(Clone)]
+pub struct Cells {
+    /// Cell 1 first; never empty.
+    parts: Arc<[NodeHandle]>,
+    /// Places in `parts`.
+    homes: Arc<HashMap<TenantId, usize>>,
+}
+
+impl From<NodeHandle> for Cells {
+    fn from(node: NodeHandle) -> Self {
+        Self::new(vec![node], &[])
+    }
+}
+
+impl Cells {
+    /// `tenants` are those of each part.
+    pub(super) fn new(parts: Vec<NodeHandle>, tenants: &[Vec<TenantId>]) -> Self {
+        let homes = tenants.iter().enumerate().flat_map(|(place, tenants)| tenants.iter().map(move |tenant| (*tenant, place)));
+        Self { parts: parts.into(), homes: Arc::new(homes.collect()) }
+    }
+
+    /// All of them, cell 1 first.
+    pub fn all(&self) -> &[NodeHandle] {
+        &self.parts
+    }
+
+    /// Cell 1.
+    pub fn first(&self) -> &NodeHandle {
+        &self.parts[0]
+    }
+
+    /// A cell by its number.
+    pub fn get(&self, cell: CellId) -> Option<&NodeHandle> {
+        self.parts.get(place_of(cell)?)
+    }
+
+    /// Where a tenant's cell stands in [`Self::all`]. O(1).
+    pub fn place_of(&self, tenant: TenantId) -> usize {
+        self.homes.get(&tenant).copied().unwrap_or(0)
+    }
+
+    /// The cell of a tenant. O(1).
+    pub fn of(&self, tenant: TenantId) -> &NodeHandle {
+        &self.parts[self.place_of(tenant)]
+    }
+
+    /// Whether the node takes inputs for all of them.
+    pub fn is_ready(&self) -> bool {
+        self.parts.iter().all(NodeHandle::is_ready)
+    }
+
+    /// As [`NodeHandle::begin_drain`], for all.
+    pub fn begin_drain(&self) -> bool {
+        self.parts.iter().filter(|part| part.begin_drain()).count() > 0
+    }
+
+    /// As [`NodeHandle::drain`], all at once.
+    ///
+    /// # Errors
+    /// That of the first cell that has one; the others are drained all the same.
+    pub async fn drain(&self) -> Result<(), DrainError> {
+        self.begin_drain();
+        join_all(self.parts.iter().map(NodeHandle::drain)).await.into_iter().try_for_each(|drained| drained.map(drop))
+    }
+}
+
+/// Every method of a port, handed to the tenant's cell.
+macro_rules! by_tenant {
+    ($port:ident { $($method:ident($($argument:ident: $kind:ty),*) $(-> $answer:ty)?;)+ }) => {
+        // A method that the port gains must come here, also where it has a default.
+        #[deny(clippy::missing_trait_methods)]
+        impl $port for Cells {
+            $(fn $method(&self, tenant: TenantId, $($argument: $kind),*) $(-> $answer)? {
+                $port::$method(self.of(tenant), tenant, $($argument),*)
+            })+
+        }
+    };
+}
+
+by_tenant!(Ingress {
+    accept(inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>>;
+    commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
+    transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
+    watch(conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch>;
+    standing(conversation: ConversationId) -> Option<Standing>;
+    typing(conversation: ConversationId);
+    introduce(conversation: ConversationId, name: &str);
+    replies(conversation: ConversationId, replies: Replies);
+});
+
+by_tenant!(SeatPort {
+    command(input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>>;
+    snapshot(seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>>;
+    watch(seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch>;
+    context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;
+    history(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<Vec<OtherConversation>, PortError>>;
+    history_page(seat: SeatId, conversation: ConversationId, page: HistoryPage) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
+    catalogue(seat: SeatId) -> BoxFuture<Option<Catalogue>>;
+    typing(seat: SeatId, conversation: ConversationId);
+});
