@@ -7,7 +7,7 @@ use std::time::Duration;
 use tidegate_channels::client::{Begin, ItemSeen, WebClient, WebEvent};
 use tokio::time::sleep;
 
-const AGENT: &str = r#"
+pub const AGENT: &str = r#"
 [[tenant.ai]]
 seat = 9
 name = "Assistant"

@@ -1,15 +1,18 @@
 //! Several cells a node: each has a leader of its own, a node's death is felt by its cells alone, and no tenant changes its cell by mistake.
 
+use super::ai::AGENT;
 use super::crowd::Crowd;
 use super::stand::Stand;
 use super::webhooks::Receiver;
 use crate::files::picture;
 use crate::node::PATIENCE;
 use crate::run::tidegate;
-use crate::talk::{desk_items, meet, page_items, soon, told};
+use crate::talk::{desk_items, meet, page_items, soon, take, told};
+use crate::wechat::{Platform, SECRETS, account, introduced};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::path::Path;
 use std::time::{Duration, Instant};
 use tidegate_channels::client::{Begin, WebClient};
 use tokio::task::block_in_place;
@@ -21,15 +24,17 @@ fn is_nightly() -> bool {
     std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1")
 }
 
+fn tenant(n: u32, policy: &str) -> String {
+    format!(
+        "\n[[tenant]]\nid = {n}\ncell = {n}\npolicy = \"{policy}\"\n[[tenant.inbox]]\nname = \"shop{n}\"\naccount = 1\norigins = [\"*\"]\n\
+         [[tenant.agent]]\nseat = 1\nname = \"Agent{n}\"\nskills = {{ sales = 8 }}\nunits = 3\n"
+    )
+}
+
 /// So many cells, of which the first `inhabited` have a tenant each.
 fn stand(cells: u32, inhabited: u32) -> Stand {
-    let tenant = |n| {
-        format!(
-            "\n[[tenant]]\nid = {n}\ncell = {n}\npolicy = \"policy.toml\"\n[[tenant.inbox]]\nname = \"shop{n}\"\naccount = 1\norigins = [\"*\"]\n\
-             [[tenant.agent]]\nseat = 1\nname = \"Agent{n}\"\nskills = {{ sales = 8 }}\nunits = 3\n"
-        )
-    };
-    Stand::of_cells(cells, &((2..=inhabited).map(tenant).collect::<String>() + "\n[webhooks]\nallow_inside = true\n"))
+    let tenants: String = (2..=inhabited).map(|n| tenant(n, "policy.toml")).collect();
+    Stand::of_cells(cells, &(tenants + "\n[webhooks]\nallow_inside = true\n"), &[])
 }
 
 /// Of each cell who leads it, and in which term.
@@ -156,6 +161,42 @@ async fn a_lead_is_moved_under_load_and_stays_while_the_others_make_room() {
     let (base, token) = (stand.node(0).base(), token.to_str().expect("UTF-8"));
     let shown = tidegate(["cluster", "status", "--at", &base, "--token-file", token]).ends(0, &[]);
     assert!(shown.out.contains("cell 3, tenants [3]"), "{}", shown.out);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn accounts_and_ai_agents_work_where_their_own_cell_is_led_and_learn_from_its_log() {
+    let platform = Platform::start(&[]);
+    let read = |name: &str| {
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("examples").join(name)).expect("an example")
+    };
+    let (policy, faq) = (read("ai/policy.toml"), read("faq/shop.en.toml"));
+    let more = tenant(2, "ai.toml") + &account(&platform) + AGENT;
+    let mut stand = Stand::of_cells(2, &more, &[SECRETS[0], SECRETS[1], ("ai.toml", &policy), ("shop.toml", &faq)]);
+    let is_apart = |status: &Value| status["ready"] == true && reigns(status)[0].0 != reigns(status)[1].0;
+    block_in_place(|| stand.until(0, "two leaders", is_apart));
+    let first = block_in_place(|| stand.leader());
+    let is_there = || stand.get(first, "/v1/tenants/2/seats")["seats"][1]["presence"] == "ready";
+    block_in_place(|| stand.until(first, "the AI agent", |status| is_apart(status) && is_there()));
+    let mut desk = stand.node(first).desk("Agent2").await;
+    introduced(&platform, stand.node(first)).await;
+    assert!(platform.say("wang", "How do I track my order?").await, "taken by the node that leads the other cell");
+    let answered = async {
+        while !platform.phone("wang").await.iter().any(|line| line.contains("choose \"Track\"")) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, answered).await.expect("the AI agent's answer");
+    assert!(platform.say("wang", "agent").await);
+    let claim = take(&mut desk).await;
+    soon("end", desk.end(&claim.claim)).await;
+
+    stand.nodes[first].take().expect("it runs").terminate();
+    let file = stand.directory(first).with_extension("toml");
+    let text = std::fs::read_to_string(&file).expect("a configuration");
+    std::fs::write(&file, text + "learns = true\ntrust = \"trust.toml\"\n").expect("written");
+    stand.restart(first);
+    let has_learnt = || std::fs::read_to_string(file.with_file_name("trust.toml")).is_ok_and(|trust| trust.contains("order"));
+    stand.until(first, "trust in what was asked", |_| has_learnt());
 }
 
 #[test]

@@ -71,8 +71,8 @@ impl Stand {
     }
 
     /// With so many cells.
-    pub fn of_cells(cells: u32, more: &str) -> Self {
-        Self::made(cells, more, &[], None)
+    pub fn of_cells(cells: u32, more: &str, beside: &[(&str, &str)]) -> Self {
+        Self::made(cells, more, beside, None)
     }
 
     /// `prepare` is given the configurations and the first node's port before anybody starts.
