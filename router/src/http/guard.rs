@@ -341,7 +341,7 @@ mod tests {
 
     #[test]
     fn the_tenant_is_read_from_its_place() {
-        let policy = &ACTS[1];
+        let policy = ACTS.iter().find(|act| act.action == "policy.activate").expect("an act");
         assert_eq!(tenant_of(policy, "/v1/tenants/7/policy"), Some(7));
         assert_eq!(tenant_of(policy, "/v1/tenants/x/policy"), None);
         assert_eq!(tenant_of(&ACTS[0], "/v1/drain"), None);
