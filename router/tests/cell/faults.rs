@@ -154,7 +154,11 @@ impl CellSink for Opened {
 
 #[test]
 fn power_cuts_lose_nothing_that_was_answered() {
-    power_cuts(count(40, 2_000), seed(3), Clone::clone, |log| Box::new(log)).unwrap();
+    // Every start reads all that its disk was ever given, so more cuts are more disks and not longer lives.
+    for disk in 0..count(1, 50) {
+        let seed = seed(3).wrapping_add(disk);
+        power_cuts(40, seed, Clone::clone, |log| Box::new(log)).unwrap_or_else(|why| panic!("TIDEGATE_SEED={seed}: {why}"));
+    }
 }
 
 /// A disk whose syncs return at once and do nothing.
