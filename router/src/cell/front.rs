@@ -18,6 +18,7 @@ use tidegate_core::SEM_VERSION;
 use tidegate_matcher::reply::{self, NoAnswer, ReplySlots};
 use tidegate_matcher::ring::{Credit, Credits, mpsc};
 use tidegate_matcher::view::{Publisher, View, view};
+use tidegate_matcher::watermark::{Covered, Watermark};
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::file::FILE_REF_BYTES_MAX;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
@@ -92,6 +93,8 @@ pub(crate) struct Front {
     opening: Mutex<Publisher<Doors>>,
     replies: ReplySlots<Result<Outcome, PortError>>,
     intake: AtomicU8,
+    /// How often a lead began or ended here; by the proposer. Poisoned once the intake is closed for good.
+    turns: Watermark,
     /// The node that leads, while this one follows; 0 for nobody known.
     leader: AtomicU64,
     /// Whether others could lead: it followed once, if only at its start.
@@ -122,6 +125,7 @@ impl Front {
             opening: Mutex::new(opening),
             replies,
             intake: AtomicU8::new(OPEN),
+            turns: Watermark::new(0),
             leader: AtomicU64::new(0),
             has_others: AtomicBool::new(false),
             share: config.front_per_tenant,
@@ -174,13 +178,21 @@ impl Front {
         self.leader.store(leader.unwrap_or_default().0, Ordering::Release);
         self.has_others.store(true, Ordering::Release);
         let follow = |intake| (intake < FOLLOWS).then_some(FOLLOWS);
-        // It follows already, or is closed for good.
-        let _as_it_was = self.intake.fetch_update(Ordering::AcqRel, Ordering::Relaxed, follow);
+        if self.intake.fetch_update(Ordering::AcqRel, Ordering::Relaxed, follow).is_ok() {
+            self.turns.advance(self.turns.durable() + 1);
+        }
     }
 
     /// This node leads: inputs are taken here. Does nothing once the intake is closed.
     pub fn lead(&self) {
         let _led_or_closed = self.intake.compare_exchange(FOLLOWS, OPEN, Ordering::AcqRel, Ordering::Relaxed);
+        // Also when it led before: the term may be another.
+        self.turns.advance(self.turns.durable() + 1);
+    }
+
+    /// Resolves when a lead begins or ends after this call; with an error when the intake is closed for good.
+    pub fn next_turn(&self) -> Covered {
+        self.turns.covered(self.turns.durable() + 1)
     }
 
     fn leader(&self) -> Option<NodeId> {
@@ -190,6 +202,7 @@ impl Front {
     /// Nothing more is taken; what stands in the rings is still served.
     pub fn close(&self) {
         self.intake.fetch_max(CLOSED, Ordering::AcqRel);
+        self.turns.fail();
         for ring in &self.rings {
             ring.close();
         }
@@ -198,6 +211,7 @@ impl Front {
     /// Nothing more is taken because the log failed; the rings stay for the proposer to answer what stands in them.
     pub fn fail(&self) {
         self.intake.store(LOG_FAILED, Ordering::Release);
+        self.turns.fail();
         for ring in &self.rings {
             ring.close();
         }

@@ -327,6 +327,12 @@ impl CellHandle {
         }
     }
 
+    /// Resolves when this replica begins or ceases to lead after this call: `false` when it never will again.
+    pub(crate) fn next_turn(&self) -> impl Future<Output = bool> + Send + 'static {
+        let turn = self.shared().front.next_turn();
+        async move { turn.await.is_ok() }
+    }
+
     /// Digests that the other replicas have not been told yet.
     #[must_use]
     pub fn take_digests(&self) -> Vec<Digested> {

@@ -22,7 +22,6 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{ConversationId, CustomerId, Millis, NodeId, TenantId};
 use tokio::sync::Semaphore;
-use tokio::time::sleep;
 
 /// How long another node may take for one answer.
 const PATIENCE: Millis = Millis(1_000);
@@ -296,7 +295,7 @@ impl Cluster {
             {
                 keys.caught_up();
             }
-            sleep(if depot.is_current() { COMPARE } else { COMPARE_FIRST }).await;
+            self.inner.site.beat(if depot.is_current() { COMPARE } else { COMPARE_FIRST }).await;
         }
     }
 

@@ -10,14 +10,11 @@ use super::talk::{packed, unpacked};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::OnceLock;
-use std::time::Duration;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, WireError};
 use tidegate_model::{Millis, NodeId};
-use tokio::time::{Instant, sleep};
-
-/// How often a leader is looked for.
-const LOOK: Duration = Duration::from_millis(20);
+use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// The term in which this node leads the cell.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -52,6 +49,8 @@ type Answers<T> = OnceLock<Box<dyn Fn(T) -> BoxFuture<Option<T>> + Send + Sync>>
 /// Who answers here what came to others.
 #[derive(Default)]
 pub(super) struct Helm {
+    /// Rung when a reign may have begun or ended.
+    turned: Notify,
     callbacks: Answers<Passed>,
     webhooks: Answers<Vec<u8>>,
 }
@@ -67,12 +66,25 @@ impl Cluster {
     /// Resolves once this node's reign is another one than `known`: begun, or over. Never once the node has left.
     pub async fn reign_after(&self, known: Option<Reign>) -> Option<Reign> {
         loop {
+            let turned = self.inner.helm.turned.notified();
             let reign = self.reign().filter(|_| !self.has_ended());
             if reign != known {
                 return reign;
             }
-            sleep(LOOK).await;
+            turned.await;
         }
+    }
+
+    /// Passes the cell's turns on to all who wait for a reign, until it is closed.
+    pub(super) async fn keep_ringing(self) {
+        let Some(cell) = self.inner.cell.get() else { return };
+        let mut is_open = true;
+        while is_open {
+            let next = cell.next_turn();
+            self.inner.helm.turned.notify_waiters();
+            is_open = next.await;
+        }
+        self.inner.helm.turned.notify_waiters();
     }
 
     /// Who answers what came to other nodes, while this one leads; once. Nothing from him means: not here, not now.

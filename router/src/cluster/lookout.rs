@@ -79,7 +79,7 @@ impl Cluster {
                 let cluster = self.clone();
                 handing_over = Some(self.inner.runtime.spawn(async move { cluster.hand_over(None).await }));
             }
-            tokio::time::sleep(LOOK).await;
+            self.inner.site.beat(LOOK).await;
         }
     }
 

@@ -9,7 +9,6 @@ use super::{Cluster, Peers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_model::NodeId;
-use tokio::time::sleep;
 
 /// How often group and list are compared.
 const LOOK: Duration = Duration::from_millis(500);
@@ -52,7 +51,7 @@ impl Cluster {
     pub(super) async fn keep_members(self) {
         let (mut seen, mut joint): (Option<Compared>, u32) = (None, 0);
         while !self.has_ended() {
-            sleep(LOOK).await;
+            self.inner.site.beat(LOOK).await;
             if !self.leads() {
                 seen = None;
                 continue;

@@ -275,6 +275,7 @@ impl Cluster {
         for peer in self.others() {
             self.inner.runtime.spawn(self.clone().keep_telling(peer));
         }
+        self.inner.runtime.spawn(self.clone().keep_ringing());
         self.inner.runtime.spawn(self.clone().keep_comparing());
         self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
         self.inner.runtime.spawn(self.clone().keep_looking());

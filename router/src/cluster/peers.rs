@@ -14,7 +14,7 @@ use tidegate_model::port::{BoxFuture, TranscriptItem};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{Millis, NodeId, SeatId, TenantId, Timestamp};
 use tidegate_replica::Role;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// How often a node tells how it stands.
 const EVERY: Duration = Duration::from_millis(250);
@@ -193,7 +193,7 @@ impl Cluster {
                     waiting.drain(..surplus);
                 }
             }
-            sleep(EVERY).await;
+            self.inner.site.beat(EVERY).await;
         }
     }
 
@@ -224,7 +224,7 @@ impl Cluster {
                     self.hand_over(None).await;
                 }
             }
-            sleep(EVERY).await;
+            self.inner.site.beat(EVERY).await;
         }
     }
 
@@ -295,6 +295,9 @@ impl Service for Desk {
         let cluster = self.0.clone();
         Box::pin(async move {
             let question = read(&request.body)?;
+            if matches!(question, Question::News(_)) {
+                return Ok(write(&cluster.answer(from, question)));
+            }
             // The text of a policy may have to come from the disk.
             let answer = tokio::task::spawn_blocking(move || cluster.answer(from, question)).await;
             answer.map(|answer| write(&answer)).map_err(|_| Refused::Closing)

@@ -14,16 +14,19 @@ use futures_util::future::try_join_all;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 use tidegate_journal::Disk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{CellId, Millis, NodeId};
+use tokio::time::{Instant, Sleep, sleep_until};
 
 /// See the module head.
 pub(super) struct Site {
     pub transport: Arc<dyn Transport>,
     pub log: tidegate_replica::Node,
     pub runtime: tokio::runtime::Handle,
+    began: Instant,
     /// One a cell.
     pub lookouts: Arc<[Arc<Lookout>]>,
     /// Who sends people away, and lets them in again.
@@ -60,7 +63,8 @@ pub(crate) async fn open<D: Disk + Clone>(
         tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is repaired from the others: {}", damage.what);
     }
     let staying = AtomicUsize::new(disks.len());
-    let site = Arc::new(Site { transport, log, runtime, lookouts, doors: OnceLock::new(), shedding: Mutex::default(), staying });
+    let (began, doors, shedding) = (Instant::now(), OnceLock::new(), Mutex::default());
+    let site = Arc::new(Site { transport, log, runtime, began, lookouts, doors, shedding, staying });
     let started = async {
         let register = Arc::new(Register::open(file, &placement)?);
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();
@@ -84,6 +88,14 @@ pub(crate) async fn open<D: Disk + Clone>(
 }
 
 impl Site {
+    /// Until the next multiple of `every` since the node's start. What all cells do regularly is so done together: being woken costs
+    /// an idle node more than the doing, and what they send shares packets.
+    pub fn beat(&self, every: Duration) -> Sleep {
+        let now = Instant::now();
+        let past = (now - self.began).as_nanos() % every.as_nanos();
+        sleep_until(now + every - Duration::from_nanos(past as u64))
+    }
+
     /// People are sent away for as long as any cell wants it.
     pub fn shed(&self, cell: CellId, sheds: bool) {
         let mut shedding = self.shedding.lock().unwrap_or_else(PoisonError::into_inner);

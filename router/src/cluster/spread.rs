@@ -13,7 +13,7 @@ use std::time::Duration;
 use tidegate_journal::Position;
 use tidegate_model::NodeId;
 use tidegate_model::input::{Admin, Input};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// How often leads are counted, and the log is measured.
 const LOOK: Duration = Duration::from_millis(250);
@@ -44,7 +44,7 @@ pub(crate) async fn spread(all: Vec<Cluster>, inhabited: Vec<Cluster>) {
     let Some(first) = all.first() else { return };
     let mut well = BTreeMap::<NodeId, u32>::new();
     while !first.is_leaving() {
-        sleep(LOOK).await;
+        first.inner.site.beat(LOOK).await;
         let looks = |node| {
             if all.iter().all(|cell| cell.is_well(node)) { well.get(&node).map_or(1, |looks| looks.saturating_add(1)) } else { 0 }
         };
@@ -77,7 +77,7 @@ pub(crate) async fn keep_snapshots_young(all: Vec<Cluster>, round: u64) {
     // Since when a node was down is not known.
     let mut last = segment(files.oldest());
     while !first.is_leaving() {
-        sleep(LOOK).await;
+        first.inner.site.beat(LOOK).await;
         let now = segment(files.newest());
         if now >= last + round {
             last = now;

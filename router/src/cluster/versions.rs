@@ -8,7 +8,6 @@ use super::Cluster;
 use std::time::Duration;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::{NodeId, TenantId};
-use tokio::time::sleep;
 
 /// How often a leader looks.
 const LOOK: Duration = Duration::from_millis(250);
@@ -26,7 +25,7 @@ impl Cluster {
     pub(super) async fn keep_versions(self) {
         let mut done: Option<(u32, Vec<TenantId>)> = None;
         while !self.has_ended() {
-            sleep(LOOK).await;
+            self.inner.site.beat(LOOK).await;
             let Some(cell) = self.inner.cell.get().filter(|_| self.leads()) else {
                 done = None;
                 continue;

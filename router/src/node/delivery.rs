@@ -10,10 +10,12 @@ use crate::cluster::Reign;
 use crate::webhook::{Files, HookError, Webhooks, WebhooksConfig};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, timeout};
 
-/// How often it is looked who leads.
-const LOOK: Duration = Duration::from_millis(20);
+/// Between two attempts at beginning.
+const AGAIN: Duration = Duration::from_millis(20);
+/// How often it is looked whether the node is still there.
+const LOOK: Duration = Duration::from_secs(2);
 /// How often an operator is told that nothing is delivered.
 const TELL_EVERY: Duration = Duration::from_secs(5);
 
@@ -55,12 +57,12 @@ impl NodeHandle {
 
 /// Delivers whenever this node leads, until it ends.
 pub(super) async fn follow(node: WeakNode, config: WebhooksConfig) {
-    let (mut delivers, mut told): (Option<Reign>, Option<Instant>) = (None, None);
+    let (mut reign, mut delivers, mut told): (Option<Reign>, Option<Reign>, Option<Instant>) = (None, None, None);
     loop {
-        sleep(LOOK).await;
-        let Some(node) = node.upgrade() else { return };
-        let Some(cluster) = node.cluster().filter(|cluster| !cluster.has_ended() && !node.is_draining()) else { return };
-        let reign = cluster.reign();
+        let Some(cluster) = node.upgrade().and_then(|node| node.cluster().cloned()) else { return };
+        let _either = timeout(if reign == delivers { LOOK } else { AGAIN }, cluster.reign_after(reign)).await;
+        let Some(node) = node.upgrade().filter(|node| !cluster.has_ended() && !node.is_draining()) else { return };
+        reign = cluster.reign();
         if reign == delivers {
             continue;
         }

@@ -5,21 +5,21 @@
 //! compares what is with what should be, again and again, so that nothing hangs on a message that was lost.
 
 use super::{Cells, Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
-use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Placement, Transport};
+use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Placement, Reign, Transport};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::Tenant;
 use tidegate_journal::Disk;
-use tidegate_model::ids::{CommandId, NodeId, SeatId, TenantId, Term};
+use tidegate_model::ids::{CommandId, NodeId, SeatId, TenantId};
 use tidegate_model::input::{SeatAct, SeatInput};
 use tidegate_model::output::Presence;
 use tidegate_model::port::SeatPort as _;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, timeout};
 
-/// How often a new leader is looked for.
-const LOOK: Duration = Duration::from_millis(50);
+/// Between two attempts at bringing tenants up.
+const AGAIN: Duration = Duration::from_millis(50);
 /// How often desks are compared with the state.
 const COMPARE: Duration = Duration::from_secs(2);
 
@@ -124,8 +124,8 @@ impl NodeHandle {
 /// What is looked after, and what was seen the last time.
 pub(super) struct Members {
     tenants: Vec<TenantConfig>,
-    /// The last term in which this node brought up what it leads.
-    led: Option<Term>,
+    /// The last reign in which this node brought up what it leads.
+    led: Option<Reign>,
     /// Nodes that were silent when desks were last compared.
     silent: BTreeSet<NodeId>,
     /// Comparisons to come: one more than is needed to be sure of what was seen.
@@ -143,17 +143,16 @@ impl Members {
     pub async fn look_after(mut self, node: WeakNode) {
         let mut compared = Instant::now();
         loop {
-            sleep(LOOK).await;
             let Some(node) = node.upgrade() else { return };
-            let Some(cluster) = node.cluster().filter(|cluster| !cluster.has_ended()) else { return };
-            let term = cluster.leads().then(|| node.cell().term());
-            if term != self.led {
-                self.led = match term {
+            let Some(cluster) = node.cluster().filter(|cluster| !cluster.has_ended()).cloned() else { return };
+            let reign = cluster.reign();
+            if reign != self.led {
+                self.led = match reign {
                     Some(_) if !self.bring_up(&node).await => None,
-                    term => term,
+                    reign => reign,
                 };
                 // Also after a failure: one tenant's wrong roster must not close the doors of all.
-                if term.is_some() {
+                if reign.is_some() {
                     cluster.end_bootstrap();
                 }
                 self.due = 3;
@@ -162,9 +161,12 @@ impl Members {
                 compared = Instant::now();
                 self.relink(&node).await;
                 if self.led.is_some() {
-                    self.take_over(&node, cluster).await;
+                    self.take_over(&node, &cluster).await;
                 }
             }
+            drop(node);
+            let pause = if reign == self.led { COMPARE.saturating_sub(compared.elapsed()) } else { AGAIN };
+            let _either = timeout(pause, cluster.reign_after(reign)).await;
         }
     }
 
