@@ -11,7 +11,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use tidegate_benches::{as_the_binary, load};
+use tidegate_benches::{as_the_binary, load, one_queue};
 use tidegate_model::ids::{AccountId, ContactId, ConversationId, CustomerId, EventId, SeatId, Seq, TenantId};
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct, Input};
 use tidegate_model::limits::Limits;
@@ -30,29 +30,19 @@ const ACTORS: usize = 20_000;
 const CASTS: u64 = 1_000_000;
 const WAKES: usize = 20_000;
 const CONVERSATIONS: u128 = 100_000;
-const POLICY: &str = r#"
-name = "bench"
-default_queue = "all"
-default_class = "all"
-skills = ["all"]
-[[class]]
-name = "all"
-[[queue]]
-name = "all"
-length_max = 200000
-  [[queue.step]]
-  name = "anyone"
-  requires = { all = 1 }
-"#;
 
 fn main() {
     as_the_binary();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().expect("a runtime");
+    if std::env::args().any(|argument| argument == "costs") {
+        return runtime.block_on(costs());
+    }
     let cores = std::thread::available_parallelism().map_or(0, usize::from);
     println!("actors: {cores} cores, load average {}", load());
-    // First: what the others free would be used again, or given back, in the middle of it.
+    // Memory that was freed before would be used again, and not be seen growing: so this comes first, and the next has a process of its own.
     runtime.block_on(memory());
-    runtime.block_on(costs());
+    let costs = std::env::current_exe().and_then(|own| std::process::Command::new(own).arg("costs").status());
+    assert!(costs.expect("it starts").success());
     runtime.block_on(latencies());
 }
 
@@ -220,7 +210,7 @@ async fn node(idle_after: Duration) -> NodeHandle {
             id: TENANT,
             limits,
             accounts: vec![(ACCOUNT, account)],
-            policy: Some(PolicyText { file: "bench.toml".to_owned(), text: POLICY.to_owned() }),
+            policy: Some(PolicyText { file: "bench.toml".to_owned(), text: one_queue("length_max = 200000") }),
             agents: Vec::new(),
         }],
         push: Vec::new(),

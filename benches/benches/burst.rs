@@ -26,7 +26,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread;
 use std::time::{Duration, Instant};
-use tidegate_benches::{as_the_binary, cpu_ns, load, variable};
+use tidegate_benches::{as_the_binary, cpu_ns, load, one_queue, variable};
 use tidegate_core::{payload, policy};
 use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, ScanStep};
 use tidegate_model::codec;
@@ -85,22 +85,6 @@ offer_timeout = "10min"
 "#
     )
 }
-
-const QUIET_POLICY: &str = r#"
-name = "quiet"
-default_queue = "sales"
-default_class = "regular"
-skills = ["sales"]
-[[class]]
-name = "regular"
-[[queue]]
-name = "sales"
-offer_timeout = "10s"
-wrap_up = "3s"
-  [[queue.step]]
-  name = "all"
-  requires = { sales = 1 }
-"#;
 
 /// Seats that act at once, from the egress itself. The quiet tenant's serve and end; the loud tenant's accept and keep.
 #[derive(Clone, Default)]
@@ -610,7 +594,7 @@ fn main() {
         thread::available_parallelism().map_or(0, usize::from),
         load()
     );
-    bootstrap(&cell, QUIET, QUIET_POLICY, QUIET_SEATS);
+    bootstrap(&cell, QUIET, &one_queue("offer_timeout = '10s'\nwrap_up = '3s'"), QUIET_SEATS);
     bootstrap(&cell, LOUD, &loud_policy(0, None, false), LOUD_SEATS);
     fill(&cell, 0, waiting);
 

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tidegate_benches::{Steal, as_the_binary, load, variable};
+use tidegate_benches::{Steal, as_the_binary, load, one_queue, variable};
 use tidegate_core::payload;
 use tidegate_journal::RealDisk;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
@@ -40,21 +40,6 @@ const WAITING: u64 = 100_000;
 const OFFERS: u64 = 1_000;
 const CONVERSATIONS: u64 = 1_000_000;
 const AGENTS: u64 = 100_000;
-
-const POLICY: &str = r#"
-name = "cluster"
-default_queue = "sales"
-default_class = "regular"
-skills = ["sales"]
-[[class]]
-name = "regular"
-[[queue]]
-name = "sales"
-offer_timeout = "10min"
-  [[queue.step]]
-  name = "all"
-  requires = { sales = 1 }
-"#;
 
 /// Who answers what, and the node that is cut off; 0 for none.
 #[derive(Default)]
@@ -110,7 +95,7 @@ async fn join(hub: &Arc<Hub>, at: usize, disk: RealDisk) -> NodeHandle {
         id: TENANT,
         limits: Limits::LARGE,
         accounts: vec![(AccountId(1), AccountProfile::new("web", Delivery::View))],
-        policy: Some(PolicyText { file: "cluster.toml".into(), text: POLICY.into() }),
+        policy: Some(PolicyText { file: "cluster.toml".into(), text: one_queue("offer_timeout = '10min'") }),
         agents: Vec::new(),
     };
     let config = NodeConfig {

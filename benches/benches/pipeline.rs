@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
-use tidegate_benches::{Steal, as_the_binary, cpu_ns, load, variable};
+use tidegate_benches::{Steal, as_the_binary, cpu_ns, load, one_queue, variable};
 use tidegate_core::{payload, policy};
 use tidegate_journal::{Journal, Options, Position, RealDisk, Record, ScanStep, SnapshotStore};
 use tidegate_model::codec;
@@ -43,22 +43,6 @@ const CONTACT: u64 = 10;
 /// One contact in so many goes to a seat.
 const SERVED: u64 = 10;
 const BODY: usize = 184;
-
-const POLICY: &str = r#"
-name = "pipeline"
-default_queue = "sales"
-default_class = "regular"
-skills = ["sales"]
-[[class]]
-name = "regular"
-[[queue]]
-name = "sales"
-offer_timeout = "10s"
-wrap_up = "3s"
-  [[queue.step]]
-  name = "all"
-  requires = { sales = 1 }
-"#;
 
 /// Seats that act at once: accept, answer, end, wrap up, from the egress itself.
 #[derive(Clone, Default)]
@@ -131,7 +115,7 @@ fn bootstrap(cell: &CellHandle) {
     let account = payload::account(&AccountProfile::new("web", Delivery::View));
     let wait = |input: &Input<'_>| cell.submit(TENANT, input).wait().expect("taken");
     wait(&Input::Admin(Admin::Account { account: AccountId(1), profile: &account }));
-    let policy = policy::parse("pipeline.toml", POLICY).expect("the bench's policy");
+    let policy = policy::parse("pipeline.toml", &one_queue("offer_timeout = '10s'\nwrap_up = '3s'")).expect("the bench's policy");
     wait(&Input::Admin(Admin::Policy { hash: [1; 32], plan: &policy::encode(&policy) }));
     for seat in 1..=variable("TIDEGATE_BENCH_SEATS", 200) {
         let profile = AgentProfile {

@@ -17,7 +17,7 @@ use std::net::SocketAddr;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_benches::{as_the_binary, load};
+use tidegate_benches::{as_the_binary, load, one_queue};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::client::{Begin, WebClient};
 use tidegate_channels::{Config, Inbox, Key, KeyRing, NameTable, TokenAuthority};
@@ -41,20 +41,6 @@ const OWN_FILES: u64 = 500;
 const PER_ADDRESS: usize = 20_000;
 /// Connections that are being opened at once.
 const OPENING: usize = 64;
-const POLICY: &str = r#"
-name = "sockets"
-default_queue = "all"
-default_class = "all"
-skills = ["all"]
-[[class]]
-name = "all"
-[[queue]]
-name = "all"
-length_max = 200000
-  [[queue.step]]
-  name = "anyone"
-  requires = { all = 1 }
-"#;
 
 fn main() {
     as_the_binary();
@@ -263,7 +249,7 @@ async fn node() -> NodeHandle {
             id: TENANT,
             limits,
             accounts: vec![(ACCOUNT, account)],
-            policy: Some(PolicyText { file: "bench.toml".to_owned(), text: POLICY.to_owned() }),
+            policy: Some(PolicyText { file: "bench.toml".to_owned(), text: one_queue("length_max = 200000") }),
             agents: Vec::new(),
         }],
         push: Vec::new(),
@@ -291,7 +277,7 @@ async fn web(count: usize) {
         site_keys: None,
         face: tidegate_channels::config::Face::named("shop"),
     };
-    let mut config = Config::new(vec![inbox], authority.clone(), NameTable::new(["all"]));
+    let mut config = Config::new(vec![inbox], authority.clone(), NameTable::new(["sales", "regular"]));
     config.web.connections = count + 1_000;
     // Idle means idle: no ping falls into the weighing.
     config.web.ping = Millis(3_600_000);

@@ -70,6 +70,14 @@ impl Steal {
     }
 }
 
+/// A policy of one queue and one skill, both `sales`, and one class, `regular`. `settings` are further lines of the queue.
+pub fn one_queue(settings: &str) -> String {
+    format!(
+        "name = 'bench'\ndefault_queue = 'sales'\ndefault_class = 'regular'\nskills = ['sales']\n[[class]]\nname = 'regular'\n\
+         [[queue]]\nname = 'sales'\n{settings}\n[[queue.step]]\nname = 'all'\nrequires = {{ sales = 1 }}\n"
+    )
+}
+
 /// A whole number from the environment, or `default`.
 pub fn variable(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|v| v.parse().ok()).unwrap_or(default)
