@@ -20,7 +20,7 @@ fn explain(dir: &Path, more: &[&str]) -> run::Ran {
 #[test]
 fn the_page_is_what_the_command_prints() {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/operating/explain.md")).expect("read");
     let mut runs = 0;
     for part in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next()) {
@@ -37,7 +37,7 @@ fn the_page_is_what_the_command_prints() {
 #[test]
 fn json_says_the_same_and_every_decision_agrees() {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     let mut decisions = 0;
     for contact in (10..100).step_by(15) {
         let number = contact.to_string();
@@ -56,7 +56,7 @@ fn json_says_the_same_and_every_decision_agrees() {
 #[test]
 fn mistakes_are_told_with_a_remedy() {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     explain(dir.path(), &["999999"]).ends(3, &["tenant 1 has had no contact 999999", "the newest is"]);
     explain(dir.path(), &["1", "--tenant", "7"]).ends(3, &["the log holds no tenant 7"]);
     explain(dir.path(), &["four"]).ends(2, &["is no contact; write its number"]);

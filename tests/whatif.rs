@@ -36,7 +36,7 @@ fn json(out: &str) -> Value {
 #[test]
 fn the_page_is_what_the_commands_print() {
     let dir = tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     let (log, tuned) = (text(dir.path()), text(&dir.path().join("tuned.toml")));
     let page = fs::read_to_string(root().join("docs/planner/what-if.md")).expect("read");
     let mut runs = 0;
@@ -100,7 +100,7 @@ fn a_comparison_is_the_same_on_any_threads_and_says_what_is_wrong() {
 #[test]
 fn the_recorded_policy_as_a_file_is_the_same_forecast_and_holds_the_record() {
     let dir = tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     let policy = text(&root().join("examples/bank-1999/policy.toml"));
     let run = ["replay", &text(dir.path()), "--policy", &policy, "--reps", "30", "--json"].map(str::to_owned);
     let found = json(&tidegate(run).ends(0, &[]).out);
@@ -119,7 +119,7 @@ fn the_recorded_policy_as_a_file_is_the_same_forecast_and_holds_the_record() {
 #[test]
 fn a_recorded_day_needs_a_policy_that_knows_its_queues() {
     let dir = tempdir().expect("a temporary directory");
-    golden::unpack(dir.path());
+    golden::unpack(1, dir.path());
     let log = text(dir.path());
     let policy = |name: &str| text(&root().join(name));
     tidegate(["replay", &log, "--policy", &policy("examples/policies/double-11.toml")])

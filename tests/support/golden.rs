@@ -1,13 +1,13 @@
-//! The golden node's log, unpacked: two hours of a real day as version 1 wrote them.
+//! A golden node's log, unpacked: two hours of a real day as a version of the deciding code wrote them.
 
 use flate2::read::GzDecoder;
 use std::fs;
 use std::io::Read;
 use std::path::Path;
 
-/// Puts the log, the watermark and the snapshot of `tests/golden/v1/node` into a directory.
-pub fn unpack(dir: &Path) {
-    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/v1/node");
+/// Puts the log, the watermark and the snapshot of `tests/golden/vVERSION/node` into a directory.
+pub fn unpack(version: u32, dir: &Path) {
+    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/v{version}/node"));
     for file in fs::read_dir(golden).expect("the golden node") {
         let path = file.expect("a golden file").path();
         let bytes = fs::read(&path).expect("a golden file");
