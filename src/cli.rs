@@ -4,7 +4,7 @@ mod cluster;
 mod reading;
 mod tune;
 
-pub use cluster::{Asked, Cluster};
+pub use cluster::{Asked, Cluster, Listed, Waits};
 pub use reading::{IntervalFile, TextEncoding};
 pub use tune::Tune;
 

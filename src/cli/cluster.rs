@@ -46,6 +46,36 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
+    /// Adds a node to the list in configurations, its own among them. Running nodes take it in when they read theirs again.
+    Join {
+        /// The new node's name.
+        name: String,
+        /// Where the others reach it over UDP.
+        #[arg(long, value_name = "HOST:PORT")]
+        address: String,
+        /// Its key, as `cluster keys` printed it.
+        #[arg(long)]
+        key: String,
+        #[command(flatten)]
+        files: Listed,
+    },
+    /// Takes a node out of the list in the configurations of those that stay, once these can do without it.
+    Remove {
+        /// Its name in the list.
+        name: String,
+        #[command(flatten)]
+        files: Listed,
+        #[command(flatten)]
+        others: Waits,
+    },
+    /// Waits until the others can do without the node that is asked, and names everybody's release. Run it before each restart.
+    Upgrade {
+        #[command(flatten)]
+        others: Waits,
+        /// As JSON on stdout.
+        #[arg(long)]
+        json: bool,
+    },
     /// Has the node that is asked lead a cell. Nothing is lost and no connection ends; the lead stays there while that node serves.
     Move {
         /// The cell's number.
@@ -65,6 +95,27 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
+}
+
+/// Configurations whose list of nodes is changed.
+#[derive(Debug, Args)]
+pub struct Listed {
+    /// A node's configuration; once for each that is on this machine.
+    #[arg(long, short, value_name = "FILE", required = true)]
+    pub config: Vec<PathBuf>,
+    /// As JSON on stdout.
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Who is asked how the others stand, and for how long.
+#[derive(Debug, Args)]
+pub struct Waits {
+    #[command(flatten)]
+    pub at: Asked,
+    /// For so many seconds nodes that do not serve are waited for.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    pub wait: u64,
 }
 
 /// A running node, and a token for it.

@@ -87,9 +87,17 @@ pub fn read(path: &Path) -> anyhow::Result<Checked> {
 /// # Errors
 /// Every fault that can be named at once, with file, line, column and field, or the variable.
 pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Checked> {
-    let shown = path.display().to_string();
-    let text = std::fs::read_to_string(path).with_context(|| format!("{shown}: cannot be read; name an existing file"))?;
-    let layers = layers(&shown, &text, environment).map_err(|fault| anyhow!(fault))?;
+    let text =
+        std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; name an existing file", path.display()))?;
+    read_text(path, &text, environment)
+}
+
+/// The same of a text that is to stand in the file.
+///
+/// # Errors
+/// As [`read_with`].
+pub fn read_text(path: &Path, text: &str, environment: &Environment) -> anyhow::Result<Checked> {
+    let layers = layers(&path.display().to_string(), text, environment).map_err(|fault| anyhow!(fault))?;
     let mut faults = Faults { places: &layers.places, found: Vec::new() };
     let base = path.parent().unwrap_or(Path::new("."));
     let checked = check(base, layers.file, &mut faults);

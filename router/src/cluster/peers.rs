@@ -44,8 +44,12 @@ pub struct Standing {
     pub node: NodeId,
     /// What it is to the group.
     pub role: String,
-    /// Whether it takes people's inputs.
+    /// Whether it takes people's inputs, and does not drain.
     pub ready: bool,
+    /// The release that it runs, when it has said so.
+    pub release: Option<String>,
+    /// The newest version of the deciding code that it knows; 0 until it was heard.
+    pub decides: u32,
     /// Its newest decided entry.
     pub applied: u64,
     /// Since when it has not been heard; `None` when it never was. 0 for this node itself.
@@ -82,7 +86,8 @@ impl Cluster {
                 Some(peer) => (peer.news.clone(), peer.heard.map(|at| at.elapsed()), peer.skew_ms),
                 None => Default::default(),
             };
-            Standing { node: *node, role: news.role, ready: news.ready, applied: news.applied, silent, skew_ms }
+            let News { role, ready, leaves, release, decides, applied, .. } = news;
+            Standing { node: *node, role, ready: ready && !leaves, release, decides, applied, silent, skew_ms }
         };
         self.inner.nodes.load().iter().map(of).collect()
     }
@@ -135,6 +140,7 @@ impl Cluster {
             current: self.inner.depot.is_current(),
             compared: self.inner.depot.compared(),
             decides: self.inner.decides,
+            release: Some(env!("CARGO_PKG_VERSION").to_owned()),
             leaves: self.is_leaving(),
             vitals: self.inner.lookout.vitals(),
             digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),

@@ -79,6 +79,8 @@ pub(super) struct News {
     pub compared: u64,
     /// The newest version of the deciding code that it knows.
     pub decides: u32,
+    /// The release that it runs; nothing of one that does not say.
+    pub release: Option<String>,
     /// It leads, and is still bringing what is configured into the log.
     pub bootstraps: bool,
     /// It drains.

@@ -230,6 +230,7 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
         .map(|node| {
             json!({
                 "node": hex_id(node.node), "role": node.role, "ready": node.ready, "applied": node.applied,
+                "release": node.release, "decides": node.decides,
                 "silent_ms": node.silent.map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)), "skew_ms": node.skew_ms,
             })
         })

@@ -1,4 +1,4 @@
-//! Nodes come and go while people talk: the list changes in the configurations, a signal has it read, and the group follows.
+//! Nodes come and go while people talk: `cluster join` and `remove` change the list in the configurations, a signal has it read, and the group follows.
 
 use super::stand::Stand;
 use crate::talk::{meet, page_items, soon, told};
@@ -20,8 +20,17 @@ async fn a_node_joins_takes_a_dead_ones_place_and_loses_nothing() {
     soon("a message", page.send_text("one")).await;
 
     // A fourth joins: with a copy of everything and a vote.
-    let fourth = stand.draft();
-    stand.list(&[0, 1, 2], fourth, &[]);
+    let (fourth, told_of) = stand.draft();
+    let mut join: Vec<&str> = ["join"].into_iter().chain(told_of.iter().map(String::as_str)).collect();
+    stand.cluster(&join, &[0, 1, 2, fourth], None).ends(0, &[]);
+    let listed = stand.configuration(stays);
+    stand.cluster(&join, &[stays], None).ends(0, &[]);
+    join[3] = "127.0.0.1:1";
+    stand.cluster(&join, &[stays], None).ends(3, &["is listed with another address or key"]);
+    join[1] = "twin";
+    stand.cluster(&join, &[stays], None).ends(3, &["no file was changed", "another node has the same first key"]);
+    assert_eq!(stand.configuration(stays), listed, "listed once, and nothing of what was refused");
+    stand.reload(&[0, 1, 2]);
     stand.restart(fourth);
     let of = |at: usize| stand.status(at)["cluster"]["node"].as_str().expect("an id").to_owned();
     let names = [0, 1, 2, fourth].map(of);
@@ -31,7 +40,15 @@ async fn a_node_joins_takes_a_dead_ones_place_and_loses_nothing() {
     // One of the first dies for good and leaves the list: three vote.
     stand.kill(dies);
     soon("a message over it", page.send_text("three")).await;
-    stand.list(&[leader, stays, fourth], fourth, &[dies]);
+    let remove = |name: &str, files: &[usize]| stand.cluster(&["remove", name, "--wait", "0"], files, Some(leader));
+    let name = |at: usize| format!("node{}", at + 1);
+    remove("node4", &[stays]).ends(1, &["cannot do without it"]);
+    stand.cluster(&["upgrade", "--wait", "0"], &[], Some(stays)).ends(1, &["cannot do without it"]);
+    remove("node9", &[stays]).ends(3, &["there are: node1, node2, node3, node4"]);
+    remove(&name(dies), &[stays, dies]).ends(3, &["give those of the nodes that stay"]);
+    assert_eq!(stand.configuration(stays), listed);
+    stand.cluster(&["remove", &name(dies)], &[leader, stays, fourth], Some(leader)).ends(0, &[]);
+    stand.reload(&[leader, stays, fourth]);
     for at in [leader, stays, fourth] {
         let status = stand.until(at, "three voters", |status| status["ready"] == true && voters(status).len() == 3);
         let left = names.iter().map(String::as_str).filter(|name| *name != names[dies]).collect();

@@ -17,6 +17,8 @@ async fn nothing_is_lost_while_one_node_after_the_other_is_replaced() {
     stand.renew();
     for at in 0..3 {
         crowd.speaks().await;
+        let spared = tokio::task::block_in_place(|| stand.cluster(&["upgrade", "--json"], &[], Some(at))).ends(0, &[]);
+        assert!(spared.out.contains("\"may_stop\": true"), "{}", spared.out);
         let node = stand.nodes[at].take().expect("it runs");
         let (status, said) = tokio::task::spawn_blocking(move || node.terminate()).await.expect("joined");
         assert_eq!(status.code(), Some(0), "node {at}: {said}");
@@ -27,6 +29,8 @@ async fn nothing_is_lost_while_one_node_after_the_other_is_replaced() {
     }
     crowd.speaks().await;
     tokio::task::block_in_place(|| stand.leader());
+    let told = tokio::task::block_in_place(|| stand.cluster(&["upgrade"], &[], Some(0))).ends(0, &[]).out;
+    assert_eq!(told.matches(concat!("release ", env!("CARGO_PKG_VERSION"), ", knows version")).count(), 3, "{told}");
     let (messages, _) = crowd.ends(&stand).await;
     println!("{messages} messages acknowledged, each there once and in order at every node");
 }

@@ -4,9 +4,10 @@
 //! HTTP; waiting is for events, with [`PATIENCE`] as the guard.
 
 use crate::node::{Answer, Node, PATIENCE, Serve, signal};
-use crate::run::tidegate;
+use crate::run::{Ran, tidegate};
 use crate::talk::meet;
 use serde_json::Value;
+use std::ffi::OsString;
 use std::net::{TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -213,33 +214,41 @@ impl Stand {
         self.nodes[at] = Some(serve(&self.files[at], self.port + u16::try_from(at).expect("few"), self.program.as_deref()).start());
     }
 
-    /// A configuration for a node that is to join, with a key of its own.
-    pub fn draft(&mut self) -> usize {
+    /// A configuration for a node that is to join, with a key of its own, which no list has yet: its place, and what `cluster join` is told.
+    pub fn draft(&mut self) -> (usize, [String; 5]) {
         let (at, dir) = (self.files.len(), self.files[0].parent().expect("a directory").to_owned());
         let (name, port) = (format!("node{}", at + 1), self.port + u16::try_from(at).expect("few"));
         let drawn = tidegate(["cluster", "keys", &name, "--dir", dir.to_str().expect("UTF-8"), "--json"]).ends(0, &[]);
         let drawn: Value = serde_json::from_str(&drawn.out).expect("JSON");
-        let listed = format!("\n[[cluster.node]]\nname = \"{name}\"\naddress = \"127.0.0.1:{port}\"\nkeys = [{}]\n", drawn["key"]);
-        let first = std::fs::read_to_string(&self.files[0]).expect("a configuration");
+        let first = self.configuration(0);
         let (own, list) = first.split_once("\n[[cluster.node]]").expect("a list");
         let own = own.replace("node1", &name).replace(&self.port.to_string(), &port.to_string());
         let file = dir.join(format!("{name}.toml"));
-        std::fs::write(&file, format!("{own}\n[[cluster.node]]{list}{listed}")).expect("written");
+        std::fs::write(&file, format!("{own}\n[[cluster.node]]{list}")).expect("written");
         self.files.push(file);
         self.nodes.push(None);
-        at
+        let key = drawn["key"].as_str().expect("a key").to_owned();
+        (at, [name, "--address".into(), format!("127.0.0.1:{port}"), "--key".into(), key])
     }
 
-    /// Has nodes take over the list of nodes that stands in the configuration of `like`, without those named.
-    pub fn list(&self, nodes: &[usize], like: usize, without: &[usize]) {
-        let text = std::fs::read_to_string(&self.files[like]).expect("a configuration");
-        let mut entries = text.split("\n[[cluster.node]]").skip(1);
-        let is_left = |entry: &&str| !without.iter().any(|at| entry.contains(&format!("name = \"node{}\"", at + 1)));
-        let list: String = entries.by_ref().filter(is_left).map(|entry| format!("\n[[cluster.node]]{entry}")).collect();
+    /// What stands in a node's file.
+    pub fn configuration(&self, at: usize) -> String {
+        std::fs::read_to_string(&self.files[at]).expect("a configuration")
+    }
+
+    /// `tidegate cluster …` with the files of some nodes, asking one.
+    pub fn cluster(&self, words: &[&str], files: &[usize], asks: Option<usize>) -> Ran {
+        let mut all: Vec<OsString> = ["cluster"].iter().chain(words).map(OsString::from).collect();
+        all.extend(files.iter().flat_map(|at| ["-c".into(), self.files[*at].clone().into()]));
+        if let Some(at) = asks {
+            all.extend(["--at".into(), self.node(at).base().into(), "--token-file".into(), self.token_file().into()]);
+        }
+        tidegate(all)
+    }
+
+    /// Has nodes read their configurations again.
+    pub fn reload(&self, nodes: &[usize]) {
         for at in nodes {
-            let own = std::fs::read_to_string(&self.files[*at]).expect("a configuration");
-            let own = own.split_once("\n[[cluster.node]]").expect("a list").0.to_owned();
-            std::fs::write(&self.files[*at], own + &list).expect("written");
             signal("HUP", &self.node(*at).pid());
         }
     }

@@ -1,12 +1,14 @@
-//! `tidegate cluster`: a cluster to begin with, keys for nodes, how a cluster stands, a lead moved, a node taken out.
+//! `tidegate cluster`: a cluster to begin with, keys for nodes, how a cluster stands, a lead moved, nodes that come and go (`members`).
 //!
 //! `init` and `keys` work alone and never write over a file. The others ask a running node over its API, with an administration token;
 //! any node of the cluster can answer. A cluster that cannot serve is a failed check (exit code 1), so that a script can wait for one
 //! that can.
 
+mod members;
+
 use super::{heard, print_json, runtime};
 use crate::cli::{Asked, Cluster};
-use crate::config::{EXAMPLE, EXAMPLE_POLICY};
+use crate::config::{EXAMPLE, EXAMPLE_POLICY, Environment};
 use crate::failure::Failure;
 use crate::floor::random_token;
 use crate::say::Lang;
@@ -24,11 +26,14 @@ use tidegate_wire::KeyFiles;
 /// Days for which the certificates of `init` are good.
 const DAYS: u32 = 3_650;
 
-pub fn run(command: &Cluster, lang: Lang) -> Result<(), Failure> {
+pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     match command {
         Cluster::Init { dir, nodes, cells, port, json } => init(dir, (*nodes, *cells), *port, *json, lang),
         Cluster::Keys { dir, name, days, json } => keys(dir, name, *days, *json, lang),
         Cluster::Status { at, json } => status(at, *json, lang),
+        Cluster::Join { name, address, key, files } => members::join(name, (address, key), files, environment, lang),
+        Cluster::Remove { name, files, others } => members::remove(name, files, others, environment, lang),
+        Cluster::Upgrade { others, json } => members::upgrade(others, *json, lang),
         Cluster::Move { cell, at, json } => {
             let answer = ask(at, "POST", &format!("/v1/cells/{cell}/lead"), Vec::new(), 200)?;
             if *json {
@@ -130,13 +135,23 @@ fn keys(dir: &Path, name: &str, days: u32, as_json: bool, lang: Lang) -> Result<
     ))
 }
 
-fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
-    let answer = ask(at, "GET", "/v1/status", Vec::new(), 200)?;
-    let cluster = &answer["cluster"];
-    if cluster.is_null() {
+/// How a node of a cluster stands.
+fn status_of(at: &Asked) -> Result<Value, Failure> {
+    let status = ask(at, "GET", "/v1/status", Vec::new(), 200)?;
+    if status["cluster"].is_null() {
         return Err(Failure::Input(anyhow!("this node is alone: its configuration has no [cluster]")));
     }
-    let cells = answer["cells"].as_array().map_or(std::slice::from_ref(&answer), Vec::as_slice);
+    Ok(status)
+}
+
+/// The parts of a status, one a cell.
+fn cells_of(status: &Value) -> &[Value] {
+    status["cells"].as_array().map_or(std::slice::from_ref(status), Vec::as_slice)
+}
+
+fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
+    let answer = status_of(at)?;
+    let (cluster, cells) = (&answer["cluster"], cells_of(&answer));
     if as_json {
         let mut shown = cluster.clone();
         if cells.len() > 1 {
