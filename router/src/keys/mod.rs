@@ -69,7 +69,8 @@ struct Inner {
     files: Mutex<Box<dyn Slots>>,
     claims: Mutex<Claims>,
     wrap: Secret,
-    /// Stands above the slots of all key ids: a text of another directory's keys is not taken for an erased one.
+    /// Stands above the slots of all key ids: a text of another directory's keys is not taken for an erased one. Ten bits, so one
+    /// directory in 1,024 takes it for one; it opens nothing all the same.
     mark: u32,
     clock: Clock,
     /// That something cannot be opened was said.
