@@ -88,8 +88,8 @@ pub(crate) async fn open<D: Disk + Clone>(
 }
 
 impl Site {
-    /// Until the next multiple of `every` since the node's start. What all cells do regularly is so done together: being woken costs
-    /// an idle node more than the doing, and what they send shares packets.
+    /// Until the next multiple of `every` since the node's start. What all cells do regularly is so done together, and an idle node is
+    /// woken once for it.
     pub fn beat(&self, every: Duration) -> Sleep {
         let now = Instant::now();
         let past = (now - self.began).as_nanos() % every.as_nanos();

@@ -1,8 +1,8 @@
 //! `tidegate cluster`: a cluster to begin with, keys for nodes, how a cluster stands, a lead moved, nodes that come and go (`members`).
 //!
-//! `init` and `keys` work alone and never write over a file. The others ask a running node over its API, with an administration token;
-//! any node of the cluster can answer. A cluster that cannot serve is a failed check (exit code 1), so that a script can wait for one
-//! that can.
+//! `init` and `keys` work alone and never write over a file. Those with `--at` ask a running node over its API, with an administration
+//! token; any node of the cluster can answer. A cluster that cannot serve is a failed check (exit code 1), so that a script can
+//! wait for one that can.
 
 mod members;
 
