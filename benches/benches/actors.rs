@@ -79,6 +79,8 @@ impl Actor for Counter {
 }
 
 async fn costs() {
+    // First: memory that the others give back would hide what threads take.
+    let (thread_spawned, thread_idle, thread_cast) = threads();
     // The limit first, and kept alive: memory that it gave back would make actors look lighter than they are.
     let seen = Arc::new((AtomicU64::new(0), Notify::new()));
     let before = rss_kb();
@@ -125,7 +127,6 @@ async fn costs() {
     let cast = begun.elapsed();
     assert_eq!(seen.0.load(Ordering::Relaxed), CASTS, "every cast arrived");
     drop((actors, tasks));
-    let (thread_spawned, thread_idle, thread_cast) = threads();
 
     println!(
         "\n| of {ACTORS} | ractor actor | tokio task + bounded channel (limit) | {THREADS} threads, each with a queue under a mutex (naive) |"
