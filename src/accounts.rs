@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Each reign of a node opens its accounts anew, so that nothing is believed that was true before another one led: tokens, cursors, counts
-//! of answers. They end with it. So an account has one refresher of its token and one puller in the whole cluster. It refuses to know any
+//! of answers. They end with it, and when a tenant with accounts comes or goes. So an account has one refresher of its token and one puller in the whole cluster. It refuses to know any
 //! provider's protocol.
 
 use crate::home;
@@ -18,6 +18,7 @@ use axum::extract::{Path as UrlPath, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
+use std::cell::OnceCell;
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -25,6 +26,7 @@ use std::time::Duration;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::provider::{self, BUSY_PAUSE, Outward, Ports, Provider};
 use tidegate_channels::wechat::Bells;
+use tidegate_model::TenantId;
 use tidegate_model::port::{Blobs, BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
 use tidegate_router::cluster::{Cluster, Passed, Reign};
 use tidegate_router::live::OutboxKey;
@@ -44,7 +46,7 @@ const ANSWER_BYTES_MAX: usize = 64 << 10;
 pub enum Accounts {
     /// Of a node alone.
     Own(Arc<provider::Handle>),
-    /// Of a node among others, for each cell that has any.
+    /// Of a node among others, for each cell.
     Shared(Vec<(Arc<Shared>, JoinHandle<()>)>),
 }
 
@@ -68,16 +70,14 @@ impl Accounts {
     }
 
     fn shared(configs: &[ProviderConfig], cells: &Cells, blobs: &Arc<dyn Blobs>, dir: &Path) -> anyhow::Result<(Router, Self)> {
-        let mut all = Vec::new();
-        for (place, node) in cells.all().iter().enumerate() {
+        let (mut all, known) = (Vec::new(), OnceCell::new());
+        for node in cells.all() {
             let Some(cluster) = node.cluster() else { continue };
             cluster.open_notes(&home::of(dir, cluster.cell()).join(NOTES))?;
-            let own: Vec<_> = configs.iter().filter(|config| cells.place_of(config.account().tenant) == place).cloned().collect();
-            if !own.is_empty() {
-                all.push(Shared::open(own, node, cluster, Arc::clone(blobs)));
-            }
+            let known = known.get_or_init(|| Known::of(configs, &ports(node, None, cluster.notes(None))));
+            all.push(Shared::open(Arc::clone(known), node, cluster, Arc::clone(blobs)));
         }
-        let answering: Arc<[Arc<Shared>]> = all.iter().map(|(shared, _)| Arc::clone(shared)).collect();
+        let answering = (cells.clone(), all.iter().map(|(shared, _)| Arc::clone(shared)).collect());
         Ok((Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(answering), Self::Shared(all)))
     }
 
@@ -122,18 +122,32 @@ fn watch(node: &NodeHandle, handle: &Arc<provider::Handle>) {
 
 /// The accounts of one cell of a node among others.
 pub struct Shared {
-    configs: Vec<ProviderConfig>,
     node: NodeHandle,
     cluster: Cluster,
     blobs: Arc<dyn Blobs>,
-    /// What is known of each account without its working, by its name.
-    known: HashMap<String, Known>,
+    /// The accounts of all cells, by their names.
+    known: Arc<HashMap<String, Known>>,
     now: Mutex<Option<Working>>,
 }
 
+/// What is known of an account without its working.
 struct Known {
+    config: ProviderConfig,
+    key: OutboxKey,
+    promise: Promise,
     patience: Duration,
     body_bytes_max: usize,
+}
+
+impl Known {
+    fn of(configs: &[ProviderConfig], ports: &Ports) -> Arc<HashMap<String, Self>> {
+        // None of these ever works: they say what an account promises.
+        let known = configs.iter().cloned().zip(providers(configs, ports)).map(|(config, idle)| {
+            let (key, promise, patience, body_bytes_max) = (key(&*idle), idle.promise(), idle.patience(), idle.body_bytes_max());
+            (idle.account().name.clone(), Self { config, key, promise, patience, body_bytes_max })
+        });
+        Arc::new(known.collect())
+    }
 }
 
 /// The accounts of one reign.
@@ -145,31 +159,20 @@ struct Working {
 
 impl Shared {
     fn open(
-        configs: Vec<ProviderConfig>,
+        known: Arc<HashMap<String, Known>>,
         node: &NodeHandle,
         cluster: &Cluster,
         blobs: Arc<dyn Blobs>,
     ) -> (Arc<Self>, JoinHandle<()>) {
-        // None of these ever works: they say what an account promises.
-        let idle = providers(&configs, &ports(node, None, cluster.notes(None)));
-        let known = idle.iter().map(|provider| {
-            let known = Known { patience: provider.patience(), body_bytes_max: provider.body_bytes_max() };
-            (provider.account().name.clone(), known)
-        });
-        let known = known.collect();
-        let (node, cluster) = (node.clone(), cluster.clone());
-        let shared = Arc::new(Self { configs, node: node.clone(), cluster: cluster.clone(), blobs, known, now: Mutex::default() });
-        for provider in &idle {
-            let way = Way { shared: Arc::downgrade(&shared), key: key(&**provider), promise: provider.promise() };
-            node.live().register_push(way.key, Arc::new(way));
-        }
+        let shared = Arc::new(Self { node: node.clone(), cluster: cluster.clone(), blobs, known, now: Mutex::default() });
+        shared.admit(&node.residents());
         // Weak: the cluster is the node's, and lives as long as the node.
         let answering = Arc::downgrade(&shared);
         cluster.answer_passed_with(move |passed| {
             let shared = answering.upgrade();
             Box::pin(async move { shared?.answer_passed(passed).await })
         });
-        let following = tokio::spawn(follow(Arc::downgrade(&shared), cluster.clone()));
+        let following = tokio::spawn(follow(Arc::downgrade(&shared), node.clone(), cluster.clone()));
         (shared, following)
     }
 
@@ -177,10 +180,23 @@ impl Shared {
         self.now.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Opens the accounts for a reign.
-    fn begin(&self, reign: Reign) -> Working {
+    /// Gives the accounts of these tenants their ways out of this cell; their names, in order.
+    fn admit(self: &Arc<Self>, residents: &[TenantId]) -> Vec<String> {
+        let mut names = Vec::new();
+        for (name, known) in self.known.iter().filter(|(_, known)| residents.binary_search(&known.key.tenant).is_ok()) {
+            let way = Way { shared: Arc::downgrade(self), key: known.key, promise: known.promise };
+            self.node.live().register_push(way.key, Arc::new(way));
+            names.push(name.clone());
+        }
+        names.sort_unstable();
+        names
+    }
+
+    /// Opens these accounts for a reign.
+    fn begin(&self, reign: Reign, names: &[String]) -> Working {
+        let configs: Vec<_> = names.iter().filter_map(|name| Some(self.known.get(name)?.config.clone())).collect();
         let ports = ports(&self.node, Some(Arc::clone(&self.blobs)), self.cluster.notes(Some(reign)));
-        let providers = providers(&self.configs, &ports);
+        let providers = providers(&configs, &ports);
         let ways = providers.iter().map(|provider| (key(&**provider), Outward::new(Arc::clone(provider), ports.clone())));
         let ways = Arc::new(ways.collect());
         let (_, handle) = provider::serve(providers, ports);
@@ -194,6 +210,8 @@ impl Shared {
         let working = self.now().clone()?;
         let path = passed.line.1.split('?').next().unwrap_or_default();
         let name = path.rsplit('/').next().unwrap_or_default().to_owned();
+        // Its tenant may be on its way here.
+        working.ways.get(&self.known.get(&name)?.key)?;
         let mut request = Request::builder().method(passed.line.0.as_str()).uri(&passed.line.1);
         for (name, value) in &passed.headers {
             request = request.header(name, value.as_slice());
@@ -211,21 +229,11 @@ impl Shared {
         Some(Passed { line: (head.status.as_u16().to_string(), String::new()), headers, body })
     }
 
-    /// Has a callback answered by whoever leads, for as long as its provider waits.
-    async fn answered(&self, passed: &Passed, until: Instant) -> Response {
-        loop {
-            let answer = match self.cluster.leader_elsewhere() {
-                Some(leader) => self.cluster.pass_on(leader, passed, until).await.and_then(response),
-                None => self.answer(passed).await,
-            };
-            if let Some(answer) = answer {
-                return answer;
-            }
-            if Instant::now() + PAUSE >= until {
-                let again = [(header::RETRY_AFTER, HeaderValue::from_static("1"))];
-                return (StatusCode::SERVICE_UNAVAILABLE, again).into_response();
-            }
-            sleep(PAUSE).await;
+    /// Has a callback answered by whoever leads now.
+    async fn answered(&self, passed: &Passed, until: Instant) -> Option<Response> {
+        match self.cluster.leader_elsewhere() {
+            Some(leader) => self.cluster.pass_on(leader, passed, until).await.and_then(response),
+            None => self.answer(passed).await,
         }
     }
 }
@@ -239,12 +247,20 @@ fn response(passed: Passed) -> Option<Response> {
 }
 
 /// Begins the accounts with each reign of this node, and ends them with it.
-async fn follow(shared: Weak<Shared>, cluster: Cluster) {
-    let mut reign = None;
+async fn follow(shared: Weak<Shared>, node: NodeHandle, cluster: Cluster) {
+    let (mut reign, mut residents, mut works) = (None, node.residents(), None);
     loop {
-        reign = cluster.reign_after(reign).await;
+        tokio::select! {
+            next = cluster.reign_after(reign) => reign = next,
+            next = node.residents_after(&residents) => residents = next,
+        }
         let Some(shared) = shared.upgrade() else { return };
-        let begun = reign.map(|reign| shared.begin(reign));
+        let wanted = reign.zip(Some(shared.admit(&residents)).filter(|names| !names.is_empty()));
+        if wanted == works {
+            continue;
+        }
+        works = wanted;
+        let begun = works.as_ref().map(|(reign, names)| shared.begin(*reign, names));
         let over = std::mem::replace(&mut *shared.now(), begun);
         if let Some(over) = over {
             over.handle.stop();
@@ -252,9 +268,12 @@ async fn follow(shared: Weak<Shared>, cluster: Cluster) {
     }
 }
 
-async fn callback(State(all): State<Arc<[Arc<Shared>]>>, UrlPath(name): UrlPath<String>, request: Request) -> Response {
-    let found = all.iter().find_map(|shared| Some((shared, shared.known.get(&name)?)));
-    let Some((shared, known)) = found else { return StatusCode::NOT_FOUND.into_response() };
+async fn callback(
+    State((cells, all)): State<(Cells, Arc<[Arc<Shared>]>)>,
+    UrlPath(name): UrlPath<String>,
+    request: Request,
+) -> Response {
+    let Some(known) = all.first().and_then(|any| any.known.get(&name)) else { return StatusCode::NOT_FOUND.into_response() };
     // A tenth is left for the way back.
     let until = Instant::now() + known.patience * 9 / 10;
     let (head, body) = request.into_parts();
@@ -265,7 +284,17 @@ async fn callback(State(all): State<Arc<[Arc<Shared>]>>, UrlPath(name): UrlPath<
     };
     let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
     let passed = Passed { line: (head.method.to_string(), head.uri.to_string()), headers, body };
-    shared.answered(&passed, until).await
+    // For as long as its provider waits.
+    loop {
+        if let Some(answer) = all[cells.place_of(known.key.tenant)].answered(&passed, until).await {
+            return answer;
+        }
+        if Instant::now() + PAUSE >= until {
+            let again = [(header::RETRY_AFTER, HeaderValue::from_static("1"))];
+            return (StatusCode::SERVICE_UNAVAILABLE, again).into_response();
+        }
+        sleep(PAUSE).await;
+    }
 }
 
 /// The way out of one account, whoever's reign it is.

@@ -144,8 +144,7 @@ impl Floor {
             tune,
         } = config;
         ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
-        let home_of = |tenant| (1..).map(CellId).zip(&cells).find(|(_, cell)| cell.tenants.iter().any(|t| t.id == tenant));
-        let pupils: Vec<Pupil> = ai.iter().filter_map(|ai| Pupil::of(ai, home_of(ai.tenant)?.0)).collect();
+        let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
         let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
         // Seats of people: AI agents keep theirs without a lease.
         let is_person = |tenant: TenantId, seat: SeatId| !ai.iter().any(|ai| (ai.tenant, ai.seat) == (tenant, seat));
@@ -199,7 +198,7 @@ impl Floor {
             channels.adopt_seats(tenant, &signed_in);
         }
         let ai = AiSeats::start(learnt, &cells);
-        let learning = learning::start(pupils, log_dir, ai.trusted());
+        let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
         let hearing = cells.all().iter().filter_map(|cell| Hearing::start(cell, reviews.clone(), machines.clone())).collect();
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;

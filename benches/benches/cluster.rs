@@ -1,9 +1,10 @@
-//! Three whole nodes with a large tenant: a lost leader, a moved lead, snapshots beside the service, a new node, a restart.
+//! Three whole nodes with a large tenant: a lost leader, a moved lead, snapshots beside the service, a new node, a restart, another cell.
 //!
 //! They share one process, its processors and one disk; their wire is memory, and a leader is lost by being cut off. First 100,000 contacts
 //! wait and 1,000 offers are out: from the loss of the leader to the next offer, with every open offer looked at again. Then the tenant grows
 //! to a million conversations and 100,000 agents, and customers write in open loop: calm, while a lead is moved, while snapshots are made, while
 //! one is sent. The calm stretch of the same run is what the others are held against. Before a figure is printed the nodes' states are compared.
+//! Last, in a new cluster of two cells, a growing tenant is moved from one to the other.
 //!
 //! `cargo bench -p tidegate-benches --bench cluster`; `TIDEGATE_BENCH_ROUNDS` (default 20 lost leaders, and as many moves), `TIDEGATE_BENCH_RATE`
 //! (default 2,000 messages a second).
@@ -18,6 +19,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_benches::{Steal, as_the_binary, load, one_queue, variable};
 use tidegate_core::payload;
+use tidegate_core::tenant::MOVES_SINCE;
 use tidegate_journal::RealDisk;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
@@ -26,11 +28,11 @@ use tidegate_model::output::Outcome;
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::port::{BoxFuture, OpenOffer, PortError};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
-use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, SeatId, TenantId};
+use tidegate_model::{AccountId, CellId, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, SeatId, TenantId};
 use tidegate_router::cell::CellConfig;
 use tidegate_router::cluster::{Cluster, ClusterConfig, Transport};
 use tidegate_router::live::LiveConfig;
-use tidegate_router::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
+use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -91,6 +93,11 @@ fn of_seat(seat: u64, act: SeatAct<'_>) -> Input<'_> {
 }
 
 async fn join(hub: &Arc<Hub>, at: usize, disk: RealDisk) -> NodeHandle {
+    join_cells(hub, at, vec![disk]).await.first().clone()
+}
+
+/// A cell a disk; the first has the tenant.
+async fn join_cells(hub: &Arc<Hub>, at: usize, disks: Vec<RealDisk>) -> Cells {
     let tenant = TenantConfig {
         id: TENANT,
         limits: Limits::LARGE,
@@ -98,12 +105,13 @@ async fn join(hub: &Arc<Hub>, at: usize, disk: RealDisk) -> NodeHandle {
         policy: Some(PolicyText { file: "cluster.toml".into(), text: one_queue("offer_timeout = '10min'") }),
         agents: Vec::new(),
     };
-    let config = NodeConfig {
+    let mut tenants = vec![tenant];
+    let mut config = || NodeConfig {
         name: at.to_string(),
         // Snapshots come when they are asked for.
         cell: CellConfig { snapshot_entries: 1 << 32, snapshot_bytes: 1 << 40, ..CellConfig::default() },
         live: LiveConfig::default(),
-        tenants: vec![tenant],
+        tenants: std::mem::take(&mut tenants),
         push: Vec::new(),
         policy_texts: None,
         events: None,
@@ -111,8 +119,9 @@ async fn join(hub: &Arc<Hub>, at: usize, disk: RealDisk) -> NodeHandle {
         traces: None,
         keys: None,
     };
-    let cluster = ClusterConfig::new(NODES.to_vec(), NODES[at], (fresh() >> 64) as u64, &config.cell);
-    Node::join(config, cluster, Arc::new(Port(Arc::clone(hub), NODES[at])), disk, &tokio::runtime::Handle::current())
+    let cells: Vec<_> = disks.into_iter().map(|disk| (config(), disk)).collect();
+    let cluster = ClusterConfig::new(NODES.to_vec(), NODES[at], (fresh() >> 64) as u64, &cells[0].0.cell);
+    Node::join_cells(cells, cluster, Arc::new(Port(Arc::clone(hub), NODES[at])), &tokio::runtime::Handle::current())
         .await
         .expect("joined")
 }
@@ -210,6 +219,11 @@ async fn lose_leaders(hub: &Hub, nodes: &[NodeHandle], rounds: u64) {
 
 /// Microseconds from when a message was due to its acknowledgement, for as long as something goes on.
 async fn beside(node: &NodeHandle, what: &str, going_on: impl Future<Output = ()>) -> Histogram<u64> {
+    among(CONVERSATIONS, node, what, going_on).await
+}
+
+/// The same in so many conversations.
+async fn among(conversations: u64, node: &NodeHandle, what: &str, going_on: impl Future<Output = ()>) -> Histogram<u64> {
     let (rate, began, steal) = (variable("TIDEGATE_BENCH_RATE", 2_000), Instant::now(), Steal::from_now());
     let mut writers = JoinSet::new();
     let writing = async {
@@ -218,7 +232,7 @@ async fn beside(node: &NodeHandle, what: &str, going_on: impl Future<Output = ()
             sleep_until(due).await;
             let node = node.clone();
             writers.spawn(async move {
-                done(&node, &inbound(mix(n) % CONVERSATIONS + 1, InboundAct::Message { body: &[b'c'; 184] })).await;
+                done(&node, &inbound(mix(n) % conversations + 1, InboundAct::Message { body: &[b'c'; 184] })).await;
                 due.elapsed().as_micros() as u64
             });
         }
@@ -298,7 +312,38 @@ async fn run() {
     join_all(nodes.iter().map(NodeHandle::drain)).await;
 }
 
+async fn move_the_tenant() {
+    let (root, hub) = (tempfile::tempdir().expect("a directory"), Arc::<Hub>::default());
+    let disks = |at| [1, 2].map(|cell| RealDisk::open(root.path().join(format!("{at}-{cell}"))).expect("a directory")).to_vec();
+    let all = join_all((0..3).map(|at| join_cells(&hub, at, disks(at)))).await;
+    let nodes: Vec<NodeHandle> = all.iter().map(|cells| cells.first().clone()).collect();
+    let can_move = async || nodes[0].query(TENANT, |machine| machine.version() >= MOVES_SINCE).await == Ok(true);
+    until("all to serve", async || all.iter().all(Cells::is_ready) && can_move().await).await;
+    println!("the tenant goes to another cell and back, twice; acknowledgements of messages in open loop:");
+    let mut open = 0;
+    for size in [1_000, 10_000, 100_000, CONVERSATIONS] {
+        let begin = InboundAct::Begin { with: FirstOwner::Bot, request: ContactRequest::default() };
+        fill(&nodes[0], open + 1..=size, |conversation| inbound(conversation, begin)).await;
+        open = size;
+        let mut took = Vec::new();
+        let moves = async {
+            for cell in [2, 1, 2, 1].map(CellId) {
+                sleep(Duration::from_secs(1)).await;
+                let began = Instant::now();
+                cluster(&nodes[0]).move_tenant(TENANT, cell).await.expect("moved");
+                took.push(began.elapsed().as_millis());
+            }
+        };
+        among(size, &nodes[0], &format!("{size} conversations"), moves).await;
+        agree(&nodes).await;
+        println!("    from the wish to the arrival: {took:?} ms; load {}", load());
+    }
+    join_all(all.iter().map(Cells::drain)).await;
+}
+
 fn main() {
     as_the_binary();
+    // One runtime each: the first cluster's tasks end with it.
     tokio::runtime::Runtime::new().expect("a runtime").block_on(run());
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(move_the_tenant());
 }

@@ -78,8 +78,11 @@ fn main() {
             black_box(&entry);
         });
         let body: Arc<[u8]> = entry[codec::HEAD_BYTES + 8..].into();
-        assert!(*body != *text && *keys.open(&Item::FromCustomer, Arc::clone(&body)) == *text, "sealed, and opened as it was");
-        let open = measure(span, |_| drop(black_box(keys.open(&Item::FromCustomer, Arc::clone(&body)))));
+        assert!(
+            *body != *text && *keys.open(TENANT, &Item::FromCustomer, Arc::clone(&body)) == *text,
+            "sealed, and opened as it was"
+        );
+        let open = measure(span, |_| drop(black_box(keys.open(TENANT, &Item::FromCustomer, Arc::clone(&body)))));
         let limit = openssl(bytes).map_or_else(|| "no openssl here".to_owned(), |limit| format!("{limit:.0}"));
         println!("{bytes:>10} {plain:>10.0} {:>10.0} {open:>10.0} {limit:>22}", sealed - plain);
     }

@@ -15,7 +15,8 @@ use tidegate_model::ids::{
     ClaimId, CommandId, ConversationId, EffectId, EventId, IdentityId, OfferId, SeatId, Seq, TenantId, Term,
 };
 use tidegate_model::input::{
-    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput,
+    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct, SeatAct,
+    SeatInput,
 };
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{About, Gravity, Presence};
@@ -23,7 +24,7 @@ use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement
 use tidegate_model::provider::Undelivered;
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::time::{Millis, Timestamp};
-use tidegate_model::{AccountId, ContactId, CustomerId, Level, ReasonName};
+use tidegate_model::{AccountId, CellId, ContactId, CustomerId, Level, ReasonName};
 use tidegate_model_client::standin::TRANSCRIPTS;
 use tidegate_router::events::{Event, EventNo, Fact, encode_record};
 use tidegate_router::webhook::{Letter, Pending, Secret, Standing, Subscription, encode_letters};
@@ -444,6 +445,10 @@ fn entries() -> Vec<(String, Vec<u8>)> {
         ("effects", Input::Effects(EffectResults { packed: &packed })),
         ("limits", Input::Admin(Admin::Limits(Limits::SMALL))),
         ("version", Input::Admin(Admin::Version(1))),
+        ("export", Input::Move(MoveAct::Export { number: 1, from: CellId(1), to: CellId(2) })),
+        ("import", Input::Move(MoveAct::Import { number: 1, offset: 0, part: &[8, 0] })),
+        ("arrive", Input::Move(MoveAct::Arrive { number: 1 })),
+        ("release", Input::Move(MoveAct::Release { number: 1 })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader-started", Input::LeaderStarted { term: Term(4), gap: Millis(800) }),

@@ -16,14 +16,18 @@ mod delivery;
 mod erase;
 mod events;
 mod members;
+mod places;
 mod policy;
 mod ports;
+mod watchers;
 
 pub use bootstrap::{BootstrapError, TenantConfig};
 pub use cells::Cells;
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
+
+pub(crate) use events::News;
 
 use crate::cell::{
     Cell, CellConfig, CellHandle, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError, TenantSeed,
@@ -154,6 +158,8 @@ struct Inner {
     has_webhooks: bool,
     traces: Option<Traces>,
     cluster: Option<Cluster>,
+    /// The node's parts in all cells, when it has several.
+    siblings: OnceLock<Arc<[WeakNode]>>,
     keys: Option<Keys>,
     forget_files: OnceLock<ForgetFiles>,
     draining: AtomicBool,
@@ -198,7 +204,7 @@ impl Node {
 async fn start_with<F>(
     config: NodeConfig,
     runtime: &tokio::runtime::Handle,
-    cluster: Option<Cluster>,
+    member: Option<members::Member>,
     start_cell: F,
 ) -> Result<NodeHandle, NodeError>
 where
@@ -209,6 +215,10 @@ where
     let starting = runtime.spawn(async move {
         let NodeConfig { name, mut cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
         cell.tenants = tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect();
+        let (cluster, sealer, tenants) = match member {
+            Some(members::Member { cluster, sealer, everybody }) => (Some(cluster), sealer, everybody),
+            None => (None, None, tenants.into()),
+        };
         let gauges = cell.gauges.clone();
         if keys.as_ref().is_some_and(|keys| keys.is_shared() != cluster.is_some()) {
             return Err(NodeError::Keys);
@@ -221,7 +231,7 @@ where
             cluster.keep_keys(keys.clone(), &gauges);
         }
         if let Some(keys) = &keys {
-            cell.sealer = Some(Arc::new(keys.clone()));
+            cell.sealer = sealer.or_else(|| Some(Arc::new(keys.clone())));
             let counted = keys.clone();
             gauges.register("keys", u64::from(KEYS_MAX), move || Some(counted.len()));
         }
@@ -289,6 +299,7 @@ where
             has_webhooks: webhooks.is_some(),
             traces,
             cluster,
+            siblings: OnceLock::new(),
             keys,
             forget_files: OnceLock::new(),
             draining: AtomicBool::new(false),
@@ -307,8 +318,8 @@ where
             node.look_after_members(tenants);
             return Ok(node);
         }
-        for tenant in tenants {
-            if let Err(error) = bootstrap::bootstrap(&node, tenant).await {
+        for tenant in tenants.iter() {
+            if let Err(error) = bootstrap::bootstrap(&node, tenant.clone()).await {
                 // A node that does not serve all it was told to serve is not half started.
                 let _ended = node.drain().await;
                 return Err(error.into());
@@ -379,9 +390,9 @@ impl NodeHandle {
         self.inner.started.elapsed()
     }
 
-    /// Whether a tenant lives here.
+    /// Whether a tenant lives here, or has lived.
     pub fn has_tenant(&self, tenant: TenantId) -> bool {
-        self.inner.cell.status().tenants.binary_search(&tenant).is_ok()
+        self.inner.cell.knows(tenant)
     }
 
     /// Whether the node takes inputs from everybody: not draining, log writable.
@@ -406,13 +417,13 @@ impl NodeHandle {
         }
     }
 
-    /// Runs `f` on a tenant's machine between two batches.
+    /// Runs `f` on a tenant's machine between two batches, in whichever cell it is.
     pub fn query<R: Send + 'static>(
         &self,
         tenant: TenantId,
         f: impl FnOnce(&Tenant) -> R + Send + 'static,
     ) -> impl Future<Output = Result<R, PortError>> + Send + 'static {
-        self.inner.cell.query(tenant, f)
+        self.at(tenant).inner.cell.query(tenant, f)
     }
 
     /// As [`Self::query`], given up at `until`: whoever shows how a node stands must be answered while nothing is decided, too.

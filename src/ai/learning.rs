@@ -15,6 +15,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_ai::Learnt;
 use tidegate_model::{CellId, SeatId, TenantId};
+use tidegate_router::cluster::Cluster;
+use tidegate_router::node::Cells;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
@@ -32,7 +34,6 @@ const TRIES: usize = 5;
 /// An AI agent whose trust the node renews.
 #[derive(Clone, Debug)]
 pub struct Pupil {
-    cell: CellId,
     tenant: TenantId,
     seat: SeatId,
     file: PathBuf,
@@ -41,9 +42,9 @@ pub struct Pupil {
 
 impl Pupil {
     /// The AI agent, if its trust is the node's to renew.
-    pub fn of(ai: &AiConfig, cell: CellId) -> Option<Self> {
+    pub fn of(ai: &AiConfig) -> Option<Self> {
         let file = ai.trust.clone().filter(|_| ai.learns)?;
-        Some(Self { cell, tenant: ai.tenant, seat: ai.seat, file, names: names(ai).into_iter().map(str::to_owned).collect() })
+        Some(Self { tenant: ai.tenant, seat: ai.seat, file, names: names(ai).into_iter().map(str::to_owned).collect() })
     }
 
     fn is_due(&self) -> bool {
@@ -53,20 +54,26 @@ impl Pupil {
 }
 
 /// Renews trust until it is aborted. `log` is where the node's log lies.
-pub fn start(mut pupils: Vec<Pupil>, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) -> Option<JoinHandle<()>> {
-    // The log is read once a cell.
-    pupils.sort_by_key(|pupil| pupil.cell);
-    (!pupils.is_empty()).then(|| tokio::spawn(keep(pupils, log, trusted)))
+pub fn start(
+    pupils: Vec<Pupil>,
+    cells: &Cells,
+    log: PathBuf,
+    trusted: BTreeMap<(TenantId, SeatId), Learnt>,
+) -> Option<JoinHandle<()>> {
+    (!pupils.is_empty()).then(|| tokio::spawn(keep(pupils, cells.clone(), log, trusted)))
 }
 
-async fn keep(pupils: Vec<Pupil>, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) {
+async fn keep(pupils: Vec<Pupil>, cells: Cells, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) {
     loop {
-        let due: Vec<Pupil> = pupils.iter().filter(|pupil| pupil.is_due()).cloned().collect();
+        let cell_of = |pupil: &Pupil| cells.of(pupil.tenant).cluster().map_or(home::FIRST, Cluster::cell);
+        let mut due: Vec<_> = pupils.iter().filter(|pupil| pupil.is_due()).map(|pupil| (cell_of(pupil), pupil.clone())).collect();
+        // The log is read once a cell.
+        due.sort_by_key(|(cell, _)| *cell);
         let mut pause = AGAIN;
         if !due.is_empty() {
             match aside(due.clone(), log.clone()).await {
                 Ok(files) => {
-                    for (pupil, file) in due.iter().zip(files) {
+                    for ((_, pupil), file) in due.iter().zip(files) {
                         if let Some(seat) = trusted.get(&(pupil.tenant, pupil.seat)) {
                             seat.set(file.modes());
                         }
@@ -84,7 +91,7 @@ async fn keep(pupils: Vec<Pupil>, log: PathBuf, trusted: BTreeMap<(TenantId, Sea
 }
 
 /// Works it out on a thread of its own.
-async fn aside(due: Vec<Pupil>, log: PathBuf) -> anyhow::Result<Vec<TrustFile>> {
+async fn aside(due: Vec<(CellId, Pupil)>, log: PathBuf) -> anyhow::Result<Vec<TrustFile>> {
     let (tell, told) = oneshot::channel();
     let work = move || {
         // This thread's alone, on Linux.
@@ -95,16 +102,16 @@ async fn aside(due: Vec<Pupil>, log: PathBuf) -> anyhow::Result<Vec<TrustFile>> 
     told.await.context("it ended by a panic")?
 }
 
-fn renewed(due: &[Pupil], log: &Path) -> anyhow::Result<Vec<TrustFile>> {
+fn renewed(due: &[(CellId, Pupil)], log: &Path) -> anyhow::Result<Vec<TrustFile>> {
     let copy = copied(log)?;
     let mut outcomes = Vec::new();
-    for alike in due.chunk_by(|one, next| one.cell == next.cell) {
-        let home = home::of(copy.path(), alike[0].cell);
+    for alike in due.chunk_by(|one, next| one.0 == next.0) {
+        let home = home::of(copy.path(), alike[0].0);
         std::fs::create_dir_all(&home)?;
-        outcomes.extend(learnt(&home, alike.iter().map(|pupil| pupil.tenant))?);
+        outcomes.extend(learnt(&home, alike.iter().map(|(_, pupil)| pupil.tenant))?);
     }
     let mut files = Vec::new();
-    for (pupil, outcomes) in due.iter().zip(outcomes) {
+    for ((_, pupil), outcomes) in due.iter().zip(outcomes) {
         let names = pupil.names.iter().map(String::as_str).collect();
         let before = TrustFile::read(&pupil.file)?;
         let file = outcomes.map_or_else(|| before.clone(), |(machines, last)| before.renewed(&names, &machines, last));

@@ -28,7 +28,6 @@ use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{SeatId, TenantId};
-use tidegate_router::cluster::Cluster;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -223,7 +222,7 @@ impl AiSeats {
         };
         let serve = |seated: Seated| match cells.of(seated.ports.tenant).cluster() {
             None => tokio::spawn(keep(seated, stopped.clone())),
-            Some(cluster) => tokio::spawn(follow(cluster.clone(), seated, stopped.clone())),
+            Some(_) => tokio::spawn(follow(cells.clone(), seated, stopped.clone())),
         };
         let seats = learnt.into_iter().map(seated).map(serve).collect();
         Self { stop, seats, trusted }
@@ -260,10 +259,18 @@ struct Seated {
     mind: Arc<dyn Mind>,
 }
 
-/// Serves on a seat for as long as this node leads its cell.
-async fn follow(cluster: Cluster, seated: Seated, stopped: watch::Receiver<bool>) {
-    let mut reign = None;
+/// Serves on a seat for as long as this node leads the cell that decides for it.
+async fn follow(cells: Cells, seated: Seated, stopped: watch::Receiver<bool>) {
+    let (tenant, mut reign) = (seated.ports.tenant, None);
     loop {
+        let node = cells.of(tenant);
+        let Some(cluster) = node.cluster() else { return };
+        let left = async {
+            let mut residents = node.residents();
+            while residents.contains(&tenant) {
+                residents = node.residents_after(&residents).await;
+            }
+        };
         let mut told = stopped.clone();
         let over = async move {
             let _ = told.wait_for(|stopped| *stopped).await;
@@ -275,6 +282,7 @@ async fn follow(cluster: Cluster, seated: Seated, stopped: watch::Receiver<bool>
         tokio::select! {
             // Dropped without a farewell: whoever leads now has signed the seat in, and would hear that it is gone.
             next = cluster.reign_after(reign) => reign = next,
+            () = left => reign = None,
             () = over => {
                 while served.join_next().await.is_some() {}
                 return;

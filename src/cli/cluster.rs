@@ -76,11 +76,14 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
-    /// Has the node that is asked lead a cell. Nothing is lost and no connection ends; the lead stays there while that node serves.
+    /// Has the node that is asked lead a cell, or with --tenant has a cell decide for a tenant. Nothing is lost and no connection ends.
     Move {
         /// The cell's number.
         #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
         cell: u32,
+        /// Moves this tenant into the cell, with all that is open, and leaves the lead where it is.
+        #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..))]
+        tenant: Option<u32>,
         #[command(flatten)]
         at: Asked,
         /// As JSON on stdout.

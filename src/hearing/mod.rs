@@ -62,21 +62,16 @@ struct Ear {
 }
 
 impl Hearing {
-    /// Listens to all tenants, where the node keeps events; `reviews` are the rules of those that have any.
+    /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any.
     pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>) -> Option<Self> {
         let events = node.events()?.clone();
         let machines = Arc::new(machines);
-        let ear = |tenant: TenantId| Ear {
-            node: node.clone(),
-            events: events.clone(),
-            tenant,
-            machines: Arc::clone(&machines),
-            rules: None,
-        };
-        let ears = node.cell().status().tenants.into_iter().map(ear).collect();
+        let own = node.clone();
+        let ear =
+            move |tenant, rules| Ear { node: own.clone(), events: events.clone(), tenant, machines: Arc::clone(&machines), rules };
         let (stop, stopped) = watch::channel(false);
         let (reviews, rules) = watch::channel(reviews);
-        Some(Self { stop, reviews, listening: tokio::spawn(follow(node.clone(), ears, rules, stopped)) })
+        Some(Self { stop, reviews, listening: tokio::spawn(follow(node.clone(), ear, rules, stopped)) })
     }
 
     /// Other rules from now on. What was said lately is read again by them, as after a restart; nothing is told twice.
@@ -94,7 +89,12 @@ impl Hearing {
 }
 
 /// Listens for as long as this node leads, or alone to its end.
-async fn follow(node: NodeHandle, ears: Vec<Ear>, mut reviews: watch::Receiver<Reviews>, mut stopped: watch::Receiver<bool>) {
+async fn follow(
+    node: NodeHandle,
+    ear: impl Fn(TenantId, Option<Arc<str>>) -> Ear,
+    mut reviews: watch::Receiver<Reviews>,
+    mut stopped: watch::Receiver<bool>,
+) {
     let mut reign = None;
     let over = async move {
         let _ = stopped.wait_for(|stopped| *stopped).await;
@@ -102,11 +102,10 @@ async fn follow(node: NodeHandle, ears: Vec<Ear>, mut reviews: watch::Receiver<R
     let mut over = std::pin::pin!(over);
     loop {
         let mut listening = JoinSet::new();
-        let rules = reviews.borrow_and_update().clone();
+        let (rules, tenants) = (reviews.borrow_and_update().clone(), node.residents());
         if node.cluster().is_none() || reign.is_some() {
-            for ear in ears.iter().cloned() {
-                let rules = rules.get(&ear.tenant).map(|rules| Arc::from(rules.as_str()));
-                listening.spawn(Ear { rules, ..ear }.listen());
+            for tenant in &tenants {
+                listening.spawn(ear(*tenant, rules.get(tenant).map(|rules| Arc::from(rules.as_str()))).listen());
             }
         }
         let next = async {
@@ -118,6 +117,7 @@ async fn follow(node: NodeHandle, ears: Vec<Ear>, mut reviews: watch::Receiver<R
         tokio::select! {
             next = next => reign = next,
             Ok(()) = reviews.changed() => {}
+            _ = node.residents_after(&tenants) => {}
             Some(ended) = listening.join_next() => {
                 tracing::error!(?ended, "whoever listens to conversations begins anew");
                 sleep(PAUSE).await;

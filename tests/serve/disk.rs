@@ -155,7 +155,7 @@ pub struct Strace(std::process::Child);
 
 impl Strace {
     /// Every later fdatasync of a node fails.
-    fn fails_syncs(node: &Node) -> Result<Self, String> {
+    pub fn fails_syncs(node: &Node) -> Result<Self, String> {
         Self::on(&node.pid(), &["-f", "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:error=EIO"])
     }
 

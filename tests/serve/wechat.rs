@@ -21,7 +21,7 @@ use tokio::time::{sleep, timeout};
 /// The platform.
 pub struct Platform {
     child: Option<Child>,
-    address: String,
+    pub address: String,
     caller: Caller,
 }
 

@@ -95,7 +95,7 @@ pub fn sealed_texts(data: &[u8]) {
     let open = |disk: FaultyDisk| Keys::open(disk, Arc::new(|| 0)).map(|(keys, _)| keys);
     let keys = KEYS.get_or_init(|| open(FaultyDisk::new(1)).unwrap_or_else(|error| panic!("keys in memory: {error}")));
     for item in [Item::FromCustomer, Item::FileFromCustomer] {
-        drop(keys.open(&item, data.into()));
+        drop(keys.open(TenantId(1), &item, data.into()));
     }
     let said = Inbound {
         account: AccountId(1),

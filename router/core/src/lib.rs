@@ -36,8 +36,8 @@ pub use distributor::Distributor;
 pub use guard::Guard;
 pub use ledger::Ledger;
 pub use tenant::{
-    AccountView, AgentView, ClassTable, ContactView, ConversationView, Digests, LinkedView, OpenContact, OpenStage, OwnerRole,
-    Proof, RestoreError, SupplyView, Tenant,
+    Abode, AccountView, AgentView, ClassTable, ContactView, ConversationView, Digests, LinkedView, Move, OpenContact, OpenStage,
+    OwnerRole, Proof, RestoreError, SupplyView, Tenant,
 };
 
 /// Newest version of the deciding code. A tenant begins with version 1 and decides by the version in its state, which `Admin::Version` raises
@@ -51,4 +51,5 @@ pub use tenant::{
 /// - 4: a contact to whose customer the provider takes no more answers is offered to nobody until he writes again.
 ///   The digest of outputs is a chain of their own digests.
 /// - 5: a file that was overtaken on its way says by how much, as a text does.
-pub const SEM_VERSION: u32 = 5;
+/// - 6: a tenant can be exported, and imported into another log.
+pub const SEM_VERSION: u32 = 6;

@@ -14,12 +14,12 @@
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
-    AccountId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId, Seq,
-    TenantId, Term,
+    AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
+    Seq, TenantId, Term,
 };
 use crate::input::{
-    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput,
-    TransferTo,
+    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct, SeatAct,
+    SeatInput, TransferTo,
 };
 use crate::limits::Limits;
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -141,6 +141,10 @@ mod kind {
     pub const TICK: u8 = 64;
     pub const HASH: u8 = 65;
     pub const LEADER_STARTED: u8 = 66;
+    pub const EXPORT: u8 = 68;
+    pub const IMPORT: u8 = 69;
+    pub const ARRIVE: u8 = 70;
+    pub const RELEASE: u8 = 71;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -199,6 +203,11 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::ORDER)
         )
     )
+}
+
+/// Whether an encoded entry is the one behind which its tenant may be decided elsewhere, from its kind alone.
+pub fn is_export(entry: &[u8]) -> bool {
+    entry.get(1) == Some(&kind::EXPORT)
 }
 
 /// Stamps place and time into an encoded entry.
@@ -402,6 +411,27 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             w.head(tenant, kind::LEADER_STARTED, 0, 0, 0, term.0);
             w.u64(gap.0);
         }
+        Input::Move(act) => match *act {
+            MoveAct::Export { number, from, to } => {
+                w.head(tenant, kind::EXPORT, 0, 0, 0, 0);
+                w.u32(number);
+                w.u32(from.0);
+                w.u32(to.0);
+            }
+            MoveAct::Import { number, offset, part } => {
+                w.head(tenant, kind::IMPORT, 0, 0, 0, offset);
+                w.u32(number);
+                w.out.extend_from_slice(part);
+            }
+            MoveAct::Arrive { number } => {
+                w.head(tenant, kind::ARRIVE, 0, 0, 0, 0);
+                w.u32(number);
+            }
+            MoveAct::Release { number } => {
+                w.head(tenant, kind::RELEASE, 0, 0, 0, 0);
+                w.u32(number);
+            }
+        },
     }
 }
 
@@ -534,6 +564,10 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
         kind::TICK => Input::Tick,
         kind::HASH => Input::Hash,
         kind::LEADER_STARTED => Input::LeaderStarted { term: Term(argument), gap: Millis(r.u64()?) },
+        kind::EXPORT => Input::Move(MoveAct::Export { number: r.u32()?, from: CellId(r.u32()?), to: CellId(r.u32()?) }),
+        kind::IMPORT => Input::Move(MoveAct::Import { number: r.u32()?, offset: argument, part: r.rest() }),
+        kind::ARRIVE => Input::Move(MoveAct::Arrive { number: r.u32()? }),
+        kind::RELEASE => Input::Move(MoveAct::Release { number: r.u32()? }),
         other => return Err(CodecError::Kind(other)),
     };
     if r.at != bytes.len() {

@@ -7,8 +7,8 @@
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
-    AccountId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId, TenantId,
-    Term,
+    AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
+    TenantId, Term,
 };
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -39,6 +39,41 @@ pub enum Input<'a> {
         term: Term,
         /// How long nobody led.
         gap: Millis,
+    },
+    /// The tenant leaves this cell's log, or comes into it.
+    Move(MoveAct<'a>),
+}
+
+/// The steps of a tenant's move, in their order. Moves are counted from 1: by its `number` a step that is repeated, or late, does nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MoveAct<'a> {
+    /// In the cell that is left: the machine stands still from here on.
+    Export {
+        /// Which move.
+        number: u32,
+        /// This cell.
+        from: CellId,
+        /// The one that decides next.
+        to: CellId,
+    },
+    /// In the next one: a part of the machine's snapshot. One at offset 0 begins anew.
+    Import {
+        /// Which move.
+        number: u32,
+        /// Bytes before it.
+        offset: u64,
+        /// The bytes.
+        part: &'a [u8],
+    },
+    /// There too: all parts are in the log, and the machine goes on.
+    Arrive {
+        /// Which move.
+        number: u32,
+    },
+    /// In the cell that was left: nobody needs its copy any more.
+    Release {
+        /// Which move.
+        number: u32,
     },
 }
 

@@ -9,12 +9,14 @@ mod explained;
 mod gravity;
 mod handover;
 mod item;
+mod moved;
 
 pub use chain::{Chain, Swift, Words};
 pub use explained::About;
 pub use gravity::Gravity;
 pub use handover::HandOver;
 pub use item::Item;
+pub use moved::Moved;
 
 use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, EffectId, OfferId, SeatId, Seq};
 use crate::name::{QueueName, ReasonName};
@@ -105,6 +107,8 @@ pub enum Output {
         /// Chain over all outputs so far.
         outputs: u64,
     },
+    /// The tenant has left this log, or come into it.
+    Moved(Moved),
 }
 
 /// A conversation's life.
@@ -174,6 +178,8 @@ pub enum Refusal {
     Unfit,
     /// A queue with waiting contacts is missing from the new policy, and no other replaces it.
     QueueInUse,
+    /// Another cell decides for the tenant, or is about to: give the input there. Not even a counter has changed.
+    Elsewhere,
 }
 
 /// Which limit.
@@ -470,6 +476,10 @@ impl Output {
                 chain.word(*state);
                 chain.word(*outputs);
             }
+            Self::Moved(moved) => {
+                chain.word(12);
+                moved.fold(chain);
+            }
         }
     }
 }
@@ -513,6 +523,7 @@ impl Refusal {
             Self::Poisoned => 12,
             Self::Unfit => 13,
             Self::QueueInUse => 14,
+            Self::Elsewhere => 15,
             Self::Limit(kind) => 0x100 + kind as u64,
             Self::Rule(reason) => reason.0 | (1 << 63),
         }
@@ -535,6 +546,7 @@ impl Refusal {
             Self::Poisoned => "poisoned",
             Self::Unfit => "unfit",
             Self::QueueInUse => "queue-in-use",
+            Self::Elsewhere => "busy",
             Self::Limit(_) => "limit-reached",
             Self::Rule(_) => "refused-by-rule",
         }

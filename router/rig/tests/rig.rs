@@ -115,6 +115,32 @@ fn every_seed_keeps_what_it_acknowledged() {
     assert!(sums.acknowledged > 0 && sums.in_doubt > 0 && sums.dead > 0 && sums.repairs > 0 && sums.installed > 0, "{sums:#?}");
 }
 
+/// Bits flip in the log and the snapshots of one of three replicas after the other. Each run's judge holds all that clients were told against
+/// what every replica has in the end.
+#[test]
+fn a_damaged_replica_says_so_and_is_repaired_by_the_others() {
+    let cases = if nightly() { 1_000 } else { 30 };
+    let counts = Mutex::new((0, 0));
+    each(
+        |at| Some(Plan { faults: Some(vec![Fault::Flip]), hosts: Some(3), trouble_s: 16, ..Plan::new(at + 1) }),
+        |plan, outcome| {
+            assert!(
+                outcome.violations.is_empty() && !outcome.trace.contains("does not start"),
+                "seed {}: {:#?}",
+                plan.seed,
+                outcome.violations
+            );
+            let mut counts = counts.lock().unwrap_or_else(PoisonError::into_inner);
+            counts.0 += outcome.trace.matches(" flips at ").count();
+            counts.1 += outcome.trace.matches("forgot something").count();
+            counts.0 >= cases
+        },
+    );
+    let (flips, named) = counts.into_inner().unwrap_or_else(PoisonError::into_inner);
+    println!("{flips} flipped bits: {named} took something that the replica had promised, and were named and repaired");
+    assert!(named * 10 > flips);
+}
+
 /// A leader that is to lose its vote hands over, and whoever leads then takes it out: the engine would end over it.
 #[test]
 fn a_leader_that_is_to_go_hands_over_first() {

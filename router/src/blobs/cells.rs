@@ -1,4 +1,4 @@
-//! The files of all cells of a node behind one port: a tenant's lie with its cell, under that cell's keys.
+//! The files of all cells of a node behind one port: a tenant's lie at its home, under that cell's keys.
 
 use super::Files;
 use crate::node::Cells;
@@ -24,7 +24,7 @@ impl FilesByCell {
     }
 
     fn of(&self, tenant: TenantId) -> &Files {
-        &self.files[self.cells.place_of(tenant)]
+        &self.files[self.cells.home_of(tenant)]
     }
 }
 

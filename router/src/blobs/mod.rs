@@ -36,6 +36,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// How often what nobody needs is removed.
 const SWEEP_EVERY: Duration = Duration::from_secs(86_400);
+/// How often a node among others looks whether it can sweep for the first time.
+const LOOK: Duration = Duration::from_secs(1);
 /// Files being written or read at once.
 const OPEN_MAX: usize = 4_096;
 
@@ -145,7 +147,8 @@ pub fn wall_clock() -> Clock {
 }
 
 impl<D: Disk> Files<D> {
-    /// Opens the files of a node, removes what nobody needs, and does so again once a day while the result lives.
+    /// Opens the files of a node, removes what nobody needs (one among others: once it is ready), and does so again once a day while the
+    /// result lives.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -164,7 +167,7 @@ impl<D: Disk> Files<D> {
         tracing::info!(records, temporaries, broken, "files opened");
         let counts = Arc::new(FileCounts::default());
         let open = Arc::new(Semaphore::new(OPEN_MAX));
-        let tenants = node.cell().status().tenants.len().max(1) as u64;
+        let tenants = node.cell().known_tenants().len().max(1) as u64;
         let (weak, weak_open) = (Arc::downgrade(&store), Arc::downgrade(&open));
         node.gauges().register("file_bytes", limits.tenant_bytes.saturating_mul(tenants), move || Some(weak.upgrade()?.size().1));
         node.gauges().register("files_open", OPEN_MAX as u64, move || {
@@ -185,8 +188,11 @@ impl<D: Disk> Files<D> {
                 async move { forgotten.await.unwrap_or_else(|_| Err(io::Error::other("the runtime is going down"))).map(drop) },
             )
         }));
-        files.sweep().await;
-        runtime.spawn(daily(Arc::downgrade(&files.inner)));
+        let is_swept = files.can_sweep();
+        if is_swept {
+            files.sweep().await;
+        }
+        runtime.spawn(daily(Arc::downgrade(&files.inner), is_swept));
         Ok(files)
     }
 
@@ -196,13 +202,18 @@ impl<D: Disk> Files<D> {
         &self.inner.store
     }
 
-    /// Removes what nobody needs; nothing when the transcripts cannot be read whole.
+    /// A replica starts on its snapshot: until it has caught up its transcripts lack files that are needed.
+    fn can_sweep(&self) -> bool {
+        self.cluster().is_none_or(Cluster::are_all_ready)
+    }
+
+    /// Removes what nobody needs; nothing when the transcripts cannot be read whole, or are behind the other nodes'.
     pub async fn sweep(&self) -> Swept {
+        if !self.can_sweep() {
+            return Swept::default();
+        }
         let inner = Arc::clone(&self.inner);
-        let done = self.inner.runtime.spawn_blocking(move || {
-            let referenced: BTreeSet<Reference> = inner.transcripts.files().map_err(io::Error::other)?;
-            inner.store.sweep(&referenced)
-        });
+        let done = self.inner.runtime.spawn_blocking(move || inner.store.sweep(&inner.referenced().map_err(io::Error::other)?));
         match done.await {
             Ok(Ok(swept)) => {
                 self.inner.counts.records_swept.fetch_add(swept.records, Ordering::Relaxed);
@@ -237,11 +248,24 @@ impl<D: Disk> Files<D> {
     }
 }
 
-async fn daily<D: Disk>(files: Weak<Inner<D>>) {
+impl<D: Disk> Inner<D> {
+    /// Files that transcripts name. Those of a tenant that has moved lie here, and are named wherever it was decided then.
+    fn referenced(&self) -> Result<BTreeSet<Reference>, LogError> {
+        let mut found = self.transcripts.files(|_| true)?;
+        let Some(cluster) = &self.cluster else { return Ok(found) };
+        for other in cluster.all_transcripts().iter().filter(|other| !Arc::ptr_eq(other, &self.transcripts)) {
+            found.extend(other.files(|tenant| cluster.atlas().home(tenant) == Some(cluster.cell()))?);
+        }
+        Ok(found)
+    }
+}
+
+async fn daily<D: Disk>(files: Weak<Inner<D>>, mut is_swept: bool) {
     loop {
-        tokio::time::sleep(SWEEP_EVERY).await;
-        let Some(inner) = files.upgrade() else { return };
-        Files { inner }.sweep().await;
+        tokio::time::sleep(if is_swept { SWEEP_EVERY } else { LOOK }).await;
+        let Some(files) = files.upgrade().map(|inner| Files { inner }) else { return };
+        is_swept = files.can_sweep();
+        files.sweep().await;
     }
 }
 

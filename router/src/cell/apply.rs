@@ -8,8 +8,9 @@
 
 use super::batch::{Carried, Committed};
 use super::config::{CellConfig, TenantSeed};
+use super::door::Door;
 use super::egress::{Decided, Egress, Run, Wanted};
-use super::front::Door;
+use super::front::Front;
 use super::keeper::Vault;
 use super::machines::{Machines, ReplayError, Replayed};
 use super::park::Parker;
@@ -23,6 +24,7 @@ use crate::primitive::{Arc, Mutex, PoisonError};
 use std::collections::BTreeMap;
 use std::task::Poll;
 use std::time::Duration;
+use tidegate_core::Tenant;
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::ring::{Pop, mpsc, spsc};
 use tidegate_model::output::Output;
@@ -136,7 +138,10 @@ impl Apply {
     pub fn new(shared: Arc<Shared>, ends: Ends, state: Begin, config: &CellConfig) -> Self {
         let Ends { steps, queries, egress } = ends;
         let Begin { machines, unanswered, last, on_disk, until, vault } = state;
-        let doors = machines.iter().map(|(id, _)| (id, shared.front.open_door(id))).collect();
+        let mut doors = BTreeMap::new();
+        for (_, tenant) in machines.iter() {
+            door_of(&mut doors, &shared.front, tenant);
+        }
         let unanswered = owed(unanswered);
         let snapshots =
             Due { entries: config.snapshot_entries, bytes: config.snapshot_bytes, since_entries: 0, since_bytes: 0, on: on_disk };
@@ -241,9 +246,8 @@ impl Apply {
                 self.unanswered = owed(found.unanswered);
                 self.last = found.last.unwrap_or(Last { seq: Seq(0), at: Timestamp(0), resume: 0 });
                 self.egress.forget_digests();
-                for (id, tenant) in self.machines.iter() {
-                    let door = self.doors.entry(id).or_insert_with(|| self.shared.front.open_door(id));
-                    publish(door, tenant.next_deadline());
+                for (_, tenant) in self.machines.iter() {
+                    publish(door_of(&mut self.doors, &self.shared.front, tenant), tenant.next_deadline());
                 }
                 self.shared.loaded(self.last.seq);
             }
@@ -363,7 +367,7 @@ impl Apply {
             }
             done = Some(run.tenant);
             let Some(tenant) = self.machines.get(run.tenant) else { continue };
-            let door = self.doors.entry(run.tenant).or_insert_with(|| self.shared.front.open_door(run.tenant));
+            let door = door_of(&mut self.doors, &self.shared.front, tenant);
             let before = door.deadline.load(Ordering::Relaxed);
             let deadline = publish(door, tenant.next_deadline());
             wake |= deadline < before || deadline <= self.last.at.0;
@@ -410,6 +414,13 @@ impl Apply {
 fn owed(unanswered: Vec<Unanswered>) -> BTreeMap<u64, (TenantId, Carried)> {
     let carried = |position| Carried { bytes: Vec::new(), reply: None, submitted: None, position };
     unanswered.into_iter().map(|u| (u.seq.0, (u.tenant, carried(u.position)))).collect()
+}
+
+/// A machine's door, which says from now on whether it is decided here.
+fn door_of<'d>(doors: &'d mut BTreeMap<TenantId, Arc<Door>>, front: &Front, machine: &Tenant) -> &'d Door {
+    let door = doors.entry(machine.id()).or_insert_with(|| front.open_door_as(machine.id(), machine.abode()));
+    front.locate(door, machine);
+    door
 }
 
 /// Publishes a tenant's deadline and gives it back.

@@ -20,7 +20,7 @@ use tidegate_core::Tenant;
 use tidegate_core::explain::{Explainer, Story};
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, SnapshotError, SnapshotStore, Verify};
 use tidegate_model::codec::{self, CodecError};
-use tidegate_model::input::{Admin, Input};
+use tidegate_model::output::{Moved, Output};
 use tidegate_model::{ContactId, NodeId, Seq, TenantId};
 use tokio::sync::oneshot;
 
@@ -45,7 +45,7 @@ pub struct Ask {
 pub struct Explained {
     /// What happened to the contact.
     pub story: Story,
-    /// Whether the log that is kept begins before the contact: without, its first decisions may be missing.
+    /// Whether the contact began in the log that is kept: without, its first decisions may be missing.
     pub is_whole: bool,
 }
 
@@ -184,7 +184,7 @@ struct Start {
 impl<D: Disk> DiskVault<D> {
     /// Explains a contact. `go_on` is asked now and then.
     pub(super) fn tell(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
-        let Start { mut machine, seq: mut after, resume, is_whole } = self.start(ask)?;
+        let Start { mut machine, seq: mut after, resume, mut is_whole } = self.start(ask)?;
         let mut explainer = Explainer::new(ask.contact, ask.rows);
         let mut entries = 0_u64;
         let unreadable = |after| move |source| ExplainError::Past { after, source };
@@ -203,15 +203,19 @@ impl<D: Disk> DiskVault<D> {
             // Machines share nothing: the others' entries are passed over unread.
             if codec::tenant(old.entry).is_none_or(|tenant| tenant == ask.tenant) {
                 let entry = codec::decode(old.entry).map_err(|error| ExplainError::Codec { after, error })?;
-                if let (None, Input::Admin(Admin::Limits(limits))) = (&machine, entry.input) {
-                    machine = Some(Tenant::new(ask.tenant, limits, self.guard));
-                }
+                machine = machine.or_else(|| Tenant::created_by(ask.tenant, &entry.input, self.guard));
                 let Some(machine) = &mut machine else { return Err(ExplainError::UnknownTenant { tenant: ask.tenant }) };
+                let had_begun = machine.ledger().offered >= ask.contact.0;
                 machine.handle_before(entry.at, entry.seq, entry.input, &mut explainer);
+                let mut has_come = false;
                 while let Some(output) = machine.poll_output() {
+                    has_come |= output == Output::Moved(Moved::Came) && machine.ledger().offered >= ask.contact.0;
                     explainer.output(entry.at, &output);
                 }
-                if explainer.is_over() {
+                // It may have begun in another cell's log, and ended there.
+                is_whole &= had_begun || !has_come;
+                let is_open = || machine.open_contacts(0, u32::MAX).0.iter().any(|open| open.contact == ask.contact);
+                if explainer.is_over() || has_come && !is_open() {
                     break;
                 }
             }

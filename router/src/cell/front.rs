@@ -6,6 +6,7 @@
 //! anybody else is), then the ring, then new contacts while apply is behind. It refuses to know what comes of an input.
 
 use super::config::CellConfig;
+use super::door::Door;
 use super::seal::Sealer;
 use super::{Intake, RefusedInputs};
 use crate::primitive::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
@@ -14,14 +15,14 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use tidegate_core::SEM_VERSION;
+use tidegate_core::{Abode, SEM_VERSION, Tenant};
 use tidegate_matcher::reply::{self, NoAnswer, ReplySlots};
-use tidegate_matcher::ring::{Credit, Credits, mpsc};
+use tidegate_matcher::ring::{Credit, mpsc};
 use tidegate_matcher::view::{Publisher, View, view};
 use tidegate_matcher::watermark::{Covered, Watermark};
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::file::FILE_REF_BYTES_MAX;
-use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::input::{Admin, Inbound, InboundAct, Input, MoveAct, SeatAct, SeatInput};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
@@ -55,6 +56,11 @@ impl Reply {
         self.at == Answered::Durable
     }
 
+    /// The commit promises nothing after all: the machine's answer is waited for.
+    pub fn defer(&mut self) {
+        self.at = Answered::Decided;
+    }
+
     /// Answers. A caller who has gone needs no answer.
     pub fn answer(self, answer: Result<Outcome, PortError>) {
         let _gone = self.responder.answer(answer);
@@ -70,19 +76,6 @@ pub(crate) struct Submission {
     pub credit: Credit,
 }
 
-/// What the cell's threads share of one tenant.
-pub(crate) struct Door {
-    credits: [Credits; 3],
-    /// Log time at which it wants a `Tick`; `u64::MAX` for never. Written by apply.
-    pub deadline: AtomicU64,
-}
-
-impl Door {
-    fn new(share: usize) -> Self {
-        Self { credits: std::array::from_fn(|_| Credits::new(share)), deadline: AtomicU64::new(u64::MAX) }
-    }
-}
-
 type Doors = BTreeMap<TenantId, Arc<Door>>;
 
 /// The front of one cell.
@@ -95,6 +88,8 @@ pub(crate) struct Front {
     intake: AtomicU8,
     /// How often a lead began or ended here; by the proposer. Poisoned once the intake is closed for good.
     turns: Watermark,
+    /// How often a tenant came or went; by apply. Poisoned likewise.
+    moves: Watermark,
     /// The node that leads, while this one follows; 0 for nobody known.
     leader: AtomicU64,
     /// Whether others could lead: it followed once, if only at its start.
@@ -118,7 +113,7 @@ impl Front {
         let replies = ReplySlots::new(config.front);
         let table = replies.clone();
         config.gauges.register("front_replies", config.front as u64, move || Some(table.claimed() as u64));
-        let (opening, doors) = view(tenants.map(|id| (id, Arc::new(Door::new(config.front_per_tenant)))).collect());
+        let (opening, doors) = view(tenants.map(|id| (id, Arc::new(Door::new(config.front_per_tenant, Abode::Here)))).collect());
         let front = Self {
             rings: [seats, customers, effects],
             doors,
@@ -126,6 +121,7 @@ impl Front {
             replies,
             intake: AtomicU8::new(OPEN),
             turns: Watermark::new(0),
+            moves: Watermark::new(0),
             leader: AtomicU64::new(0),
             has_others: AtomicBool::new(false),
             share: config.front_per_tenant,
@@ -139,17 +135,41 @@ impl Front {
         self.doors.read().get(&tenant).cloned()
     }
 
+    /// Those that are decided here.
     pub fn tenants(&self) -> Vec<TenantId> {
-        self.doors.read().keys().copied().collect()
+        self.each(|tenant, door| door.here_after().map(|_| tenant))
+    }
+
+    /// Something of each tenant that the log knows, here or not.
+    pub fn each<R>(&self, of: impl Fn(TenantId, &Door) -> Option<R>) -> Vec<R> {
+        let doors: Vec<_> = self.doors.read().iter().map(|(tenant, door)| (*tenant, Arc::clone(door))).collect();
+        doors.iter().filter_map(|(tenant, door)| of(*tenant, door)).collect()
+    }
+
+    /// Notes where a machine is decided, for whoever waits for its move.
+    pub fn locate(&self, door: &Door, machine: &Tenant) {
+        if door.follow(machine) {
+            self.moves.advance(self.moves.durable() + 1);
+        }
+    }
+
+    /// Resolves when a tenant comes or goes after this call; with an error when the intake is closed for good.
+    #[cfg(not(shuttle))]
+    pub fn next_move(&self) -> Covered {
+        self.moves.covered(self.moves.durable() + 1)
     }
 
     /// Lets a tenant in that is about to be created.
     pub fn open_door(&self, tenant: TenantId) -> Arc<Door> {
+        self.open_door_as(tenant, Abode::Here)
+    }
+
+    pub fn open_door_as(&self, tenant: TenantId, abode: Abode) -> Arc<Door> {
         let mut opening = self.opening.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(door) = self.door(tenant) {
             return door;
         }
-        let door = Arc::new(Door::new(self.share));
+        let door = Arc::new(Door::new(self.share, abode));
         let mut doors = BTreeMap::clone(&self.doors.read());
         doors.insert(tenant, Arc::clone(&door));
         opening.publish(doors);
@@ -203,6 +223,7 @@ impl Front {
     pub fn close(&self) {
         self.intake.fetch_max(CLOSED, Ordering::AcqRel);
         self.turns.fail();
+        self.moves.fail();
         for ring in &self.rings {
             ring.close();
         }
@@ -212,6 +233,7 @@ impl Front {
     pub fn fail(&self) {
         self.intake.store(LOG_FAILED, Ordering::Release);
         self.turns.fail();
+        self.moves.fail();
         for ring in &self.rings {
             ring.close();
         }
@@ -240,7 +262,13 @@ impl Front {
             LOG_FAILED => return Err(PortError::LogFailed),
             _ => return Err(PortError::Closed),
         }
-        let door = self.door(tenant).ok_or(PortError::Unknown)?;
+        let door = match (self.door(tenant), input) {
+            (Some(door), Input::Move(_)) => door,
+            (Some(door), _) if door.here_after().is_some() => door,
+            (Some(_), _) => return Err(PortError::AskAgain { leader: None }),
+            (None, Input::Move(MoveAct::Import { .. })) => self.open_door_as(tenant, Abode::Away),
+            (None, _) => return Err(PortError::Unknown),
+        };
         let mut bytes = encode(tenant, input)?;
         let class = match codec::precedence(&bytes) {
             Precedence::First => 0,
@@ -302,6 +330,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
         Input::Admin(Admin::Policy { plan, .. }) => plan.len(),
         Input::Admin(Admin::Agent { profile, .. } | Admin::Account { profile, .. }) => profile.len(),
         Input::Effects(results) => results.packed.len(),
+        Input::Move(MoveAct::Import { part, .. }) => part.len(),
         Input::Admin(Admin::Version(version)) if *version > SEM_VERSION => {
             return invalid(format!("version: {version}; this release decides by versions up to {SEM_VERSION}"));
         }

@@ -19,7 +19,7 @@ use crate::primitive::thread::JoinHandle;
 use crate::primitive::{Arc, Mutex, PoisonError};
 use crate::transcript::{TranscriptSize, Transcripts};
 use std::future::Future;
-use tidegate_core::Tenant;
+use tidegate_core::{Abode, Tenant};
 use tidegate_matcher::fence::TermFence;
 use tidegate_matcher::ring::PushError;
 use tidegate_model::input::{Admin, Inbound, Input};
@@ -111,7 +111,7 @@ impl CellHandle {
     /// handed to the sink. The input is encoded at once; nothing is borrowed. Names no runtime.
     ///
     /// Resolves to `Err` when it was not taken: `Busy` (counted as refused), `Closed`, `LogFailed`, `Invalid` (with the field),
-    /// `Unknown` tenant.
+    /// `Unknown` tenant, `AskAgain` when another node or another cell decides for it.
     ///
     /// A customer's input that leaves `known_n` 0 gets it from the transcript index, so that a conversation that has left
     /// memory goes on with its numbers.
@@ -152,7 +152,7 @@ impl CellHandle {
 
     /// Runs `f` on a tenant's machine between two batches; sees every entry that was answered before the call.
     ///
-    /// Resolves to `Unknown` when there is no such tenant, `Busy` when too many queries wait, `Closed` when the cell stops.
+    /// Resolves to `Unknown` when there is no such tenant, `AskAgain` when it has moved away, `Busy` when too many queries wait, `Closed` when the cell stops.
     /// Keep `f` short: nothing is decided while it runs.
     pub fn query<R, F>(&self, tenant: TenantId, f: F) -> impl Future<Output = Result<R, PortError>> + Send + 'static + use<R, F>
     where
@@ -162,11 +162,11 @@ impl CellHandle {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         let pushed = self.push(Query(Box::new(move |machines| {
             // A caller who has gone needs no answer.
-            let _gone = sender.send(machines.get(tenant).map(f));
+            let _gone = sender.send(machine_of(machines, tenant).map(f));
         })));
         async move {
             pushed?;
-            receiver.await.map_err(|_| PortError::Closed)?.ok_or(PortError::Unknown)
+            receiver.await.map_err(|_| PortError::Closed)?
         }
     }
 
@@ -182,7 +182,7 @@ impl CellHandle {
         tenant: TenantId,
         f: impl FnOnce(&Tenant) -> R + Send + 'static,
     ) -> Result<R, PortError> {
-        self.on_apply(move |machines| machines.get(tenant).map(f))?.ok_or(PortError::Unknown)
+        self.on_apply(move |machines| machine_of(machines, tenant).map(f))?
     }
 
     fn on_apply<R: Send + 'static>(&self, f: impl FnOnce(&Machines) -> R + Send + 'static) -> Result<R, PortError> {
@@ -294,10 +294,41 @@ impl CellHandle {
         self.shared().clock.now()
     }
 
-    /// Tenants of the cell, in order.
+    /// Tenants that the cell decides for, in order.
     #[must_use]
     pub fn tenants(&self) -> Vec<TenantId> {
         self.shared().front.tenants()
+    }
+
+    /// The same with those that have moved away.
+    #[must_use]
+    pub fn known_tenants(&self) -> Vec<TenantId> {
+        self.shared().front.each(|tenant, _| Some(tenant))
+    }
+
+    /// Whether a tenant is among [`Self::known_tenants`].
+    #[must_use]
+    pub fn knows(&self, tenant: TenantId) -> bool {
+        self.shared().front.door(tenant).is_some()
+    }
+
+    /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
+    #[cfg(not(shuttle))]
+    pub(crate) fn has_after(&self, tenant: TenantId, moves: usize) -> bool {
+        self.shared().front.door(tenant).is_none_or(|door| door.here_after() == Some(moves))
+    }
+
+    /// The tenants that have ever come or gone.
+    #[cfg(not(shuttle))]
+    pub(crate) fn stays(&self) -> Vec<(TenantId, super::Stay)> {
+        self.shared().front.each(|tenant, door| Some((tenant, door.stay())).filter(|(_, stay)| !stay.moves.is_empty()))
+    }
+
+    /// Resolves when a tenant comes or goes after this call: `false` when none ever will again.
+    #[cfg(not(shuttle))]
+    pub(crate) fn next_move(&self) -> impl Future<Output = bool> + Send + use<> {
+        let moved = self.shared().front.next_move();
+        async move { moved.await.is_ok() }
     }
 
     /// The newest term that is known; on one node that of this start.
@@ -438,6 +469,11 @@ impl CellHandle {
     pub fn intake(&self) -> Intake {
         self.shared().front.intake()
     }
+}
+
+fn machine_of(machines: &Machines, tenant: TenantId) -> Result<&Tenant, PortError> {
+    let machine = machines.get(tenant).ok_or(PortError::Unknown)?;
+    if machine.abode() == Abode::Away { Err(PortError::AskAgain { leader: None }) } else { Ok(machine) }
 }
 
 impl std::fmt::Debug for CellHandle {

@@ -1,7 +1,7 @@
 //! The tenant machines of one cell, and the one rule by which an entry of its log reaches them.
 //!
 //! The apply thread, a restart's replay, the twin and the parity test all go through [`Machines::replay`]: a tenant is created
-//! by its first entry, which is `Admin::Limits` (so that its size is in the log and nowhere else); every entry is handled at
+//! by its first entry, which is `Admin::Limits` (so that its size is in the log and nowhere else) or a step of its move here; every entry is handled at
 //! its own stamp; all outputs are drained. It refuses to know threads, logs and clocks.
 
 use std::collections::BTreeMap;
@@ -155,14 +155,12 @@ impl Machines {
         }
         let tenant = match self.tenants.entry(entry.tenant) {
             std::collections::btree_map::Entry::Occupied(found) => found.into_mut(),
-            std::collections::btree_map::Entry::Vacant(vacant) => match entry.input {
-                Input::Admin(Admin::Limits(limits)) => {
-                    let mut tenant = Tenant::new(entry.tenant, limits, self.guard);
-                    self.ahead -= tenant.prefault(self.ahead);
-                    vacant.insert(tenant)
-                }
-                _ => return Err(ReplayError::UnknownTenant { seq: entry.seq, tenant: entry.tenant }),
-            },
+            std::collections::btree_map::Entry::Vacant(vacant) => {
+                let created = Tenant::created_by(entry.tenant, &entry.input, self.guard);
+                let mut tenant = created.ok_or(ReplayError::UnknownTenant { seq: entry.seq, tenant: entry.tenant })?;
+                self.ahead -= tenant.prefault(self.ahead);
+                vacant.insert(tenant)
+            }
         };
         let owed = !matches!(entry.input, Input::Tick);
         tenant.handle(entry.at, entry.seq, entry.input);

@@ -40,6 +40,7 @@
 mod apply;
 mod batch;
 mod config;
+mod door;
 mod egress;
 mod explain;
 mod fair;
@@ -67,6 +68,8 @@ mod tap;
 
 pub use batch::{BatchError, Committed};
 pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
+#[cfg(not(shuttle))]
+pub(crate) use door::Stay;
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
 pub use front::{ENTRY_BYTES_MAX, Submitted};
 pub use handle::{CellHandle, DrainError, Drained};

@@ -8,13 +8,14 @@
 //!
 //! In a replicated log it is also the one who hears what others proposed and who leads ([`Turn`]): while this node follows it
 //! passes on what is committed and sends everybody who asks to the leader; once it is to lead it waits until apply and egress have
-//! come through everything before, and goes on with the next number. It refuses to know what an entry says, beyond its class and
-//! its tenant.
+//! come through everything before, and goes on with the next number. It refuses to know what an entry says, beyond its class,
+//! its tenant and whether that one leaves by it.
 
 use super::batch::{Carried, Committed};
 use super::config::CellConfig;
+use super::door::Door;
 use super::fair::Fair;
-use super::front::{Door, Submission};
+use super::front::{Reply, Submission};
 use super::keeper::Vault;
 use super::log::{CellLog, LogError, Turn};
 use super::pace::Pace;
@@ -95,6 +96,8 @@ struct Own {
     door: Arc<Door>,
     /// Its newest entry that was proposed.
     proposed: u64,
+    /// Its newest export that was proposed.
+    exported: u64,
     /// Its entries since the last `Hash`.
     since_hash: u64,
     /// Log time of its last tick.
@@ -368,6 +371,7 @@ impl Proposer {
         self.tenants.entry(tenant).or_insert_with(|| Own {
             door: self.shared.front.open_door(tenant),
             proposed: 0,
+            exported: 0,
             since_hash: 0,
             ticked: Timestamp(0),
         })
@@ -469,12 +473,23 @@ impl Proposer {
         let mut entries = Vec::with_capacity(own + taken.len());
         let mut seq = first.0;
         let mut hashes = Vec::new();
-        let mut place = |this: &mut Self, mut bytes: Vec<u8>, reply, submitted| {
+        // Before any door is looked at: apply writes those first.
+        let applied = self.shared.applied.load(Ordering::Acquire);
+        let mut place = |this: &mut Self, mut bytes: Vec<u8>, mut reply: Option<Reply>, submitted| {
             codec::stamp(&mut bytes, Seq(seq), now);
             let tenant_id = codec::tenant(&bytes).unwrap_or_default();
             let hash_every = this.limits.hash_every;
             let tenant = this.own(tenant_id);
             tenant.proposed = seq;
+            if codec::is_export(&bytes) {
+                tenant.exported = seq;
+            }
+            // Behind an export nothing is decided: whoever was answered at the commit would never give it to the next cell.
+            if let Some(reply) = reply.as_mut().filter(|reply| reply.is_due_at_commit())
+                && (tenant.exported > applied || tenant.door.here_after().is_none())
+            {
+                reply.defer();
+            }
             tenant.since_hash += 1;
             if tenant.since_hash >= hash_every {
                 tenant.since_hash = 0;
@@ -535,7 +550,7 @@ impl Proposer {
     /// Nothing more is acknowledged: everybody who waits is told, and the cell says why.
     fn failed(mut self, error: &LogError, batch: Option<Committed>) {
         self.shared.fail(error);
-        let told = |reply: Option<super::front::Reply>| {
+        let told = |reply: Option<Reply>| {
             if let Some(reply) = reply {
                 reply.answer(Err(PortError::LogFailed));
             }

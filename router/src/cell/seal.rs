@@ -35,7 +35,7 @@ pub trait Sealer: Send + Sync + 'static {
 
     /// The body of an item as it was given; [`ERASED`](tidegate_model::port::ERASED) when its key is destroyed, empty when it cannot be
     /// opened for another reason. One that was logged unsealed stays as it is.
-    fn open(&self, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
+    fn open(&self, tenant: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
 
     /// What was decided, in the order of the log, from replay and egress alike.
     fn hear(&self, tenant: TenantId, output: &Output);

@@ -81,6 +81,8 @@ pub(super) enum Asked {
     File(files::Asked),
     /// Anybody tells of tokens: theirs are joined, whoever leads.
     Tell(Vec<Object>),
+    /// As `Lend`, for whoever leads the cell that the tenant has moved to; with the customer, when he is known.
+    Settle(TenantId, ConversationId, CustomerId),
 }
 
 /// What it is answered.
@@ -231,6 +233,11 @@ impl Cluster {
         found(told, term)
     }
 
+    /// The same for anybody, of what no leader writes any more.
+    pub(super) async fn look_up(&self, kind: Kind, name: Name) -> Option<Option<Object>> {
+        found(self.ask_all(Asked::Look(kind, vec![name]), false).await?, u64::MAX).map(|mut found| found.remove(&name))
+    }
+
     /// Everything of an owner that a majority knows, graves included.
     pub(super) async fn gather_owned(&self, kind: Kind, term: u64, tenant: TenantId, owner: u64) -> Option<BTreeMap<Name, Object>> {
         let told = self.ask_all(Asked::Owned(kind, term, tenant, owner), false).await?;
@@ -366,7 +373,7 @@ impl Cluster {
                 Told::Buckets(count, objects)
             }
             Asked::File(asked) => self.tell_of_file(asked).map_or(Told::No, Told::File),
-            Asked::Erase(..) | Asked::Lend(..) => return Err(Refused::Unknown),
+            Asked::Erase(..) | Asked::Lend(..) | Asked::Settle(..) => return Err(Refused::Unknown),
         })
     }
 }
@@ -425,7 +432,8 @@ impl Service for Keeper {
                 Asked::Erase(tenant, customer, conversation, again) => {
                     cluster.erase_for(tenant, customer, conversation, again).await
                 }
-                Asked::Lend(tenant, conversation) => cluster.lend_key(tenant, conversation).await,
+                Asked::Lend(tenant, conversation) => cluster.lend_key(tenant, conversation, CustomerId::NONE).await,
+                Asked::Settle(tenant, conversation, customer) => cluster.lend_key(tenant, conversation, customer).await,
                 Asked::File(files::Asked::Take(peer, record, _)) => {
                     cluster.take_file(peer, record).await.map_or(Told::No, Told::File)
                 }

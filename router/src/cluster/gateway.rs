@@ -1,7 +1,7 @@
 //! Inputs on their way to whoever leads: any node takes people's connections, one decides.
 //!
 //! An input keeps its id on the way, so it is asked again for as long as somebody may yet take it: a leader that dies or hands over is
-//! replaced within a second, and what it had taken already is answered as it was. The answer is given once this node has told everything
+//! replaced within a second, and what it had taken already is answered as it was. So it is when its tenant moves to another cell. The answer is given once this node has told everything
 //! up to it, so that whoever is answered here reads here what he wrote. It refuses to know what an input says.
 
 use super::Cluster;
@@ -11,7 +11,7 @@ use crate::cell::{CellHandle, Submitted};
 use crate::keys::Need;
 use std::time::Duration;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
-use tidegate_model::output::Outcome;
+use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, WireError};
 use tidegate_model::{ContactId, Millis, NodeId, SeatId, Seq, TenantId, codec};
@@ -26,10 +26,16 @@ const ANSWER: Millis = Millis(3_000);
 /// Between two questions.
 const PAUSE_LEAST: Duration = Duration::from_millis(5);
 const PAUSE_MOST: Duration = Duration::from_millis(80);
+const PAUSE_MOVING: Duration = Duration::from_millis(20);
+/// What a cell says that does not decide for the tenant now.
+const ELSEWHERE: Outcome = Outcome::Refused(Refusal::Elsewhere);
 /// What somebody is told for whom nobody could be found to take it.
 const BUSY: PortError = PortError::Busy { retry_after: Millis(250) };
 /// How long an answer waits for this node to come as far as the leader.
 const CATCH_UP: Duration = Duration::from_secs(2);
+
+/// How an input is given to the cell on this node.
+type Here = fn(&CellHandle, TenantId, &Input<'_>) -> Submitted;
 
 impl Cluster {
     /// Submits an input here or at the leader's, whichever it is.
@@ -42,41 +48,55 @@ impl Cluster {
         self.insist(tenant, input, CellHandle::commit)
     }
 
-    /// Gives an input to the cell here, and to whoever leads for as long as it is told to ask again.
-    fn insist(
-        &self,
-        tenant: TenantId,
-        input: &Input<'_>,
-        here: fn(&CellHandle, TenantId, &Input<'_>) -> Submitted,
-    ) -> BoxFuture<Result<Outcome, PortError>> {
-        let Some(cell) = self.inner.cell.get() else { return Box::pin(std::future::ready(Err(PortError::Closed))) };
-        if self.inner.lookout.fitness().is_apart() {
+    /// Gives an input to the tenant's cell, and to the next one when the tenant has moved meanwhile.
+    fn insist(&self, tenant: TenantId, input: &Input<'_>, here: Here) -> BoxFuture<Result<Outcome, PortError>> {
+        let cluster = self.place(tenant);
+        let Some(cell) = cluster.inner.cell.get() else { return Box::pin(std::future::ready(Err(PortError::Closed))) };
+        if cluster.inner.lookout.fitness().is_apart() {
             return Box::pin(std::future::ready(Err(BUSY)));
         }
         // At once, wherever that is possible: acts of one connection keep their order.
-        let first = if self.need(tenant, input).is_some() { None } else { Some(here(cell, tenant, input)) };
+        let first = (cluster.has(tenant) && cluster.need(tenant, input).is_none()).then(|| here(cell, tenant, input));
         let mut entry = Vec::new();
         codec::encode(&mut entry, tenant, input);
-        let cluster = self.clone();
+        Box::pin(async move {
+            let until = Instant::now() + PATIENCE;
+            let mut answer = cluster.pursue(&entry, first, here, until).await;
+            let mut pause = PAUSE_LEAST;
+            while answer == Ok(ELSEWHERE) {
+                let mut redrawn = cluster.atlas().watch();
+                if Instant::now() + pause > until {
+                    return Err(BUSY);
+                }
+                // It is on its way, or this node or the one that leads has not seen it arrive.
+                let _either = timeout(pause, redrawn.changed()).await;
+                pause = (pause * 2).min(PAUSE_MOVING);
+                answer = Box::pin(cluster.place(tenant).pursue(&entry, None, here, until)).await;
+            }
+            answer
+        })
+    }
+
+    /// Gives an input to the cell here, unless it was given `first`, and to whoever leads for as long as it is told to ask again.
+    async fn pursue(&self, entry: &[u8], first: Option<Submitted>, here: Here, until: Instant) -> Result<Outcome, PortError> {
         let asked = async move {
             let mut answer = match first {
                 Some(submitted) => submitted.await,
-                None => cluster.give(&entry, here).await,
+                None => self.give(entry, here).await,
             };
-            let until = Instant::now() + PATIENCE;
             let mut pause = PAUSE_LEAST;
             let mut alone_since = None;
             while let Err(PortError::AskAgain { leader }) = answer {
-                let status = cluster.inner.group.status();
+                let status = self.inner.group.status();
                 let leader = leader.or(status.leader);
-                if leader.is_some_and(|leader| leader != cluster.inner.me) {
+                if leader.is_some_and(|leader| leader != self.inner.me) {
                     alone_since = None;
                 } else if alone_since.get_or_insert_with(Instant::now).elapsed() > ALONE {
                     break;
                 }
                 answer = match leader {
-                    Some(leader) if leader != cluster.inner.me => cluster.send(leader, &entry).await,
-                    Some(_) => cluster.take(&entry).await.told().map(|(outcome, _)| outcome),
+                    Some(leader) if leader != self.inner.me => self.send(leader, entry).await,
+                    Some(_) => self.take(entry).await.told().map(|(outcome, _)| outcome),
                     None => Err(PortError::AskAgain { leader: None }),
                 };
                 if matches!(answer, Err(PortError::AskAgain { .. })) {
@@ -84,7 +104,7 @@ impl Cluster {
                         break;
                     }
                     // Another leader is asked at once, and soon again: he may have to begin yet.
-                    let is_news = timeout(pause, cluster.inner.group.changed(status.change)).await.is_ok();
+                    let is_news = timeout(pause, self.inner.group.changed(status.change)).await.is_ok();
                     pause = if is_news { PAUSE_LEAST } else { (pause * 2).min(PAUSE_MOST) };
                 }
             }
@@ -94,14 +114,11 @@ impl Cluster {
                 answer => answer,
             }
         };
-        let cluster = self.clone();
-        Box::pin(async move {
-            tokio::select! {
-                biased;
-                answer = asked => answer,
-                () = cluster.inner.lookout.apart() => Err(BUSY),
-            }
-        })
+        tokio::select! {
+            biased;
+            answer = asked => answer,
+            () = self.inner.lookout.apart() => Err(BUSY),
+        }
     }
 
     /// Asks the leader, for as long as it is one.
@@ -143,7 +160,7 @@ impl Cluster {
 
     /// The thread that must have a key before this node, leading, can seal an input.
     fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
-        self.inner.depot.keys().filter(|_| self.leads())?.need(tenant, input)
+        self.leads().then(|| self.home(tenant))?.inner.depot.keys()?.need(tenant, input)
     }
 
     /// Takes an encoded input here.
@@ -153,14 +170,16 @@ impl Cluster {
     }
 
     /// Gives an encoded input to the cell, behind its key.
-    async fn give(&self, entry: &[u8], here: fn(&CellHandle, TenantId, &Input<'_>) -> Submitted) -> Result<Outcome, PortError> {
+    async fn give(&self, entry: &[u8], here: Here) -> Result<Outcome, PortError> {
         let Some(cell) = self.inner.cell.get() else { return Err(PortError::AskAgain { leader: None }) };
         let need = match codec::decode(entry) {
+            Ok(entry) if !self.has(entry.tenant) => return Ok(ELSEWHERE),
             Ok(entry) => self.need(entry.tenant, &entry.input),
             Err(error) => return Err(PortError::Invalid { what: format!("input: {error}") }),
         };
         if let Some(need) = need {
-            self.settle(need).await?;
+            let home = self.home(need.name.tenant);
+            if home.cell() == self.cell() { self.settle(need).await? } else { home.settle_for_guest(need).await? }
         }
         let submitted = match codec::decode(entry) {
             Ok(entry) => here(cell, entry.tenant, &entry.input),

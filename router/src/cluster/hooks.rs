@@ -9,6 +9,7 @@ use super::depot::Kind;
 use super::notes::{Drawer, NotesError};
 use super::talk::{Answer, Question};
 use super::{Cluster, Reign};
+use crate::cell::CellHandle;
 use crate::depot::{Name, Object, Version};
 use crate::events::{Cursor, Event, EventNo, Events, Gap};
 use crate::webhook::{HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, place_of};
@@ -68,7 +69,8 @@ impl Common {
     }
 
     async fn everything(&self) -> Result<(Vec<Kept>, u32), HookError> {
-        let tenants = self.cluster.inner.cell.get().map(|cell| cell.status().tenants).unwrap_or_default();
+        // Subscriptions stay at a tenant's home.
+        let tenants = self.cluster.inner.cell.get().map(CellHandle::known_tenants).unwrap_or_default();
         let (mut all, mut last) = (Vec::new(), 0);
         for tenant in tenants {
             let places = (0..HOOKS_PER_TENANT_MAX as u32).map(|place| name(tenant, place, Part::Subscription));

@@ -8,18 +8,21 @@
 //! the group once, sends inputs to whoever leads (`gateway`) and tells the others how this node stands (`peers`). Keys and what accounts
 //! remember lie on a majority of the nodes (`depot`, `settle`, `notes`), and so do webhooks (`hooks`); both work where the cell is led
 //! (`helm`). API tokens are good everywhere (`tokens`). Nodes come and go with their list (`members`). One that is cut off or limps
-//! sends its people to the others (`fitness`, `lookout`). All of that is once a cell. Cells share a log and a transport (`site`), keep their tenants
-//! (`placement`) and have their leads spread (`spread`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
+//! sends its people to the others (`fitness`, `lookout`). All of that is once a cell. Cells share a log and a transport (`site`), agree on their tenants' homes
+//! (`placement`, `keyring`), hand tenants to each other (`moves`, `atlas`) and have their leads spread (`spread`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
 
+mod atlas;
 mod depot;
 mod files;
 mod fitness;
 mod gateway;
 mod helm;
 mod hooks;
+mod keyring;
 mod log;
 mod lookout;
 mod members;
+mod moves;
 mod notes;
 mod peers;
 mod placement;
@@ -32,11 +35,15 @@ mod tokens;
 mod versions;
 
 pub use helm::{Passed, Reign};
+pub use moves::MoveError;
 pub use notes::NotesError;
 pub use peers::Standing;
 pub use placement::{CELLS_MAX, PlacementError};
 
+pub(crate) use atlas::{Atlas, Leg};
 pub(crate) use files::Rack;
+pub(crate) use keyring::Keyring;
+pub(crate) use moves::look_after_moves;
 pub(crate) use placement::Placement;
 pub(crate) use site::{open, place_of};
 pub(crate) use spread::{keep_snapshots_young, round, spread};
@@ -45,6 +52,8 @@ use crate::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intak
 use crate::events::Events;
 use crate::live::Live;
 use arc_swap::ArcSwap;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use log::{GroupFiles, Replicated};
 use lookout::Lookout;
 use peers::Peers;
@@ -143,7 +152,13 @@ pub struct Cluster {
 }
 
 type Adopt = Box<dyn Fn(TenantId, &[SeatId]) + Send + Sync>;
-type Texts = Box<dyn Fn(&[u8; 32]) -> Option<String> + Send + Sync>;
+
+/// The texts of policies that this node has. Both block for the disk.
+pub(crate) trait Texts: Send + Sync {
+    fn find(&self, hash: &[u8; 32]) -> Option<String>;
+    /// Whether it is kept.
+    fn keep(&self, text: &str) -> bool;
+}
 
 struct Inner {
     me: NodeId,
@@ -157,14 +172,12 @@ struct Inner {
     cell: OnceLock<CellHandle>,
     live: OnceLock<Live>,
     events: OnceLock<Events>,
-    texts: OnceLock<Texts>,
+    texts: OnceLock<Box<dyn Texts>>,
     adopt: OnceLock<Adopt>,
     peers: Mutex<Peers>,
     depot: depot::Depot,
     helm: helm::Helm,
     lookout: Arc<Lookout>,
-    /// Seats whose desks other nodes have.
-    moved: Mutex<BTreeSet<(TenantId, SeatId)>>,
     /// The newest entry that a leader had decided when it was first heard.
     goal: OnceLock<u64>,
     /// Whether this node has once come so far.
@@ -209,7 +222,6 @@ impl Cluster {
             peers: Mutex::default(),
             depot: depot::Depot::default(),
             helm: helm::Helm::default(),
-            moved: Mutex::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),
@@ -218,6 +230,7 @@ impl Cluster {
             ended: AtomicBool::new(false),
         };
         let cluster = served.get_or_init(|| Self { inner: Arc::new(inner) }).clone();
+        cluster.inner.site.note(&cluster);
         if founds {
             cluster.form().await;
         }
@@ -266,7 +279,7 @@ impl Cluster {
     }
 
     /// The cell and what stands around it are there: the node speaks to the others from now on.
-    pub(crate) fn attach(&self, cell: CellHandle, live: Live, events: Option<Events>, texts: Texts) {
+    pub(crate) fn attach(&self, cell: CellHandle, live: Live, events: Option<Events>, texts: Box<dyn Texts>) {
         if let Some(events) = events {
             let _first = self.inner.events.set(events).is_ok();
         }
@@ -307,7 +320,7 @@ impl Cluster {
     }
 
     fn moved(&self) -> MutexGuard<'_, BTreeSet<(TenantId, SeatId)>> {
-        self.inner.moved.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.site.moved.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// This node.
@@ -350,6 +363,16 @@ impl Cluster {
         led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell)
     }
 
+    /// Whether that is so of all cells of this node.
+    pub(crate) fn are_all_ready(&self) -> bool {
+        self.inner.site.cells().all(|cell| cell.is_some_and(|cell| cell.is_ready()))
+    }
+
+    /// The transcripts of all cells of this node that run.
+    pub(crate) fn all_transcripts(&self) -> Vec<Arc<crate::transcript::Transcripts>> {
+        self.inner.site.cells().filter_map(|cell| Some(cell?.inner.cell.get()?.transcripts())).collect()
+    }
+
     /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
     pub(crate) fn end_bootstrap(&self) {
         self.inner.bootstrapped.store(true, Ordering::Release);
@@ -388,6 +411,15 @@ impl Cluster {
             }
         }
         None
+    }
+
+    /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
+    /// a release that does not know the question fetches it later.
+    pub(crate) async fn spread_text(&self, text: &str) {
+        let (others, question) = (self.others(), Question::Text(text.to_owned()));
+        let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();
+        let kept = answers.filter(|answer| std::future::ready(*answer == Some(Answer::Noted)));
+        kept.take(others.len().div_ceil(2)).count().await;
     }
 
     /// Items whose bodies this node does not have, because it was given its state by another one.

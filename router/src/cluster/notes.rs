@@ -1,13 +1,14 @@
 //! What accounts at providers remember, kept by all nodes: a page's cursor outlives the node that pulled the page.
 //!
 //! Each note is an object of the depot, written under the term of the leader whose account it is: one who leads no more moves no cursor. On
-//! a node they are small files, as a lone node's (`crate::notes`), with their version. It refuses to know what a note says.
+//! a node they are small files, as a lone node's (`crate::notes`), with their version. Behind a tenant's move they are written in its next
+//! cell, in a generation of their own; until then the last one of the cells before holds. It refuses to know what a note says.
 
 use super::depot::Kind;
 use super::{Cluster, Reign};
 use crate::depot::{Digests, Name, Object, Shelf, Version, bucket_of};
 use crate::notes;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
@@ -134,6 +135,27 @@ fn name(tenant: TenantId, account: AccountId) -> Name {
     Name { tenant, of: account.0.into() }
 }
 
+impl Cluster {
+    /// The generation of the notes that this cell writes of a tenant; none when it is not here.
+    fn generation(&self, tenant: TenantId) -> Option<u32> {
+        let (cell, moves) = self.atlas().place(tenant).unwrap_or((self.cell(), 0));
+        (cell == self.cell()).then_some(moves as u32 + 1)
+    }
+
+    /// The newest note of all cells in which its tenant has been; nothing without a majority.
+    async fn newest_note(&self, name: Name, reign: Reign) -> Option<Option<Object>> {
+        let mut newest = self.gather(Kind::Notes, reign.0, vec![name]).await?.remove(&name);
+        if newest.as_ref().map(|note| note.version.generation) != self.generation(name.tenant) {
+            let visited: BTreeSet<_> = self.atlas().legs(name.tenant).iter().map(|leg| leg.cell).collect();
+            for cell in visited.into_iter().filter(|cell| *cell != self.cell()) {
+                let there = self.beside(Some(cell)).look_up(Kind::Notes, name).await?;
+                newest = newest.into_iter().chain(there).max_by_key(|note| note.version);
+            }
+        }
+        Some(newest)
+    }
+}
+
 impl Notes for Shared {
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
         let cluster = self.cluster.clone();
@@ -142,8 +164,8 @@ impl Notes for Shared {
             let name = name(tenant, account);
             // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
             while cluster.reign() == Some(reign) {
-                if let Some(found) = cluster.gather(Kind::Notes, reign.0, vec![name]).await {
-                    return Ok(found.into_values().next().map(|object| object.body));
+                if let Some(found) = cluster.newest_note(name, reign).await {
+                    return Ok(found.map(|object| object.body));
                 }
                 sleep(PAUSE).await;
             }
@@ -155,10 +177,12 @@ impl Notes for Shared {
         if note.len() > NOTE_BYTES_MAX {
             return Box::pin(std::future::ready(Err(NoteError::TooLong)));
         }
-        let Some(reign) = self.reign else { return Box::pin(std::future::ready(Err(over()))) };
+        let Some((reign, generation)) = self.reign.zip(self.cluster.generation(tenant)) else {
+            return Box::pin(std::future::ready(Err(over())));
+        };
         // Counted as it is asked for: the last one stays, whichever arrives last.
         let revision = self.cluster.inner.depot.noted.fetch_add(1, Ordering::Relaxed);
-        let version = Version { generation: 1, is_grave: false, term: reign.0, revision };
+        let version = Version { generation, is_grave: false, term: reign.0, revision };
         let object = Object { name: name(tenant, account), owner: 0, version, body: note };
         let cluster = self.cluster.clone();
         Box::pin(async move { cluster.write_all(Kind::Notes, reign.0, vec![object], false).await.ok_or_else(over) })

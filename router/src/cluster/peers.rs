@@ -270,7 +270,13 @@ impl Cluster {
                 Answer::Noted
             }
             Question::Transcript(tenant, conversation, after, max) => {
-                let read = self.inner.cell.get().and_then(|cell| cell.transcript(tenant, conversation, after, max).ok());
+                // Before this node has seen a move it has a part only.
+                let read = self
+                    .inner
+                    .cell
+                    .get()
+                    .filter(|_| self.has(tenant))
+                    .and_then(|cell| cell.transcript(tenant, conversation, after, max).ok());
                 let said = |item: TranscriptItem| Written { n: item.n, at: item.at, item: item.item, body: item.body.to_vec() };
                 Answer::Transcript(read.map(|items| items.into_iter().map(said).collect()))
             }
@@ -279,7 +285,9 @@ impl Cluster {
                 // It has only just started.
                 None => Answer::Noted,
             },
-            Question::Policy(hash) => Answer::Policy(self.inner.texts.get().and_then(|texts| texts(&hash))),
+            Question::Policy(hash) => Answer::Policy(self.inner.texts.get().and_then(|texts| texts.find(&hash))),
+            Question::Text(text) if self.inner.texts.get().is_some_and(|texts| texts.keep(&text)) => Answer::Noted,
+            Question::Text(_) => Answer::Policy(None),
         }
     }
 }

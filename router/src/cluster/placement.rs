@@ -1,8 +1,8 @@
-//! Which tenant lives in which cell: said by the configuration, written once on a majority, and never another one afterwards.
+//! Which tenant is at home in which cell: said by the configuration, written once on a majority, and never another one afterwards.
 //!
 //! A tenant that a node took for another cell's would be created there anew, beside all its conversations. So a node that starts with a
 //! place that it has not recorded asks a majority, and then has a majority record it; any two majorities meet, and whoever is contradicted does
-//! not start. A start with nothing new asks nobody. It refuses to know what a tenant has.
+//! not start. A start with nothing new asks nobody. It refuses to know what a tenant has, and where it has moved since (`atlas`).
 
 use super::talk::{read, write};
 use super::{AGAIN, TELL_EVERY, Transport};
@@ -39,7 +39,7 @@ pub enum PlacementError {
         found: usize,
     },
     /// A tenant lives elsewhere.
-    #[error("tenant {} lives in cell {}, as {by} knows, and is configured for cell {}: write `cell = {}`", tenant.0, lives.0, wanted.0, lives.0)]
+    #[error("tenant {} lives in cell {}, as {by} knows, and is configured for cell {}: write `cell = {}`; `tidegate cluster move` has another cell decide for it", tenant.0, lives.0, wanted.0, lives.0)]
     Tenant {
         /// Which.
         tenant: TenantId,
@@ -87,6 +87,10 @@ impl Placement {
             all.tenants.extend(more.tenants);
         }
         Ok(all)
+    }
+
+    pub fn homes(&self) -> impl Iterator<Item = (TenantId, CellId)> {
+        self.tenants.iter().map(|(tenant, cell)| (TenantId(*tenant), CellId(*cell)))
     }
 
     /// Whether no tenant of `wanted` lives elsewhere by this.

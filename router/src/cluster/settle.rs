@@ -5,7 +5,7 @@
 //!       └ has none in this term ─ newest of a majority ─ written on a majority ─┘
 //! ```
 //!
-//! Only whoever leads does either. Those who wait are served together, one batch after the other, so that a crowd of new customers costs
+//! Only whoever leads the tenant's home does either. Those who wait are served together, one batch after the other, so that a crowd of new customers costs
 //! two exchanges and one sync for each 256 of them. An erasure takes its turn between two batches and asks every node that answers, not a
 //! majority alone. It refuses to know what is said under a key.
 
@@ -85,7 +85,7 @@ impl Cluster {
             let leader = self.inner.group.status().leader.filter(|leader| *leader != self.inner.me);
             let told = match leader {
                 Some(leader) => self.ask_depot(leader, &Asked::Lend(tenant, conversation), BORROW_ANSWER).await,
-                None => Some(self.lend_key(tenant, conversation).await),
+                None => Some(self.lend_key(tenant, conversation, CustomerId::NONE).await),
             };
             if let Some(Told::Objects(objects)) = told {
                 let (keys, is_ours) = (keys.clone(), leader.is_none());
@@ -99,10 +99,22 @@ impl Cluster {
         }
     }
 
-    /// The same at the leader's.
-    pub(super) async fn lend_key(&self, tenant: TenantId, conversation: ConversationId) -> Told {
+    /// As [`Self::settle`], for this node as the leader of another cell, to which the tenant has moved: whoever leads its home settles, and
+    /// what he lends is good for his term.
+    pub(super) async fn settle_for_guest(&self, need: Need) -> Answer {
+        let (Some(leader), Some(keys)) = (self.leader_elsewhere(), self.inner.depot.keys().cloned()) else {
+            return self.settle(need).await;
+        };
+        let asked = Asked::Settle(need.name.tenant, ConversationId(need.name.of), need.customer);
+        let Some(Told::Objects(lent)) = self.ask_depot(leader, &asked, BORROW_ANSWER).await else { return Err(NOT_NOW) };
+        let keep = move || keys.keep(&lent).map(|()| lent.iter().for_each(|key| keys.settled([key], key.version.term)));
+        tokio::task::spawn_blocking(keep).await.ok().and_then(Result::ok).ok_or(PortError::LogFailed)
+    }
+
+    /// Both at the leader's.
+    pub(super) async fn lend_key(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Told {
         let Some(keys) = self.inner.depot.keys().cloned() else { return Told::No };
-        if let Some(need) = keys.need_of(tenant, conversation, CustomerId::NONE)
+        if let Some(need) = keys.need_of(tenant, conversation, customer)
             && self.settle(need).await.is_err()
         {
             return Told::No;

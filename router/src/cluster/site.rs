@@ -7,18 +7,19 @@
 //!
 //! Cells are numbered from 1 without a gap, and every node has a replica of each. It refuses to know what happens in one.
 
+use super::atlas::Atlas;
 use super::lookout::Lookout;
 use super::placement::{Placement, Register};
-use super::{Cluster, ClusterConfig, JoinError, Transport, depot, fitness::Fitness, gateway, helm, peers};
+use super::{Cluster, ClusterConfig, Inner, JoinError, Transport, depot, fitness::Fitness, gateway, helm, peers};
 use futures_util::future::try_join_all;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 use tidegate_journal::Disk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
-use tidegate_model::{CellId, Millis, NodeId};
+use tidegate_model::{CellId, Millis, NodeId, SeatId, TenantId};
 use tokio::time::{Instant, Sleep, sleep_until};
 
 /// See the module head.
@@ -29,6 +30,10 @@ pub(super) struct Site {
     began: Instant,
     /// One a cell.
     pub lookouts: Arc<[Arc<Lookout>]>,
+    cells: Box<[OnceLock<Weak<Inner>>]>,
+    pub atlas: Arc<Atlas>,
+    /// Seats whose desks other nodes have.
+    pub moved: Mutex<BTreeSet<(TenantId, SeatId)>>,
     /// Who sends people away, and lets them in again.
     pub doors: OnceLock<Box<dyn Fn(bool) + Send + Sync>>,
     shedding: Mutex<BTreeSet<CellId>>,
@@ -64,7 +69,9 @@ pub(crate) async fn open<D: Disk + Clone>(
     }
     let staying = AtomicUsize::new(disks.len());
     let (began, doors, shedding) = (Instant::now(), OnceLock::new(), Mutex::default());
-    let site = Arc::new(Site { transport, log, runtime, began, lookouts, doors, shedding, staying });
+    let (cells, moved) = (disks.iter().map(|_| OnceLock::new()).collect(), Mutex::default());
+    let atlas = Arc::new(Atlas::new(placement.homes()));
+    let site = Arc::new(Site { transport, log, runtime, began, lookouts, cells, atlas, moved, doors, shedding, staying });
     let started = async {
         let register = Arc::new(Register::open(file, &placement)?);
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();
@@ -88,6 +95,22 @@ pub(crate) async fn open<D: Disk + Clone>(
 }
 
 impl Site {
+    /// A cell's replica has started.
+    pub fn note(&self, cluster: &Cluster) {
+        if let Some(noted) = place_of(cluster.cell()).and_then(|place| self.cells.get(place)) {
+            noted.get_or_init(|| Arc::downgrade(&cluster.inner));
+        }
+    }
+
+    pub fn cell(&self, cell: CellId) -> Option<Cluster> {
+        self.cells.get(place_of(cell)?)?.get()?.upgrade().map(|inner| Cluster { inner })
+    }
+
+    /// Cell 1 first; none for one that has not started, or has gone.
+    pub fn cells(&self) -> impl Iterator<Item = Option<Cluster>> {
+        (1..=self.cells.len() as u32).map(|cell| self.cell(CellId(cell)))
+    }
+
     /// Until the next multiple of `every` since the node's start. What all cells do regularly is so done together, and an idle node is
     /// woken once for it.
     pub fn beat(&self, every: Duration) -> Sleep {

@@ -10,9 +10,11 @@ use crate::cell::{CellConfig, Retain};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_core::Abode;
 use tidegate_journal::Position;
 use tidegate_model::NodeId;
-use tidegate_model::input::{Admin, Input};
+use tidegate_model::input::{Admin, Input, MoveAct};
+use tidegate_model::port::PortError;
 use tokio::time::{Instant, timeout};
 
 /// How often leads are counted, and the log is measured.
@@ -39,8 +41,8 @@ fn next(me: NodeId, cells: &[Led], well: &[NodeId]) -> Option<(usize, NodeId)> {
     Some((cells.iter().rposition(|cell| cell.by == Some(me) && !cell.is_kept)?, heir))
 }
 
-/// Spreads the leads of `inhabited`, which are among `all`, until the node leaves.
-pub(crate) async fn spread(all: Vec<Cluster>, inhabited: Vec<Cluster>) {
+/// Spreads the leads of the cells that have tenants, until the node leaves.
+pub(crate) async fn spread(all: Vec<Cluster>) {
     let Some(first) = all.first() else { return };
     let mut well = BTreeMap::<NodeId, u32>::new();
     while !first.is_leaving() {
@@ -50,7 +52,9 @@ pub(crate) async fn spread(all: Vec<Cluster>, inhabited: Vec<Cluster>) {
         };
         well = first.others().into_iter().map(|node| (node, looks(node))).collect();
         let heirs: Vec<NodeId> = well.iter().filter(|(_, looks)| **looks >= WELL).map(|(node, _)| *node).collect();
-        let cells: Vec<Led> = inhabited.iter().map(Cluster::led).collect();
+        let is_inhabited = |cluster: &&Cluster| cluster.inner.cell.get().is_some_and(|cell| !cell.tenants().is_empty());
+        let inhabited: Vec<&Cluster> = all.iter().filter(is_inhabited).collect();
+        let cells: Vec<Led> = inhabited.iter().map(|cell| cell.led()).collect();
         if let Some((place, heir)) = next(first.me(), &cells, &heirs) {
             let is_taken = inhabited[place].hand_over(Some(heir)).await;
             tracing::info!(cell = inhabited[place].cell().0, %heir, is_taken, "a lead is given to a node that has fewer");
@@ -119,10 +123,14 @@ impl Cluster {
         // One that is being repaired is sent its snapshot.
         let Some(cell) = self.inner.cell.get().filter(|_| self.is_ready()) else { return };
         // Two snapshots stand at two entries: where nothing happens, one that changes nothing.
-        if let Some(tenant) = cell.tenants().first().filter(|_| self.leads())
-            && let Ok(version) = cell.query(*tenant, |machine| machine.version()).await
-        {
-            let _next_round = cell.submit(*tenant, &Input::Admin(Admin::Version(version))).await;
+        if let Some(tenant) = cell.known_tenants().first().filter(|_| self.leads()) {
+            // No move has this number; and whoever is not here has moved, so all nodes can read it.
+            let nothing = match cell.query(*tenant, |machine| (machine.abode(), machine.version())).await {
+                Ok((Abode::Here, version)) => Input::Admin(Admin::Version(version)),
+                Ok(_) | Err(PortError::AskAgain { .. }) => Input::Move(MoveAct::Release { number: 0 }),
+                Err(_) => return,
+            };
+            let _next_round = cell.submit(*tenant, &nothing).await;
         }
         let status = cell.status();
         if status.applied > status.snapshot {

@@ -32,6 +32,8 @@ pub(super) enum Question {
     Transcript(TenantId, ConversationId, u32, usize),
     /// Events that you have between two numbers.
     Events(TenantId, EventNo, EventNo),
+    /// Keep the text of a policy that is about to be activated.
+    Text(String),
 }
 
 /// What it is answered.

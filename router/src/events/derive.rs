@@ -8,7 +8,7 @@
 use super::fact::{Event, EventNo, Fact};
 use std::collections::HashMap;
 use tidegate_core::Tenant;
-use tidegate_model::output::{Item, Life, Output, SeatNotice};
+use tidegate_model::output::{Item, Life, Moved, Output, SeatNotice};
 use tidegate_model::{ContactId, ConversationId, Seq, TenantId, Timestamp};
 
 /// See the module head.
@@ -104,6 +104,14 @@ impl Deriver {
                 _ => return None,
             },
             Output::PolicyActive { hash, steps_remapped } => Fact::PolicyActivated { hash, steps_remapped },
+            Output::Moved(Moved::Engagement { offer, contact, conversation, .. }) => {
+                self.open.insert((tenant, offer.0), (contact, conversation));
+                return None;
+            }
+            Output::Moved(Moved::Left) => {
+                self.open.retain(|(of, _), _| *of != tenant);
+                return None;
+            }
             Output::Poisoned { contact, .. } => Fact::ContactPoisoned { contact },
             Output::Decision(record) if self.decisions => return Some((record.at, Fact::Decision(record))),
             _ => return None,

@@ -16,7 +16,7 @@ use tidegate_model::{
 /// The number of an event. Ordered as the log is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct EventNo {
-    /// The entry.
+    /// The entry; for a tenant's readers [`EventNo::A_MOVE`] more for each move that it had made by then.
     pub seq: Seq,
     /// The output's place among the entry's outputs.
     pub index: u32,
@@ -25,6 +25,19 @@ pub struct EventNo {
 impl EventNo {
     /// Before every event.
     pub const START: Self = Self { seq: Seq(0), index: 0 };
+
+    /// Each cell counts its own entries, and none comes so far: numbers of a tenant rise over its moves.
+    pub const A_MOVE: u64 = 1_000_000_000_000_000;
+
+    /// How many moves came before, and the number in that cell's own counting.
+    pub(crate) const fn parted(self) -> (usize, Self) {
+        ((self.seq.0 / Self::A_MOVE) as usize, Self { seq: Seq(self.seq.0 % Self::A_MOVE), index: self.index })
+    }
+
+    /// The other way.
+    pub(crate) const fn behind_moves(self, moves: usize) -> Self {
+        Self { seq: Seq(self.seq.0 + moves as u64 * Self::A_MOVE), index: self.index }
+    }
 
     /// Behind every event of an entry.
     #[must_use]

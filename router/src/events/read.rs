@@ -25,6 +25,11 @@ impl Cursor {
         Self { after: no, place: None }
     }
 
+    /// The same place in another counting.
+    pub(crate) const fn numbered(self, after: EventNo) -> Self {
+        Self { after, place: self.place }
+    }
+
     /// Everything up to this number was read or told as missing.
     #[must_use]
     pub const fn position(&self) -> EventNo {

@@ -24,7 +24,7 @@ pub(super) async fn contact(
     let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["rows"])?;
     let rows = query.integer("rows", 2..=ROWS_MAX, 10)? as usize;
     let ask = Ask { tenant, contact: ContactId(gate::id("contact", &contact)?), rows };
-    match asked.api.node(tenant).cell().explain(ask).await {
+    match asked.api.node(tenant).explain(ask).await {
         Ok(explained) => Ok(Json(ContactExplanation::new(tenant, &explained))),
         Err(error) => Err(problem(&error)),
     }

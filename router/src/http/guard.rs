@@ -70,6 +70,7 @@ const fn act(method: &'static str, path: &'static str, action: &'static str, nee
 pub const ACTS: &[Act] = &[
     act("POST", "/v1/drain", "node.drain", Permission::Drain),
     act("POST", "/v1/cells/{cell}/lead", "cell.move", Permission::Drain),
+    act("PUT", "/v1/cells/{cell}/tenants/{tenant}", "tenant.move", Permission::Drain),
     act("PUT", "/v1/tenants/{tenant}/policy", "policy.activate", Permission::WritePolicy),
     act("PUT", "/v1/tenants/{tenant}/agents/{agent}", "agent.write", Permission::WriteRoster),
     act("PUT", "/v1/tenants/{tenant}/accounts/{account}", "account.write", Permission::WriteAccounts),

@@ -46,7 +46,7 @@ pub(super) fn in_doubt() -> Problem {
 
 /// Does what is wanted, here or at the node that leads.
 pub(super) async fn fulfil(api: &Api, wish: Wish) -> Result<Response, Problem> {
-    let node = api.node(wish.tenant);
+    let node = api.home(wish.tenant);
     if !node.has_webhooks() {
         return Err(Problem::not_found("no-webhooks", "this node delivers no webhooks: configure [webhooks]"));
     }
@@ -63,7 +63,7 @@ async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool)
         Some(key) => api.answers().claim_key(key, &HeaderMap::new(), &wish.body)?,
         None => Claim::Free,
     };
-    asked::told(claim, wish.perform(api.node(wish.tenant), hooks)).await
+    asked::told(claim, wish.perform(api.home(wish.tenant), hooks)).await
 }
 
 async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool), Problem> {
@@ -71,7 +71,7 @@ async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool)
     let unreadable = || Problem::internal("what is wanted cannot be passed on");
     let packed = postcard::to_allocvec(wish).map_err(|_| unreadable())?;
     while began.elapsed() < PATIENCE {
-        match (cluster.leader_elsewhere(), api.node(wish.tenant).webhooks()) {
+        match (cluster.leader_elsewhere(), api.home(wish.tenant).webhooks()) {
             (Some(leader), _) => match cluster.pass_to_webhooks(leader, packed.clone(), Instant::now() + ANSWER).await {
                 Ok(Some(told)) => return postcard::from_bytes::<Told>(&told).map_err(|_| unreadable())?.read(),
                 Ok(None) => {}
@@ -114,7 +114,7 @@ async fn answer(api: Weak<Inner>, wish: Vec<u8>) -> Option<Vec<u8>> {
     let api = Api { inner: api.upgrade()? };
     let told = match postcard::from_bytes::<Wish>(&wish) {
         Ok(wish) => {
-            let hooks = api.node(wish.tenant).webhooks()?;
+            let hooks = api.home(wish.tenant).webhooks()?;
             Told::of(here(&api, &hooks, &wish).await)
         }
         Err(_) => Told::of(Err(Problem::internal("another node wants something that this release does not know"))),

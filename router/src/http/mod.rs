@@ -170,6 +170,11 @@ impl Api {
         self.inner.cells.of(tenant)
     }
 
+    /// The same of the cell that has its webhooks.
+    fn home(&self, tenant: TenantId) -> &NodeHandle {
+        &self.cells().all()[self.cells().home_of(tenant)]
+    }
+
     /// Other administrators from now on: requests that were let in already are finished.
     pub fn replace_admins(&self, admins: Admins) {
         self.inner.admins.store(Arc::new(admins));

@@ -157,6 +157,12 @@ fn node() -> Vec<Op> {
             .needs(Permission::Drain)
             .answer(200, "It leads.", Some(("application/json", status::lead_shape())))
             .problems(&["bad-parameter", "unknown", "unknown-parameter", "audit-failed"]),
+        Op::put("/v1/cells/{cell}/tenants/{tenant}", status::take)
+            .named("node", "moveTenant", "Has a cell decide for a tenant")
+            .says("The tenant is exported from its cell and imported into this one, with all that is open. Its inputs wait meanwhile; nothing is lost and no connection ends. Repeating it does nothing more.")
+            .needs(Permission::Drain)
+            .answer(200, "It is there.", Some(("application/json", status::taken_shape())))
+            .problems(&["bad-parameter", "unknown", "unknown-tenant", "unknown-parameter", "not-movable", "timeout", "audit-failed"]),
         Op::get("/v1/wall/events", wall::events)
             .named("metrics", "wallEvents", "A floor at a glance, once a second, as server-sent events")
             .says("The token may come as `token=` for `EventSource`, which cannot set headers. Shape: docs/protocol.md, Wall.")

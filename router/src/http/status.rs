@@ -10,7 +10,7 @@ use super::problem::Problem;
 use super::{Api, shape};
 use crate::auth::Permission;
 use crate::cell::Intake;
-use crate::cluster::CELLS_MAX;
+use crate::cluster::{CELLS_MAX, MoveError};
 use crate::live::{Census, LiveStatus};
 use crate::node::{Cells, GLANCE, NodeHandle};
 use axum::Json;
@@ -20,6 +20,7 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_core::ledger::exit_slugs;
+use tidegate_core::tenant::MOVES_MAX;
 use tidegate_model::ids::{CellId, TenantId};
 use tokio::time::Instant;
 use utoipa::openapi::{RefOr, Schema};
@@ -99,6 +100,31 @@ pub(super) async fn lead(
     Ok(Json(json!({ "cell": id.0, "term": node.cell().term().0 })))
 }
 
+/// PUT /v1/cells/{cell}/tenants/{tenant}.
+pub(super) async fn take(
+    State(api): State<Api>,
+    Path((cell, tenant)): Path<(String, String)>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Problem> {
+    api.allow(&headers, Permission::Drain)?;
+    let (_, tenant) = api.allow_at(&headers, Permission::Drain, &tenant)?;
+    Query::read(query.as_deref(), &[])?;
+    let (cell, began) = (CellId(gate::id("cell", &cell)?), Instant::now());
+    let moves = match api.cells().first().cluster() {
+        Some(cluster) => cluster.move_tenant(tenant, cell).await,
+        None => api.cells().get(cell).map(|_| 0).ok_or(MoveError::NoCell { cells: 1 }),
+    };
+    let moves = moves.map_err(|error| match error {
+        MoveError::NoCell { .. } => Problem::not_found("unknown", error.to_string()).at("cell"),
+        MoveError::NoTenant => Problem::not_found("unknown-tenant", error.to_string()).at("tenant"),
+        MoveError::NotOver => Problem::of("timeout", error.to_string()),
+        MoveError::Held { .. } | MoveError::TooOften | MoveError::Crossed => Problem::of("not-movable", error.to_string()),
+    })?;
+    let (home, took_ms) = (api.cells().home_of(tenant) + 1, began.elapsed().as_millis() as u64);
+    Ok(Json(json!({ "tenant": tenant.0, "cell": cell.0, "home": home, "moves": moves, "took_ms": took_ms })))
+}
+
 /// GET /v1/status.
 pub(super) async fn status(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Value>, Problem> {
     api.allow(&headers, Permission::ReadFigures)?;
@@ -133,6 +159,18 @@ pub(super) fn lead_shape() -> RefOr<Schema> {
     shape::open_object(&[("cell", shape::integer(1, u64::from(CELLS_MAX))), ("term", shape::integer(1, u64::MAX))])
 }
 
+/// What a tenant's move is answered with.
+pub(super) fn taken_shape() -> RefOr<Schema> {
+    let cell = || shape::integer(1, u64::from(CELLS_MAX));
+    shape::open_object(&[
+        ("tenant", shape::integer(1, u64::from(u32::MAX))),
+        ("cell", cell()),
+        ("home", cell()),
+        ("moves", shape::integer(0, MOVES_MAX as u64)),
+        ("took_ms", shape::integer(0, u64::MAX)),
+    ])
+}
+
 /// What a drain is answered with.
 pub(super) fn drain_shape() -> RefOr<Schema> {
     shape::open_object(&[("draining", shape::switch()), ("first", shape::switch())])
@@ -142,7 +180,7 @@ pub(super) fn drain_shape() -> RefOr<Schema> {
 async fn document(cells: &Cells) -> Value {
     let (mut tenants, until) = (Vec::new(), Instant::now() + GLANCE);
     for node in cells.all() {
-        for id in node.cell().tenants() {
+        for id in node.residents() {
             tenants.push(tenant(node, id, until).await);
         }
     }
@@ -159,7 +197,7 @@ async fn document(cells: &Cells) -> Value {
             let mut shown = part(node);
             shown["id"] = json!(id);
             shown["ready"] = json!(node.is_ready());
-            shown["tenants"] = node.cell().tenants().iter().map(|tenant| tenant.0).collect();
+            shown["tenants"] = node.residents().iter().map(|tenant| tenant.0).collect();
             shown
         };
         shown["cells"] = (1..).zip(cells.all()).map(own).collect();

@@ -13,7 +13,7 @@ use super::gate::Query;
 use super::problem::Problem;
 use crate::auth::Permission;
 use crate::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, KINDS, Names, cloud_event};
-use crate::node::NodeHandle;
+use crate::node::{News, NodeHandle};
 use axum::extract::{Path, RawQuery, State};
 use axum::http::HeaderMap;
 use axum::response::sse::{self, Sse};
@@ -22,9 +22,9 @@ use serde_json::json;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::time::Duration;
-use tidegate_model::ids::{ConversationId, Seq, TenantId};
+use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// How long a stream is silent at most.
@@ -48,14 +48,13 @@ pub(super) async fn read(
     let resumed = headers.get("last-event-id").map(|value| place("Last-Event-ID", value.to_str().unwrap_or_default()));
     let asked = query.value("after").map(|text| place("after", text)).transpose()?;
     let node = api.node(tenant).clone();
-    let Some(events) = node.events() else {
+    let (Some(news), Some(newest), Some(floor)) = (node.news(tenant), node.newest_event(tenant), node.oldest_event(tenant)) else {
         return Err(Problem::not_found("no-events", "this node keeps no events: configure [events]"));
     };
     // A client that resumes by itself sends both: what it has seen last is the truth.
     let resumed = resumed.transpose()?;
-    let (newest, floor) = (events.newest(), events.floor());
     let after = resumed.or(asked).unwrap_or(newest);
-    if after > newest && !node.comes_to(after).await {
+    if after > newest && !node.comes_to(after, tenant).await {
         let detail = format!("the newest event here is {newest}; {after} is of another node or of another log");
         return Err(Problem::parameter(if resumed.is_some() { "Last-Event-ID" } else { "after" }, detail));
     }
@@ -71,7 +70,6 @@ pub(super) async fn read(
     let after = if after == EventNo::START { floor } else { after };
     let mut names = Names::default();
     node.learn_names(tenant, &mut names).await;
-    let news = events.watch();
     let stream = Stream {
         tenant,
         filter,
@@ -110,7 +108,7 @@ struct Stream {
     conversation: Option<ConversationId>,
     cursor: Cursor,
     names: Names,
-    news: watch::Receiver<Seq>,
+    news: News,
     /// Of one page; the next is read when it is empty.
     ready: VecDeque<sse::Event>,
     beat: Instant,
@@ -129,7 +127,7 @@ impl Stream {
                 return None;
             }
             // Seen before the read, so that what comes during it wakes us.
-            self.news.mark_unchanged();
+            self.news.take();
             if self.node.events().is_none_or(crate::events::Events::is_closed) {
                 self.end("close", json!({ "retry_after_ms": RETRY.0 }));
                 continue;

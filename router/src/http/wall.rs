@@ -118,7 +118,7 @@ fn rates(view: &mut Value, past: &VecDeque<(Instant, u64, u64, u64)>) {
 
 async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
     let log_time = only.map_or(cells.first(), |tenant| cells.of(tenant)).cell().log_time();
-    let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.cell().tenants()).collect();
+    let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.residents()).collect();
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
     let (mut offered, mut waiting, mut in_service, mut exits) = (0, 0, 0, [0_u64; 16]);
     let (mut evenness, mut classes, mut findings) = (Evenness::default(), Vec::new(), Vec::new());

@@ -37,7 +37,7 @@ use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ClaimId, ConversationId, CustomerId, TenantId};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::output::{Item, Output, SeatNotice};
+use tidegate_model::output::{Item, Moved, Output, SeatNotice};
 use tidegate_model::port::{ERASED, PortError};
 use tidegate_model::time::Millis;
 
@@ -551,7 +551,7 @@ impl Sealer for Keys {
         self.inner.shared.as_ref().is_some_and(|shared| self.is_elsewhere(shared, (tenant, conversation), item, body))
     }
 
-    fn open(&self, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
+    fn open(&self, _: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
         let unsealed = if item.is_file() {
             let Ok(file) = FileRef::decode(&body, 0) else { return body };
             match self.unseal_name(file.name) {
@@ -586,6 +586,9 @@ impl Sealer for Keys {
     }
 
     fn hear(&self, tenant: TenantId, output: &Output) {
+        if let Output::Moved(Moved::Engagement { offer, is_claim: true, conversation, .. }) = output {
+            self.claims().known.insert((tenant, offer.claim()), *conversation);
+        }
         let Output::Seat { notice, .. } = output else { return };
         match notice {
             SeatNotice::Assigned { claim, conversation, .. } => {

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;
-use tidegate_model::output::{Output, SeatNotice};
+use tidegate_model::output::{Moved, Output, SeatNotice};
 
 /// Counts of one tenant since the start.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -82,6 +82,7 @@ impl Dispatcher {
                 self.shared.policies.insert(tenant, *hash);
                 self.tree.seats.policy_changed(tenant);
             }
+            Output::Moved(Moved::Left) => drop(self.shared.policies.remove(&tenant)),
             _ => {}
         }
     }
@@ -93,6 +94,11 @@ impl Dispatcher {
                 self.tree.outboxes.opened(tenant, OpenRow { id: *id, valid_until: *valid_until, effect: *effect });
             }
             Output::EffectClosed { id } => self.tree.outboxes.closed(tenant, *id),
+            Output::Moved(Moved::Left) => self.tree.outboxes.yielded(|of| of == tenant),
+            Output::Moved(Moved::Effect { id, valid_until, effect }) => {
+                self.tree.outboxes.inherit(tenant, *id);
+                self.tree.outboxes.opened(tenant, OpenRow { id: *id, valid_until: *valid_until, effect: *effect });
+            }
             _ => {}
         }
     }
@@ -130,7 +136,7 @@ impl CellSink for Dispatcher {
     }
 
     fn yielded(&mut self) {
-        self.tree.outboxes.yielded();
+        self.tree.outboxes.yielded(|_| true);
     }
 
     /// Whoever is connected to this node is told by it, whether it leads or not.

@@ -31,6 +31,8 @@ pub use seat::{NOTICES_MAX, SeatKey, WAKES_MAX};
 pub use tidegate_model::provider::{Delivery, Promise, PushAnswer, PushChannel};
 pub use typing::{TYPING_EVERY, TYPISTS_MAX};
 
+pub(crate) use seat::DeskMemory;
+
 use crate::cell::CellHandle;
 use crate::cluster::Cluster;
 use crate::gauge::Gauges;
@@ -265,7 +267,12 @@ impl Live {
 
     /// Registers a seat's desk; an earlier one is told that it was replaced.
     pub fn watch_seat(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
-        self.inner.tree.seats.watch(SeatKey { tenant, seat }, sink)
+        self.watch_seat_on(SeatKey { tenant, seat }, sink, DeskMemory::default())
+    }
+
+    /// The same for a desk that may have been told something by another cell.
+    pub(crate) fn watch_seat_on(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
+        self.inner.tree.seats.watch(key, sink, memory)
     }
 
     /// Whether a desk of the seat is registered here.

@@ -114,9 +114,10 @@ impl Outboxes {
         *newest = up_to.max(*newest);
     }
 
-    /// Another node leads: rows that wait here are its own now. Attempts under way end, and their results are told to it.
-    pub(crate) fn yielded(&self) {
-        for slot in &self.slots {
+    /// Another node or another cell leads for these tenants: rows that wait here are its own now. Attempts under way end, and their results are
+    /// told to it.
+    pub(crate) fn yielded(&self, is_gone: impl Fn(TenantId) -> bool) {
+        for slot in self.slots.iter().filter(|slot| is_gone(slot.key.tenant)) {
             slot.rows().yielded();
         }
     }

@@ -41,6 +41,10 @@ pub struct SeatKey {
     pub seat: SeatId,
 }
 
+/// What a desk was told; it goes with the desk when its tenant moves.
+#[derive(Clone, Default)]
+pub(crate) struct DeskMemory(Arc<Mutex<Told>>);
+
 /// All seats with a desk on this node.
 pub(crate) struct Seats {
     slots: DashMap<SeatKey, Arc<Slot>>,
@@ -170,9 +174,9 @@ impl Seats {
     }
 
     /// Registers the seat's desk; an earlier one is told that it was replaced.
-    pub(crate) fn watch(&self, key: SeatKey, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
+    pub(crate) fn watch(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
         let id = self.next_desk.fetch_add(1, Ordering::Relaxed);
-        let desk = Desk { id, sink, told: Arc::default(), strikes: Arc::default(), busy: Arc::default() };
+        let desk = Desk { id, sink, told: memory.0, strikes: Arc::default(), busy: Arc::default() };
         // Counted before the entry is held: counting locks every shard, the entry's own included.
         let full = self.slots.len() >= self.config.seats_max;
         let (slot, replaced) = match self.slots.entry(key) {

@@ -36,6 +36,10 @@ impl NodeHandle {
     /// # Errors
     /// [`EraseError`]; [`EraseError::Unknown`] on a node without keys, too.
     pub async fn erase(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
+        self.beside(self.atlas().and_then(|atlas| atlas.home(tenant))).erase_at_home(tenant, whom, with_linked).await
+    }
+
+    async fn erase_at_home(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
         let keys = self.keys().ok_or(EraseError::Unknown)?;
         let linked = self.linked_to(tenant, whom, keys).await?;
         let mut erased = Erased { conversations: Vec::new(), left: Vec::new() };
@@ -92,6 +96,7 @@ impl NodeHandle {
             let linked = match linked.await {
                 Ok(linked) => linked,
                 Err(PortError::Unknown) => return Err(EraseError::Unknown),
+                Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
                 Err(_) => return Err(going_down()),
             };
             let with_his_others = linked.iter().flat_map(|id| keys.threads_of(tenant, Whom::Conversation(*id)));

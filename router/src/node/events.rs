@@ -2,17 +2,19 @@
 //!
 //! Reading goes to the disk, so it happens on blocking threads, as many at once as transcripts may. A body is read through
 //! the transcript and only taken when number, kind and time are the event's: a conversation that began anew has the same
-//! numbers again. It refuses to know how events leave.
+//! numbers again. A tenant that has moved has its events in the journals of several cells, and its readers one
+//! sequence of them. It refuses to know how events leave.
 
-use super::NodeHandle;
-use crate::events::{Body, Cursor, Event, EventNo, Events, Fact, Names, Page, ReadEventsError};
+use super::{NodeHandle, WeakNode};
+use crate::cluster::Leg;
+use crate::events::{Body, Cursor, Event, EventNo, Events, Fact, Gap, Names, Page, ReadEventsError};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::file::FileRef;
-use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::ids::{ConversationId, Seq, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError};
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 
 /// Streams of events at once.
@@ -26,6 +28,41 @@ const BODY_AGAIN: Duration = Duration::from_millis(50);
 /// How far a node may be behind another one, for somebody who comes from there.
 const BEHIND_MAX: Duration = Duration::from_secs(5);
 
+/// Wakes a reader when there may be more of a tenant's events, in whichever cell.
+pub(crate) struct News {
+    node: WeakNode,
+    tenant: TenantId,
+    written: watch::Receiver<Seq>,
+    redrawn: Option<watch::Receiver<()>>,
+}
+
+impl News {
+    /// Whether there was any since the last call. Call it before a read, so that what comes during it counts.
+    pub fn take(&mut self) -> bool {
+        if self.redrawn.as_ref().is_some_and(|redrawn| redrawn.has_changed().unwrap_or(false))
+            && let Some(anew) = self.node.upgrade().and_then(|node| node.news(self.tenant))
+        {
+            *self = anew;
+            return true;
+        }
+        let has_changed = self.written.has_changed().unwrap_or(true);
+        self.written.mark_unchanged();
+        has_changed
+    }
+
+    /// Resolves with the next: false when there will be none.
+    pub async fn changed(&mut self) -> bool {
+        let Some(redrawn) = &mut self.redrawn else { return self.written.changed().await.is_ok() };
+        tokio::select! {
+            changed = self.written.changed() => changed.is_ok(),
+            Ok(()) = redrawn.changed() => {
+                redrawn.mark_changed();
+                self.take()
+            }
+        }
+    }
+}
+
 impl NodeHandle {
     /// The node's events, if it keeps them.
     pub fn events(&self) -> Option<&Events> {
@@ -37,11 +74,38 @@ impl NodeHandle {
         Arc::clone(&self.inner.streams).try_acquire_owned().ok()
     }
 
-    /// The next page behind a cursor, and the cursor behind it.
+    /// A tenant's next page behind a cursor, and the cursor behind it: from one of its cells after the other.
     ///
     /// # Errors
     /// [`ReadEventsError`]. A node without events, or one whose runtime ends, gives an empty page.
-    pub(crate) async fn event_page(&self, mut cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
+    pub(crate) async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
+        let ((moves, own), legs) = (cursor.position().parted(), self.legs(tenant));
+        let Some(&Leg { cell, after, until }) = legs.get(moves) else {
+            // A number of a move that this node has not seen yet waits for it.
+            return if moves == 0 { self.own_page(cursor, tenant).await } else { Ok((cursor, Page::default())) };
+        };
+        let (node, until) = (self.beside(Some(cell)), until.map(EventNo::after_entry));
+        if let Some(until) = until {
+            // No news of that cell wakes this reader any more.
+            node.has_written(until).await;
+        }
+        let is_before = own.seq < after;
+        let own = if is_before { Cursor::after(EventNo::after_entry(after)) } else { cursor.numbered(own) };
+        let (own, mut page) = node.own_page(own, tenant).await?;
+        let mut cursor = own.numbered(own.position().behind_moves(moves));
+        if let Some(until) = until.filter(|until| own.position() >= *until) {
+            // What follows there is of a later stay.
+            page.events.retain(|event| event.no <= until);
+            page.gap = page.gap.filter(|gap| gap.from < until).map(|gap| Gap { oldest: until, ..gap });
+            (cursor, page.more) = (Cursor::after(EventNo::START.behind_moves(moves + 1)), true);
+        }
+        page.events.iter_mut().for_each(|event| event.no = event.no.behind_moves(moves));
+        page.gap = page.gap.map(|gap| Gap { from: gap.from.behind_moves(moves), oldest: gap.oldest.behind_moves(moves) });
+        Ok((cursor, page))
+    }
+
+    /// The same of this cell alone, in its own counting.
+    async fn own_page(&self, mut cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
         let Some(events) = self.inner.events.clone() else { return Ok((cursor, Page::default())) };
         let permit = Arc::clone(&self.inner.reads).acquire_owned().await;
         let read = self.inner.runtime.spawn_blocking(move || {
@@ -61,22 +125,51 @@ impl NodeHandle {
         Ok((cursor, page))
     }
 
+    /// Waits for a moment until this cell's events are durable so far.
+    async fn has_written(&self, no: EventNo) {
+        if let Some(mut news) = self.events().map(Events::watch) {
+            let _as_it_stands = timeout(BEHIND_MAX, news.wait_for(|seq| EventNo::after_entry(*seq) >= no)).await;
+        }
+    }
+
+    /// Behind a tenant's newest event, if the node keeps any.
+    pub(crate) fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
+        let legs = self.legs(tenant);
+        let newest = self.beside(legs.last().map(|leg| leg.cell)).events()?.newest();
+        Some(newest.behind_moves(legs.len().saturating_sub(1)))
+    }
+
+    /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
+    pub(crate) fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
+        let kept = |(moves, leg): (usize, Leg)| {
+            let floor = self.beside(Some(leg.cell)).events()?.floor();
+            let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
+            leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves))
+        };
+        self.legs(tenant).into_iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
+    }
+
+    /// What wakes a reader of a tenant, if the node keeps events.
+    pub(crate) fn news(&self, tenant: TenantId) -> Option<News> {
+        let redrawn = self.atlas().map(|atlas| atlas.watch());
+        Some(News { node: self.downgrade(), tenant, written: self.at(tenant).events()?.watch(), redrawn })
+    }
+
     /// Whether another node has what followed an event that is older than what this one keeps.
     pub(crate) async fn is_given_events_after(&self, after: EventNo, tenant: TenantId) -> bool {
         // What is left of the very entry where this node begins nobody would miss, and so nobody would ask for it.
-        let is_older = self.events().is_some_and(|events| after.seq < events.floor().seq);
+        let is_older = self.oldest_event(tenant).is_some_and(|oldest| after.seq < oldest.seq);
         let is_whole = async || matches!(self.event_page(Cursor::after(after), tenant).await, Ok((_, Page { gap: None, .. })));
         self.cluster().is_some() && is_older && is_whole().await
     }
 
     /// Waits for a moment until this node has come as far as another one of its cluster, whose event somebody names.
-    pub(crate) async fn comes_to(&self, no: EventNo) -> bool {
-        let Some(events) = self.events() else { return false };
-        if self.cluster().is_some() {
-            let mut news = events.watch();
-            let _as_it_stands = timeout(BEHIND_MAX, news.wait_for(|seq| EventNo::after_entry(*seq) >= no)).await;
+    pub(crate) async fn comes_to(&self, no: EventNo, tenant: TenantId) -> bool {
+        let has_come = || self.newest_event(tenant).is_some_and(|newest| no <= newest);
+        if let Some(mut news) = self.news(tenant).filter(|_| self.cluster().is_some()) {
+            let _as_it_stands = timeout(BEHIND_MAX, async { while !has_come() && news.changed().await {} }).await;
         }
-        no <= events.newest()
+        has_come()
     }
 
     /// Learns what the rules are called by which conversations of a tenant are reviewed while they run: events and the wall name them.
@@ -90,7 +183,7 @@ impl NodeHandle {
         if let Ok(Some(policy)) = &policy {
             names.learn(policy);
         }
-        self.live().tallies().read(tenant, |tally| names.learn_rules(tally.rules()));
+        self.at(tenant).live().tallies().read(tenant, |tally| names.learn_rules(tally.rules()));
         policy.is_ok()
     }
 

@@ -1,11 +1,12 @@
 //! A node among others: joining, and what is looked after for as long as it is one of them.
 //!
-//! Whoever leads brings configured tenants into the log, as a node alone does at its start, and takes over seats whose desks have gone
+//! Whoever leads a cell brings its configured tenants into the log, as a node alone does at its start, and takes over seats whose desks have gone
 //! with another node: their leases run from then on. Every node sees to it that a seat with a desk here counts as linked. All of it
 //! compares what is with what should be, again and again, so that nothing hangs on a message that was lost.
 
 use super::{Cells, Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
-use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Placement, Reign, Transport};
+use crate::cell::Sealer;
+use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Keyring, Placement, Reign, Transport};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,6 +25,15 @@ const AGAIN: Duration = Duration::from_millis(50);
 const COMPARE: Duration = Duration::from_secs(2);
 
 type Seat = (TenantId, SeatId);
+
+/// What a cell of a cluster starts with, beside its configuration.
+pub(super) struct Member {
+    pub cluster: Cluster,
+    /// Who seals, where the cell's own keys are not enough.
+    pub sealer: Option<Arc<dyn Sealer>>,
+    /// The tenants of all cells: any of them may come.
+    pub everybody: Arc<[TenantConfig]>,
+}
 
 impl Node {
     /// Starts a node that is one of several: every one of them takes people's inputs, and one decides at a time. Returns once the node
@@ -64,18 +74,24 @@ impl Node {
         let placement = Placement::of(&tenants).map_err(JoinError::from)?;
         let round = cluster::round(&configs[0].cell);
         let all = cluster::open(cluster, placement, transport, &disks, runtime.clone()).await?;
+        let everybody: Arc<[TenantConfig]> = configs.iter().flat_map(|config| config.tenants.clone()).collect();
+        let keys: Option<Arc<[_]>> = configs.iter().map(|config| config.keys.clone()).collect();
+        let keys = keys.filter(|keys| keys.len() > 1);
         let start = |((config, disk), cell): ((NodeConfig, D), Cluster)| {
-            start_with(config, runtime, Some(cell.clone()), move |config, sink| cell.start_cell(config, disk, sink))
+            let ring = |(own, all)| Arc::new(Keyring { own, all, atlas: Arc::clone(cell.atlas()) }) as Arc<dyn Sealer>;
+            let sealer = config.keys.clone().zip(keys.clone()).map(ring);
+            let member = Member { cluster: cell.clone(), sealer, everybody: Arc::clone(&everybody) };
+            start_with(config, runtime, Some(member), move |config, sink| cell.start_cell(config, disk, sink))
         };
         let started = join_all(configs.into_iter().zip(disks).zip(all.clone()).map(start)).await;
         if started.iter().any(Result::is_err) {
             join_all(started.iter().flatten().map(NodeHandle::drain)).await;
             join_all(all.iter().map(Cluster::leave)).await;
         }
-        let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?, &tenants);
+        let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?, tenants.into_iter().flatten());
         if all.len() > 1 {
-            let inhabited = all.iter().zip(&tenants).filter(|(_, tenants)| !tenants.is_empty()).map(|(cell, _)| cell.clone());
-            runtime.spawn(cluster::spread(all.clone(), inhabited.collect()));
+            cluster::look_after_moves(all.clone()).await;
+            runtime.spawn(cluster::spread(all.clone()));
             if let Some(round) = round {
                 runtime.spawn(cluster::keep_snapshots_young(all, round));
             }
@@ -98,11 +114,9 @@ impl NodeHandle {
     }
 
     /// The cell and its live halves stand: the node speaks to the others from now on.
-    pub(super) fn look_after_members(&self, tenants: Vec<TenantConfig>) {
+    pub(super) fn look_after_members(&self, tenants: Arc<[TenantConfig]>) {
         let Some(cluster) = self.cluster() else { return };
-        let node = self.downgrade();
-        let text = move |hash: &[u8; 32]| node.upgrade()?.inner.texts.find(hash).map(|text| text.to_string());
-        cluster.attach(self.cell().clone(), self.live().clone(), self.events().cloned(), Box::new(text));
+        cluster.attach(self.cell().clone(), self.live().clone(), self.events().cloned(), Box::new(self.downgrade()));
         self.inner.runtime.spawn(Members::new(tenants).look_after(self.downgrade()));
     }
 
@@ -123,7 +137,10 @@ impl NodeHandle {
 
 /// What is looked after, and what was seen the last time.
 pub(super) struct Members {
-    tenants: Vec<TenantConfig>,
+    /// Those of all cells.
+    tenants: Arc<[TenantConfig]>,
+    /// This cell's, when they were last brought up.
+    residents: Vec<TenantId>,
     /// The last reign in which this node brought up what it leads.
     led: Option<Reign>,
     /// Nodes that were silent when desks were last compared.
@@ -135,8 +152,9 @@ pub(super) struct Members {
 }
 
 impl Members {
-    pub fn new(tenants: Vec<TenantConfig>) -> Self {
-        Self { tenants, led: None, silent: BTreeSet::new(), due: 0, orphans: BTreeSet::new(), unlinked: BTreeSet::new() }
+    pub fn new(tenants: Arc<[TenantConfig]>) -> Self {
+        let (silent, orphans, unlinked) = Default::default();
+        Self { tenants, residents: Vec::new(), led: None, silent, due: 0, orphans, unlinked }
     }
 
     /// Until the node ends.
@@ -145,8 +163,9 @@ impl Members {
         loop {
             let Some(node) = node.upgrade() else { return };
             let Some(cluster) = node.cluster().filter(|cluster| !cluster.has_ended()).cloned() else { return };
-            let reign = cluster.reign();
-            if reign != self.led {
+            let (reign, residents) = (cluster.reign(), node.residents());
+            if reign != self.led || residents != self.residents {
+                self.residents = residents;
                 self.led = match reign {
                     Some(_) if !self.bring_up(&node).await => None,
                     reign => reign,
@@ -172,7 +191,7 @@ impl Members {
 
     /// Tenants that the log lacks, or has in part.
     async fn bring_up(&self, node: &NodeHandle) -> bool {
-        for tenant in &self.tenants {
+        for tenant in self.tenants.iter().filter(|tenant| self.residents.binary_search(&tenant.id).is_ok()) {
             if let Err(error) = bootstrap::bootstrap(node, tenant.clone()).await {
                 tracing::warn!("{error}; tried again");
                 return false;

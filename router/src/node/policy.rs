@@ -4,8 +4,11 @@
 //! whoever asks for the active policy gets the very bytes that were activated, or is told that this node does not have
 //! them. One activation of a tenant at a time: a second one meanwhile is a conflict, never a race. It refuses to know HTTP.
 
-use super::NodeHandle;
+use super::{NodeHandle, WeakNode};
+use crate::cluster::Texts;
 use std::collections::VecDeque;
+use std::fs::File;
+use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tidegate_core::policy::{self, FileFaults};
@@ -94,8 +97,8 @@ impl PolicyTexts {
         Some(self.directory.as_ref()?.join(format!("{}.toml", blake3::Hash::from(*hash).to_hex())))
     }
 
-    /// Keeps a text; called where blocking is allowed.
-    pub(super) fn keep(&self, hash: [u8; 32], text: &str) {
+    /// Keeps a text, and says whether that went well; called where blocking is allowed.
+    fn keep(&self, hash: [u8; 32], text: &str) -> bool {
         {
             let mut recent = self.recent();
             recent.retain(|(other, _)| *other != hash);
@@ -104,22 +107,37 @@ impl PolicyTexts {
             }
             recent.push_back((hash, text.into()));
         }
-        if let Some(path) = self.path(&hash) {
-            let kept = path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(&path, text));
-            if let Err(error) = kept {
-                // The policy is in the log all the same; only its text cannot be shown after a restart.
-                tracing::warn!(%error, "the text of a policy could not be kept");
-            }
-        }
+        let Some((directory, path)) = self.directory.as_ref().zip(self.path(&hash)) else { return true };
+        let write = || {
+            std::fs::create_dir_all(directory)?;
+            // Not emptied first: one that is there has these very bytes, and may be read meanwhile.
+            let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
+            file.write_all(text.as_bytes())?;
+            file.set_len(text.len() as u64)?;
+            file.sync_all()?;
+            File::open(directory)?.sync_all()
+        };
+        // The policy is in the log all the same; only its text cannot be shown after a restart.
+        write().inspect_err(|error| tracing::warn!(%error, "the text of a policy could not be kept")).is_ok()
     }
 
     /// A text by its hash; called where blocking is allowed.
-    pub(super) fn find(&self, hash: &[u8; 32]) -> Option<Arc<str>> {
+    fn find(&self, hash: &[u8; 32]) -> Option<Arc<str>> {
         if let Some((_, text)) = self.recent().iter().find(|(other, _)| other == hash) {
             return Some(Arc::clone(text));
         }
         let text = std::fs::read_to_string(self.path(hash)?).ok()?;
         (blake3::hash(text.as_bytes()).as_bytes() == hash).then(|| text.into())
+    }
+}
+
+impl Texts for WeakNode {
+    fn find(&self, hash: &[u8; 32]) -> Option<String> {
+        self.upgrade()?.find_text(hash).map(|text| text.to_string())
+    }
+
+    fn keep(&self, text: &str) -> bool {
+        self.upgrade().is_some_and(|node| node.inner.texts.keep(*blake3::hash(text.as_bytes()).as_bytes(), text))
     }
 }
 
@@ -144,10 +162,16 @@ impl NodeHandle {
         self.query(tenant, |machine| machine.policy_hash()).await
     }
 
+    /// A text that any cell of this node has: a tenant brings its policy along, and not the text. Called where blocking is allowed.
+    fn find_text(&self, hash: &[u8; 32]) -> Option<Arc<str>> {
+        let mut others = self.inner.siblings.get().into_iter().flat_map(|all| all.iter());
+        self.inner.texts.find(hash).or_else(|| others.find_map(|other| other.upgrade()?.inner.texts.find(hash)))
+    }
+
     /// The text of a policy, if this node has it.
     pub async fn policy_text(&self, hash: [u8; 32]) -> Option<Arc<str>> {
         let node = self.clone();
-        let found = self.inner.runtime.spawn_blocking(move || node.inner.texts.find(&hash)).await.ok().flatten();
+        let found = self.inner.runtime.spawn_blocking(move || node.find_text(&hash)).await.ok().flatten();
         if found.is_some() {
             return found;
         }
@@ -199,6 +223,9 @@ impl NodeHandle {
         }
         let node = self.clone();
         let text = source.text;
+        if let Some(cluster) = self.cluster() {
+            cluster.spread_text(&text).await;
+        }
         // Kept first: an active policy whose text was lost in a crash between the two could not be shown.
         let _kept = self.inner.runtime.spawn_blocking(move || node.inner.texts.keep(hash, &text)).await;
         let plan = policy::encode(&parsed);

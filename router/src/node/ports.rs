@@ -48,11 +48,11 @@ impl Ingress for NodeHandle {
         after: u32,
         max: usize,
     ) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>> {
+        let node = self.at(tenant);
         // Most reads ask for what was written a moment ago.
-        if let Some(read) = self.inner.cell.recent_transcript(tenant, conversation, after, max) {
+        if let Some(read) = node.inner.cell.recent_transcript(tenant, conversation, after, max) {
             return Box::pin(std::future::ready(read));
         }
-        let node = self.clone();
         Box::pin(async move {
             let read = async || {
                 // The read keeps its permit to its end, whether or not the caller waits for it.
@@ -69,7 +69,7 @@ impl Ingress for NodeHandle {
             let found = read().await?;
             let (Err(PortError::AskAgain { .. }), Some(cluster)) = (&found, node.cluster()) else { return found };
             // What is missing is a key, or the text itself.
-            let again = if cluster.fetch_key(tenant, conversation).await { read().await? } else { found };
+            let again = if cluster.home(tenant).fetch_key(tenant, conversation).await { read().await? } else { found };
             match again {
                 Err(PortError::AskAgain { .. }) => cluster.transcript(tenant, conversation, after, max).await,
                 read => read,

@@ -243,6 +243,11 @@ impl Inner {
             }
             self.count(before, view.len());
         }
+        if batch.events.last() == Some(&Event::Gone) {
+            self.views.remove(&batch.tenant);
+            self.count(lock(&view).len(), 0);
+            return false;
+        }
         anew
     }
 

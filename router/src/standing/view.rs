@@ -13,7 +13,7 @@ use tidegate_model::ids::{AccountId, ContactId, ConversationId, OfferId, SeatId}
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::{ClassName, Level, QueueName, SkillName};
-use tidegate_model::output::{Item, Output, Rescind, SeatNotice};
+use tidegate_model::output::{Item, Moved, Output, Rescind, SeatNotice};
 use tidegate_model::time::{Millis, Timestamp};
 
 /// What the view hears.
@@ -31,6 +31,8 @@ pub(crate) enum Event {
     Closed { conversation: ConversationId },
     /// What the outputs do not tell in full (a policy swap, a poisoned decision): the machine must be asked.
     Anew,
+    /// The tenant has left this cell.
+    Gone,
 }
 
 /// Skills asked for on top of the queue's.
@@ -60,7 +62,8 @@ impl Event {
             }
             Output::Seat { notice: SeatNotice::Rescinded { offer, .. }, .. } => Self::Rescinded { offer },
             Output::Conversation { conversation, life: tidegate_model::output::Life::Closed, .. } => Self::Closed { conversation },
-            Output::PolicyActive { .. } | Output::Poisoned { .. } => Self::Anew,
+            Output::PolicyActive { .. } | Output::Poisoned { .. } | Output::Moved(Moved::Came) => Self::Anew,
+            Output::Moved(Moved::Left) => Self::Gone,
             _ => return None,
         })
     }
@@ -205,7 +208,7 @@ impl View {
                     self.offers.remove(&contact.offer);
                 }
             }
-            Event::Anew => {}
+            Event::Anew | Event::Gone => {}
         }
     }
 

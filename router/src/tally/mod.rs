@@ -23,7 +23,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::name::ReasonName;
-use tidegate_model::output::{Gravity, Item, Output};
+use tidegate_model::output::{Gravity, Item, Moved, Output};
 use tidegate_model::policy::Desk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::record::ContactRecord;
@@ -81,7 +81,7 @@ impl Feed {
     pub(crate) fn outputs(&mut self, tenant: TenantId, outputs: &[Output]) {
         self.pending.extend(outputs.iter().filter_map(|output| match output {
             Output::Contact(record) => Some(Event::Left(*record)),
-            Output::PolicyActive { .. } => Some(Event::Policy),
+            Output::PolicyActive { .. } | Output::Moved(Moved::Came) => Some(Event::Policy),
             Output::Transcript { item: Item::Flagged { rule, gravity, .. }, at, .. } => Some(Event::Flagged(*rule, *gravity, *at)),
             Output::Seat { seat, notice } => Turn::of(notice).map(|turn| Event::Seat(*seat, turn)),
             _ => None,

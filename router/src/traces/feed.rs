@@ -115,7 +115,7 @@ fn of(output: &Output, entry: &[u8]) -> Option<What> {
         },
         Output::Contact(record) => What::Ended { conversation: record.conversation, exit: record.exit },
         Output::Poisoned { contact, .. } if !contact.is_none() => What::Poisoned { contact },
-        Output::PolicyActive { .. } => What::PolicyChanged,
+        Output::PolicyActive { .. } | Output::Moved(tidegate_model::output::Moved::Came) => What::PolicyChanged,
         _ => return None,
     })
 }

@@ -3,16 +3,19 @@
 //! The machine numbers the items of a conversation from 1 without a gap; the index keeps of each item what it is, when it
 //! was, and, for messages, where in the log its body stands: about eight bytes an item (`thread`). Bodies come from a
 //! bounded tail of recent entries in memory (`tail`), else from the log. The index is a view: it is written by the egress
-//! alone, in log order, and rebuilt at a restart from the last snapshot and the entries behind it.
+//! alone, in log order, and rebuilt at a restart from the last snapshot and the entries behind it. Of a tenant that has moved
+//! it has a part, and reads the rest where that stands (`former`).
 //!
 //! Drive it: `Transcripts::add` from the egress, [`Transcripts::read`] from any thread (it may read the disk). It refuses to
 //! know who may read a transcript: that is the ports' matter.
 
+mod former;
 pub(crate) mod tail;
 pub(crate) mod thread;
 
 use crate::cell::{LogError, LogFiles, Sealer};
 use crate::primitive::{Arc, PoisonError, RwLock};
+use former::{Former, joined};
 use std::cell::Cell;
 use std::collections::{BTreeSet, HashMap};
 use tail::Tail;
@@ -54,6 +57,7 @@ pub struct Transcripts {
     files: RwLock<Option<Arc<dyn LogFiles>>>,
     /// Who opens bodies that were sealed before they were logged.
     sealer: Option<Arc<dyn Sealer>>,
+    former: Former,
 }
 
 /// What a snapshot of the index could not be read for.
@@ -80,6 +84,7 @@ impl Transcripts {
             tail: Tail::new(tail_bytes),
             files: RwLock::new(Some(files)),
             sealer,
+            former: Former::default(),
         }
     }
 
@@ -90,6 +95,7 @@ impl Transcripts {
             tail: Tail::new(0),
             files: RwLock::new(None),
             sealer: None,
+            former: Former::default(),
         }
     }
 
@@ -119,8 +125,9 @@ impl Transcripts {
     /// Newest item number of a conversation; 0 when there is none.
     #[must_use]
     pub fn head(&self, tenant: TenantId, conversation: ConversationId) -> u32 {
-        let shard = self.shard(conversation).read().unwrap_or_else(PoisonError::into_inner);
-        shard.get(&(tenant.0, conversation.0)).map_or(0, Thread::head)
+        let others = self.others(tenant);
+        let heads = self.look(&others, (tenant, conversation), |thread| (thread.last_at(), thread.head()));
+        heads.map(|(_, head)| head).max().map_or(0, |(_, n)| n)
     }
 
     /// Items after number `after`, at most `max` (and at most [`READ_MAX`]), oldest first, with bodies; `None` when the index
@@ -137,7 +144,7 @@ impl Transcripts {
         after: u32,
         max: usize,
     ) -> Result<Option<Vec<TranscriptItem>>, LogError> {
-        self.read_with(tenant, conversation, after, max, |position| self.body(position))
+        self.read_with(tenant, conversation, after, max, Self::body)
     }
 
     /// As [`Self::read`], when all of it is in memory and short: the caller's thread waits for no disk, and opens
@@ -151,8 +158,8 @@ impl Transcripts {
         max: usize,
     ) -> Option<Option<Vec<TranscriptItem>>> {
         let left = Cell::new(RECENT_BYTES_MAX);
-        let found = self.read_with(tenant, conversation, after, max, |position| {
-            let body = self.tail.body(position).ok_or(LogError::NotKept { position })?;
+        let found = self.read_with(tenant, conversation, after, max, |index, position| {
+            let body = index.tail.body(position).ok_or(LogError::NotKept { position })?;
             left.set(left.get().checked_sub(body.len()).ok_or(LogError::NotKept { position })?);
             Ok(body)
         });
@@ -165,22 +172,25 @@ impl Transcripts {
         conversation: ConversationId,
         after: u32,
         max: usize,
-        body_at: impl Fn(u64) -> Result<Arc<[u8]>, LogError>,
+        body_at: impl Fn(&Self, u64) -> Result<Arc<[u8]>, LogError>,
     ) -> Result<Option<Vec<TranscriptItem>>, LogError> {
-        let found = {
-            let shard = self.shard(conversation).read().unwrap_or_else(PoisonError::into_inner);
-            let Some(thread) = shard.get(&(tenant.0, conversation.0)) else { return Ok(None) };
-            thread.after(after, max.min(READ_MAX))
-        };
-        let items = found.into_iter().map(|found| {
+        let (others, max) = (self.others(tenant), max.min(READ_MAX));
+        let (from, most) = if others.is_empty() { (after, max) } else { (0, usize::MAX) };
+        let mut parts = self.look(&others, (tenant, conversation), |thread| thread.after(from, most)).peekable();
+        if parts.peek().is_none() {
+            return Ok(None);
+        }
+        let found: Vec<_> = parts.flat_map(|(index, found)| found.into_iter().map(move |found| (index, found))).collect();
+        let found = if others.is_empty() { found } else { joined(found) };
+        let items = found.into_iter().filter(|(_, found)| found.n > after).take(max).map(|(index, found)| {
             let body = match found.position {
                 None => Arc::from(GONE),
                 Some(position) => {
-                    let body = body_at(position)?;
+                    let body = body_at(index, position)?;
                     if self.sealer.as_ref().is_some_and(|sealer| sealer.lacks(tenant, conversation, &found.item, &body)) {
                         return Err(LogError::Elsewhere);
                     }
-                    self.opened(&found.item, body)
+                    self.opened(tenant, &found.item, body)
                 }
             };
             Ok(TranscriptItem { n: found.n, at: found.at, item: found.item, body })
@@ -193,37 +203,39 @@ impl Transcripts {
     /// # Errors
     /// As [`Self::read`].
     pub fn file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Result<Option<FileFacts>, LogError> {
-        let positions = {
-            let shard = self.shard(conversation).read().unwrap_or_else(PoisonError::into_inner);
-            shard.get(&(tenant.0, conversation.0)).map(Thread::files).unwrap_or_default()
-        };
-        for position in positions.into_iter().rev() {
-            let body = self.opened(&Item::FileFromCustomer, self.body(position)?);
-            if let Ok(file) = FileRef::decode(&body, 0)
-                && file.hash == hash
-            {
-                return Ok(Some(file.facts()));
+        let others = self.others(tenant);
+        let mut parts: Vec<_> = self.look(&others, (tenant, conversation), |thread| (thread.last_at(), thread.files())).collect();
+        parts.sort_by_key(|(_, (at, _))| *at);
+        for (index, (_, positions)) in parts.into_iter().rev() {
+            for position in positions.into_iter().rev() {
+                let body = self.opened(tenant, &Item::FileFromCustomer, index.body(position)?);
+                if let Ok(file) = FileRef::decode(&body, 0)
+                    && file.hash == hash
+                {
+                    return Ok(Some(file.facts()));
+                }
             }
         }
         Ok(None)
     }
 
-    /// Every file that stands in a transcript, but those of people who were erased. One read a file.
+    /// Every file that this cell's items name of the tenants that are wanted, but those of people who were erased. One read a file.
     ///
     /// # Errors
     /// As [`Self::read`]: a set with a hole is not given.
-    pub fn files(&self) -> Result<BTreeSet<(TenantId, ConversationId, FileHash)>, LogError> {
+    pub fn files(&self, is_wanted: impl Fn(TenantId) -> bool) -> Result<BTreeSet<(TenantId, ConversationId, FileHash)>, LogError> {
         let mut found = BTreeSet::new();
         for shard in &self.shards {
             let places: Vec<_> = {
                 let shard = shard.read().unwrap_or_else(PoisonError::into_inner);
-                let files = shard.iter().map(|(place, thread)| (*place, thread.files()));
+                let wanted = shard.iter().filter(|((tenant, _), _)| is_wanted(TenantId(*tenant)));
+                let files = wanted.map(|(place, thread)| (*place, thread.files()));
                 files.filter(|(_, files)| !files.is_empty()).collect()
             };
             for ((tenant, conversation), positions) in places {
                 for position in positions {
                     let body = self.body(position)?;
-                    if *self.opened(&Item::FileFromCustomer, Arc::clone(&body)) == *ERASED {
+                    if *self.opened(TenantId(tenant), &Item::FileFromCustomer, Arc::clone(&body)) == *ERASED {
                         continue;
                     }
                     let hash = FileRef::decode(&body, 0).map(|file| file.hash);
@@ -234,9 +246,9 @@ impl Transcripts {
         Ok(found)
     }
 
-    fn opened(&self, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
+    fn opened(&self, tenant: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
         match &self.sealer {
-            Some(sealer) => sealer.open(item, body),
+            Some(sealer) => sealer.open(tenant, item, body),
             None => body,
         }
     }

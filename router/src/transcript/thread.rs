@@ -85,12 +85,19 @@ const EXITS: [Exit; 8] = [
     Exit::Failed,
 ];
 const REFUSED: u64 = EXITS.len() as u64;
+/// No item: so many numbers were given while another cell decided.
+const SKIP: u8 = 254;
 /// An item of a later version: kept by number so that nothing shifts.
 const UNKNOWN: u8 = 255;
 
 impl Thread {
     pub fn head(&self) -> u32 {
         self.head
+    }
+
+    /// Log time of the newest item.
+    pub fn last_at(&self) -> Timestamp {
+        Timestamp(self.last_at)
     }
 
     pub fn touched(&self) -> u64 {
@@ -101,11 +108,14 @@ impl Thread {
         self.items.capacity()
     }
 
-    /// Adds the next item. Number 1, or one that leaves a gap, begins anew.
+    /// Adds the next item. A number that is not above the newest begins anew; one that leaves a gap was counted on in another cell.
     pub fn push(&mut self, added: &Added) {
-        if added.n != self.head.wrapping_add(1) || added.n == 1 {
+        if added.n <= self.head || self.items.is_empty() {
             *self = Self { first: added.n, items: std::mem::take(&mut self.items), ..Self::default() };
             self.items.clear();
+        } else if added.n - self.head > 1 {
+            self.items.push(0);
+            self.tagged(SKIP, u64::from(added.n - self.head - 1));
         }
         self.head = added.n;
         if self.items.len() + 16 > self.items.capacity() {
@@ -229,11 +239,12 @@ impl Thread {
         let mut walk = Walk { items: &self.items, at: 0, time: 0, position: 0 };
         let mut n = self.first;
         while n <= self.head && found.len() < max && !self.items.is_empty() {
+            n = n.saturating_add(walk.skipped());
             let Some((at, item, position)) = walk.next() else { break };
             if n > after {
                 found.push(Found { n, at, item, position });
             }
-            n += 1;
+            n = n.saturating_add(1);
         }
         found
     }
@@ -301,6 +312,15 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
+    /// Numbers that are left out before the next item.
+    fn skipped(&mut self) -> u32 {
+        if !self.items[self.at..].starts_with(&[0, SKIP]) {
+            return 0;
+        }
+        self.at += 2;
+        self.varint().map_or(0, |count| count as u32)
+    }
+
     fn next(&mut self) -> Option<(Timestamp, Item, Option<u64>)> {
         self.time = self.time.saturating_add(self.varint()?);
         let tag = self.byte()?;

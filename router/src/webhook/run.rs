@@ -25,6 +25,8 @@ use tokio::time::Instant;
 const PAGE_ROOM: usize = 512;
 /// How long a loop waits when the journal cannot be read, or its files not be written.
 const AGAIN: Duration = Duration::from_secs(1);
+/// How long it waits while its node does not know whether it leads.
+const UNSURE_MS: u64 = 50;
 
 /// All subscriptions of a node. Cheap to clone.
 #[derive(Clone)]
@@ -203,7 +205,7 @@ impl Webhooks {
         if places.len() >= HOOKS_PER_TENANT_MAX {
             return Err(HookError::TooMany);
         }
-        let newest = inner.node.upgrade().and_then(|node| node.events().map(crate::events::Events::newest));
+        let newest = inner.node.upgrade().and_then(|node| node.newest_event(tenant));
         let from = newest.ok_or(HookError::Closed)?;
         let id = (*last + 1..).find(|id| !places.contains(&place_of(*id))).ok_or(HookError::TooMany)?;
         let subscription = Subscription {
@@ -366,8 +368,7 @@ impl Webhooks {
     pub async fn rewind(&self, tenant: TenantId, id: u32, after: EventNo) -> Result<HookView, HookError> {
         let hook = self.inner.find(tenant, id)?;
         let node = self.inner.node.upgrade().ok_or(HookError::Closed)?;
-        let events = node.events().ok_or(HookError::Closed)?;
-        let (floor, newest) = (events.floor(), events.newest());
+        let (floor, newest) = node.oldest_event(tenant).zip(node.newest_event(tenant)).ok_or(HookError::Closed)?;
         let after = if after == EventNo::START { floor } else { after };
         if after < floor || after > newest {
             return Err(HookError::Place { floor, newest });
@@ -402,7 +403,8 @@ impl Webhooks {
     }
 
     fn view_of(&self, hook: &Hook) -> HookView {
-        let newest = self.inner.node.upgrade().and_then(|node| node.events().map(|events| events.newest().seq));
+        let tenant = hook.state().subscription.tenant;
+        let newest = self.inner.node.upgrade().and_then(|node| node.newest_event(tenant)).unwrap_or(EventNo::START);
         let state = hook.state();
         let (pending, in_flight) = state.plan.load();
         HookView {
@@ -416,7 +418,8 @@ impl Webhooks {
             last_gap: state.last_gap,
             is_broken: state.plan.is_broken(),
             last_failure: state.last_failure.clone(),
-            lag_entries: newest.unwrap_or_default().0.saturating_sub(state.read.seq.0),
+            // Of whoever has not read up to the last move: at least so many.
+            lag_entries: newest.seq.0.saturating_sub(state.read.seq.0).min(newest.parted().1.seq.0),
             oldest: state.plan.oldest(),
         }
     }
@@ -495,7 +498,8 @@ struct Reading {
 }
 
 async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
-    let Some(mut news) = inner.node.upgrade().and_then(|node| node.events().map(crate::events::Events::watch)) else { return };
+    let tenant = hook.state().subscription.tenant;
+    let Some(mut news) = inner.node.upgrade().and_then(|node| node.news(tenant)) else { return };
     let mut sends: JoinSet<Ended> = JoinSet::new();
     let mut reading = {
         let state = hook.state();
@@ -504,7 +508,6 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
     let mut save_at: Option<Instant> = None;
     let mut read_at = Instant::now();
     // Names first: what a stop left pending is sent as it was before.
-    let tenant = hook.state().subscription.tenant;
     while let Some(node) = inner.node.upgrade()
         && !node.learn_names(tenant, Arc::make_mut(&mut reading.names)).await
         && !inner.stopping.load(Ordering::Acquire)
@@ -517,8 +520,7 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
             break;
         }
         // News that came while an answer was being dealt with is news all the same.
-        reading.has_more |= news.has_changed().unwrap_or(true);
-        news.mark_unchanged();
+        reading.has_more |= news.take();
         if Instant::now() >= read_at && !read(&inner, &hook, &mut reading).await {
             read_at = Instant::now() + AGAIN;
         }
@@ -543,8 +545,8 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
                     ended_one(&inner, &hook, ended).await;
                 }
             }
-            changed = news.changed() => {
-                if changed.is_err() {
+            goes_on = news.changed() => {
+                if !goes_on {
                     break;
                 }
                 reading.has_more = true;
@@ -625,6 +627,10 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
     let mut state = hook.state();
     if state.subscription.pause.is_some() {
         return None;
+    }
+    // A node that stood still and goes on: another one may deliver by now.
+    if inner.node.upgrade().is_some_and(|node| node.cluster().is_some() && !node.cell().may_emit()) {
+        return Some(inner.now_ms() + UNSURE_MS);
     }
     loop {
         match state.plan.next(inner.now_ms()) {

@@ -102,7 +102,7 @@ fn whoever_is_erased_is_gone_from_the_disk_and_nobody_else_is() {
     let readable = |keys: &Keys| texts.iter().map(|text| keys.text(text).is_some()).collect::<Vec<_>>();
     assert_eq!(readable(&keys), [false, false, true, true]);
     assert_eq!(keys.text(&nobodys), None);
-    assert_eq!(*Sealer::open(&keys, &Item::FromCustomer, texts[0].clone().into()), *ERASED);
+    assert_eq!(*Sealer::open(&keys, TENANT, &Item::FromCustomer, texts[0].clone().into()), *ERASED);
     assert!(matches!(keys.erase(TENANT, Whom::Customer(CustomerId(50))), Err(EraseError::Unknown)), "it was done");
     // He writes again: in the same place of the disk, under another key.
     let again = says(&keys, 1, 50, 9);
@@ -293,7 +293,7 @@ fn keys_without_what_opens_them_stop_the_start() {
     // Others' keys open nothing, and do not make anybody look erased.
     let strangers = [9, 10, 11, 12].map(|seed| open(&FaultyDisk::new(seed), &hand).0);
     assert!(strangers.iter().all(|stranger| stranger.text(&said).is_none()));
-    let is_lost = |stranger: &&Keys| Sealer::open(*stranger, &Item::FromCustomer, said.clone().into()).is_empty();
+    let is_lost = |stranger: &&Keys| Sealer::open(*stranger, TENANT, &Item::FromCustomer, said.clone().into()).is_empty();
     // Directories are told apart by ten drawn bits: one stranger in 1,024 is not.
     assert!(strangers.iter().filter(is_lost).count() >= 2, "lost, not erased");
     disk.rename("elsewhere", "wrap.key").expect("back");

@@ -9,6 +9,7 @@ mod faults;
 mod gauges;
 mod kill;
 mod limits;
+mod moves;
 #[path = "../support/oracle.rs"]
 mod oracle;
 mod parity;

@@ -11,6 +11,8 @@ use tidegate_model::output::Output;
 use tidegate_model::record::{ContactRecord, DecisionRecord};
 use tidegate_model::{TenantId, Timestamp};
 
+const CATCHING: Guard = Guard(tidegate_matcher::guard::catch_plan);
+
 /// What is kept of a machine's outputs, beside its digests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -58,7 +60,15 @@ pub(super) struct Follower {
 
 impl Follower {
     pub(super) fn new(id: TenantId, limits: Limits, keep: Keep, guard: Option<Guard>) -> Self {
-        let tenant = Tenant::new(id, limits, guard.unwrap_or(Guard(tidegate_matcher::guard::catch_plan)));
+        Self::of(Tenant::new(id, limits, guard.unwrap_or(CATCHING)), keep)
+    }
+
+    /// The machine that a tenant's first entry creates, if it is such a one.
+    pub(super) fn created_by(first: &Entry<'_>, keep: Keep, guard: Option<Guard>) -> Option<Self> {
+        Some(Self::of(Tenant::created_by(first.tenant, &first.input, guard.unwrap_or(CATCHING))?, keep))
+    }
+
+    fn of(tenant: Tenant, keep: Keep) -> Self {
         Self { tenant, keep, decision_digests: Vec::new(), contacts: Vec::new(), decisions: Vec::new(), inputs: 0 }
     }
 
@@ -79,6 +89,10 @@ impl Follower {
             }
             see(&output);
         }
+    }
+
+    pub(super) fn machine(&self) -> &Tenant {
+        &self.tenant
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {

@@ -6,8 +6,9 @@
 //! and the log that comes of it replays like a node's.
 //!
 //! It refuses to know: clocks (time is stamped or comes from the calendar), hash order, and everything of a node but its log.
-//! A tenant is created by its first entry, `Admin::Limits`, so that its size is in the log and nowhere else.
+//! A tenant is created by its first entry, `Admin::Limits`, so that its size is in the log and nowhere else; or it comes whole from another log.
 
+mod arrival;
 mod entries;
 mod follow;
 mod parity;

@@ -12,8 +12,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use tidegate_core::Guard;
 use tidegate_model::codec::{self, CodecError};
-use tidegate_model::input::{Admin, Input};
-use tidegate_model::output::Output;
+use tidegate_model::output::{Moved, Output};
 use tidegate_model::{Seq, TenantId};
 
 /// Unreadable places that a report names one by one; the rest are counted.
@@ -147,15 +146,21 @@ impl Replay {
         }
         self.last = entry.seq;
         witness.entry(&entry);
-        let mut see = |output: &Output| witness.output(&entry, output);
+        let mut has_come = false;
+        let mut see = |output: &Output| {
+            has_come |= matches!(output, Output::Moved(Moved::Came));
+            witness.output(&entry, output);
+        };
         if let Some(machine) = self.machines.get_mut(&entry.tenant) {
             machine.handle(&entry, &mut see);
-        } else if let Input::Admin(Admin::Limits(limits)) = entry.input {
-            let mut machine = Follower::new(entry.tenant, limits, self.keep, self.guard);
+        } else if let Some(mut machine) = Follower::created_by(&entry, self.keep, self.guard) {
             machine.handle(&entry, &mut see);
             self.machines.insert(entry.tenant, machine);
         } else {
             return self.name(Unreadable::UnknownTenant { seq: entry.seq, tenant: entry.tenant });
+        }
+        if has_come && let Some(machine) = self.machines.get(&entry.tenant) {
+            super::arrival::retell(machine.machine(), &entry, witness);
         }
         self.entries += 1;
     }

@@ -34,7 +34,16 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
         Cluster::Join { name, address, key, files } => members::join(name, (address, key), files, environment, lang),
         Cluster::Remove { name, files, others } => members::remove(name, files, others, environment, lang),
         Cluster::Upgrade { others, json } => members::upgrade(others, *json, lang),
-        Cluster::Move { cell, at, json } => {
+        Cluster::Move { cell, tenant: Some(tenant), at, json } => {
+            let answer = ask(at, "PUT", &format!("/v1/cells/{cell}/tenants/{tenant}"), Vec::new(), 200)?;
+            if *json {
+                print_json(&answer)
+            } else {
+                let (whose, is_in) = (lang.say("tenant", "租户"), lang.say("is in cell", "现位于单元"));
+                say(&format!("{whose} {tenant} {is_in} {cell} ({} ms)", answer["took_ms"]))
+            }
+        }
+        Cluster::Move { cell, tenant: None, at, json } => {
             let answer = ask(at, "POST", &format!("/v1/cells/{cell}/lead"), Vec::new(), 200)?;
             if *json {
                 print_json(&answer)

@@ -20,11 +20,11 @@ use tokio::task::block_in_place;
 /// Inbox and agent of tenant 1, 2 and 3, each in the cell of its number.
 const TENANTS: [(&str, &str); 3] = [("shop", "Lin"), ("shop2", "Agent2"), ("shop3", "Agent3")];
 
-fn is_nightly() -> bool {
+pub fn is_nightly() -> bool {
     std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1")
 }
 
-fn tenant(n: u32, policy: &str) -> String {
+pub fn tenant(n: u32, policy: &str) -> String {
     format!(
         "\n[[tenant]]\nid = {n}\ncell = {n}\npolicy = \"{policy}\"\n[[tenant.inbox]]\nname = \"shop{n}\"\naccount = 1\norigins = [\"*\"]\n\
          [[tenant.agent]]\nseat = 1\nname = \"Agent{n}\"\nskills = {{ sales = 8 }}\nunits = 3\n"
@@ -32,7 +32,7 @@ fn tenant(n: u32, policy: &str) -> String {
 }
 
 /// So many cells, of which the first `inhabited` have a tenant each.
-fn stand(cells: u32, inhabited: u32) -> Stand {
+pub fn stand(cells: u32, inhabited: u32) -> Stand {
     let tenants: String = (2..=inhabited).map(|n| tenant(n, "policy.toml")).collect();
     Stand::of_cells(cells, &(tenants + "\n[webhooks]\nallow_inside = true\n"), &[])
 }
@@ -45,7 +45,7 @@ fn reigns(status: &Value) -> Vec<(Value, Value)> {
 
 /// The nodes that lead cell 1, 2 and 3, once they are three and all serve.
 #[track_caller]
-fn spread(stand: &Stand) -> [usize; 3] {
+pub fn spread(stand: &Stand) -> [usize; 3] {
     let is_spread = |status: &Value| {
         let leaders: BTreeSet<_> =
             reigns(status)[..3].iter().filter_map(|(leader, _)| leader.as_str().map(str::to_owned)).collect();
@@ -56,7 +56,7 @@ fn spread(stand: &Stand) -> [usize; 3] {
     [0, 1, 2].map(|cell| all.iter().position(|status| status["cluster"]["node"] == reigns[cell].0).expect("one of them"))
 }
 
-async fn said(stand: &Stand, at: usize, page: &WebClient, last: u32) -> Vec<String> {
+pub async fn said(stand: &Stand, at: usize, page: &WebClient, last: u32) -> Vec<String> {
     let mut again = WebClient::connect(&stand.node(at).base(), page.token(), 0).await.expect("a page");
     let items = page_items(&mut again, last).await;
     told(&items)

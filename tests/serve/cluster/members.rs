@@ -1,10 +1,15 @@
 //! Nodes come and go while people talk: `cluster join` and `remove` change the list in the configurations, a signal has it read, and the group follows.
 
 use super::stand::Stand;
+use crate::node::signal;
+use crate::run::tidegate;
 use crate::talk::{meet, page_items, soon, told};
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tidegate_channels::client::WebClient;
+use std::ffi::OsStr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tidegate_channels::client::{Begin, WebClient};
 
 fn voters(status: &Value) -> BTreeSet<&str> {
     status["cluster"]["voters"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
@@ -63,4 +68,52 @@ async fn a_node_joins_takes_a_dead_ones_place_and_loses_nothing() {
     let said: Vec<_> =
         told(&items).into_iter().filter(|(_, kind, _)| ["customer", "agent"].contains(kind)).map(|(_, _, text)| text).collect();
     assert_eq!(said, ["one", "two", "three", "four"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newcomer_waits_for_a_majority_and_neither_a_removed_node_nor_a_strangers_disk_gets_in() {
+    let mut stand = Stand::new();
+    stand.leader();
+    let mut page = stand.node(0).customer().await;
+    soon("begin", page.begin(&Begin::default())).await;
+    let (fourth, told_of) = stand.draft();
+    let join: Vec<&str> = ["join"].into_iter().chain(told_of.iter().map(String::as_str)).collect();
+    stand.cluster(&join, &[0, 1, 2, fourth], None).ends(0, &[]);
+    stand.reload(&[0, 1, 2]);
+
+    // It reaches one of three.
+    let (apart, is_healed) = ([1, 2].map(|at| stand.node(at).pid()), AtomicBool::new(false));
+    apart.iter().for_each(|pid| signal("STOP", pid));
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            // Paces: the partition.
+            std::thread::park_timeout(Duration::from_secs(7));
+            is_healed.store(true, Ordering::Release);
+            apart.iter().for_each(|pid| signal("CONT", pid));
+        });
+        stand.restart(fourth);
+        assert!(is_healed.load(Ordering::Acquire), "it began with a minority");
+    });
+    stand.node(fourth).says("waiting for a majority");
+    stand.until(fourth, "it to have a vote", |status| status["ready"] == true && voters(status).len() == 4);
+
+    stand.kill(2);
+    stand.cluster(&["remove", "node3"], &[0, 1, fourth], Some(0)).ends(0, &[]);
+    stand.reload(&[0, 1, fourth]);
+    stand.until(0, "three voters", |status| status["ready"] == true && voters(status).len() == 3);
+    // With its old list and its old log.
+    stand.restart(2);
+    stand.node(2).says("distrusted");
+    assert_eq!(stand.status(2)["ready"], false);
+    stand.kill(2);
+
+    stand.kill(1);
+    let (own, aside) = (stand.directory(1), stand.directory(1).with_extension("aside"));
+    for (from, to) in [(&own, &aside), (&stand.directory(2), &own)] {
+        std::fs::rename(from, to).expect("renamed");
+    }
+    tidegate([OsStr::new("serve"), "-c".as_ref(), own.with_extension("toml").as_ref()]).ends(1, &["the log belongs to node"]);
+    stand.until(0, "the two that are left", |status| status["ready"] == true && voters(status).len() == 3);
+    let mut again = WebClient::connect(&stand.node(fourth).base(), page.token(), 0).await.expect("a page");
+    soon("a message behind all that", again.send_text("still here")).await;
 }

@@ -78,7 +78,12 @@ impl Stand {
 
     /// `prepare` is given the configurations and the first node's port before anybody starts.
     pub fn prepared<T>(prepare: impl FnOnce(&[PathBuf], u16) -> T) -> (Self, T) {
-        let mut stand = Self::written(1, "", &[], None);
+        Self::prepared_with(1, prepare)
+    }
+
+    /// The same with so many cells.
+    pub fn prepared_with<T>(cells: u32, prepare: impl FnOnce(&[PathBuf], u16) -> T) -> (Self, T) {
+        let mut stand = Self::written(cells, "", &[], None);
         let prepared = prepare(&stand.files, stand.port);
         stand.restart_all();
         (stand, prepared)

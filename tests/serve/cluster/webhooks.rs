@@ -71,7 +71,7 @@ impl Receiver {
 }
 
 /// What a node's stream tells from its beginning up to an event.
-fn streamed(stand: &Stand, at: usize, last: &Value) -> Vec<Value> {
+pub fn streamed(stand: &Stand, at: usize, last: &Value) -> Vec<Value> {
     let address = stand.node(at).address();
     let token = std::fs::read_to_string(stand.token_file()).expect("a token");
     let mut stream = TcpStream::connect(&address).expect("it listens");

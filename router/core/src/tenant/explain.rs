@@ -44,6 +44,9 @@ pub(super) fn tell_picked<O: Onlooker>(tenant: &Tenant, change: &super::seat::Ch
 impl Tenant {
     /// As [`Self::handle`], before somebody who looks on: the same state and the same outputs.
     pub fn handle_before<O: Onlooker>(&mut self, now: Timestamp, seq: Seq, input: Input<'_>, onlooker: &mut O) {
+        if self.abode() != super::Abode::Here || matches!(input, Input::Move(_)) {
+            return self.handle_moving(now, seq, &input);
+        }
         self.now = self.now.max(now);
         self.run(Some((self.now, seq, &input)), onlooker);
     }

@@ -8,7 +8,7 @@
 //! `plan` reads an untouched state, may fail or panic, and reserves what the commit will take; `commit` cannot fail. A step's
 //! log time is its input's stamp (or its timer's deadline), never the moment at which it happens to be worked off: so fuel
 //! delays decisions and never changes them. One file a small machine: `inbound` (conversations), `identity`, `seat`, `matching` (the
-//! distributor), `timing`, `outbox`, `admin`.
+//! distributor), `timing`, `outbox`, `admin`; and `residence`, by which the whole goes from one log into another.
 
 mod admin;
 mod beside;
@@ -23,6 +23,7 @@ mod inbound;
 mod matching;
 mod order;
 mod outbox;
+mod residence;
 mod room;
 mod seat;
 mod shift;
@@ -35,6 +36,7 @@ pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRol
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
 pub use order::{ORDERS_MAX, OrderStage, OrderView};
+pub use residence::{Abode, MOVES_MAX, MOVES_SINCE, Move};
 pub use snapshot::RestoreError;
 pub use views::{ClassTable, OpenContact, OpenStage, QueueView, SeatView};
 
@@ -51,6 +53,7 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use beside::Beside;
+use residence::Residence;
 use state::{Account, Conversation, Customer, EffectRow, Engagement, Extra, HeldBack, LaneSet, NOWHERE, Owner, Seat, Step};
 use tidegate_matcher::market::{CROWD, Market, MarketLimits};
 use tidegate_matcher::primitive::prefetch_whole;
@@ -107,6 +110,7 @@ pub struct Tenant {
     ledger: Ledger,
     held_back: HeldBack,
     beside: Beside,
+    residence: Residence,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -189,6 +193,7 @@ impl Tenant {
             ledger: Ledger::default(),
             held_back: HeldBack::default(),
             beside: Beside::default(),
+            residence: Residence::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),
@@ -223,10 +228,9 @@ impl Tenant {
     }
 
     /// Handles one input: the only way in. Total: hostile input is refused, never a panic. A `now` before the newest seen is
-    /// lifted to it. O(work of the input), at most the tenant's fuel plus one step.
+    /// lifted to it. O(work of the input), at most the tenant's fuel plus one step; of a move's arrival O(state).
     pub fn handle(&mut self, now: Timestamp, seq: Seq, input: Input<'_>) {
-        self.now = self.now.max(now);
-        self.run(Some((self.now, seq, &input)), &mut ());
+        self.handle_before(now, seq, input, &mut ());
     }
 
     /// The next output; drain to `None` after every [`Self::handle`].
@@ -245,6 +249,9 @@ impl Tenant {
 
     /// When [`Input::Tick`] is wanted next; at once while work waits for fuel.
     pub fn next_deadline(&self) -> Option<Timestamp> {
+        if self.abode() != Abode::Here {
+            return None;
+        }
         if self.steps.is_empty() && self.backlog.is_empty() { self.timers.first() } else { Some(self.now) }
     }
 

@@ -6,6 +6,7 @@
 
 use super::Tenant;
 use super::beside::{Beside, Unbounded, Uncounted, Unordered, Unproved};
+use super::residence::Residence;
 use super::state::NOWHERE;
 use crate::SEM_VERSION;
 use crate::fields::{Fields, Malformed};
@@ -22,6 +23,8 @@ use tidegate_model::TenantId;
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::Policy;
 
+/// Version 7 with a residence behind the records. Only what has to do with a move is written so: the release before reads all else.
+const VERSION_MOVED: u8 = 8;
 const VERSION: u8 = 7;
 /// Version 6 counted no answers.
 const VERSION_UNCOUNTED: u8 = 6;
@@ -39,7 +42,7 @@ const VERSION_FIRST_POLICIES: u8 = 2;
 #[non_exhaustive]
 pub enum RestoreError {
     /// Another version of the format.
-    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 7")]
+    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 8")]
     Version(u8),
     /// Decided by a newer release.
     #[error(
@@ -83,10 +86,14 @@ impl Tenant {
         );
         // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
         out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
-        out.push(VERSION);
+        let has_moved = self.residence != Residence::default();
+        out.push(if has_moved { VERSION_MOVED } else { VERSION });
         let length_at = out.len();
         out.extend_from_slice(&[0; 8]);
         let mut bytes = postcard::to_extend(&records, core::mem::take(out)).unwrap_or_default();
+        if has_moved {
+            bytes = postcard::to_extend(&self.residence, bytes).unwrap_or_default();
+        }
         let length = (bytes.len() - length_at - 8) as u64;
         bytes[length_at..length_at + 8].copy_from_slice(&length.to_le_bytes());
         self.market.encode(&mut bytes);
@@ -100,7 +107,7 @@ impl Tenant {
     pub fn restore(bytes: &[u8], guard: Guard) -> Result<Self, RestoreError> {
         let unreadable = RestoreError::Unreadable;
         let (&version, rest) = bytes.split_first().ok_or(unreadable("empty"))?;
-        if !(VERSION_FIRST_POLICIES..=VERSION).contains(&version) {
+        if !(VERSION_FIRST_POLICIES..=VERSION_MOVED).contains(&version) {
             return Err(RestoreError::Version(version));
         }
         let (length, rest) = rest.split_first_chunk::<8>().ok_or(unreadable("cut short"))?;
@@ -108,14 +115,19 @@ impl Tenant {
         let (records, market) = rest.split_at_checked(length).ok_or(unreadable("cut short"))?;
         let market = Market::decode(market).map_err(|_| unreadable("market"))?;
         let read = match version {
-            VERSION => Self::read::<Policy, Beside>,
+            VERSION | VERSION_MOVED => Self::read::<Policy, Beside>,
             VERSION_UNCOUNTED => Self::read::<Policy, Uncounted>,
             VERSION_UNBOUNDED => Self::read::<Policy, Unbounded>,
             VERSION_UNORDERED => Self::read::<v2::Policy, Unordered>,
             VERSION_UNPROVED => Self::read::<v2::Policy, Unproved>,
             _ => Self::read::<v1::Policy, ()>,
         };
-        read(&mut Fields(records), market, guard)
+        let mut fields = Fields(records);
+        let mut tenant = read(&mut fields, market, guard)?;
+        if version == VERSION_MOVED {
+            tenant.residence = fields.next()?;
+        }
+        Ok(tenant)
     }
 
     /// `P` and `B` are policies and what stands beside the records, as the snapshot's version has them.

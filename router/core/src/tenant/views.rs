@@ -170,7 +170,9 @@ impl Tenant {
 
     /// Every open effect row: what a new leader emits again.
     pub fn open_effects(&self) -> Vec<(EffectId, Timestamp, Effect)> {
-        self.effects.iter().map(|(_, row)| (row.id, row.valid_until, row.effect)).collect()
+        // Those of one that was exported are the next cell's.
+        let rows = self.effects.iter().filter(|_| self.abode() == super::Abode::Here);
+        rows.map(|(_, row)| (row.id, row.valid_until, row.effect)).collect()
     }
 
     /// The seat as its desk must see it; `None` when the roster has no such seat.
@@ -263,6 +265,10 @@ impl Tenant {
     /// # Errors
     /// I1, I2, I3, a contact and an idle seat that could meet and do not, or the ledger's equation, in words.
     pub fn check(&self) -> Result<(), &'static str> {
+        if self.abode() == super::Abode::Away {
+            // Its ledger is that of the moment in which it left.
+            return Ok(());
+        }
         let mut counted = Ledger::default();
         for (slot, c) in self.conversations.iter() {
             let engaged = self.engagements.get(c.engagement);

@@ -20,6 +20,7 @@ mod invariants;
 mod lanes;
 mod limits;
 mod manual;
+mod moves;
 mod offers;
 mod order;
 mod orders;
