@@ -6,6 +6,7 @@
 
 use super::log::Log;
 use crate::failure::Failure;
+use crate::home;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -63,7 +64,10 @@ impl Missed {
 
 /// Hears a log from its beginning; one tenant's, or all of them.
 pub(super) fn listen(dir: &Path, only: Option<TenantId>, listener: &mut dyn Listener) -> Result<Missed, Failure> {
-    let keys = crate::keys::beside(dir).map_err(Failure::Input)?;
+    // A tenant that has moved here has its keys at its home.
+    let (node, _) = home::meant(dir);
+    let keys = home::all(&node).into_iter().filter_map(|cell| crate::keys::beside(&home::of(&node, cell)).transpose());
+    let keys = keys.collect::<Result<_, _>>().map_err(Failure::Input)?;
     let mut reader = Reader { only, listener, keys, bodies: BTreeMap::new(), machines: BTreeSet::new(), without_text: 0 };
     let report = journal::replay_dir_before(Log::of(dir)?, Keep::DecisionDigests, &mut reader)
         .with_context(|| format!("{} cannot be read as a log", dir.display()))
@@ -75,7 +79,8 @@ pub(super) fn listen(dir: &Path, only: Option<TenantId>, listener: &mut dyn List
 struct Reader<'a> {
     only: Option<TenantId>,
     listener: &'a mut dyn Listener,
-    keys: Option<Keys>,
+    /// Of all cells.
+    keys: Vec<Keys>,
     /// Bodies whose entry has not become a message yet: a decision may take its time.
     bodies: BTreeMap<Seq, String>,
     machines: BTreeSet<(TenantId, SeatId)>,
@@ -119,7 +124,7 @@ impl Witness for Reader<'_> {
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
             _ => return,
         };
-        let body = self.keys.as_ref().map_or_else(|| Some(body.to_vec()), |keys| keys.text(body));
+        let body = if self.keys.is_empty() { Some(body.to_vec()) } else { self.keys.iter().find_map(|keys| keys.text(body)) };
         if let Some(text) = body.and_then(|body| String::from_utf8(body).ok()) {
             self.bodies.insert(entry.seq, text);
         }

@@ -151,7 +151,8 @@ async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BT
     if has_come {
         return from.submit(tenant, &Input::Move(MoveAct::Release { number })).await.ok().map(drop);
     }
-    if !super::peers::leads(to) {
+    // A state that is not the others' would become everybody's.
+    if !super::peers::leads(to) || from.odd_one_out().is_some() || from.why_void().is_some() {
         return None;
     }
     let began = Instant::now();

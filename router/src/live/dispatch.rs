@@ -82,7 +82,11 @@ impl Dispatcher {
                 self.shared.policies.insert(tenant, *hash);
                 self.tree.seats.policy_changed(tenant);
             }
-            Output::Moved(Moved::Left) => drop(self.shared.policies.remove(&tenant)),
+            // Also for a leader whose lease has run out for a moment: it has rows.
+            Output::Moved(Moved::Left) => {
+                self.shared.policies.remove(&tenant);
+                self.tree.outboxes.yielded(|of| of == tenant);
+            }
             _ => {}
         }
     }
@@ -94,7 +98,6 @@ impl Dispatcher {
                 self.tree.outboxes.opened(tenant, OpenRow { id: *id, valid_until: *valid_until, effect: *effect });
             }
             Output::EffectClosed { id } => self.tree.outboxes.closed(tenant, *id),
-            Output::Moved(Moved::Left) => self.tree.outboxes.yielded(|of| of == tenant),
             Output::Moved(Moved::Effect { id, valid_until, effect }) => {
                 self.tree.outboxes.inherit(tenant, *id);
                 self.tree.outboxes.opened(tenant, OpenRow { id: *id, valid_until: *valid_until, effect: *effect });

@@ -113,6 +113,11 @@ async fn a_tenant_goes_there_and_back_with_its_talks_files_events_and_erasures()
     for home in ["", "cells/2", "cells/3"] {
         tidegate([OsStr::new("replay"), stand.directory(0).join(home).as_ref()]).ends(0, &[]);
     }
+    let (log, rules) =
+        (stand.directory(0).join("cells/3"), concat!("--rules=", env!("CARGO_MANIFEST_DIR"), "/examples/review/rules.toml"));
+    let reviewed = tidegate([OsStr::new("review"), log.as_ref(), rules.as_ref(), "--json".as_ref()]).ends(0, &[]);
+    let reviewed: Value = serde_json::from_str(&reviewed.out).expect("JSON");
+    assert_eq!(reviewed["messages"], json!({"customers": 1, "agents": 1, "machines": 0, "without_text": 0}), "by the home's keys");
     (1..3).for_each(|at| stand.kill(at));
     stand.empty(2);
     block_in_place(|| stand.restart_all());
