@@ -8,8 +8,8 @@ use crate::run::{Ran, tidegate};
 use crate::talk::meet;
 use serde_json::Value;
 use std::ffi::OsString;
-use std::net::{TcpListener, UdpSocket};
-use std::path::{Path, PathBuf};
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
+use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
@@ -26,6 +26,8 @@ pub struct Stand {
     token: String,
     /// Another release's program, which nodes are started with.
     program: Option<PathBuf>,
+    /// The network namespace and the address of each node, when they do not share the test's.
+    hosts: Vec<(String, Ipv4Addr)>,
     _dir: tempfile::TempDir,
 }
 
@@ -37,18 +39,6 @@ fn free_ports(count: u16) -> u16 {
     let own = u16::try_from(std::process::id() % 40).expect("below 40") * 300;
     let begin = 20_000 + own + CALLS.fetch_add(1, Ordering::Relaxed) % 60 * 5;
     (begin..60_000).step_by(usize::from(count)).find(|first| (*first..first + count).all(is_free)).expect("free ports")
-}
-
-/// A node as its file says, in the directory that it names.
-fn serve(file: &Path, port: u16, program: Option<&Path>) -> Serve {
-    let mut serve = Serve::at(&file.with_extension(""), &format!("127.0.0.1:{port}")).arg("-c").arg(file);
-    if let Some(program) = program {
-        let mut command = Command::new(program);
-        command.args(serve.command.get_args());
-        serve.command = command;
-    }
-    let preloaded = file.with_file_name(PRELOADED);
-    if preloaded.exists() { serve.env("LD_PRELOAD", preloaded).env("SLOW_WHILE", file.with_extension("slow")) } else { serve }
 }
 
 impl Stand {
@@ -89,6 +79,18 @@ impl Stand {
         (stand, prepared)
     }
 
+    /// Each node in a network namespace, at its address there.
+    pub fn on(hosts: Vec<(String, Ipv4Addr)>) -> Self {
+        let mut stand = Self { hosts, ..Self::written(1, "", &[], None) };
+        for (at, file) in stand.files.iter().enumerate() {
+            let there =
+                |text: String, (port, (_, address))| text.replace(&format!("127.0.0.1:{port}"), &format!("{address}:{port}"));
+            std::fs::write(file, (stand.port..).zip(stand.hosts.clone()).fold(stand.configuration(at), there)).expect("written");
+        }
+        stand.restart_all();
+        stand
+    }
+
     fn made(cells: u32, more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
         let mut stand = Self::written(cells, more, beside, program);
         stand.restart_all();
@@ -113,17 +115,32 @@ impl Stand {
             std::fs::write(path.join(name), text).expect("written");
         }
         let token = std::fs::read_to_string(path.join("admin.token")).expect("a token").trim().to_owned();
-        Self { nodes: Vec::new(), files, port, token, program, _dir: dir }
+        Self { nodes: Vec::new(), files, port, token, program, hosts: Vec::new(), _dir: dir }
+    }
+
+    /// A node as its file says, in the directory that it names.
+    fn serve(&self, at: usize) -> Serve {
+        let (file, host) = (&self.files[at], self.hosts.get(at));
+        let listen = format!("{}:{}", host.map_or(Ipv4Addr::LOCALHOST, |host| host.1), usize::from(self.port) + at);
+        let mut serve = Serve::at(&file.with_extension(""), &listen).arg("-c").arg(file);
+        if let Some(program) = &self.program {
+            let mut command = Command::new(program);
+            command.args(serve.command.get_args());
+            serve.command = command;
+        }
+        if let Some((namespace, _)) = host {
+            let mut command = Command::new("ip");
+            command.args(["netns", "exec", namespace]).arg(serve.command.get_program()).args(serve.command.get_args());
+            serve.command = command;
+        }
+        let preloaded = file.with_file_name(PRELOADED);
+        if preloaded.exists() { serve.env("LD_PRELOAD", preloaded).env("SLOW_WHILE", file.with_extension("slow")) } else { serve }
     }
 
     /// Starts all nodes at once: the first start of each waits for the others.
     pub fn restart_all(&mut self) {
-        let places = self.files.iter().cloned().zip(self.port..);
-        let start = |(file, port): (PathBuf, u16)| {
-            let serve = serve(&file, port, self.program.as_deref());
-            std::thread::spawn(move || serve.start())
-        };
-        let starting: Vec<_> = places.map(start).collect();
+        let start = |serve: Serve| std::thread::spawn(move || serve.start());
+        let starting: Vec<_> = (0..self.files.len()).map(|at| start(self.serve(at))).collect();
         self.nodes = starting.into_iter().map(|node| Some(node.join().expect("it starts"))).collect();
     }
 
@@ -216,7 +233,7 @@ impl Stand {
 
     /// Starts a node again, on what its disk has.
     pub fn restart(&mut self, at: usize) {
-        self.nodes[at] = Some(serve(&self.files[at], self.port + u16::try_from(at).expect("few"), self.program.as_deref()).start());
+        self.nodes[at] = Some(self.serve(at).start());
     }
 
     /// A configuration for a node that is to join, with a key of its own, which no list has yet: its place, and what `cluster join` is told.

@@ -2,9 +2,10 @@
 //!
 //! The majority serves everybody, those of the other node included; that one acknowledges nothing, and has everything once it is healed.
 
+use super::hosts::Hosts;
 use super::people::People;
-use super::relay::{Cut, Weather};
-use super::{Rig, is_nightly};
+use super::relay::Cut;
+use super::{Net, Rig, is_nightly};
 use crate::node::PATIENCE;
 use crate::talk::{meet, soon};
 use std::time::{Duration, Instant};
@@ -16,6 +17,37 @@ async fn the_majority_serves_everybody_and_the_minority_acknowledges_nothing() {
     let rig = Rig::new(1);
     rig.converged();
     let people = People::begin(&rig).await;
+    cut_in_every_way(&rig, &people).await;
+    people.end(&rig).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hosts_outlive_a_packet_filter_a_pulled_cable_a_pause_and_a_kill() {
+    let Some(hosts) = Hosts::for_this_test() else { return };
+    let mut rig = Rig::on(hosts);
+    rig.converged();
+    let people = People::begin(&rig).await;
+    cut_in_every_way(&rig, &people).await;
+
+    let (leader, Net::Hosts(hosts)) = (rig.converged(), &rig.net) else { unreachable!("it is on hosts") };
+    let mut page = rig.page(leader + 1).await;
+    soon("begin", page.begin(&Begin { with_bot: true, ..Begin::default() })).await;
+    hosts.unplug(leader);
+    let began = Instant::now();
+    soon("a message to the majority", page.send_text("meanwhile")).await;
+    println!("leader unplugged: majority serves after {} ms", began.elapsed().as_millis());
+    rig.stand.until((leader + 1) % 3, "another to lead", |status| status["cluster"]["leader"] != format!("node{}", leader + 1));
+    rig.heal();
+    rig.pause(rig.converged(), Duration::from_secs(1)).await;
+    let leader = rig.converged();
+    rig.stand.kill(leader);
+    people.all_are_served().await;
+    tokio::task::block_in_place(|| rig.stand.restart(leader));
+    rig.converged();
+    people.end(&rig).await;
+}
+
+async fn cut_in_every_way(rig: &Rig, people: &People) {
     for round in 0..if is_nightly() { 35 } else { 4 } {
         let leader = rig.converged();
         let follower = (leader + 1) % 3;
@@ -36,7 +68,7 @@ async fn the_majority_serves_everybody_and_the_minority_acknowledges_nothing() {
             soon("begin", page.begin(&with_bot)).await;
             soon("a message", page.send_text("before")).await;
         }
-        rig.relay.cut(cut);
+        rig.cut(cut);
         let began = Instant::now();
         let majority = async {
             soon("a message to the majority", here.send_text("meanwhile")).await;
@@ -52,7 +84,7 @@ async fn the_majority_serves_everybody_and_the_minority_acknowledges_nothing() {
         if let Some(at) = apart {
             rig.stand.until(at, "it to say that it is not ready", |status| status["ready"] == false);
         }
-        rig.relay.set(Weather::default());
+        rig.heal();
         let healed = Instant::now();
         rig.converged();
         let converged_ms = healed.elapsed().as_millis();
@@ -60,7 +92,6 @@ async fn the_majority_serves_everybody_and_the_minority_acknowledges_nothing() {
             "{name}: majority serves after {serves_ms} ms, Busy after {busy_ms} ms, converged {converged_ms} ms after healing"
         );
     }
-    people.end(&rig).await;
 }
 
 /// The node that an agent left could not be told where he went.
@@ -71,11 +102,11 @@ async fn an_agent_who_left_a_cut_off_node_keeps_his_contact_when_it_is_back() {
     let apart = (leader + 1) % 3;
     let (mut page, mut desk) = (rig.page(leader).await, rig.desk(0, apart).await);
     let claim = meet(&mut page, &mut desk).await.claim;
-    rig.relay.cut(Cut::Off(apart));
+    rig.cut(Cut::Off(apart));
     soon("an answer, by another node", desk.send_text(&claim, "still here")).await;
     // Paces: the cut, which outlasts the announcement of his move.
     sleep(Duration::from_secs(2)).await;
-    rig.relay.set(Weather::default());
+    rig.heal();
     rig.converged();
     for _ in 0..desk.session().lease.as_secs() + 5 {
         // Paces: a talk that outlasts a lease.

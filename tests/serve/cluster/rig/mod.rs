@@ -3,6 +3,7 @@
 //! | file | what it is |
 //! |---|---|
 //! | `relay.rs` | every datagram between two nodes: cut, lost, doubled, delayed, overtaken, throttled |
+//! | `hosts.rs` | in its place, a network namespace a node and the kernel's packet filter |
 //! | `people.rs` | customers and agents who keep their own histories |
 //! | `checker.rs` | what must hold of those histories; it uses no crate of ours |
 //! | `cuts.rs`, `grey.rs` | one fault at a time, with figures |
@@ -13,13 +14,15 @@
 mod checker;
 mod cuts;
 mod grey;
+mod hosts;
 mod people;
 mod relay;
 mod storm;
 
 use super::stand::{PRELOADED, Stand};
 use crate::node::signal;
-use relay::Relay;
+use hosts::Hosts;
+use relay::{Cut, Relay, Weather};
 use std::process::Command;
 use std::time::Duration;
 use tokio::task::block_in_place;
@@ -27,7 +30,12 @@ use tokio::task::block_in_place;
 /// Nodes, and what is between them.
 struct Rig {
     stand: Stand,
-    relay: Relay,
+    net: Net,
+}
+
+enum Net {
+    Relay(Relay),
+    Hosts(Hosts),
 }
 
 fn is_nightly() -> bool {
@@ -51,7 +59,31 @@ impl Rig {
             }
             relay
         });
-        Self { stand, relay }
+        Self { stand, net: Net::Relay(relay) }
+    }
+
+    fn on(hosts: Hosts) -> Self {
+        Self { stand: Stand::on((0..3).map(|at| (hosts::name(at), hosts::address(at))).collect()), net: Net::Hosts(hosts) }
+    }
+
+    /// The same weather everywhere; it ends every cut.
+    fn set(&self, weather: Weather) {
+        let Net::Relay(relay) = &self.net else { panic!("only a relay has weather") };
+        relay.set(weather);
+    }
+
+    fn cut(&self, cut: Cut) {
+        match &self.net {
+            Net::Relay(relay) => relay.cut(cut),
+            Net::Hosts(hosts) => hosts.cut(cut),
+        }
+    }
+
+    fn heal(&self) {
+        match &self.net {
+            Net::Relay(relay) => relay.set(Weather::default()),
+            Net::Hosts(hosts) => hosts.heal(),
+        }
     }
 
     /// Who leads, once all nodes serve and each has decided what he had.

@@ -41,12 +41,12 @@ async fn nothing_is_lost_doubled_or_left_alone_in_a_storm() {
         let cuts = [Cut::Off(at), Cut::Mute(at), Cut::Deaf(at), Cut::Bridge(at, (at + 1) % 3)].map(Fault::Cut);
         let fault = [cuts, [Fault::Kill, Fault::Pause, Fault::SlowDisk, Fault::Damage]].concat()[random.below(8) as usize];
         println!("seed {seed}, round {round}: {fault:?} at node {at} for {span:?}, {weather:?}");
-        rig.relay.set(weather);
+        rig.set(weather);
         // Paces: the fault.
         let lasts = sleep(span);
         match fault {
             Fault::Cut(cut) => {
-                rig.relay.cut(cut);
+                rig.cut(cut);
                 lasts.await;
             }
             Fault::Pause => rig.pause(at, span).await,
@@ -64,12 +64,12 @@ async fn nothing_is_lost_doubled_or_left_alone_in_a_storm() {
                 flip_a_bit(&rig, at, &mut random);
                 block_in_place(|| rig.stand.restart(at));
                 // Two of three that have forgotten are more than is promised.
-                rig.relay.set(Weather::default());
+                rig.heal();
                 rig.converged();
             }
         }
     }
-    rig.relay.set(Weather::default());
+    rig.heal();
     rig.converged();
     people.all_are_served().await;
     people.end(&rig).await;
