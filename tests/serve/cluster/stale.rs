@@ -50,6 +50,21 @@ impl Outside {
     }
 }
 
+/// Returns when every thread stands still, and whether that was later than the signal: one thread takes it, and stops the others when it has
+/// a processor. An answer that came before would have the next message begun by right.
+async fn stop(pid: &str) -> bool {
+    let runs = || {
+        let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("a process").flatten();
+        threads.filter_map(|thread| std::fs::read_to_string(thread.path().join("stat")).ok()).any(|stat| !stat.contains(") T "))
+    };
+    signal("STOP", pid);
+    let is_late = runs();
+    while runs() {
+        tokio::task::yield_now().await;
+    }
+    is_late
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_stood_still_lets_nothing_out_that_it_had_in_hand() {
     let platform = Platform::start(&[]);
@@ -70,6 +85,7 @@ async fn a_leader_that_stood_still_lets_nothing_out_that_it_had_in_hand() {
     outside.has("hello").await;
 
     let (rounds, mut judged) = (std::env::var("TIDEGATE_ROUNDS").map_or(2, |rounds| rounds.parse().expect("a number")), 0);
+    let mut late = 0;
     while judged < rounds {
         let (other, round) = ((leader + 1) % 3, outside.came.borrow().len());
         desk.move_to(&stand.node(other).base());
@@ -85,7 +101,7 @@ async fn a_leader_that_stood_still_lets_nothing_out_that_it_had_in_hand() {
         outside.has(&first_in).await;
         outside.has(&first_out).await;
         let has_led = block_in_place(|| stand.leader()) == leader;
-        signal("STOP", &stand.node(leader).pid());
+        late += u32::from(stop(&stand.node(leader).pid()).await);
         outside.holds.send_replace(false);
         // Paces: the fault.
         sleep(STOPPED).await;
@@ -103,5 +119,7 @@ async fn a_leader_that_stood_still_lets_nothing_out_that_it_had_in_hand() {
     }
     let shown = platform.phone("wang").await;
     assert_eq!(shown.iter().collect::<std::collections::BTreeSet<_>>().len(), shown.len(), "{shown:?}");
-    println!("{judged} leaders were stopped for {STOPPED:?}: nothing left them afterwards");
+    println!(
+        "{judged} leaders were stopped for {STOPPED:?}: nothing left them afterwards; {late} ran on for a moment after the signal"
+    );
 }
