@@ -10,16 +10,20 @@ use futures_util::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 use tidegate_benches::{load, process_cpu_ns, variable};
 use tidegate_channels::client::{Ack, Begin, ClientError, DeskClient, DeskEvent, NewVisitor, WebClient, open_session};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
+use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async_with_config};
 
 const CUSTOMERS: u64 = 40;
 const AGENTS: u64 = 20;
 /// Contacts of one customer.
 const VISITS: u64 = 5;
+/// From one contact to the next, for every server alike: CPU a contact falls as more come together, and a node's desks take no more than 1,000 a
+/// second.
+const APART: Duration = Duration::from_micros(1_250);
 
 /// A new customer's page.
 async fn our_page(base: &str) -> WebClient {
@@ -69,7 +73,7 @@ struct Thin(WebSocketStream<MaybeTlsStream<TcpStream>>);
 
 impl Thin {
     async fn connect(address: &str) -> Self {
-        Self(connect_async(format!("ws://{address}/")).await.expect("connected").0)
+        Self(connect_async_with_config(format!("ws://{address}/"), None, true).await.expect("connected").0)
     }
 
     async fn send(&mut self, frame: Value) {
@@ -151,9 +155,10 @@ async fn main() {
     }
     let (before, wall) = (cpu(), std::time::Instant::now());
     let mut customers = Vec::new();
-    for mut lane in lanes {
+    for (at, mut lane) in (0..).zip(lanes) {
         customers.push(tokio::spawn(async move {
             for contact in 0..rounds {
+                tokio::time::sleep_until((wall + APART * (contact * CUSTOMERS + at) as u32).into()).await;
                 lane[(contact / visits) as usize].contact().await;
             }
         }));

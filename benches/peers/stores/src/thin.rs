@@ -1,14 +1,16 @@
 //! A thin WebSocket server over Redis or PostgreSQL: what people build when they build it themselves.
 //!
 //! Customers say `begin`, agents `ready`, `accept` and `end`; the store decides in one script or function an act, and every answer
-//! waits for it, so an answer is as durable as the store is set to be. State of its own: who is connected.
+//! waits for it, so an answer is as durable as the store is set to be. State of its own: who is connected. Without a store
+//! (`NO_STORE`) it is the limit: what the frames of this story cost by themselves.
 
 use axum::Router;
 use axum::extract::State;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::routing::get;
+use axum::serve::ListenerExt as _;
 use serde_json::{Value, json};
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
@@ -60,6 +62,8 @@ $$;";
 
 #[derive(Clone)]
 enum Behind {
+    /// Who waits: contacts, agents.
+    Nothing(Arc<Mutex<[VecDeque<i32>; 2]>>),
     Redis(redis::aio::MultiplexedConnection, Arc<[redis::Script; 3]>),
     Postgres(Arc<tokio_postgres::Client>, Arc<[tokio_postgres::Statement; 3]>),
 }
@@ -67,6 +71,14 @@ enum Behind {
 impl Behind {
     async fn ask(&self, which: usize, a: i32, b: i32) -> Option<i32> {
         let answer = match self {
+            Self::Nothing(_) if which == 2 => 0,
+            Self::Nothing(lines) => {
+                let mut lines = lines.lock().unwrap_or_else(PoisonError::into_inner);
+                lines[1 - which].pop_front().unwrap_or_else(|| {
+                    lines[which].push_back(a);
+                    -1
+                })
+            }
             Self::Redis(connection, scripts) => {
                 let mut connection = connection.clone();
                 scripts[which].arg(a).arg(b).invoke_async::<i32>(&mut connection).await.expect("Redis answers")
@@ -151,6 +163,9 @@ impl Server {
 }
 
 async fn behind() -> Behind {
+    if std::env::var_os("NO_STORE").is_some() {
+        return Behind::Nothing(Arc::default());
+    }
     if let Ok(socket) = std::env::var("REDIS_SOCKET") {
         let client = redis::Client::open(format!("unix://{socket}")).expect("an address");
         let mut connection = client.get_multiplexed_async_connection().await.expect("Redis is there");
@@ -173,8 +188,11 @@ async fn behind() -> Behind {
 #[tokio::main]
 async fn main() {
     let server = Server { behind: behind().await, customers: Wires::default(), agents: Wires::default() };
-    let upgrade = |State(server): State<Server>, upgrade: WebSocketUpgrade| async { upgrade.on_upgrade(|socket| server.serve(socket)) };
+    let upgrade =
+        |State(server): State<Server>, upgrade: WebSocketUpgrade| async { upgrade.on_upgrade(|socket| server.serve(socket)) };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     println!("{}", listener.local_addr().expect("an address"));
+    // Else an agent's second frame waits 40 ms for the acknowledgement of his first.
+    let listener = listener.tap_io(|stream| stream.set_nodelay(true).expect("TCP"));
     axum::serve(listener, Router::new().route("/", get(upgrade)).with_state(server)).await.expect("it serves");
 }
