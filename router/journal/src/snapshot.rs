@@ -220,6 +220,7 @@ impl<D: Disk> SnapshotStore<D> {
             bytes: 0,
             crc32c: 0,
             renamed: false,
+            syncs_as_it_goes: false,
         })
     }
 
@@ -376,9 +377,17 @@ pub struct SnapshotWriter<D: Disk> {
     bytes: u64,
     crc32c: u32,
     renamed: bool,
+    syncs_as_it_goes: bool,
 }
 
 impl<D: Disk> SnapshotWriter<D> {
+    /// Syncs each mebibyte as it is written. The whole takes longer, and no sync of a log on the same disk waits behind all of it.
+    #[must_use]
+    pub fn beside_a_log(mut self) -> Self {
+        self.syncs_as_it_goes = true;
+        self
+    }
+
     /// Adds bytes of the state.
     ///
     /// # Errors
@@ -431,6 +440,9 @@ impl<D: Disk> SnapshotWriter<D> {
         self.block.clear();
         if self.ready.len() >= WRITE_AHEAD_BYTES {
             self.flush()?;
+            if self.syncs_as_it_goes {
+                self.file.sync_data().named(DiskOp::Sync, &self.id.temporary())?;
+            }
         }
         Ok(())
     }

@@ -151,6 +151,7 @@ impl<D: Disk> Vault for DiskVault<D> {
         let last = order.last();
         let mut kept = Kept::default();
         if self.newest()? < Some(last.seq.0) {
+            let is_serving = matches!(order, Order::RollTo { .. });
             let bytes = match order {
                 Order::Keep { bytes, .. } => bytes,
                 Order::RollTo { digests, .. } => {
@@ -165,7 +166,7 @@ impl<D: Disk> Vault for DiskVault<D> {
                     bytes
                 }
             };
-            self.write(last, &bytes, go_on)?;
+            self.write(last, &bytes, is_serving, go_on)?;
         }
         let floor = self.store.purge_floor()?;
         kept.floor = (floor > Position::START).then_some(floor.to_bits());
@@ -245,9 +246,10 @@ impl<D: Disk> DiskVault<D> {
         Ok((bytes, passed_over))
     }
 
-    fn write(&self, last: Last, bytes: &[u8], go_on: &mut dyn FnMut() -> bool) -> Result<(), KeepError> {
+    fn write(&self, last: Last, bytes: &[u8], is_serving: bool, go_on: &mut dyn FnMut() -> bool) -> Result<(), KeepError> {
         let id = SnapshotId { name: NAME.to_owned(), sequence: last.seq.0 };
-        let mut writer = self.store.begin(id, Position::from_bits(last.resume))?;
+        let writer = self.store.begin(id, Position::from_bits(last.resume))?;
+        let mut writer = if is_serving { writer.beside_a_log() } else { writer };
         for piece in bytes.chunks(PIECE) {
             if !go_on() {
                 return Err(KeepError::Stopped);

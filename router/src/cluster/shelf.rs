@@ -5,22 +5,47 @@
 
 use crate::cell::{SNAPSHOT_HEAD_BYTES, SNAPSHOT_NAME, snapshot_place};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tidegate_journal::{Disk, Position, SnapshotError, SnapshotId, SnapshotStore, SnapshotWriter};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use tidegate_journal::{Disk, Position, SnapshotError, SnapshotId, SnapshotReader, SnapshotStore, SnapshotWriter};
 use tidegate_replica::{Index, Snapshot, SnapshotSink, Snapshots};
 
 /// See the module head.
 pub(super) struct Shelf<D: Disk> {
     store: SnapshotStore<D>,
-    inner: Mutex<Inner>,
+    inner: Mutex<Inner<D>>,
 }
 
-#[derive(Default)]
-struct Inner {
+/// Snapshots that are kept open for peers, those that gave up included.
+const LOANS_MAX: usize = 4;
+
+struct Inner<D: Disk> {
     /// The newest one that was read to its end, and what it is.
     sound: Option<(SnapshotId, Snapshot)>,
-    /// The one that a peer is being sent.
-    lent: Option<(Snapshot, Arc<Vec<u8>>)>,
+    /// Those that peers are being sent, the one that was read longest ago first.
+    loans: Vec<Loan<D>>,
+}
+
+/// A snapshot on its way out.
+struct Loan<D: Disk> {
+    of: Snapshot,
+    reader: SnapshotReader<D>,
+    /// Where its peer stands, and what was read beyond.
+    offset: u64,
+    ahead: Vec<u8>,
+}
+
+impl<D: Disk> Loan<D> {
+    /// The next bytes; fewer only at the end.
+    fn take(&mut self, bytes: usize) -> Result<Vec<u8>, SnapshotError> {
+        while self.ahead.len() < bytes
+            && let Some(block) = self.reader.next_block()?
+        {
+            self.ahead.extend_from_slice(block);
+        }
+        let rest = self.ahead.split_off(bytes.min(self.ahead.len()));
+        self.offset += self.ahead.len() as u64;
+        Ok(std::mem::replace(&mut self.ahead, rest))
+    }
 }
 
 fn failed(error: &SnapshotError) -> io::Error {
@@ -29,10 +54,10 @@ fn failed(error: &SnapshotError) -> io::Error {
 
 impl<D: Disk> Shelf<D> {
     pub fn new(disk: D) -> Self {
-        Self { store: SnapshotStore::new(disk), inner: Mutex::default() }
+        Self { store: SnapshotStore::new(disk), inner: Mutex::new(Inner { sound: None, loans: Vec::new() }) }
     }
 
-    fn inner(&self) -> MutexGuard<'_, Inner> {
+    fn inner(&self) -> MutexGuard<'_, Inner<D>> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -40,6 +65,21 @@ impl<D: Disk> Shelf<D> {
     fn ours(&self) -> io::Result<Vec<SnapshotId>> {
         let all = self.store.list().map_err(|error| failed(&error))?;
         Ok(all.into_iter().filter(|id| id.name == SNAPSHOT_NAME).collect())
+    }
+
+    /// Opens a snapshot for a peer that has its bytes up to `offset`.
+    fn lend(&self, of: &Snapshot, offset: u64) -> io::Result<Loan<D>> {
+        let open = |id: &SnapshotId| self.store.read(id).ok().filter(|reader| reader.info().position.to_bits() == of.index.0);
+        let reader = self.ours()?.iter().find_map(open).ok_or(io::ErrorKind::NotFound)?;
+        let mut loan = Loan { of: *of, reader, offset: 0, ahead: Vec::new() };
+        while !loan.take((offset - loan.offset).min(1 << 20) as usize).map_err(|error| self.spoilt(&error))?.is_empty() {}
+        Ok(loan)
+    }
+
+    /// What was sound cannot be read: [`Snapshots::newest`] is to look again.
+    fn spoilt(&self, error: &SnapshotError) -> io::Error {
+        self.inner().sound = None;
+        failed(error)
     }
 
     /// Reads a snapshot to its end; nothing when it does not check.
@@ -78,24 +118,18 @@ impl<D: Disk> Snapshots for Shelf<D> {
     }
 
     fn read(&self, snapshot: &Snapshot, offset: u64, bytes: usize) -> io::Result<Vec<u8>> {
-        let lent = self.inner().lent.as_ref().filter(|(lent, _)| lent == snapshot).map(|(_, bytes)| Arc::clone(bytes));
-        let whole = match lent {
-            Some(whole) => whole,
-            None => {
-                let of = |id: &SnapshotId| self.store.load(id).ok().filter(|(info, _)| info.position.to_bits() == snapshot.index.0);
-                let found = self.ours()?.iter().find_map(of).filter(|(info, _)| info.bytes == snapshot.bytes);
-                let (_, whole) = found.ok_or(io::ErrorKind::NotFound)?;
-                let whole = Arc::new(whole);
-                self.inner().lent = Some((*snapshot, Arc::clone(&whole)));
-                whole
-            }
+        let begun = {
+            let loans = &mut self.inner().loans;
+            loans.iter().position(|loan| (&loan.of, loan.offset) == (snapshot, offset)).map(|at| loans.remove(at))
         };
-        let from = usize::try_from(offset).unwrap_or(usize::MAX).min(whole.len());
-        let to = from.saturating_add(bytes).min(whole.len());
-        if to == whole.len() {
-            self.inner().lent = None;
+        let mut loan = begun.map_or_else(|| self.lend(snapshot, offset), Ok)?;
+        let piece = loan.take(bytes).map_err(|error| self.spoilt(&error))?;
+        if loan.offset < snapshot.bytes {
+            let loans = &mut self.inner().loans;
+            loans.drain(..loans.len().saturating_sub(LOANS_MAX - 1));
+            loans.push(loan);
         }
-        Ok(whole[from..to].to_vec())
+        Ok(piece)
     }
 
     fn receive(&self, snapshot: &Snapshot) -> io::Result<Box<dyn SnapshotSink>> {
@@ -127,7 +161,7 @@ impl<D: Disk> Incoming<D> {
                 self.store.remove(&old).map_err(|error| failed(&error))?;
             }
         }
-        let mut writer = self.store.begin(id, Position::from_bits(self.index.0)).map_err(|error| failed(&error))?;
+        let mut writer = self.store.begin(id, Position::from_bits(self.index.0)).map_err(|error| failed(&error))?.beside_a_log();
         writer.write(&self.head).map_err(|error| failed(&error))?;
         self.head = Vec::new();
         self.writer = Some(writer);
@@ -152,5 +186,29 @@ impl<D: Disk> SnapshotSink for Incoming<D> {
         }
         let writer = self.writer.take().ok_or(io::ErrorKind::UnexpectedEof)?;
         writer.finish().map(drop).map_err(|error| failed(&error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{LOANS_MAX, Position, SNAPSHOT_NAME, Shelf, SnapshotId, Snapshots};
+    use tidegate_journal::FaultyDisk;
+    use tidegate_journal::rng::SplitMix64;
+
+    #[test]
+    fn more_peers_than_loans_are_each_sent_all_bytes_in_pieces_of_their_own() {
+        let (shelf, mut random) = (Shelf::new(FaultyDisk::new(1)), SplitMix64::new(1));
+        let state: Vec<u8> = (0..2_500_001).map(|_| random.next_u64() as u8).collect();
+        shelf.store.write(SnapshotId { name: SNAPSHOT_NAME.to_owned(), sequence: 1 }, Position::from_bits(7), [&state]).unwrap();
+        let snapshot = shelf.newest().unwrap().unwrap();
+        let mut peers = vec![Vec::new(); LOANS_MAX + 2];
+        while peers.iter().any(|peer| peer.len() < state.len()) {
+            let at = random.below(peers.len() as u64) as usize;
+            let (offset, bytes) = (peers[at].len(), 100_003 * (at + 1));
+            let piece = shelf.read(&snapshot, offset as u64, bytes).unwrap();
+            assert!(piece == state[offset..state.len().min(offset + bytes)], "peer {at} from {offset}");
+            assert!(shelf.inner().loans.len() <= LOANS_MAX);
+            peers[at].extend(piece);
+        }
     }
 }
