@@ -105,7 +105,8 @@ impl<D: Disk> Snapshots for Shelf<D> {
                 return Ok(Some(*sound));
             }
             if let Some(sound) = self.check(&id)? {
-                self.inner().sound = Some((id, sound));
+                // A loan that its peer gave up would keep a removed file's room. Those that go on open theirs again.
+                *self.inner() = Inner { sound: Some((id, sound)), loans: Vec::new() };
                 return Ok(Some(sound));
             }
         }
@@ -120,7 +121,7 @@ impl<D: Disk> Snapshots for Shelf<D> {
     fn read(&self, snapshot: &Snapshot, offset: u64, bytes: usize) -> io::Result<Vec<u8>> {
         let begun = {
             let loans = &mut self.inner().loans;
-            loans.iter().position(|loan| (&loan.of, loan.offset) == (snapshot, offset)).map(|at| loans.remove(at))
+            loans.iter().rposition(|loan| (&loan.of, loan.offset) == (snapshot, offset)).map(|at| loans.remove(at))
         };
         let mut loan = begun.map_or_else(|| self.lend(snapshot, offset), Ok)?;
         let piece = loan.take(bytes).map_err(|error| self.spoilt(&error))?;
@@ -210,5 +211,9 @@ mod tests {
             assert!(shelf.inner().loans.len() <= LOANS_MAX);
             peers[at].extend(piece);
         }
+        shelf.read(&snapshot, 0, 10).unwrap();
+        shelf.store.write(SnapshotId { name: SNAPSHOT_NAME.to_owned(), sequence: 2 }, Position::from_bits(8), [b"new"]).unwrap();
+        assert!(shelf.newest().unwrap() != Some(snapshot) && shelf.inner().loans.is_empty(), "nothing is held open for ever");
+        assert_eq!(shelf.read(&snapshot, 10, 10).unwrap(), state[10..20]);
     }
 }
