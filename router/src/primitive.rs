@@ -7,7 +7,7 @@
 //!
 //! It also holds the planted bugs by which the models prove that they can fail. It refuses to know what is built on it.
 
-pub use std::sync::{Arc, OnceLock, PoisonError};
+pub use std::sync::{Arc, OnceLock, PoisonError, Weak};
 
 #[cfg(shuttle)]
 pub use self::model::Instant;

@@ -359,6 +359,19 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Open it with a WebSocket client.", "请用 WebSocket 客户端连接。"],
     ),
     row(
+        "not-movable",
+        409,
+        ["The tenant cannot move now", "该租户当前无法迁移"],
+        [
+            "A node of an older release could not read the move, the tenant has moved as often as one can, or it was sent elsewhere at the same moment.",
+            "旧版本节点无法读取迁移记录，或该租户的迁移次数已达上限，或它同时被迁往别处。",
+        ],
+        [
+            "The detail says which. See `tidegate cluster status`, then ask again.",
+            "详情说明具体原因。请查看 `tidegate cluster status` 后重试。",
+        ],
+    ),
+    row(
         "not-open",
         409,
         ["Nothing is open in this conversation", "该会话没有进行中的联络"],
@@ -422,19 +435,6 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Another activation is under way", "另一次激活正在进行"],
         ["Activations of one tenant are done one at a time.", "同一租户的策略激活逐个进行。"],
         ["Read the active policy again, then repeat with If-Match.", "重新读取当前策略，再以 If-Match 重试。"],
-    ),
-    row(
-        "not-movable",
-        409,
-        ["The tenant cannot move now", "该租户当前无法迁移"],
-        [
-            "A node of an older release could not read the move, the tenant has moved as often as one can, or it was sent elsewhere at the same moment.",
-            "旧版本节点无法读取迁移记录，或该租户的迁移次数已达上限，或它同时被迁往别处。",
-        ],
-        [
-            "The detail says which. See `tidegate cluster status`, then ask again.",
-            "详情说明具体原因。请查看 `tidegate cluster status` 后重试。",
-        ],
     ),
     row(
         "queue-in-use",

@@ -269,7 +269,11 @@ mod tests {
 
         assert!(open(&[&[1], &[], &[4]]).is_ok(), "more cells, and a tenant that is left out for now");
         let moved = open(&[&[1, 2], &[]]).err().expect("refused").to_string();
-        assert_eq!(moved, "tenant 2 lives in cell 2, as this node knows, and is configured for cell 1: write `cell = 2`");
+        assert_eq!(
+            moved,
+            "tenant 2 lives in cell 2, as this node knows, and is configured for cell 1: write `cell = 2`; \
+             `tidegate cluster move` has another cell decide for it"
+        );
         assert!(matches!(open(&[&[1]]), Err(PlacementError::Fewer { had: 2, wanted: 1 })));
         std::fs::write(dir.path().join("placement"), [7; 64]).expect("damaged");
         assert!(matches!(open(&[&[1], &[2]]), Err(PlacementError::Disk(_))));

@@ -6,9 +6,8 @@
 use super::Transcripts;
 use super::thread::{Found, Thread};
 use crate::primitive::atomic::{AtomicBool, Ordering};
-use crate::primitive::{Arc, PoisonError, RwLock};
+use crate::primitive::{Arc, PoisonError, RwLock, Weak};
 use std::collections::HashMap;
-use std::sync::Weak;
 use tidegate_model::{ConversationId, TenantId};
 
 /// The other cells in which tenants have been.
