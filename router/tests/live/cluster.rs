@@ -223,8 +223,8 @@ async fn messages_to_a_provider_leave_from_whoever_leads_and_none_is_forgotten()
     }
 }
 
-/// A provider that answers one node only once it is let.
-struct Gated(Way, Arc<Semaphore>);
+/// A provider that answers one node only once it is let, and counts how often that node has called.
+struct Gated(Way, Arc<Semaphore>, Arc<AtomicU64>);
 
 impl PushChannel for Gated {
     fn promise(&self) -> Promise {
@@ -232,6 +232,7 @@ impl PushChannel for Gated {
     }
     fn deliver(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
         let (way, gate) = (Way(Arc::clone(&self.0.0), self.0.1), Arc::clone(&self.1));
+        self.2.fetch_add(1, Ordering::SeqCst);
         Box::pin(async move {
             let _open = gate.acquire().await;
             way.deliver(delivery).await
@@ -245,8 +246,9 @@ impl PushChannel for Gated {
 async fn a_message_that_waits_as_the_leader_changes_is_sent_once() {
     let (hub, provider) = (Arc::<Hub>::default(), Arc::<Provider>::default());
     let gates = [0, 1, 2].map(|_| Arc::new(Semaphore::new(0)));
+    let calls = [0, 1, 2].map(|_| Arc::<AtomicU64>::default());
     let joining = [0, 1, 2].map(|at| {
-        let way = Arc::new(Gated(Way(Arc::clone(&provider), at), Arc::clone(&gates[at])));
+        let way = Arc::new(Gated(Way(Arc::clone(&provider), at), Arc::clone(&gates[at]), Arc::clone(&calls[at])));
         let change = move |config: &mut NodeConfig| config.push.push((OutboxKey { tenant: TENANT, account: PUSHED }, way));
         join(&hub, NODES[at], FaultyDisk::new(20 + at as u64), change)
     });
@@ -272,6 +274,8 @@ async fn a_message_that_waits_as_the_leader_changes_is_sent_once() {
     says("on its way").await;
     says("waits").await;
     let waits = open().await[1].0;
+    // Acknowledged is not yet on its way: a node that has lost the lead by the time it has read the body sends nothing.
+    until("the first one to be at the provider", async || calls[0].load(Ordering::SeqCst) == 1).await;
     lead(1).await;
     gates[0].add_permits(1);
     hub.until("what the former leader sent to be known", async || open().await.len() == 1).await;
