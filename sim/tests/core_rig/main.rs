@@ -93,6 +93,16 @@ fn nothing_breaks_whatever_fails() {
     }
 }
 
+/// A version is raised: a guest is invited before any decision has told of it; a thread's idle end is due in the same entry.
+#[test]
+fn seeds_that_were_once_misjudged_hold() {
+    for seed in [149_350, 177_983] {
+        if let Some(failure) = Failure::of(seed, None, None) {
+            panic!("{failure}");
+        }
+    }
+}
+
 #[test]
 fn the_same_seed_is_the_same_run() {
     for seed in 1..=nightly(25, 500) {

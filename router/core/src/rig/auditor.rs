@@ -6,7 +6,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
-use tidegate_model::output::{Item, Life, Output, SeatNotice};
+use tidegate_model::output::{Item, Life, Output, Parked, SeatNotice};
 use tidegate_model::record::Face;
 use tidegate_model::{AccountId, ContactId, ConversationId, SeatId, Timestamp};
 
@@ -44,7 +44,7 @@ pub struct Auditor {
     guests: BTreeSet<u64>,
     /// Units of claims that were parked for the contact whose decision is told next.
     making_room: u32,
-    /// By which version the last decision was made.
+    /// The version of the deciding code, as the last decision or [`Self::raised`] said it.
     version: u32,
     left: u64,
     decisions: u64,
@@ -64,6 +64,11 @@ impl Auditor {
     /// Decisions heard.
     pub fn decisions(&self) -> u64 {
         self.decisions
+    }
+
+    /// The tenant is told to decide by this version. No output says so before the next decision, and a guest may come sooner.
+    pub fn raised(&mut self, version: u32) {
+        self.version = self.version.max(version);
     }
 
     fn contact(&mut self, id: ContactId) -> Result<&mut Contact, String> {
@@ -182,11 +187,12 @@ impl Auditor {
                 known.owner = Owner::Served(claim.0, seat);
             }
             SeatNotice::Released { claim } => self.release(claim.0)?,
-            SeatNotice::Parked { claim, .. } => {
+            SeatNotice::Parked { claim, why } => {
                 let units = self.claims.get(&claim.0).ok_or("nobody's claim is parked")?.1;
                 if self.parked.insert(claim.0) {
                     *self.used.entry(seat).or_default() -= units;
-                    self.making_room += units;
+                    // A customer who falls silent does so for nobody, and on any seat.
+                    self.making_room += if why == Parked::Interrupted { units } else { 0 };
                 }
             }
             SeatNotice::Resumed { claim } => {

@@ -3,8 +3,9 @@
 //! Plain maps and no cleverness, and no line of the deciding code: where the machine and this book differ, one of them is wrong.
 
 use std::collections::BTreeMap;
-use tidegate_model::output::{Item, Output, Presence, SeatNotice};
-use tidegate_model::{ContactId, ConversationId, SeatId};
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::output::{Item, Outcome, Output, Presence, SeatNotice};
+use tidegate_model::{ContactId, ConversationId, SeatId, Seq};
 
 /// How far an engagement is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,9 +32,19 @@ pub struct Book {
     pub open: BTreeMap<ConversationId, ContactId>,
     /// Newest number of each thread, resident or not.
     pub heads: BTreeMap<ConversationId, u32>,
+    /// The version of the deciding code. A new one holds from its answer on: what was due before that is decided by the old one.
+    pub version: u32,
+    /// Versions that were ordered and are not answered yet.
+    ordered: BTreeMap<Seq, u32>,
 }
 
 impl Book {
+    pub fn input(&mut self, seq: Seq, input: &Input<'_>) {
+        if let Input::Admin(Admin::Version(version)) = input {
+            self.ordered.insert(seq, *version);
+        }
+    }
+
     pub fn presence(&self, seat: SeatId) -> Presence {
         self.presence.get(&seat).copied().unwrap_or_default()
     }
@@ -54,6 +65,11 @@ impl Book {
                 }
             }
             Output::Seat { seat, notice } => self.notice(*seat, *notice),
+            Output::Reply { seq, outcome } => {
+                if let (Some(version), Outcome::Done { .. }) = (self.ordered.remove(seq), outcome) {
+                    self.version = version;
+                }
+            }
             _ => {}
         }
     }

@@ -143,6 +143,7 @@ impl Judge {
         floor.invariants.iter_mut().for_each(|invariant| invariant.entry(&moment));
         floor.idle.entry(&moment);
         floor.answers.input(&entry.input);
+        floor.book.input(entry.seq, &entry.input);
         if let Input::Admin(Admin::Policy { hash, .. }) = &entry.input {
             let begins = self.straight.tenants.get(&floor.id);
             let knows = begins.is_some_and(|t| t.ledger().offered == 0) && has_one_step(hash) && floor.is_fed;

@@ -9,7 +9,8 @@ use tidegate_core::rig::order::Order;
 use tidegate_model::output::Output;
 
 impl Invariant for Auditor {
-    fn hear(&mut self, output: &Output, _: &Book) -> Result<(), String> {
+    fn hear(&mut self, output: &Output, book: &Book) -> Result<(), String> {
+        self.raised(book.version);
         self.hear(output)
     }
 

@@ -2,12 +2,10 @@
 //!
 //! Source: DESIGN §13 and docs/SEMANTICS.md. A thread that has left memory and comes back goes on with its numbers: the ingress knows them.
 
+use super::Invariant;
 use super::book::{Book, Stage};
-use super::{Invariant, Moment};
 use std::collections::BTreeSet;
-use tidegate_core::SEM_VERSION;
 use tidegate_model::ConversationId;
-use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Item, Life, Output, SeatNotice};
 
 /// Since this version a thread is numbered rightly when its customer writes in the moment in which his silence ends his contact
@@ -16,21 +14,14 @@ const NUMBERED_SINCE: u32 = 2;
 
 #[derive(Debug, Default)]
 pub struct Threads {
-    version: u32,
     /// Those that left memory before that version: an ingress may not know their last number.
     left_early: BTreeSet<ConversationId>,
 }
 
 impl Invariant for Threads {
-    fn entry(&mut self, moment: &Moment<'_>) {
-        if let Input::Admin(Admin::Version(version @ ..=SEM_VERSION)) = moment.entry.input {
-            self.version = self.version.max(version);
-        }
-    }
-
     fn hear(&mut self, output: &Output, book: &Book) -> Result<(), String> {
         match output {
-            Output::Conversation { conversation, life: Life::Closed, .. } if self.version < NUMBERED_SINCE => {
+            Output::Conversation { conversation, life: Life::Closed, .. } if book.version < NUMBERED_SINCE => {
                 self.left_early.insert(*conversation);
                 Ok(())
             }
@@ -38,7 +29,7 @@ impl Invariant for Threads {
                 let head = book.heads.get(conversation).copied().unwrap_or_default();
                 let begins = matches!(item, Item::Began { .. });
                 let was_early = begins && self.left_early.remove(conversation);
-                let is_known_fault = (self.version < NUMBERED_SINCE || was_early) && *n <= head && begins;
+                let is_known_fault = (book.version < NUMBERED_SINCE || was_early) && *n <= head && begins;
                 if *n != head + 1 && !is_known_fault {
                     return Err(format!("item {n} follows item {head} of {conversation:?}"));
                 }
