@@ -270,7 +270,8 @@ fn the_odd_one_out_is_found_and_given_another_state() {
     floor.truth.lie_to(2);
     let mut turn = 0;
     let began = floor.truth.last().0;
-    while floor.replicas[2].cell.odd_one_out().is_none() {
+    // It may have been found and mended before anybody looks: the log remembers.
+    while floor.replicas[2].cell.odd_one_out().is_none() && floor.truth.renewed().is_empty() {
         let entry = floor.next(0, turn);
         floor.ask(&entry);
         turn += 1;
@@ -287,6 +288,7 @@ fn the_odd_one_out_is_found_and_given_another_state() {
     }
     gossip(&floor);
     assert!(floor.replicas.iter().all(|replica| replica.cell.odd_one_out().is_none()));
+    assert_eq!(floor.truth.renewed(), [2], "it alone, and once");
     floor.judge(&[0, 1]);
 }
 

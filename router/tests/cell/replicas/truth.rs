@@ -42,6 +42,8 @@ struct Inner {
     slow: bool,
     nodes: Vec<Node>,
     last: (Seq, Timestamp),
+    /// Who has asked for another state.
+    renewed: Vec<usize>,
 }
 
 struct Node {
@@ -79,6 +81,7 @@ impl Truth {
             slow: false,
             nodes,
             last: (Seq(0), Timestamp(0)),
+            renewed: Vec::new(),
         };
         Self { inner: Arc::new(Mutex::new(inner)) }
     }
@@ -130,6 +133,11 @@ impl Truth {
     /// The newest entry.
     pub fn last(&self) -> Seq {
         self.lock().last.0
+    }
+
+    /// The nodes that have asked for another state, in the order of their asking.
+    pub fn renewed(&self) -> Vec<usize> {
+        self.lock().renewed.clone()
     }
 
     /// Lets go of everything before the older of the newest snapshots of all nodes but one.
@@ -359,6 +367,7 @@ impl CellLog for Seat {
         // Everything anew: from the newest snapshot of another, or from the beginning.
         self.next = 0;
         let mut inner = self.truth.inner.lock().unwrap();
+        inner.renewed.push(self.me);
         if inner.floor == 0 {
             inner.floor = 1;
         }
