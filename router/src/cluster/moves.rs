@@ -213,6 +213,15 @@ impl Cluster {
     /// # Errors
     /// [`MoveError`], by cause.
     pub async fn move_tenant(&self, tenant: TenantId, to: CellId) -> Result<usize, MoveError> {
+        match self.move_once(tenant, to).await {
+            // The other move may have been over before this one was asked for, and this node had not seen it. Now it has.
+            Err(MoveError::Crossed) => self.move_once(tenant, to).await,
+            moved => moved,
+        }
+    }
+
+    /// From where this node takes the tenant to be. When another move was first, returns once this node has seen that one.
+    async fn move_once(&self, tenant: TenantId, to: CellId) -> Result<usize, MoveError> {
         self.inner.site.cell(to).ok_or(MoveError::NoCell { cells: self.inner.site.lookouts.len() })?;
         let (until, mut redrawn) = (Instant::now() + PATIENCE, self.atlas().watch());
         let (from, before) = self.atlas().place(tenant).ok_or(MoveError::NoTenant)?;
@@ -230,16 +239,16 @@ impl Cluster {
             _ => {}
         }
         let moved = async {
-            loop {
+            let outcome = loop {
                 match left.submit(tenant, &export).await {
-                    Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => break,
-                    Ok(Outcome::Conflict) => return Err(MoveError::Crossed),
+                    Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => break Ok(before + 1),
+                    Ok(Outcome::Conflict) => break Err(MoveError::Crossed),
                     // Between two pieces of waiting work there is a moment for it.
                     _ => sleep(AGAIN).await,
                 }
-            }
+            };
             let has_moved = |(): &()| self.atlas().place(tenant).is_some_and(|(_, moves)| moves > before);
-            redrawn.wait_for(has_moved).await.map(|_| before + 1).map_err(|_| MoveError::NotOver)
+            redrawn.wait_for(has_moved).await.map_or(Err(MoveError::NotOver), |_| outcome)
         };
         timeout_at(until, moved).await.unwrap_or(Err(MoveError::NotOver))
     }

@@ -145,6 +145,21 @@ fn token(stand: &Stand) -> String {
     std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned()
 }
 
+/// To the node that comes second it is as if it had not seen the last move yet.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_moves_that_cross_are_made_one_after_the_other() {
+    let stand = stand(3, 3);
+    settled(&stand);
+    let ask = |at, cell| stand.ask(at, "PUT", &format!("/v1/cells/{cell}/tenants/1"), &json!({}));
+    let answers = block_in_place(|| {
+        std::thread::scope(|both| [(0, 2), (1, 3)].map(|(at, cell)| both.spawn(move || ask(at, cell))).map(|one| one.join()))
+    });
+    for answer in answers {
+        let answer = answer.expect("an answer");
+        assert_eq!(answer.status, 200, "{}", answer.text);
+    }
+}
+
 /// Prints how long a customer waits; that is no matter of a test.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tenant_moves_under_load_and_no_connection_ends() {
