@@ -2,10 +2,7 @@
 //!
 //! What needs a node's log is in `tests/serve/answers.rs`; how well questions are answered is judged in `channels/answers/tests/answers`.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 

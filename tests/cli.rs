@@ -3,10 +3,7 @@
 //! Exit codes: 0 done, 1 a check failed, 2 wrong use, 3 bad input with file, line, field and remedy. Data goes to standard
 //! output and nothing else does; a mistake leaves nothing behind. What a running node answers is `tests/serve`'s matter.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use std::fs;
 use std::path::Path;
 use tempfile::tempdir;

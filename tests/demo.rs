@@ -3,10 +3,7 @@
 //! The whole day is `./verify`'s part `demo`. Expected rows were counted in the trace by awk, not by the reader under test:
 //! `zcat … | awk -F, '$1 == "1999-05-23" { print int($5 / 3600) }' | sort -n | uniq -c`.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::{Ran, tidegate};
+use crate::support::run::{Ran, tidegate};
 use serde_json::{Value, json};
 use std::path::Path;
 

@@ -2,10 +2,7 @@
 //!
 //! What the formulas are worth is proved in `sim/tests/erlang_*`; here stand the face: keys, exit codes and words.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 

@@ -3,12 +3,9 @@
 //! The log is the golden node's: two hours of the real day. That every decision is found again is proved in
 //! `router/core/tests/core/explain.rs` and `sim/tests/twin_explain.rs`.
 
-#[path = "support/golden.rs"]
-mod golden;
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::golden;
+use crate::support::run;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 

@@ -2,10 +2,7 @@
 //!
 //! What a plan is worth is proved in `sim/plan/tests`; here stand the face, and the page's transcript.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::io::Read;
 use std::path::{Path, PathBuf};

@@ -2,10 +2,7 @@
 //!
 //! What a page holds is judged in `sim/report/tests`; the page of documentation is run here, line by line.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::{Ran, tidegate};
+use crate::support::run::{Ran, tidegate};
 use std::fs;
 use std::path::Path;
 use std::process::Command;

@@ -2,10 +2,7 @@
 //!
 //! What a cover is worth is proved in `sim/plan/tests/rostering`; here stand the face, and the page's transcript.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::ffi::OsString;
 use std::path::Path;

@@ -3,10 +3,7 @@
 //! A result is what `--json` prints. What figures are worth is judged in `sim/tests/floor`; here stands what the command promises:
 //! exit codes, data on standard output alone, mistakes with file, line, field and remedy, and a valid result after Ctrl-C.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};

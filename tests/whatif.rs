@@ -3,12 +3,8 @@
 //! What a comparison and a search are worth is judged in `sim/plan/tests`; here stand the faces and their mistakes. That a
 //! running node takes a tuned policy as it is stands in `tests/serve/tuned.rs`.
 
-#[path = "support/golden.rs"]
-mod golden;
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::golden;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -2,10 +2,7 @@
 //!
 //! What the parts are worth is proved in `sim/plan/tests/apart.rs`.
 
-#[path = "support/run.rs"]
-mod run;
-
-use run::tidegate;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 

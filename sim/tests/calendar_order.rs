@@ -3,8 +3,7 @@
 //! Random operations (schedule, cancel any handle ever given, pop, peek) are applied to both; every answer must agree. The case
 //! count is raised by TIDEGATE_NIGHTLY=1; `TIDEGATE_SEED` replays one seed.
 
-mod support;
-
+use crate::support;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use tidegate_model::Timestamp;

@@ -1,9 +1,7 @@
 //! What forecasts promise, on known truth and on real counts: the floor is the exact one, a perfect forecast stands on it, the
 //! default beats the seasonal naive, files go round.
 
-mod calibrate_kit;
-
-use calibrate_kit::{Coverage, MONDAY_MS, seeds};
+use crate::calibrate_kit::{Coverage, MONDAY_MS, seeds};
 use flate2::read::GzDecoder;
 use std::collections::BTreeMap;
 use std::io::Read;

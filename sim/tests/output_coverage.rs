@@ -4,10 +4,7 @@
 //! million seeds, and seeds are fixed. The closed forms are the truth of the queue's tests; `pool` is not the simulator but a
 //! loop that shares nothing with the formulas. Full counts nightly.
 
-#[path = "support/pool.rs"]
-mod pool;
-
-use pool::{Met, Pool, contacts};
+use crate::support::pool::{Met, Pool, contacts};
 use std::convert::Infallible;
 use tidegate_sim::erlang::{Agents, Demand, Patience, ServiceLevelKind, Waiting};
 use tidegate_sim::kernel::sample::{normal_quantile, standard_exponential};

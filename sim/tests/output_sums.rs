@@ -1,9 +1,7 @@
 //! Sums and moments: exact, whatever the order and the split, down to their bytes.
 #![expect(clippy::float_cmp, reason = "these sums are exact: any other bit is a fault")]
 
-#[path = "support/mod.rs"]
-mod support;
-
+use crate::support;
 use proptest::collection::vec;
 use proptest::prelude::{any, prop};
 use proptest::strategy::Strategy;

@@ -4,9 +4,7 @@
 //! see the check fail: the driver hands in what a faulty machine would have fetched itself. The unmutated driver passes first;
 //! then each mutant must show in the decisions as well as in the digest of all outputs.
 
-mod parity_kit;
-
-use parity_kit::{LIMITS, Live, Machines, live, nightly};
+use crate::parity_kit::{LIMITS, Live, Machines, live, nightly};
 use std::sync::OnceLock;
 use tidegate_model::codec::{self, Entry};
 use tidegate_model::input::{ContactRequest, Inbound, InboundAct, Input};

@@ -2,9 +2,7 @@
 //!
 //! I16 and I17 of the invariants, and the definition of "digital twin". 100,000 inputs over three tenants, 1,000,000 at night.
 
-mod parity_kit;
-
-use parity_kit::{LIMITS, Live, Machines, Seen, TENANTS, live, nightly};
+use crate::parity_kit::{LIMITS, Live, Machines, Seen, TENANTS, live, nightly};
 use tidegate_model::codec;
 use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;

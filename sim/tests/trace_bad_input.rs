@@ -3,8 +3,7 @@
 //! The table holds what people and exports really do to such files. Beside it: strictness, limits at, above and ten times above,
 //! damaged gzip, and random bytes, which must never panic.
 
-mod support;
-
+use crate::support;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use proptest::prelude::*;

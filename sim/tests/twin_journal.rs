@@ -3,9 +3,7 @@
 //! The journal is the real one on a real directory, written as a single node writes it: one group, the entry's sequence as the
 //! index, a sync a batch.
 
-mod parity_kit;
-
-use parity_kit::{live, nightly};
+use crate::parity_kit::{live, nightly};
 use std::collections::BTreeMap;
 use std::path::Path;
 use tidegate_journal::{FaultyDisk, Journal, Options, Position, RealDisk, Record};

@@ -65,7 +65,7 @@ impl Ask {
             head += &format!("{name}: {value}\r\n");
         }
         let mut stream = TcpStream::connect(address)?;
-        stream.set_read_timeout(Some(crate::stand::PATIENCE))?;
+        stream.set_read_timeout(Some(crate::api::stand::PATIENCE))?;
         stream.write_all(format!("{head}content-length: {}\r\n\r\n", self.body.len()).as_bytes())?;
         // A refusal may come before the whole body was taken.
         let sent = stream.write_all(&self.body);

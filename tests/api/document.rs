@@ -1,7 +1,7 @@
 //! The document and the pages: what is committed is what is served, and everything that is served is described.
 
-use crate::client::Ask;
-use crate::stand::Stand;
+use crate::api::client::Ask;
+use crate::api::stand::Stand;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -2,8 +2,8 @@
 //!
 //! Every refusal is a problem of the table with the right status, and the node serves on.
 
-use crate::client::{Ask, Told};
-use crate::stand::{Node, Stand};
+use crate::api::client::{Ask, Told};
+use crate::api::stand::{Node, Stand};
 use serde_json::{Value, json};
 use tidegate_router::http::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX, DEPTH_MAX, KEY_BYTES_MAX, QUERY_BYTES_MAX, VALUES_MAX};
 

@@ -4,8 +4,8 @@
 //! `kill -9` and started again on its log. Who was cut repeats. All answers must be equal, and the log must hold one contact and one
 //! message. Nobody waits by sleeping: who cannot connect waits for the next start.
 
-use crate::client::{Ask, Told};
-use crate::stand::{Node, Stand};
+use crate::api::client::{Ask, Told};
+use crate::api::stand::{Node, Stand};
 use serde_json::json;
 use std::sync::{Condvar, Mutex};
 

@@ -2,8 +2,8 @@
 //!
 //! Also what is listed meanwhile, that cursors meet everybody once, and that a dry run of a policy says what a swap would do.
 
-use crate::client::Ask;
-use crate::stand::Stand;
+use crate::api::client::Ask;
+use crate::api::stand::Stand;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ impl Api {
         Ask::new("GET", &format!("/v1/tenants/1{path}")).by(&self.token).send(&self.address).expect("an answer").good(200)
     }
 
-    fn post(&self, path: &str, body: &Value) -> crate::client::Told {
+    fn post(&self, path: &str, body: &Value) -> crate::api::client::Told {
         self.keys.set(self.keys.get() + 1);
         let ask = Ask::new("POST", &format!("/v1/tenants/1{path}")).by(&self.token).key(&format!("key-{}", self.keys.get()));
         ask.json(body).send(&self.address).expect("an answer")

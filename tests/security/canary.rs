@@ -5,8 +5,8 @@
 //! and the file of API tokens. Not searched, by name: the log and transcripts (`wal-*.seg`, snapshots), which hold what
 //! customers said, and answers to whoever owns the text.
 
-use crate::talk_of::speak;
-use crate::wire::{ask, bearer, unhurried};
+use crate::security::talk_of::speak;
+use crate::security::wire::{ask, bearer, unhurried};
 use serde_json::json;
 use std::io::Read;
 use std::path::Path;

@@ -4,8 +4,8 @@
 //! every wrong one at a request that would change something, then each base again. The node's own secret is read from its
 //! directory, so that "rightly signed, but …" can be asked: expired, for another audience, tenant or seat, not yet valid.
 
-use crate::node::Node;
-use crate::wire::{ask, base64, bearer, jwt, unbase64, unhurried};
+use crate::security::wire::{ask, base64, bearer, jwt, unbase64, unhurried};
+use crate::support::node::Node;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use tidegate_channels::client::{ClientError, DeskClient};

@@ -4,8 +4,8 @@
 //! TIDEGATE_OIDC_PROVIDER names its program (`./verify` installs it). What a provider that lies could send (algorithms, keys,
 //! audiences, times) is checked in `router/tests/oidc.rs`, where the provider is ours to bend.
 
-use crate::node::{Node, Serve};
-use crate::wire::{Answer, ask};
+use crate::security::wire::{Answer, ask};
+use crate::support::node::{Node, Serve};
 use std::io::{BufRead, BufReader};
 use std::net::TcpStream;
 use std::path::Path;
@@ -165,14 +165,14 @@ async fn people_sign_in_through_a_real_provider() {
     let (back, cookie) = walk(&node, "u-lin", |path| path);
     let desk = token_of(&call(&back, &cookie));
     assert!(DeskClient::sign_in(&node.base(), &desk).await.is_ok());
-    ask(&address, "GET", "/v1/status", &[crate::wire::bearer(&desk)], "");
+    ask(&address, "GET", "/v1/status", &[crate::security::wire::bearer(&desk)], "");
     // The same way back again: the state is used, and so is the code.
     assert_eq!(call(&back, &cookie).status, 401);
 
     // An admin: an API token that stands in the list and can be revoked.
     let (back, cookie) = walk(&node, "u-ada", |path| path);
     let token = token_of(&call(&back, &cookie));
-    let get = |path: &str| ask(&address, "GET", path, &[crate::wire::bearer(&token)], "");
+    let get = |path: &str| ask(&address, "GET", path, &[crate::security::wire::bearer(&token)], "");
     assert_eq!(get("/v1/status").status, 200);
     let rows = get("/v1/tokens").json();
     assert_eq!(rows["tokens"][0]["name"], "oidc:ada@shop.example", "{rows}");
@@ -228,5 +228,5 @@ fn a_provider_that_is_down_stops_nobody_else() {
     let start = ask(&node.address(), "GET", "/v1/auth/oidc/start", &[], "");
     assert_eq!((start.status, start.body.contains("sign-in-unavailable")), (503, true), "{}", start.body);
     let token = "operations-0123456789abcdef0123456789abcdef";
-    assert_eq!(ask(&node.address(), "GET", "/v1/status", &[crate::wire::bearer(token)], "").status, 200);
+    assert_eq!(ask(&node.address(), "GET", "/v1/status", &[crate::security::wire::bearer(token)], "").status, 200);
 }

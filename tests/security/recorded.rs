@@ -1,10 +1,10 @@
 //! The audit of a real node: every act, asked for before it is done; the chain checked by the command line; `kill -9` in the
 //! middle; and a disk under it that is full.
 
-use crate::node::Node;
-use crate::roles::path_of;
-use crate::run::tidegate;
-use crate::wire::{ask, bearer, unhurried};
+use crate::security::roles::path_of;
+use crate::security::wire::{ask, bearer, unhurried};
+use crate::support::node::Node;
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +17,7 @@ fn records(node: &Node) -> Vec<Value> {
     node.get("/v1/audit?limit=1000").json()["records"].as_array().expect("records").clone()
 }
 
-fn verify(dir: &Path, more: &[&str]) -> crate::run::Ran {
+fn verify(dir: &Path, more: &[&str]) -> crate::support::run::Ran {
     let dir = dir.to_str().expect("UTF-8");
     tidegate([&["audit", "verify", dir, "--json"], more].concat())
 }
@@ -39,7 +39,7 @@ fn every_act_is_recorded_before_and_after_and_the_chain_holds() {
     node.admin_request("PUT", "/v1/tenants/1/agents/9", &token, json, AGENT).problem(403, "forbidden");
     node.admin_request("PUT", "/v1/tenants/1/agents/9", "", json, AGENT).problem(401, "unauthorised");
     assert_eq!(send("DELETE", &format!("/v1/tokens/{id}"), "", "").status, 200);
-    crate::node::signal("HUP", &node.pid());
+    crate::support::node::signal("HUP", &node.pid());
     node.says("nothing to reload");
 
     let all = records(&node);

@@ -1,7 +1,7 @@
 //! API tokens over HTTP, and every role against every administrative route.
 
-use crate::node::Node;
-use crate::wire::{ask, bearer, unhurried};
+use crate::security::wire::{ask, bearer, unhurried};
+use crate::support::node::Node;
 use serde_json::{Value, json};
 use tidegate_channels::client::DeskClient;
 use tidegate_router::auth::{Permission, Role};

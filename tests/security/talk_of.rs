@@ -1,6 +1,6 @@
 //! One chat between a customer and an agent, over the real sockets: a word each way.
 
-use crate::node::{Node, PATIENCE};
+use crate::support::node::{Node, PATIENCE};
 use tidegate_channels::client::{Begin, ClientError, DeskEvent};
 use tokio::time::timeout;
 

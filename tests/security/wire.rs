@@ -2,7 +2,7 @@
 //!
 //! Drive it: [`ask`] with header lines as they shall stand on the wire; [`jwt`] with any header, any claims and any key.
 
-use crate::node::{PATIENCE, Serve};
+use crate::support::node::{PATIENCE, Serve};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use std::io::{Read, Write};

@@ -1,7 +1,7 @@
 //! Administration over HTTP: nobody without a token, figures with one, and policies that say where they are wrong.
 
-use crate::node::Serve;
-use crate::talk::{meet, soon};
+use crate::serve::talk::{meet, soon};
+use crate::support::node::Serve;
 
 const POLICY: &str = include_str!("../../examples/serve/policy.toml");
 const TOML: &str = "application/toml";

@@ -1,8 +1,8 @@
 //! An AI agent at its seat, customers at real pages, people at real desks: what is answered, handed over, and never kept from a person.
 
-use crate::node::{Node, Serve};
-use crate::run::tidegate;
-use crate::talk::{desk_items, page_items, soon, take};
+use crate::serve::talk::{desk_items, page_items, soon, take};
+use crate::support::node::{Node, Serve};
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

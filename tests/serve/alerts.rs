@@ -1,8 +1,8 @@
 //! A running node reviews its conversations: alerts come while they run, stand where supervisors look, and are those of a review of the log.
 
-use crate::node::{Node, Serve, signal};
-use crate::run::tidegate;
-use crate::talk::{meet, soon};
+use crate::serve::talk::{meet, soon};
+use crate::support::node::{Node, Serve, signal};
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,8 +1,8 @@
 //! What was said on a node, reviewed afterwards, and tried with a FAQ: the page's transcripts, from conversations played here.
 
-use crate::node::{Node, Serve};
-use crate::run::tidegate;
-use crate::talk::{desk_items, meet, page_items, soon};
+use crate::serve::talk::{desk_items, meet, page_items, soon};
+use crate::support::node::{Node, Serve};
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 use tidegate_channels::client::DeskEvent;

@@ -4,11 +4,11 @@
 //! Judged from what the clients saw. Damage to a backup is named and never restored; a disk without room is refused before anything is
 //! written; who is erased stays erased in older backups when their keys are kept apart.
 
-use crate::disk::{Mount, configuration};
-use crate::erased::{keyed, messages};
-use crate::node::{Node, PATIENCE, Serve};
-use crate::run::{Ran, tidegate};
-use crate::talk::{desk_items, meet, page_items, soon, told};
+use crate::serve::disk::{Mount, configuration};
+use crate::serve::erased::{keyed, messages};
+use crate::serve::talk::{desk_items, meet, page_items, soon, told};
+use crate::support::node::{Node, PATIENCE, Serve};
+use crate::support::run::{Ran, tidegate};
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -83,7 +83,7 @@ async fn says(node: &NodeHandle, conversation: u128, event: u128, act: InboundAc
 /// The transcript, once it holds an item.
 async fn until(node: &NodeHandle, conversation: u128, what: &str, awaited: impl Fn(&Item) -> bool) -> Vec<TranscriptItem> {
     let mut items = Vec::new();
-    let deadline = tokio::time::Instant::now() + crate::node::PATIENCE;
+    let deadline = tokio::time::Instant::now() + crate::support::node::PATIENCE;
     while !items.iter().any(|item: &TranscriptItem| awaited(&item.item)) {
         assert!(tokio::time::Instant::now() < deadline, "{what} did not come: {items:?}");
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -134,7 +134,7 @@ async fn seated(
         let _ = stopped.await;
     }));
     // Whoever comes before the seat is there goes to people at once: the policy's first step is skipped without one.
-    let deadline = tokio::time::Instant::now() + crate::node::PATIENCE;
+    let deadline = tokio::time::Instant::now() + crate::support::node::PATIENCE;
     while node.query(TENANT, |machine| machine.seat_snapshot(SEAT).map(|seat| seat.presence)).await.expect("answered")
         != Some(Presence::Ready)
     {

@@ -4,8 +4,8 @@
 //! Real file systems and the real system call: a small tmpfs, and strace's fault injection. Both need rights that not every
 //! machine gives; without them SKIPPED is printed with the reason.
 
-use crate::node::{Node, PATIENCE, Serve};
-use crate::talk::{page_items, soon};
+use crate::serve::talk::{page_items, soon};
+use crate::support::node::{Node, PATIENCE, Serve};
 use std::io::{BufRead, BufReader};
 use std::ops::Range;
 use std::path::Path;
@@ -147,7 +147,7 @@ fn a_disk_too_small_to_begin_on_is_refused() {
     };
     let data = mount.path().join("data");
     let data = data.to_str().expect("UTF-8");
-    crate::run::tidegate(["serve", "--listen", "127.0.0.1:0", "--dir", data]).ends(1, &["did not start", "because"]);
+    crate::support::run::tidegate(["serve", "--listen", "127.0.0.1:0", "--dir", data]).ends(1, &["did not start", "because"]);
 }
 
 /// strace on a process or thread that runs; gone when dropped.

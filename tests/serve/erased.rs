@@ -3,10 +3,10 @@
 //! Unique texts are planted by every way in: a page, a desk, files and their names, the platform's API. Then every byte of every file of
 //! the node's directory is looked through, while it runs, after `kill -9`, and at the end.
 
-use crate::identity::prove;
-use crate::node::{Node, Serve};
-use crate::run::tidegate;
-use crate::talk::{desk_items, meet, soon};
+use crate::serve::identity::prove;
+use crate::serve::talk::{desk_items, meet, soon};
+use crate::support::node::{Node, Serve};
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -63,7 +63,7 @@ pub fn messages(node: &Node, conversation: &str) -> Vec<Value> {
     items.into_iter().filter(|item| item["item"] == "from_customer" || item["item"] == "from_seat").collect()
 }
 
-fn post(node: &Node, path: &str, body: &Value) -> crate::node::Answer {
+fn post(node: &Node, path: &str, body: &Value) -> crate::support::node::Answer {
     node.admin_request("POST", &format!("/v1/tenants/1/{path}"), &node.admin(), "application/json", &body.to_string())
 }
 

@@ -1,8 +1,8 @@
 //! A customer who asks about his own contact is answered: by words of the house, with a machine or while nobody has him, over a kill, and on record.
 
-use crate::node::{Node, Serve};
-use crate::run::tidegate;
-use crate::talk::{soon, take};
+use crate::serve::talk::{soon, take};
+use crate::support::node::{Node, Serve};
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use tidegate_channels::client::{Begin, ItemSeen, WebClient, WebEvent};
 

@@ -3,8 +3,8 @@
 //! Judged from what the clients saw: bytes equal, the message once, the file where its address says, and nothing readable
 //! that does not stand in a transcript.
 
-use crate::node::Serve;
-use crate::talk::{desk_items, meet, page_items, soon};
+use crate::serve::talk::{desk_items, meet, page_items, soon};
+use crate::support::node::Serve;
 use serde_json::json;
 
 pub fn picture(length: usize) -> Vec<u8> {

@@ -4,9 +4,9 @@
 //! `tidegate demo --hours 7-9 --dir`, stopped, and packed; `replay.json` is what `tidegate replay --json` said then. A change
 //! that breaks these is a change of format or of decisions: it needs a `SemVersion` and a new golden directory beside this one.
 
-use crate::node::Serve;
-use crate::run::tidegate;
-use crate::unpack::unpack;
+use crate::support::golden::unpack;
+use crate::support::node::Serve;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 

@@ -1,9 +1,9 @@
 //! One customer in WeChat and on the site, through the real binary: proofs link his conversations, his agent reads one history, his
 //! page reads its own conversation and no other one, and a link that is taken back leaves nothing.
 
-use crate::node::{Node, PATIENCE, Serve};
-use crate::talk::{meet, page_items, soon, take};
-use crate::wechat::Platform;
+use crate::serve::talk::{meet, page_items, soon, take};
+use crate::serve::wechat::Platform;
+use crate::support::node::{Node, PATIENCE, Serve};
 use serde_json::{Value, json};
 use std::process::Command;
 use tidegate_channels::provider::http::{Caller, post_json};

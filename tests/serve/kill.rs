@@ -5,9 +5,9 @@
 //! come back and send that act again under its id: the transcript holds every acknowledged text once, in order, without a
 //! gap, and the unacknowledged ones once as well.
 
-use crate::node::Serve;
-use crate::run::tidegate;
-use crate::talk::{desk_items, meet, page_items, soon, told};
+use crate::serve::talk::{desk_items, meet, page_items, soon, told};
+use crate::support::node::Serve;
+use crate::support::run::tidegate;
 use serde_json::json;
 
 /// Kills, by default and nightly.

@@ -1,8 +1,8 @@
 //! A contact from the first word to the wrap-up, and a node that goes down when it is told to.
 
-use crate::node::{PATIENCE, Serve, signal};
-use crate::run::tidegate;
-use crate::talk::{desk_items, meet, page_items, soon, told};
+use crate::serve::talk::{desk_items, meet, page_items, soon, told};
+use crate::support::node::{PATIENCE, Serve, signal};
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::process::{Command, Stdio};
 use tidegate_channels::client::{Begin, ClientError, DeskEvent, WebEvent};

@@ -1,7 +1,7 @@
 //! Dashboards and alerts ask for what a running node really tells: every metric, and every label, that they name is scraped.
 
-use crate::node::Serve;
-use crate::talk::{meet, soon};
+use crate::serve::talk::{meet, soon};
+use crate::support::node::Serve;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -70,7 +70,7 @@ fn the_unit_and_the_packages_fit_the_binary() {
     }
     let start = unit.lines().find_map(|line| line.strip_prefix("ExecStart=/usr/bin/tidegate ")).expect("a command");
     let arguments: Vec<&str> = start.split(' ').collect();
-    let ran = crate::run::tidegate(arguments.iter().copied().chain(["--help"])).ends(0, &[]);
+    let ran = crate::support::run::tidegate(arguments.iter().copied().chain(["--help"])).ends(0, &[]);
     assert!(ran.out.contains("--config"));
     // The configuration that a package installs passes its own check beside the files that it asks for.
     let dir = tempfile::tempdir().expect("a temporary directory");
@@ -78,5 +78,5 @@ fn the_unit_and_the_packages_fit_the_binary() {
     fs::copy(root.join("debian/tidegate.toml"), &path).expect("copied");
     fs::copy(root.join("../examples/serve/policy.toml"), dir.path().join("policy.toml")).expect("copied");
     fs::write(dir.path().join("admin.token"), "0".repeat(64)).expect("written");
-    crate::run::tidegate(["config", "check", path.to_str().expect("UTF-8")]).ends(0, &[]);
+    crate::support::run::tidegate(["config", "check", path.to_str().expect("UTF-8")]).ends(0, &[]);
 }

@@ -1,8 +1,8 @@
 //! What becomes of a contact beyond its end, on a node: the customer is asked, an order is made, done and confirmed, and the log says so.
 
-use crate::node::Serve;
-use crate::run::tidegate;
-use crate::talk::{meet, soon};
+use crate::serve::talk::{meet, soon};
+use crate::support::node::Serve;
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use tidegate_channels::client::DeskEvent;
 

@@ -1,6 +1,6 @@
 //! A reload by SIGHUP, and what a service manager hears: ready, reloading, stopping, and a fed watchdog.
 
-use crate::node::{Node, PATIENCE, Serve, signal};
+use crate::support::node::{Node, PATIENCE, Serve, signal};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::os::unix::net::UnixDatagram;

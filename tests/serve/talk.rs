@@ -2,7 +2,7 @@
 //!
 //! A page and a desk check numbers as they come (a gap is an error of theirs); here is what they saw, to be compared at the end.
 
-use crate::node::PATIENCE;
+use crate::support::node::PATIENCE;
 use tidegate_channels::client::{Begin, ClaimSeen, ClientError, DeskClient, DeskEvent, ItemSeen, WebClient, WebEvent};
 use tokio::time::timeout;
 

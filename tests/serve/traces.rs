@@ -3,9 +3,9 @@
 //! TIDEGATE_OTLP_COLLECTOR names that collector's program: `rotel`, of PyPI, which `./verify` installs. Without the variable
 //! the test that needs it says so. What is inside a trace is checked span by span in `router/tests/live/traces.rs`.
 
-use crate::node::{PATIENCE, Serve};
-use crate::run::{tidegate, tidegate_in};
-use crate::talk::{meet, soon};
+use crate::serve::talk::{meet, soon};
+use crate::support::node::{PATIENCE, Serve};
+use crate::support::run::{tidegate, tidegate_in};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::path::Path;

@@ -1,8 +1,8 @@
 //! What an AI agent is trusted with follows from what became of its contacts: from the log into a file, and by a reload into the seat that serves.
 
-use crate::node::{Node, Serve, signal};
-use crate::run::tidegate;
-use crate::talk::{soon, take};
+use crate::serve::talk::{soon, take};
+use crate::support::node::{Node, Serve, signal};
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::fs;

@@ -1,7 +1,7 @@
 //! What `tidegate tune` writes is a policy file like any other: checked, loaded and active as the very text.
 
-use crate::node::Serve;
-use crate::run::tidegate;
+use crate::support::node::Serve;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::fs;
 use std::path::Path;

@@ -2,8 +2,8 @@
 //!
 //! The provider is an HTTP server of this test. It signs by its documentation and not by our code, and sees only what is sent to it.
 
-use crate::node::{Node, PATIENCE, Serve};
-use crate::talk::{soon, take};
+use crate::serve::talk::{soon, take};
+use crate::support::node::{Node, PATIENCE, Serve};
 use axum::http::HeaderMap;
 use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};

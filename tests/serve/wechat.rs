@@ -3,10 +3,10 @@
 //! Judged from outside alone: what phones show, what desks see, what the transcript holds. Pushes are signed and encrypted; answers go
 //! by the platform's API, as they do there. The node is killed at the moments that matter.
 
-use crate::disk::Strace;
-use crate::erased::{SAID, assert_nothing_plain};
-use crate::node::{Node, PATIENCE, Serve};
-use crate::talk::{soon, take};
+use crate::serve::disk::Strace;
+use crate::serve::erased::{SAID, assert_nothing_plain};
+use crate::serve::talk::{soon, take};
+use crate::support::node::{Node, PATIENCE, Serve};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::path::Path;

@@ -3,7 +3,7 @@
 //! One table of bytes by address for all tenants, one record an owner; the right to read is asked of the reference router's
 //! transcripts. It claims nothing about disks: those are the store's own tests.
 
-use crate::support::Reference;
+use crate::contract::support::Reference;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tidegate_model::port::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, BoxFuture, FileFacts, FileHash, FileOwner};

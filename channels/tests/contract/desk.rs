@@ -4,7 +4,7 @@
 //! losing or repeating an item; a second desk replaces the first; lost notices end in a snapshot; limits and hostile frames
 //! as on the web; leases and links are told to the router in order, also while it is busy.
 
-use crate::support::{Stand, TENANT, scaled, stand, stand_with};
+use crate::contract::support::{Stand, TENANT, scaled, stand, stand_with};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_channels::client::{
@@ -325,8 +325,9 @@ async fn lost_notices_end_in_a_snapshot() {
 #[tokio::test]
 async fn tokens_origins_and_unknown_seats() {
     let stand = stand().await;
-    let past = tidegate_channels::TokenAuthority::new(crate::support::ring(1), std::sync::Arc::new(|| 1_000));
-    let foreign = tidegate_channels::TokenAuthority::new(crate::support::ring(5), tidegate_channels::auth::system_clock());
+    let past = tidegate_channels::TokenAuthority::new(crate::contract::support::ring(1), std::sync::Arc::new(|| 1_000));
+    let foreign =
+        tidegate_channels::TokenAuthority::new(crate::contract::support::ring(5), tidegate_channels::auth::system_clock());
     let grant = tidegate_model::port::AgentGrant { tenant: TENANT, seat: SeatId(1) };
     let customer = stand.session("visitor-0000000001").await.token;
     for (token, slug) in [

@@ -4,10 +4,10 @@
 //! gives the same events; hostile bytes harm nobody and pile up nowhere; overload is told in the channel's own words; no secret and
 //! no word of a customer in a log. A new channel implements [`Channel`] and takes its place in [`contract`].
 
-use crate::kit::Signed;
-use crate::providers::{WeChat, WeCom};
-use crate::random::Random;
-use crate::support::{Reference, Stand, scaled, stand_at};
+use crate::contract::kit::Signed;
+use crate::contract::providers::{WeChat, WeCom};
+use crate::contract::random::Random;
+use crate::contract::support::{Reference, Stand, scaled, stand_at};
 use serde_json::json;
 use std::fmt::Write;
 use std::sync::{Mutex, Once, PoisonError};

@@ -1,6 +1,6 @@
 //! Files over real sockets: what may be sent, by whom, who may read it, and every way in which an upload goes wrong.
 
-use crate::support::{OTHER_TENANT, Stand, TENANT, stand_files};
+use crate::contract::support::{OTHER_TENANT, Stand, TENANT, stand_files};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::MediaType;
@@ -370,7 +370,7 @@ async fn a_store_that_says_no_is_told_by_name() {
     let damaged = customer.download(&file.file).await.expect_err("damaged");
     assert!(matches!(damaged, ClientError::Refused { status: 500, .. }) && damaged.slug() == "damaged-file", "{damaged}");
     // A node without files says so.
-    let none = crate::support::stand().await;
+    let none = crate::contract::support::stand().await;
     let token = none.session(VISITOR).await.token;
     assert_eq!(slug(&post(&none, &token, "", "image/png", png(50)).await), (404, "no-files".to_owned()));
     let mut page = page(&none, VISITOR).await;

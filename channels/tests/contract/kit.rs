@@ -3,11 +3,11 @@
 //!
 //! What a profile means is tested without any I/O, in `channels/tests/kit`; here stands what only an account at work can show.
 
-use crate::blobs::Memory;
-use crate::every::{Answer, Channel, SECRET, attack};
-use crate::providers::{ACCOUNT, NOW_S, Rim, delivery, ports, rim};
-use crate::support::{Reference, TENANT};
-use crate::wechat::soon;
+use crate::contract::blobs::Memory;
+use crate::contract::every::{Answer, Channel, SECRET, attack};
+use crate::contract::providers::{ACCOUNT, NOW_S, Rim, delivery, ports, rim};
+use crate::contract::support::{Reference, TENANT};
+use crate::contract::wechat::soon;
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};

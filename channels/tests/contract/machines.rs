@@ -3,7 +3,7 @@
 //! Cut at every frame, credit, deadlines, and the fuzz entries under random and structured input. A failing case prints its
 //! seed by proptest; `TIDEGATE_NIGHTLY=1` raises the cases.
 
-use crate::support::scaled;
+use crate::contract::support::scaled;
 use proptest::prelude::*;
 use std::sync::Arc;
 use tidegate_channels::config::{DeskLimits, WebLimits};
@@ -385,7 +385,7 @@ proptest! {
     /// Tokens of any shape are refused without a panic.
     #[test]
     fn tokens_never_panic(token in "[A-Za-z0-9_.=-]{0,120}") {
-        let authority = tidegate_channels::TokenAuthority::new(crate::support::ring(1), Arc::new(|| 0));
+        let authority = tidegate_channels::TokenAuthority::new(crate::contract::support::ring(1), Arc::new(|| 0));
         prop_assert!(tidegate_model::port::Authenticator::customer(&authority, &token).is_err());
     }
 }

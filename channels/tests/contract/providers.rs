@@ -3,8 +3,8 @@
 //!
 //! Pushes are made here and not by the stand-in: the contract wants to say the same thing twice, at the same second, to the byte.
 
-use crate::every::{Answer, Channel, SECRET, attack};
-use crate::support::{Reference, TENANT};
+use crate::contract::every::{Answer, Channel, SECRET, attack};
+use crate::contract::support::{Reference, TENANT};
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::net::SocketAddr;

@@ -2,7 +2,7 @@
 //!
 //! A signal is told to who reads, is never numbered, and never piles up: at most the newest of each waits for a connection.
 
-use crate::support::{Stand, TENANT, stand, stand_with};
+use crate::contract::support::{Stand, TENANT, stand, stand_with};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use tidegate_channels::client::{Begin, DeskClient, DeskEvent, WebClient};

@@ -1,7 +1,7 @@
 //! A provider whose files stop halfway: nobody waits for them for ever, and their places come back.
 
-use crate::providers::{ACCOUNT, ports};
-use crate::support::{Reference, TENANT};
+use crate::contract::providers::{ACCOUNT, ports};
+use crate::contract::support::{Reference, TENANT};
 use std::time::Duration;
 use tidegate_channels::provider::media::CopyError;
 use tidegate_channels::provider::{Account, Answer, Callback, Event, Intake, Peers, Provider, Rate, Received, Said, event, serve};

@@ -1,7 +1,7 @@
 //! A served rim before the reference router, for tests over real sockets.
 
-use crate::blobs::Memory;
-use crate::support::{ACCOUNT, Reference, TENANT};
+use crate::contract::blobs::Memory;
+use crate::contract::support::{ACCOUNT, Reference, TENANT};
 use axum::serve::ListenerExt;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -4,7 +4,7 @@
 //! `tidegate_model::port` alone; it claims nothing about the real router, which end-to-end tests use. Its dials (busy, frozen)
 //! bring about the states in which a rim must show its manners.
 
-pub use crate::stand::*;
+pub use crate::contract::stand::*;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -85,7 +85,7 @@ pub struct Reference {
     frozen: Arc<watch::Sender<bool>>,
     acts: Arc<watch::Sender<usize>>,
     /// What outlives the rims of providers.
-    pub beside: Arc<crate::providers::Beside>,
+    pub beside: Arc<crate::contract::providers::Beside>,
 }
 
 struct Registration(Box<dyn Fn() + Send + Sync>);

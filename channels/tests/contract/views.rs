@@ -3,7 +3,7 @@
 //! Told when they change and never while they do not, at a pace that no change elsewhere can quicken; never numbered, never
 //! repeated, dropped without a word; and what is read over sockets is what the machine was told.
 
-use crate::support::{TENANT, stand, stand_files};
+use crate::contract::support::{TENANT, stand, stand_files};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 //! Exactly once under repetition and cuts; gap-free numbers on all three faces; limits at, one above and ten times above;
 //! hostile input answered by name or closed by code; slow readers cut off; overload and drain told in the channel's terms.
 
-use crate::support::{ACCOUNT, OTHER_TENANT, TENANT, scaled, stand, stand_with};
+use crate::contract::support::{ACCOUNT, OTHER_TENANT, TENANT, scaled, stand, stand_with};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -392,8 +392,8 @@ async fn tokens_bad_expired_foreign() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
     let grant = |tenant, account| CustomerGrant { tenant, account, conversation: ConversationId(5), customer: CustomerId::NONE };
-    let past = auth::TokenAuthority::new(crate::support::ring(1), std::sync::Arc::new(|| 1_000));
-    let foreign_key = auth::TokenAuthority::new(crate::support::ring(3), auth::system_clock());
+    let past = auth::TokenAuthority::new(crate::contract::support::ring(1), std::sync::Arc::new(|| 1_000));
+    let foreign_key = auth::TokenAuthority::new(crate::contract::support::ring(3), auth::system_clock());
     let forged_kid = {
         let ring = KeyRing::new(vec![auth::Key::new("k1", vec![9; 32])]).expect("a ring");
         auth::TokenAuthority::new(ring, auth::system_clock())
@@ -470,7 +470,7 @@ async fn sessions_visitors_and_identities() {
         (new("shop", None, Some(signed(&stand.site_keys, "bank", now + 60))), "foreign-token"),
         (new("shop", None, Some(signed(&stand.site_keys, "shop", now - 60))), "token-expired"),
         (new("shop", None, Some(signed(&stand.site_keys, "shop", now + 90_000))), "token-expired"),
-        (new("shop", None, Some(signed(&crate::support::ring(1), "shop", now + 60))), "unauthorised"),
+        (new("shop", None, Some(signed(&crate::contract::support::ring(1), "shop", now + 60))), "unauthorised"),
         (new("shop", Some("visitor-0000000001"), good()), "bad-field"),
         (new("bank", None, None), "verified-only"),
         (new("nowhere", None, None), "unknown-inbox"),

@@ -1,6 +1,6 @@
 //! Any one-bit change of a signed part is refused: under every profile of the product, and under drawn ones.
 
-use crate::rig::{Callback, Rig, message};
+use crate::kit::rig::{Callback, Rig, message};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use proptest::prelude::*;
 use tidegate_channels::kit::{BUILTIN, Refused, Verdict};

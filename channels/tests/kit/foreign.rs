@@ -2,7 +2,7 @@
 //!
 //! Driven as a program: `./verify` installs the libraries and names their Python in `TIDEGATE_WEBHOOK_SDKS`; SKIPPED without it.
 
-use crate::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
+use crate::kit::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use std::io::{BufRead, BufReader, Write};

@@ -1,6 +1,6 @@
 //! The guide's profile from nothing does what its provider's documentation says, signed by its shell's own arithmetic.
 
-use crate::rig::{Callback, NOW_S, Rig, secret};
+use crate::kit::rig::{Callback, NOW_S, Rig, secret};
 use axum::http::HeaderMap;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;

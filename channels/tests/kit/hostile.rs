@@ -1,6 +1,6 @@
 //! Bad input, each line of the list a test: who cannot prove himself learns nothing, and who can breaks nothing.
 
-use crate::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
+use crate::kit::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
 use tidegate_channels::kit::machine::{EVENT_TEXT_BYTES_MAX, EVENTS_MAX, ID_BYTES_MAX};
 use tidegate_channels::kit::{BUILTIN, Profile, Refused, Verdict, builtin};
 

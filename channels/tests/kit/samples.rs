@@ -1,6 +1,6 @@
 //! What each profile makes of its provider's messages and questions.
 
-use crate::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
+use crate::kit::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
 use tidegate_channels::kit::{BUILTIN, MediaType, Refused, Said, Verdict};
 
 #[test]

@@ -1,6 +1,6 @@
 //! Messages as each provider's API wants them, and what its answers mean.
 
-use crate::rig::Rig;
+use crate::kit::rig::Rig;
 use axum::http::HeaderMap;
 use tidegate_channels::kit::{BUILTIN, Means, Outcome, Outgoing};
 

@@ -1,6 +1,6 @@
 //! Signatures that the providers themselves, or the makers of their libraries, publish.
 
-use crate::rig::{Callback, Rig};
+use crate::kit::rig::{Callback, Rig};
 use tidegate_channels::kit::{Profile, Verdict, builtin};
 
 fn rig(profile: &str, name: &str, secret: &str, url: &str) -> Rig {

@@ -2,8 +2,8 @@
 //! is an event. What is wrong inside the envelope is the matter of the crypto module's own tests.
 
 use super::support::{Stand, sealed};
-use crate::every::SECRET;
-use crate::providers::{AES_KEY, ID, NOW_S, key};
+use crate::contract::every::SECRET;
+use crate::contract::providers::{AES_KEY, ID, NOW_S, key};
 use axum::http::{HeaderMap, Method};
 use tidegate_channels::provider::Callback;
 use tidegate_channels::wechat::crypto::Key;

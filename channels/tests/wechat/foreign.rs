@@ -4,8 +4,8 @@
 //! and names them in TIDEGATE_WECHATPY and TIDEGATE_WECOM_CRYPTO. Every length modulo 32 has its turn: that is where paddings
 //! differ.
 
-use crate::random::Random;
-use crate::support::scaled;
+use crate::contract::random::Random;
+use crate::contract::support::scaled;
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader, Write};

@@ -1,8 +1,8 @@
 //! Who a customer is by the platform's word: asked once, logged before his first message, the same on all accounts of an owner.
 
 use super::support::{Stand, soon};
-use crate::providers::heard;
-use crate::support::{Reference, TENANT};
+use crate::contract::providers::heard;
+use crate::contract::support::{Reference, TENANT};
 use tidegate_channels::ids;
 use tidegate_model::identity::Evidence;
 

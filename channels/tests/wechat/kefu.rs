@@ -1,8 +1,8 @@
 //! WeCom's customer service against the platform's rules: many bells and few pulls, lost bells, old ones, and colleagues in WeCom.
 
 use super::support::{Stand, sealed, soon};
-use crate::providers::{ACCOUNT, Kept, NOW_S, delivery, heard, kefu, ports};
-use crate::support::{Reference, TENANT};
+use crate::contract::providers::{ACCOUNT, Kept, NOW_S, delivery, heard, kefu, ports};
+use crate::contract::support::{Reference, TENANT};
 use axum::http::{HeaderMap, Method};
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! An official account against the platform's rules: one token for a burst, answers counted and cut, files copied at receipt.
 
 use super::support::{Stand, sealed, soon};
-use crate::providers::{ID, NOW_S, key};
-use crate::support::TENANT;
+use crate::contract::providers::{ID, NOW_S, key};
+use crate::contract::support::TENANT;
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{Mode, Standin};
 use tidegate_model::SeatId;
@@ -95,7 +95,7 @@ async fn who_opens_a_mini_programs_chat_may_be_told_two_things_within_a_minute()
 async fn two_keys_hold_while_they_are_changed() {
     let other = |token: &str| Key::new(token, "abcdefghijklmnopqrstuvwxyz0123456789ABCDEFG", ID).expect("a good key");
     // A new token with a new key, and a new key under the old token.
-    for new in [other("new"), other(&format!("{}-token", crate::every::SECRET))] {
+    for new in [other("new"), other(&format!("{}-token", crate::contract::every::SECRET))] {
         for (keys, is_taken) in [(vec![new.clone(), key()], true), (vec![key(), new.clone()], true), (vec![new], false)] {
             assert_eq!(Stand::official(|config| config.keys = keys).await.platform.say("o1", "在吗").await, is_taken);
         }
@@ -107,7 +107,7 @@ async fn every_way_of_writing_a_push_is_read() {
     for (mode, json) in [(Mode::Plain, false), (Mode::Plain, true), (Mode::Compatible, false), (Mode::Safe, true)] {
         let stand = Stand::official(|config| config.safe_only = false).await;
         let config = tidegate_channels::wechat::standin::Config { mode, json, ..stand.platform.config().clone() };
-        let other = Standin::new(config, crate::providers::clock());
+        let other = Standin::new(config, crate::contract::providers::clock());
         other.call_back_at(format!("http://{}/v1/callbacks/contract", stand.rim.address));
         assert_eq!(other.check_address().await, Ok(()));
         assert!(other.say("o1", "a < b & ]]> 你好").await, "{mode:?} {json}");

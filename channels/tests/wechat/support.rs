@@ -1,8 +1,8 @@
 //! An account with its platform, its router and its files, for tests that play all of them.
 
-use crate::blobs::Memory;
-use crate::providers::{ACCOUNT, NOW_S, Rim, delivery, heard, kefu, key, official, platform, ports, rim};
-use crate::support::Reference;
+use crate::contract::blobs::Memory;
+use crate::contract::providers::{ACCOUNT, NOW_S, Rim, delivery, heard, kefu, key, official, platform, ports, rim};
+use crate::contract::support::Reference;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

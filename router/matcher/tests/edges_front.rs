@@ -6,10 +6,7 @@
 //! that was seen.
 #![cfg(all(feature = "std", not(any(loom, shuttle))))]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-
-use block_on::block_on;
+use crate::block_on::block_on;
 use proptest::prelude::*;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};

@@ -1,6 +1,6 @@
 //! The guard's silence, seen from the hook that stood before it.
 //!
-//! Panic hooks belong to the process, so this file holds one test and runs alone: it installs a counting hook first,
+//! Panic hooks belong to the process, so the test runs again in a process of its own: it installs a counting hook first,
 //! lets the guard chain to it, and counts what gets through.
 #![cfg(all(feature = "std", not(any(loom, shuttle))))]
 
@@ -11,6 +11,14 @@ use tidegate_matcher::{catch_plan, last_panic};
 
 #[test]
 fn a_guarded_panic_is_silent_and_any_other_is_heard() {
+    const ALONE: &str = "TIDEGATE_TEST_ALONE";
+    if std::env::var_os(ALONE).is_none() {
+        let mut command = std::process::Command::new(std::env::current_exe().expect("the test binary"));
+        command.args(["--exact", thread::current().name().expect("a test's thread has its name")]).env(ALONE, "1");
+        let output = command.output().expect("the test binary starts");
+        let out = String::from_utf8_lossy(&output.stdout);
+        return assert!(output.status.success() && out.contains(" 1 passed"), "{out}");
+    }
     static HEARD: AtomicUsize = AtomicUsize::new(0);
     panic::set_hook(Box::new(|_| {
         HEARD.fetch_add(1, Ordering::SeqCst);

@@ -1,10 +1,7 @@
 //! The rings on the real machine: limits, equality with a plain queue, order and conservation under load, both ends' exits.
 #![cfg(all(feature = "std", not(any(loom, shuttle))))]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-
-use block_on::block_on;
+use crate::block_on::block_on;
 use proptest::prelude::*;
 use std::collections::VecDeque;
 use std::future::poll_fn;

@@ -1,10 +1,7 @@
 //! Reply slots, commit watermark, term fence and views on the real machine: limits, futures, load.
 #![cfg(all(feature = "std", not(any(loom, shuttle))))]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-
-use block_on::block_on;
+use crate::block_on::block_on;
 use proptest::prelude::*;
 use std::pin::pin;
 use std::sync::Arc;

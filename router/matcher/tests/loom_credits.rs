@@ -1,12 +1,8 @@
 //! loom: credits are never above the limit, never negative, never lost, and whoever waits for one gets it.
 #![cfg(loom)]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-mod edges_support;
-
-use block_on::block_on;
-use edges_support::{apart, check, must_fail};
+use crate::block_on::block_on;
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, UnsafeCell, thread};
 use tidegate_matcher::ring::{Credits, mpsc};

@@ -1,9 +1,7 @@
 //! loom: once `raise` has returned, nothing of an older term is emitted.
 #![cfg(loom)]
 
-mod edges_support;
-
-use edges_support::{apart, check, must_fail};
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::fence::TermFence;
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, UnsafeCell, thread};

@@ -2,12 +2,8 @@
 //! the right is handed over, a panic wedges nothing.
 #![cfg(loom)]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-mod edges_support;
-
-use block_on::block_on;
-use edges_support::{apart, check, must_fail};
+use crate::block_on::block_on;
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::front::{FrontLimits, FrontPoisoned, MatcherHandle, Sequential, SubmitError};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::thread;

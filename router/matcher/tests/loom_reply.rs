@@ -1,12 +1,8 @@
 //! loom: an answer reaches its caller once, or comes back; a caller who has gone never harms the next one.
 #![cfg(loom)]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-mod edges_support;
-
-use block_on::block_on;
-use edges_support::{apart, check, must_fail};
+use crate::block_on::block_on;
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, AtomicU64, Ordering, thread};
 use tidegate_matcher::reply::{NoAnswer, ReplySlots};

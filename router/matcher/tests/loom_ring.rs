@@ -1,12 +1,8 @@
 //! loom: the many-to-one ring. Every accepted value arrives once, every refused one comes back, nobody sleeps for ever.
 #![cfg(loom)]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-mod edges_support;
-
-use block_on::block_on;
-use edges_support::{apart, check, must_fail};
+use crate::block_on::block_on;
+use crate::edges_support::{apart, check, must_fail};
 use std::future::poll_fn;
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, UnsafeCell, thread};

@@ -1,9 +1,7 @@
 //! loom: the one-to-one ring, with both sides sleeping. Order, delivery, room given back, the end seen.
 #![cfg(loom)]
 
-mod edges_support;
-
-use edges_support::{apart, check, must_fail};
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::thread;
 use tidegate_matcher::ring::{Pop, PushError, spsc};

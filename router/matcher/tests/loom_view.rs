@@ -4,9 +4,7 @@
 //! crossbeam-epoch itself, which loom cannot see.
 #![cfg(all(loom, not(crossbeam_loom)))]
 
-mod edges_support;
-
-use edges_support::{apart, check, must_fail};
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, AtomicUsize, Ordering, UnsafeCell, thread};
 use tidegate_matcher::view::view;

@@ -5,9 +5,7 @@
 //! against three publications, each of which also lets the collector move on.
 #![cfg(all(loom, crossbeam_loom))]
 
-mod edges_support;
-
-use edges_support::{apart, check, must_fail};
+use crate::edges_support::{apart, check, must_fail};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::thread;
 use tidegate_matcher::view::view;

@@ -1,12 +1,8 @@
 //! loom: a wait on the commit watermark never ends early, always ends, and brings what was written before the mark.
 #![cfg(loom)]
 
-#[path = "edges_support/block_on.rs"]
-mod block_on;
-mod edges_support;
-
-use block_on::block_on;
-use edges_support::{apart, check, must_fail};
+use crate::block_on::block_on;
+use crate::edges_support::{apart, check, must_fail};
 use std::task::{Context, Waker};
 use tidegate_matcher::primitive::planted::Plant;
 use tidegate_matcher::primitive::sync::{Arc, UnsafeCell, thread};

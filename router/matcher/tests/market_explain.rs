@@ -4,10 +4,7 @@
 //! code itself is asked again. That the list of candidates agrees with every decision is held by `market_oracle.rs`, whose
 //! driver explains each decision that it makes. `TIDEGATE_SEED=n` draws the markets of one seed.
 
-#[path = "market_kit/rng.rs"]
-mod rng;
-
-use rng::Rng;
+use crate::market_kit::rng::Rng;
 use std::collections::BTreeMap;
 use tidegate_matcher::market::{
     Bar, Candidate, Change, Exclusions, LaneSpec, Market, MarketLimits, Rule, SeatSlot, Skill, TicketSlot, TicketSpec, Tier,

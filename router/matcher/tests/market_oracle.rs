@@ -3,11 +3,9 @@
 //! Default: 120,000 operations; `TIDEGATE_NIGHTLY=1`: 1,200,000. `TIDEGATE_SEED=n` replays the life of one seed. Also here:
 //! a restored market continues like the one that was saved, and fifteen planted faults are each seen.
 
-mod market_kit;
-
-use market_kit::Rng;
-use market_kit::driver::{Bug, Driver, Regime, Stats};
-use market_kit::oracle::{Oracle, Ticket};
+use crate::market_kit::Rng;
+use crate::market_kit::driver::{Bug, Driver, Regime, Stats};
+use crate::market_kit::oracle::{Oracle, Ticket};
 use std::collections::BTreeSet;
 use tidegate_matcher::market::{Exclusions, LaneSpec, Market, MarketLimits, SeatSlot, TicketSpec, WALK_MAX};
 use tidegate_model::{ContactId, Millis, QueueName, SeatId, Timestamp};

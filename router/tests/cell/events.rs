@@ -3,8 +3,8 @@
 //! Sources: decision 0012; the same discipline as I14. Log and events stand on disks of their own, so that each may lose what
 //! the other kept. Default 25 power cuts, 500 with `TIDEGATE_NIGHTLY=1`.
 
-use crate::oracle::{derived, kept};
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, seed};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, seed};
+use crate::support::oracle::{derived, kept};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 //! The story of each contact must end with the seats that the cell itself gave it, whether its beginning lies behind a snapshot, is
 //! still ahead of one, or is gone with the log; questions about nobody are refused by name.
 
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, push, seed};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, push, seed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_core::rig::RigConfig;

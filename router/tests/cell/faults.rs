@@ -4,7 +4,7 @@
 //! careless implementation would put them: a disk whose sync does nothing, a log that calls a batch durable before it wrote
 //! it, a sink that forgets an effect of the start. Default 40 power cuts, 2,000 with `TIDEGATE_NIGHTLY=1`.
 
-use crate::support::{Hand, TENANT, bootstrap, config, count, log_of, seed};
+use crate::cell::support::{Hand, TENANT, bootstrap, config, count, log_of, seed};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex};

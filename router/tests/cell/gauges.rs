@@ -2,7 +2,7 @@
 //!
 //! Source: DESIGN §6 and issue A ("every queue with a length, a limit and a metric, and a test that lists them all").
 
-use crate::support::{Hand, config};
+use crate::cell::support::{Hand, config};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tidegate_journal::FaultyDisk;
@@ -134,7 +134,7 @@ fn the_cell_takes_its_locks_and_threads_from_one_place() {
     sources(&root.join("transcript"), &mut files);
     let found: Vec<String> =
         files.iter().flat_map(|path| unseen(&path.display().to_string(), &std::fs::read_to_string(path).unwrap())).collect();
-    assert_eq!(found, Vec::<String>::new(), "take them from `crate::primitive`, or shuttle does not see them");
+    assert_eq!(found, Vec::<String>::new(), "take them from `crate::cell::primitive`, or shuttle does not see them");
     assert_eq!(unseen("cell/x.rs", "use std::sync::Mutex;\n// std::thread\n").len(), 1);
 }
 

@@ -5,7 +5,7 @@
 //! restarted client sends what was not answered again, under the same id. Source: I14, issue A's table. Default 10 kills, 200
 //! with `TIDEGATE_NIGHTLY=1`.
 
-use crate::support::{TENANT, bootstrap, count, log_of, seed, settled};
+use crate::cell::support::{TENANT, bootstrap, count, log_of, seed, settled};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
@@ -181,7 +181,7 @@ fn nothing_acknowledged_is_lost_changed_or_doubled_by_kills() {
     let kills = count(10, 200);
     for _ in 0..kills {
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "kill::the_node_that_is_killed", "--nocapture", "--test-threads", "1"])
+            .args(["--exact", "cell::kill::the_node_that_is_killed", "--nocapture", "--test-threads", "1"])
             .env("TIDEGATE_CELL_CHILD", directory.path())
             .env("TIDEGATE_CELL_FROM", next.map(|n| n.to_string()).join(","))
             .stdout(Stdio::piped())

@@ -3,7 +3,7 @@
 //! The log of these tests has a gate: while it is shut the proposer stands in `propose`, so that what waits, waits where the
 //! test wants it. Sources: DESIGN §6 ("every queue has a length, a limit and a metric"), K4, K7 of the cell's review, I17.
 
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, seed};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, seed};
 use std::cell::Cell as Local;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -396,7 +396,7 @@ fn poison_under_load_costs_its_own_contact_and_replays_the_same() {
     assert!(ledger.poisoned > 50, "{ledger:?}");
     assert!(ledger.exits[0] > 100, "others were served: {ledger:?}");
     drop(cell);
-    let log = crate::support::log_of(disk);
+    let log = crate::cell::support::log_of(disk);
     PLANS.set(0);
     let mut machines = Machines::guarded(Guard(planted));
     let mut outputs = Vec::new();
@@ -486,7 +486,7 @@ fn a_drain_finishes_what_fuel_left_undone() {
     for answer in behind {
         assert!(matches!(answer.wait(), Ok(Outcome::Done { .. })), "answered though the swap stood before it");
     }
-    let log = crate::support::log_of(disk);
+    let log = crate::cell::support::log_of(disk);
     assert_eq!(log.len() as u64, drained.last.0);
     let ticks = log.iter().filter(|entry| matches!(codec::decode(entry).unwrap().input, Input::Tick)).count();
     assert!(ticks >= 20, "only {ticks} ticks: the fuel did not run out");

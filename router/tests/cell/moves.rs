@@ -1,6 +1,6 @@
 //! A cell that a tenant leaves acknowledges nothing that it will not decide, and a cell that it comes to replays it from its own log.
 
-use crate::support::{Hand, Kept, TENANT, bootstrap, config, log_of, replay};
+use crate::cell::support::{Hand, Kept, TENANT, bootstrap, config, log_of, replay};
 use std::sync::{Arc, mpsc};
 use tidegate_core::{Abode, Tenant};
 use tidegate_journal::FaultyDisk;

@@ -3,7 +3,7 @@
 //! Source: DESIGN §3 ("parity is the definition of digital twin"), I16, I17. Abandonments, accepts, expiries, sign-outs, cut
 //! links and forged inputs cross; the log is the only witness. Default 100,000 inputs, 1,000,000 with `TIDEGATE_NIGHTLY=1`.
 
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, decisions, log_of, replay, seed, settled};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, decisions, log_of, replay, seed, settled};
 use std::sync::Arc;
 use tidegate_core::rig::{Mischief, RigConfig};
 use tidegate_journal::RealDisk;

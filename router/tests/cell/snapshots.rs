@@ -4,7 +4,7 @@
 //! hold the keeper's thread at a gate, or fail it; a guard that behaves otherwise on that thread plants a replay that leaves
 //! an input out.
 
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, log_of, push, replay, seed, settled};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, log_of, push, replay, seed, settled};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};

@@ -3,7 +3,7 @@
 //! Sources: K8 of the cell's review, DESIGN §6 (clocks). The clock is the test's own; deadlines fire by ticks that the cell
 //! proposes itself.
 
-use crate::support::{Hand, TENANT, bootstrap, config, log_of};
+use crate::cell::support::{Hand, TENANT, bootstrap, config, log_of};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use tidegate_journal::FaultyDisk;

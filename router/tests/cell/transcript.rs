@@ -3,7 +3,7 @@
 //! Sources: issue A (memory: 100,000 open, passivated conversations; restart to serving with 1,000,000 journalled events),
 //! DESIGN §4.7. Default a tenth of the full counts.
 
-use crate::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, push, seed};
+use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, push, seed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_core::rig::RigConfig;
@@ -175,8 +175,8 @@ fn a_damaged_snapshot_is_passed_over() {
     assert_eq!(snapshots.len(), 2);
     assert!(disk.flip_bit(&snapshots[1], 3_000, 2));
     let digest = |disk: &FaultyDisk| {
-        let log = crate::support::log_of(disk.clone());
-        (log.len(), crate::support::replay(&log).get(TENANT).unwrap().full_digest())
+        let log = crate::cell::support::log_of(disk.clone());
+        (log.len(), crate::cell::support::replay(&log).get(TENANT).unwrap().full_digest())
     };
     let whole = digest(&disk);
     let (cell, report) = Cell::start(config.clone(), disk.clone(), Box::new(NoSink)).unwrap();

@@ -1,7 +1,7 @@
 //! Two cells on one log: the quiet one does not keep what the busy one has no use for, and none sweeps what the other one needs.
 
-use crate::cluster::{End, Hub, NODES};
-use crate::support::*;
+use crate::live::cluster::{End, Hub, NODES};
+use crate::live::support::*;
 use futures_util::future::join_all;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

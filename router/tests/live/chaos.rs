@@ -3,7 +3,7 @@
 //! Customers keep their own history and desks behave by id; at the end the machine's ledger, every transcript, every claim
 //! and every provider's list of deliveries must agree with those histories. Outboxes are tested with a provider that counts.
 
-use crate::support::*;
+use crate::live::support::*;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

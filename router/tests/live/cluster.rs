@@ -2,9 +2,9 @@
 //!
 //! Their wire hands requests over in memory; everything above and below it is what a process has. Whole processes are in `tests/serve`.
 
-use crate::events::{api, stream};
-use crate::oracle::kept;
-use crate::support::*;
+use crate::live::events::{api, stream};
+use crate::live::support::*;
+use crate::support::oracle::kept;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

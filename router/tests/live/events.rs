@@ -3,8 +3,8 @@
 //! Source: issue G ("event stream (SSE with ids and resume)"), CloudEvents 1.0.2 and its JSON schema. The oracle of what the
 //! events must be is a replay of the log (`support/oracle.rs`).
 
-use crate::oracle::{derived, kept};
-use crate::support::*;
+use crate::live::support::*;
+use crate::support::oracle::{derived, kept};
 use axum::body::Body;
 use axum::http::{Method, Request, StatusCode};
 use http_body_util::BodyExt as _;

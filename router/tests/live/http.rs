@@ -1,7 +1,7 @@
 //! The operators' API by its routes: tokens and scopes, every kind of bad input with its problem+json, limits at, one above
 //! and ten times above, idempotency, policies with their conditions, and what a drained node answers.
 
-use crate::support::*;
+use crate::live::support::*;
 use axum::body::Body;
 use axum::http::{Method, Request, StatusCode};
 use serde_json::{Value, json};

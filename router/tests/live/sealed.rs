@@ -3,8 +3,8 @@
 //!
 //! Source: DESIGN §7 ("blobs durable on a majority before their entry") and §14 (erasure = the key destroyed and a tombstone).
 
-use crate::cluster::{Hub, NODES, join, leader};
-use crate::support::*;
+use crate::live::cluster::{Hub, NODES, join, leader};
+use crate::live::support::*;
 use std::sync::Arc;
 use tidegate_journal::FaultyDisk;
 use tidegate_model::codec;

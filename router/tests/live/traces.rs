@@ -3,8 +3,8 @@
 //! Source: issue G, item 6 ("OpenTelemetry traces from inbound event to acceptance, by OTLP"); OTLP 1.x over HTTP; W3C Trace
 //! Context. The receiver reads with the protocol's own types; `tests/serve/traces.rs` puts somebody else's collector between.
 
-use crate::collector::{Behave, Collector, Seen};
-use crate::support::*;
+use crate::live::support::*;
+use crate::support::collector::{Behave, Collector, Seen};
 use axum::body::Body;
 use axum::http::{Method, Request, StatusCode};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Views and signals beside the log, on a real node by its ports: standings, what a desk sees before it accepts, typing,
 //! catalogues; and that a standing is there again as soon as a node is.
 
-use crate::support::*;
+use crate::live::support::*;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_journal::RealDisk;

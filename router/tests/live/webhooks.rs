@@ -4,8 +4,8 @@
 //! completeness are judged; what must have come is derived from the log by a replay. Source: issue G ("each delivered in
 //! order at least once, duplicates marked by id"). Default 2,000 events under kills, 100,000 with `TIDEGATE_NIGHTLY=1`.
 
-use crate::oracle::{derived, kept};
-use crate::support::*;
+use crate::live::support::*;
+use crate::support::oracle::{derived, kept};
 use axum::body::Body;
 use axum::http::{Method, Request};
 use http_body_util::{BodyExt as _, Full};
@@ -646,7 +646,7 @@ async fn nothing_is_lost_or_out_of_order_when_the_node_is_killed() {
         // Each thing said makes an event; what only tells the time makes none.
         let until = if is_last { events * 8 / 10 } else { u64::MAX };
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "webhooks::the_node_that_is_killed", "--nocapture", "--test-threads", "1"])
+            .args(["--exact", "live::webhooks::the_node_that_is_killed", "--nocapture", "--test-threads", "1"])
             .env("TIDEGATE_WEBHOOK_CHILD", directory.path())
             .env("TIDEGATE_WEBHOOK_LIFE", (life + 1).to_string())
             .env("TIDEGATE_WEBHOOK_UNTIL", until.to_string())

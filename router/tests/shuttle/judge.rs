@@ -2,8 +2,8 @@
 //!
 //! The log is read back from the disk, by the journal's own reader. It refuses to know threads.
 
-use crate::people::TENANTS;
-use crate::world::{World, id_of};
+use crate::shuttle::people::TENANTS;
+use crate::shuttle::world::{World, id_of};
 use std::collections::BTreeMap;
 use tidegate_journal::{FaultyDisk, Journal, OnDamage, Options, Position, ScanStep};
 use tidegate_model::output::{Outcome, Output, Rescind, SeatNotice};

@@ -3,8 +3,8 @@
 //! Everybody keeps what he was told. Fuel is one, so that hardly an input is done in its own entry: continuations, ticks and
 //! answers that come late are the rule. It refuses to know what is right: `judge` does.
 
-use crate::judge::{Seen, Told, judge};
-use crate::world::{Clock, Log, Sink, Watched, World};
+use crate::shuttle::judge::{Seen, Told, judge};
+use crate::shuttle::world::{Clock, Log, Sink, Watched, World};
 use shuttle::rand::{Rng, thread_rng};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -92,7 +92,7 @@ impl Person {
                 assert!(self.cell.status().committed.0 >= place, "{id:#x} is answered before the watermark");
                 self.told.push((id, Told::Answered(outcome)));
                 let sunk = self.world.sunk.lock().unwrap();
-                let heard = sunk.iter().any(|(_, output)| crate::judge::replies_to(output, place));
+                let heard = sunk.iter().any(|(_, output)| crate::shuttle::judge::replies_to(output, place));
                 drop(sunk);
                 assert!(heard || self.world.raising.load(Ordering::SeqCst), "{id:#x} is answered before the sink has it");
                 Some(outcome)

@@ -7,7 +7,7 @@
 //! The floor plays their days, from these parameters and nothing that was fitted, and every day is told as a record tells it: who
 //! asked when, waited how long, was served by whom from when to when.
 
-use crate::record::Record;
+use crate::calibrate_kit::record::Record;
 use tidegate_sim::calibrate::read::Sink;
 use tidegate_sim::calibrate::{DayNumber, Names, Observed};
 use tidegate_sim::floor::{IntervalOutcome, Setup};

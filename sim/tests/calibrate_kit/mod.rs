@@ -2,6 +2,8 @@
 //!
 //! Nightly runs take more seeds; `TIDEGATE_SEED` moves the first.
 
+pub mod record;
+
 use tidegate_sim::calibrate::Estimate;
 
 /// A Monday, 2026-01-05, as milliseconds.

@@ -3,9 +3,9 @@
 //!
 //! The desk is large enough that few absences last until the agent's turn has come: those would be taken for breaks.
 
+use crate::calibrate_kit::record::Record;
 use crate::calibrate_kit::{Coverage, MONDAY_MS, seeds};
-use crate::made::tally;
-use crate::record::Record;
+use crate::calibrate_truth::made::tally;
 use tidegate_sim::calibrate::read::{ReadReport, Sink};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{AgentId, At, Calibration, ClassId, calibrate};

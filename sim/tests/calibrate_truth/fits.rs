@@ -4,7 +4,7 @@
 //! full count nightly. The bound that fails is one that honest intervals miss less than once in ten thousand runs.
 
 use crate::calibrate_kit::{Coverage, MONDAY_MS, seeds};
-use crate::made::{contact, served, tally};
+use crate::calibrate_truth::made::{contact, served, tally};
 use tidegate_sim::calibrate::read::{ReadReport, Sink};
 use tidegate_sim::calibrate::{At, CalibrateError, Calibration, Ended, Observed, Standing, Tally, calibrate};
 use tidegate_sim::kernel::sample::{Distribution, standard_exponential};

@@ -4,12 +4,12 @@
 //! with which it announced its term; before that it says what is open; the gap without a leader is an entry; nothing is answered before it
 //! is on a majority.
 
-use crate::faults::Stage;
-use crate::log::Record;
-use crate::node::{Office, Row};
-use crate::planted::Plant;
-use crate::setting::{NODES, Promise};
-use crate::world::{Event, World};
+use crate::core_rig::faults::Stage;
+use crate::core_rig::log::Record;
+use crate::core_rig::node::{Office, Row};
+use crate::core_rig::planted::Plant;
+use crate::core_rig::setting::{NODES, Promise};
+use crate::core_rig::world::{Event, World};
 use std::collections::BTreeMap;
 use tidegate_core::Tenant;
 use tidegate_model::codec;

@@ -3,7 +3,7 @@
 //! So a run is a function of its seed and of a list, and a failing one is shrunk by striking lines off that list. Which kinds of faults a
 //! seed knows is drawn first (swarm testing, Groce et al. 2012): a seed that does everything at once never does one thing for long.
 
-use crate::setting::{NODES, POLICIES, Setting};
+use crate::core_rig::setting::{NODES, POLICIES, Setting};
 use tidegate_journal::rng::SplitMix64;
 
 /// How far an entry has come at the leader.

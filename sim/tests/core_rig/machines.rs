@@ -3,7 +3,7 @@
 //! The judge drives a set of its own, straight through the log and never restored; a node's must say the same at every entry. A panic inside
 //! a decision is caught as it is live; one that nobody planted is a fault of the core and is kept for the judge.
 
-use crate::planted::{Bent, Plant};
+use crate::core_rig::planted::{Bent, Plant};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use tidegate_core::{Guard, SEM_VERSION, Tenant};

@@ -3,8 +3,8 @@
 //! Plain data with the readings that belong to one node; the world moves it. A deposed leader that has not heard of it yet keeps its office
 //! and learns of no further entry: whatever it does from then on must be harmless.
 
-use crate::machines::{Kept, Machines};
-use crate::planted::Plant;
+use crate::core_rig::machines::{Kept, Machines};
+use crate::core_rig::planted::Plant;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::SEM_VERSION;
 use tidegate_model::file::FileHash;

@@ -4,7 +4,7 @@
 //! desk knows what it was told, in the order of the log: whatever is older than its newest word is left aside, whoever says it, and
 //! what it missed it reads from a snapshot. It refuses to know nodes and terms.
 
-use crate::setting::Floor;
+use crate::core_rig::setting::Floor;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use tidegate_core::rig::Rig;
 use tidegate_model::codec;

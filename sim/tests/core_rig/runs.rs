@@ -1,10 +1,10 @@
 //! A life of a seed from beginning to end; and when it fails, the shortest list of faults that still does it, and how to see it again.
 
-use crate::faults::{self, Fault};
-use crate::planted::Plant;
-use crate::setting::Setting;
-use crate::trace::{Tally, Trace};
-use crate::world::World;
+use crate::core_rig::faults::{self, Fault};
+use crate::core_rig::planted::Plant;
+use crate::core_rig::setting::Setting;
+use crate::core_rig::trace::{Tally, Trace};
+use crate::core_rig::world::World;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
@@ -85,7 +85,7 @@ impl fmt::Display for Failure {
             writeln!(f, "  {place}: {fault:?}")?;
         }
         writeln!(f, "the end of its trace:")?;
-        let most = crate::variable("TIDEGATE_LINES").and_then(|number| number.parse().ok()).unwrap_or(LINES);
+        let most = crate::core_rig::variable("TIDEGATE_LINES").and_then(|number| number.parse().ok()).unwrap_or(LINES);
         for line in &life.trace.lines()[life.trace.lines().len().saturating_sub(most)..] {
             writeln!(f, "  {line}")?;
         }

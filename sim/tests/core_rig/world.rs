@@ -3,14 +3,14 @@
 //! Three phases: faults strike and people act; all is healed and people are served; nobody says anything any more, and the floor must come
 //! to rest by its deadlines alone. What the cell's nodes do stands in `cell.rs`. Same seed and same faults: same run, byte for byte.
 
-use crate::faults::{Fault, Mood, Order, Stage, What};
-use crate::judge::Judge;
-use crate::log::Log;
-use crate::node::Node;
-use crate::people::{People, Request, Sender};
-use crate::planted::Plant;
-use crate::setting::{self, NODES, Promise, Setting};
-use crate::trace::{Tally, Trace};
+use crate::core_rig::faults::{Fault, Mood, Order, Stage, What};
+use crate::core_rig::judge::Judge;
+use crate::core_rig::log::Log;
+use crate::core_rig::node::Node;
+use crate::core_rig::people::{People, Request, Sender};
+use crate::core_rig::planted::Plant;
+use crate::core_rig::setting::{self, NODES, Promise, Setting};
+use crate::core_rig::trace::{Tally, Trace};
 use tidegate_core::SEM_VERSION;
 use tidegate_journal::rng::SplitMix64;
 use tidegate_model::codec;

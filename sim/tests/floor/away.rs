@@ -1,6 +1,6 @@
 //! Agents with nothing to do leave their desk, are passed over meanwhile, and come back when somebody waits.
 
-use crate::kit::{policy, setup};
+use crate::floor::kit::{policy, setup};
 use tidegate_sim::floor::{Happened, Setup};
 
 /// Callers at these seconds, each served for ten seconds.

@@ -3,7 +3,7 @@
 //! In reduced size: two replications, of the first hours where a day is long to simulate. Conservation: whoever came left by an
 //! exit or is open, and whoever asked for an agent was served, hung up, was refused, timed out or is open.
 
-use crate::kit::{example, run};
+use crate::floor::kit::{example, run};
 use std::path::Path;
 
 fn root() -> std::path::PathBuf {

@@ -3,7 +3,7 @@
 //! Twenty equal agents at load 0.85 under longest idle: Jain's index over windows of an hour is 0.98 at least, and the lower end of
 //! its interval too. The index is counted once more here from what the floor tells, in floating point and by windows. Seeds are fixed.
 
-use crate::kit::{erlang, setup};
+use crate::floor::kit::{erlang, setup};
 use std::collections::BTreeMap;
 use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::run::{Alone, Outcome, RunConfig, simulate};

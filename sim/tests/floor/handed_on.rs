@@ -1,6 +1,6 @@
 //! Waits after being handed on are counted, and in no other wait: a day that can be worked out by hand.
 
-use crate::kit::{policy, run, setup};
+use crate::floor::kit::{policy, run, setup};
 
 /// Three come at once, each to a desk of his own for ten seconds, and are handed on to a single agent who takes a minute: nobody, one minute and two minutes are
 /// waited then.

@@ -3,7 +3,7 @@
 //! Contacts come at given moments and conversations last as long as said, so that what a limit does can be counted by hand. That a seat of a
 //! live AI agent waits and gives up alike is no matter of this test: both ask `tidegate_model::allowance`.
 
-use crate::kit::{policy, run, setup};
+use crate::floor::kit::{policy, run, setup};
 use tidegate_sim::floor::{DemandOutcome, Setup};
 use tidegate_sim::scenario::parse;
 

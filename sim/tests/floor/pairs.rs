@@ -4,7 +4,7 @@
 //! less nor more often (halves taken for independent cover nearly always), and be narrower than those of as many replications
 //! without pairs. Seeds are fixed; each bound would fail once in a million of them.
 
-use crate::kit::{erlang, nightly};
+use crate::floor::kit::{erlang, nightly};
 use tidegate_sim::erlang::{Agents, Demand, Patience, Waiting};
 use tidegate_sim::output::student::binomial_distribution;
 use tidegate_sim::run::{Alone, Figure, Outcome, RunConfig, simulate};

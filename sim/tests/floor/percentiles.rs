@@ -3,7 +3,7 @@
 //! M/M/s, of which the whole distribution of waits is known: nobody waits with the chance 1 − C, and who does waits an exponential time of rate sμ − λ (Erlang
 //! 1917; C by `tidegate_sim::erlang`). Seeds are fixed; each bound would fail once in a million of them.
 
-use crate::kit::{erlang, nightly};
+use crate::floor::kit::{erlang, nightly};
 use tidegate_sim::erlang::{Agents, Demand, Patience, Waiting};
 use tidegate_sim::output::student::binomial_distribution;
 use tidegate_sim::run::{Alone, Outcome, Percentiles, RunConfig, simulate};

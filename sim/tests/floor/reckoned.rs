@@ -1,6 +1,6 @@
 //! How long a run to a precision will take is said from what its intervals have reached, not from the most that it may play.
 
-use crate::kit::erlang;
+use crate::floor::kit::erlang;
 use std::cell::RefCell;
 use tidegate_sim::run::{Alone, Crew, Part, RunConfig, simulate};
 

@@ -2,7 +2,7 @@
 //!
 //! M/G/1, which no formula of Erlang's knows: its mean wait is ρ S (1 + cv²) / 2 (1 − ρ) (Pollaczek 1930, Khinchine 1932). Seeds are fixed.
 
-use crate::kit::{nightly, policy, setup};
+use crate::floor::kit::{nightly, policy, setup};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::output::student::binomial_distribution;
 use tidegate_sim::run::{Alone, Figure, Outcome, RunConfig, Steady, simulate};

@@ -1,6 +1,6 @@
 //! Each thing that customers and agents do has its effect: days with fixed times, worked out by hand.
 
-use crate::kit::{policy, run, setup};
+use crate::floor::kit::{policy, run, setup};
 use tidegate_sim::floor::DemandOutcome;
 
 const ALWAYS: &str = "staffing = { agents = 1 }";

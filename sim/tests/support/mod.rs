@@ -2,6 +2,8 @@
 //!
 //! `TIDEGATE_SEED` replays one seed (1999 otherwise, so that two runs are the same), `TIDEGATE_NIGHTLY=1` raises the count.
 
+pub mod pool;
+
 use proptest::strategy::Strategy;
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestRng, TestRunner};
 

@@ -1,7 +1,7 @@
 //! An AI agent of three nodes: it serves where the cell is led, and the next leader goes on in the middle of a talk.
 
 use super::stand::Stand;
-use crate::talk::soon;
+use crate::serve::talk::soon;
 use std::path::Path;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, ItemSeen, WebClient, WebEvent};

@@ -4,8 +4,8 @@
 //! again under the same id. In the end each has what it was told in its transcript, once and in order, at every node.
 
 use super::stand::Stand;
-use crate::node::PATIENCE;
-use crate::talk::{page_items, soon, told};
+use crate::serve::talk::{page_items, soon, told};
+use crate::support::node::PATIENCE;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

@@ -4,8 +4,8 @@
 
 use super::crowd::Crowd;
 use super::stand::Stand;
-use crate::disk::{Mount, Strace};
-use crate::node::PATIENCE;
+use crate::serve::disk::{Mount, Strace};
+use crate::support::node::PATIENCE;
 use serde_json::json;
 use std::process::Command;
 use std::time::Instant;

@@ -1,9 +1,9 @@
 //! What people say lies on no node as it was said, every node shows it, and who is erased through one of them is gone from all.
 
 use super::stand::Stand;
-use crate::erased::{SAID, assert_nothing_plain};
-use crate::run::tidegate;
-use crate::talk::soon;
+use crate::serve::erased::{SAID, assert_nothing_plain};
+use crate::serve::talk::soon;
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use tidegate_channels::client::Begin;
 

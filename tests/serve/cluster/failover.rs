@@ -5,7 +5,7 @@
 //! acknowledged text stands in the transcript once, at its number, and the node that was killed last shows the same one.
 
 use super::stand::Stand;
-use crate::talk::{desk_items, meet, page_items, soon, told};
+use crate::serve::talk::{desk_items, meet, page_items, soon, told};
 use serde_json::json;
 use std::time::Instant;
 use tidegate_channels::client::{Begin, WebClient};

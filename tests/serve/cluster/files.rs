@@ -1,10 +1,10 @@
 //! Files on several nodes: answered once a majority has them, read at any node, gone from all with whoever brought them.
 
 use super::stand::Stand;
-use crate::files::picture;
-use crate::node::PATIENCE;
-use crate::run::tidegate;
-use crate::talk::{desk_items, page_items, soon};
+use crate::serve::files::picture;
+use crate::serve::talk::{desk_items, page_items, soon};
+use crate::support::node::PATIENCE;
+use crate::support::run::tidegate;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::Instant;

@@ -1,9 +1,9 @@
 //! Nodes come and go while people talk: `cluster join` and `remove` change the list in the configurations, a signal has it read, and the group follows.
 
 use super::stand::Stand;
-use crate::node::signal;
-use crate::run::tidegate;
-use crate::talk::{meet, page_items, soon, told};
+use crate::serve::talk::{meet, page_items, soon, told};
+use crate::support::node::signal;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

@@ -5,11 +5,11 @@ use super::cells::{is_nightly, said, spread, stand, tenant};
 use super::crowd::Crowd;
 use super::stand::Stand;
 use super::webhooks::{Receiver, streamed};
-use crate::files::picture;
-use crate::node::PATIENCE;
-use crate::run::{Ran, tidegate};
-use crate::talk::{desk_items, meet, page_items, soon, take};
-use crate::wechat::{Platform, SECRETS, account, introduced};
+use crate::serve::files::picture;
+use crate::serve::talk::{desk_items, meet, page_items, soon, take};
+use crate::serve::wechat::{Platform, SECRETS, account, introduced};
+use crate::support::node::PATIENCE;
+use crate::support::run::{Ran, tidegate};
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::path::Path;
@@ -203,7 +203,7 @@ async fn whoever_dies_in_a_move_the_tenant_ends_in_one_cell_with_everything() {
         let dies = [exports, imports, asked][round % 3];
         // Where the next cell's leader is to die, he stands still first: the import is then another one's.
         if round == 1 {
-            crate::node::signal("STOP", &stand.node(dies).pid());
+            crate::support::node::signal("STOP", &stand.node(dies).pid());
         }
         let moving = begin_move(&stand, asked, 1, to as u32);
         // Paces: the moment of the death.

@@ -1,9 +1,9 @@
 //! Nodes that are stopped, drained and emptied: the others go on, and each has its place again afterwards.
 
 use super::stand::Stand;
-use crate::node::signal;
-use crate::run::tidegate;
-use crate::talk::{page_items, soon, told};
+use crate::serve::talk::{page_items, soon, told};
+use crate::support::node::signal;
+use crate::support::run::tidegate;
 use std::time::Instant;
 use tidegate_channels::client::{Begin, WebClient};
 

@@ -4,8 +4,8 @@
 //! twin's own, which `replay` checks.
 
 use super::stand::Stand;
-use crate::run::tidegate;
-use crate::talk::soon;
+use crate::serve::talk::soon;
+use crate::support::run::tidegate;
 use serde_json::Value;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

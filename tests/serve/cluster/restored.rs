@@ -1,8 +1,8 @@
 //! All nodes are lost: the cluster goes on from a backup of the node that its list names first.
 
 use super::stand::Stand;
-use crate::run::tidegate;
-use crate::talk::{meet, page_items, soon, told};
+use crate::serve::talk::{meet, page_items, soon, told};
+use crate::support::run::tidegate;
 use std::ffi::OsStr;
 use tidegate_channels::client::WebClient;
 

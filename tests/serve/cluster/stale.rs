@@ -4,9 +4,9 @@
 //! to the next of each being due at once, before it can have heard of its successor. `TIDEGATE_ROUNDS` says how often.
 
 use super::stand::Stand;
-use crate::node::{PATIENCE, signal};
-use crate::talk::{soon, take};
-use crate::wechat::{Platform, SECRETS, account, introduced};
+use crate::serve::talk::{soon, take};
+use crate::serve::wechat::{Platform, SECRETS, account, introduced};
+use crate::support::node::{PATIENCE, signal};
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::{Method, Request, Uri};

@@ -3,9 +3,9 @@
 //! Nodes are started all at once, since the very first start of each waits for the others. What it knows of them is their status over
 //! HTTP; waiting is for events, with [`PATIENCE`] as the guard.
 
-use crate::node::{Answer, Node, PATIENCE, Serve, signal};
-use crate::run::{Ran, tidegate};
-use crate::talk::meet;
+use crate::serve::talk::meet;
+use crate::support::node::{Answer, Node, PATIENCE, Serve, signal};
+use crate::support::run::{Ran, tidegate};
 use serde_json::Value;
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};

@@ -1,7 +1,7 @@
 //! An API token is the cluster's: made at one node, good at all, and ended at all, whoever was away meanwhile.
 
 use super::stand::Stand;
-use crate::node::PATIENCE;
+use crate::support::node::PATIENCE;
 use serde_json::json;
 use std::time::{Duration, Instant};
 

@@ -1,8 +1,8 @@
 //! One trace a contact, whoever has led meanwhile.
 
 use super::stand::Stand;
-use crate::talk::{soon, take};
-use crate::traces::{Rotel, spans_of};
+use crate::serve::talk::{soon, take};
+use crate::serve::traces::{Rotel, spans_of};
 use std::collections::BTreeSet;
 use tidegate_channels::client::Begin;
 use tidegate_model::{ContactId, TenantId};

@@ -4,8 +4,8 @@
 //! What it has in the end is held against what the customers were acknowledged and against the event stream of every node.
 
 use super::stand::Stand;
-use crate::node::PATIENCE;
-use crate::talk::soon;
+use crate::serve::talk::soon;
+use crate::support::node::PATIENCE;
 use axum::http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

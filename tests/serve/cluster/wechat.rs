@@ -4,9 +4,9 @@
 //! show; and by the transcripts of every node.
 
 use super::stand::Stand;
-use crate::files::picture;
-use crate::talk::{soon, take};
-use crate::wechat::{Platform, SECRETS, account, introduced, logged, reported};
+use crate::serve::files::picture;
+use crate::serve::talk::{soon, take};
+use crate::serve::wechat::{Platform, SECRETS, account, introduced, logged, reported};
 use std::time::Duration;
 use tidegate_channels::provider::event::conversation;
 use tidegate_model::AccountId;

@@ -10,8 +10,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_matcher::primitive::planted::{self, Plant};
 use tidegate_matcher::primitive::sync::thread;
 
-/// Name of the test, in every file, that holds all of the file's [`must_fail`]s.
-const PLANTED_TEST: &str = "planted_bugs_are_caught";
 /// Which bug the child process plants.
 const PLANT_VARIABLE: &str = "TIDEGATE_PLANT";
 /// What the child says once it has really begun.
@@ -23,7 +21,7 @@ pub fn check(name: &str, body: impl Fn() + Sync + Send + 'static) {
     explore(name, if nightly { 3 } else { 2 }, body);
 }
 
-/// Demands that the model fails once `plant` is in. Call it from the test named `planted_bugs_are_caught` only.
+/// Demands that the model fails once `plant` is in.
 pub fn must_fail(name: &str, plant: Plant, body: impl Fn() + Sync + Send + 'static) {
     let label = format!("{name} / {plant:?}");
     if let Ok(wanted) = std::env::var(PLANT_VARIABLE) {
@@ -33,8 +31,9 @@ pub fn must_fail(name: &str, plant: Plant, body: impl Fn() + Sync + Send + 'stat
         }
         return;
     }
+    let test = std::thread::current();
     let child = Command::new(std::env::current_exe().expect("a test knows its own program"))
-        .args(["--exact", PLANTED_TEST, "--nocapture", "--test-threads=1"])
+        .args(["--exact", test.name().expect("a test's thread has its name"), "--nocapture", "--test-threads=1"])
         .env(PLANT_VARIABLE, &label)
         .env("RUST_BACKTRACE", "0")
         .output()

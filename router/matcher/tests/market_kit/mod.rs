@@ -4,6 +4,6 @@
 
 pub mod driver;
 pub mod oracle;
-mod rng;
+pub mod rng;
 
 pub use rng::Rng;

@@ -5,7 +5,7 @@
 //! replicas stand where a replay of the log stands, and each has told everything once.
 
 use super::truth::Truth;
-use crate::support::{self, Hand};
+use crate::cell::support::{self, Hand};
 use std::sync::{Arc, Mutex};
 use tidegate_core::SEM_VERSION;
 use tidegate_core::rig::{Rig, RigConfig};

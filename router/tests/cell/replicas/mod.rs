@@ -6,7 +6,7 @@
 mod floor;
 mod truth;
 
-use crate::support::{count, seed};
+use crate::cell::support::{count, seed};
 use floor::{Floor, TENANTS};
 use std::collections::BTreeSet;
 use tidegate_core::SEM_VERSION;

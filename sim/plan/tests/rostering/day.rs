@@ -1,7 +1,7 @@
 //! A day end to end: a requirement becomes shifts, the floor plays them, what is missed is repaired, and a roster that went through a file
 //! scores as it did before.
 
-use crate::kit::{centre, need};
+use crate::rostering::kit::{centre, need};
 use tidegate_model::policy::Policy;
 use tidegate_plan::Staffing;
 use tidegate_plan::exchange::{need as measured, read_roster, write_roster};

@@ -1,6 +1,6 @@
 //! Files for others: a roster that went out and came back is the same floor, hostile and mistaken ones are refused at their line.
 
-use crate::kit::centre;
+use crate::rostering::kit::centre;
 use tidegate_plan::exchange::{ROSTER_BYTES_MAX, ROSTER_ROWS_MAX, calendar, read_roster, rules, write_roster};
 use tidegate_plan::roster::Roster;
 use tidegate_sim::scenario::{Scenario, ShrinkageCode};

@@ -1,6 +1,6 @@
 //! Rules that contradict themselves are faults of the scenario: line, field, remedy. Limits hold at them, above and far above.
 
-use crate::kit::text;
+use crate::rostering::kit::text;
 use tidegate_sim::scenario::parse;
 
 const TOP: &str = "length = \"10h\"\ngrid = \"30min\"";

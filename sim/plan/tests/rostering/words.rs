@@ -1,6 +1,6 @@
 //! What no shift covers is named, with the reason and a remedy.
 
-use crate::kit::{centre, need};
+use crate::rostering::kit::{centre, need};
 use tidegate_plan::shifts::{Cover, Gap, ShiftsError, Why, cover};
 
 const TOP: &str = "length = \"8h\"\ngrid = \"1h\"";
@@ -61,7 +61,7 @@ fn shrinkage_is_divided_in() {
     let (mut scenario, policy) = centre(TOP, "[[plan.shift]]\nname = \"day\"\nlasts = \"8h\"\ngroup = [\"one\"]\n");
     let absent = "[{ code = \"sickness\", share = 0.1 }]";
     let text = format!("shrinkage = {absent}");
-    let parsed = crate::kit::text(TOP, "").replace("skills = { a = 1 }", &format!("skills = {{ a = 1 }}\n{text}"));
+    let parsed = crate::rostering::kit::text(TOP, "").replace("skills = { a = 1 }", &format!("skills = {{ a = 1 }}\n{text}"));
     scenario.group = tidegate_sim::scenario::parse("absent", &parsed).unwrap_or_else(|errors| panic!("{errors}")).group;
     // 90 of 100 are there; 99 would be too few, 110 are what multiplying gives.
     let found = cover(&scenario, &policy, &need(1.0, &[&[99.5; 8], &[0.0; 8]])).expect("a cover");

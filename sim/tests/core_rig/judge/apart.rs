@@ -3,8 +3,8 @@
 //! Source: DESIGN §13. Filtered to one tenant, it gives that tenant the same state; and whatever somebody was told is done stands in it, with
 //! the answer that he was given. What people were told is kept here as they heard it, and nothing else of the run is believed.
 
-use crate::log::Record;
-use crate::machines::Machines;
+use crate::core_rig::log::Record;
+use crate::core_rig::machines::Machines;
 use std::collections::BTreeMap;
 use tidegate_core::Tenant;
 use tidegate_model::codec;

@@ -13,10 +13,10 @@ mod owners;
 mod replicas;
 mod threads;
 
-use crate::log::Record;
-use crate::machines::{self, Machines};
-use crate::planted::Plant;
-use crate::setting::{GOLD_HEAD_START, PREFERRED_FOR, Promise, Setting, has_one_step};
+use crate::core_rig::log::Record;
+use crate::core_rig::machines::{self, Machines};
+use crate::core_rig::planted::Plant;
+use crate::core_rig::setting::{GOLD_HEAD_START, PREFERRED_FOR, Promise, Setting, has_one_step};
 use book::Book;
 use std::collections::BTreeMap;
 use tidegate_core::Tenant;
@@ -90,7 +90,7 @@ pub struct Judge {
 
 impl Judge {
     pub fn new(setting: &Setting, plant: Option<Plant>) -> Self {
-        let floor = |floor: &crate::setting::Floor| Floor {
+        let floor = |floor: &crate::core_rig::setting::Floor| Floor {
             id: floor.people.tenant,
             promise: floor.promise,
             book: Book::default(),

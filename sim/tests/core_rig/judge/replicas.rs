@@ -3,7 +3,7 @@
 //! Source: DESIGN §13, and §3 for what a new leader emits again. The judge's own machines go straight through the log; what they have said up
 //! to an entry is kept as a [`Mark`]. Every sixteenth one holds a digest of the whole state: a chain proves the path, this the place.
 
-use crate::machines::Machines;
+use crate::core_rig::machines::Machines;
 use std::collections::BTreeMap;
 use tidegate_core::{Digests, Ledger, Tenant};
 use tidegate_model::{EffectId, TenantId};

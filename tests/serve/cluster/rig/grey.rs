@@ -4,8 +4,8 @@
 //! looks for the knee first and offers half of it.
 
 use super::{Rig, is_nightly};
-use crate::node::PATIENCE;
-use crate::talk::soon;
+use crate::serve::talk::soon;
+use crate::support::node::PATIENCE;
 use futures_util::future::join_all;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, WebClient};
@@ -72,7 +72,7 @@ async fn check(grey: Grey) {
         () = fault => {}
         watched = timeout(PATIENCE, watched) => watched.expect("it gives way"),
     }
-    crate::node::signal("CONT", &rig.stand.node(leader).pid());
+    crate::support::node::signal("CONT", &rig.stand.node(leader).pid());
     p99(&mut pages, per_second, Duration::ZERO, Duration::from_secs(1)).await;
     rig.converged();
 }

@@ -20,7 +20,7 @@ mod relay;
 mod storm;
 
 use super::stand::{PRELOADED, Stand};
-use crate::node::signal;
+use crate::support::node::signal;
 use hosts::Hosts;
 use relay::{Cut, Relay, Weather};
 use std::process::Command;

@@ -5,8 +5,8 @@
 
 use super::Rig;
 use super::checker::{self, History, Line};
-use crate::node::PATIENCE;
-use crate::talk::{page_items, soon};
+use crate::serve::talk::{page_items, soon};
+use crate::support::node::PATIENCE;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tidegate_channels::client::auto::{self, AutoAnswer, Handling};

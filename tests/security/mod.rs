@@ -13,12 +13,8 @@
 
 mod canary;
 mod forged;
-#[path = "../support/node.rs"]
-mod node;
 mod people;
 mod recorded;
 mod roles;
-#[path = "../support/run.rs"]
-mod run;
 mod talk_of;
 mod wire;

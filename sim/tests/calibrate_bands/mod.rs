@@ -4,8 +4,6 @@
 //! and nothing else of them; and every half hour's service level, abandonment and occupancy is looked up in its band. The whole
 //! chain stands trial: record, fits, scenario, floor, bands.
 
-#[path = "../calibrate_kit/record.rs"]
-mod record;
 mod worlds;
 
 use std::collections::BTreeMap;

@@ -103,7 +103,7 @@ fn runtimes_in(room: &str, whole: &[String]) -> Vec<String> {
         .collect()
 }
 
-fn cargo(arguments: &[&str], target: Option<&Path>) -> String {
+pub fn cargo(arguments: &[&str], target: Option<&Path>) -> String {
     let mut command = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
     command.args(arguments).current_dir(root());
     if let Some(target) = target {

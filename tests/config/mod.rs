@@ -2,9 +2,6 @@
 //!
 //! Everything goes through the binary. A diagnosis names the file, the line of the fault, the field and what to do.
 
-#[path = "../support/run.rs"]
-mod run;
-
 mod layers;
 mod mistakes;
 

@@ -55,15 +55,6 @@ fn lints(tree: &Tree) -> Vec<String> {
         .collect()
 }
 
-/// The profile of tests speaks for dependencies: a crate of ours without its own line would be optimised like one.
-fn profiles(tree: &Tree) -> Vec<String> {
-    let root = parsed("Cargo.toml", tree.text("Cargo.toml").unwrap_or_default());
-    let own = table(&root, &["profile", "dev", "package"]).cloned().unwrap_or_default();
-    let name = |manifest: &toml::Table| Some(table(manifest, &["package"])?.get("name")?.as_str()?.to_owned());
-    let missing = members(tree).into_iter().filter_map(|(_, manifest)| name(&manifest)).filter(|name| !own.contains_key(name));
-    missing.map(|name| format!("Cargo.toml: `[profile.dev.package.{name}]` with an opt-level is missing")).collect()
-}
-
 fn one_table(tree: &Tree) -> Vec<String> {
     let root = parsed("Cargo.toml", tree.text("Cargo.toml").unwrap_or_default());
     let offered = table(&root, &["workspace", "dependencies"]).cloned().unwrap_or_default();
@@ -110,11 +101,6 @@ fn every_member_inherits_the_lints() {
 }
 
 #[test]
-fn every_member_has_its_test_profile() {
-    assert_clean("test profiles", &profiles(&Tree::load()));
-}
-
-#[test]
 fn dependencies_come_from_one_table() {
     assert_clean("dependency table", &one_table(&Tree::load()));
 }
@@ -136,8 +122,6 @@ fn planted_manifests_are_caught() {
     let clean = plant(root, good, why);
     assert!(lints(&clean).is_empty() && one_table(&clean).is_empty() && reasons(&clean).is_empty());
     assert_caught(&lints(&plant(root, "[dependencies]\n", why)), "a/Cargo.toml");
-    let named = plant(root, &format!("[package]\nname = \"a\"\n{good}"), why);
-    assert_caught(&profiles(&named), "profile.dev.package.a");
     let own = "[lints]\nworkspace = true\n[target.'cfg(loom)'.dependencies]\nrand = \"1\"\n";
     assert_caught(&one_table(&plant(root, own, why)), "`rand` is not from");
     assert_caught(

@@ -43,17 +43,11 @@ mod identity;
 mod kill;
 mod life;
 mod monitoring;
-#[path = "../support/node.rs"]
-mod node;
 mod outcomes;
 mod reload;
-#[path = "../support/run.rs"]
-mod run;
 mod talk;
 mod traces;
 mod trust;
 mod tuned;
-#[path = "../support/golden.rs"]
-mod unpack;
 mod webhooks;
 mod wechat;

@@ -15,8 +15,3 @@ mod support;
 mod traces;
 mod views;
 mod webhooks;
-
-#[path = "../support/collector.rs"]
-mod collector;
-#[path = "../support/oracle.rs"]
-mod oracle;

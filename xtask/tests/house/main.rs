@@ -4,7 +4,7 @@
 //! real tree and on a small planted one. Every rule has both tests: the tree is clean, and a planted violation is caught.
 //! This file refuses to know any algorithm of the product; it reads texts, manifests and `cargo tree`.
 //!
-//! Run it alone with `cargo test --test house`. A violation names file, line and remedy.
+//! Run it alone with `cargo test -p xtask`. A violation names file, line and remedy.
 #![forbid(unsafe_code)]
 
 mod tree;
@@ -13,8 +13,9 @@ mod lexer;
 
 mod arrows;
 mod documents;
+mod features;
 mod fuzzing;
 mod manifests;
+mod minimum_rust;
 mod sources;
 mod text;
-mod words;

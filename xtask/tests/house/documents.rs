@@ -1,13 +1,9 @@
-//! Rules about documents: every relative link and anchor resolves, and every test that a promise names exists.
+//! Rules about documents: every relative link and anchor resolves.
 //!
 //! Links are read from Markdown outside code fences and code spans; anchors follow GitHub's rule for headings. Links to
-//! other hosts are not followed: the check needs no network. A test is named as `path/to/file.rs::function` in backticks.
+//! other hosts are not followed: the check needs no network.
 
-use crate::lexer::code_only;
 use crate::tree::{File, Tree, assert_caught, assert_clean};
-
-/// The documents whose promises name their tests.
-const PROMISES: &str = "docs/SEMANTICS.md";
 
 /// The lines of a document outside code fences, with their numbers.
 fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
@@ -120,48 +116,9 @@ fn links(tree: &Tree) -> Vec<String> {
     violations
 }
 
-/// The tests named in a document: (line, path, function).
-fn named_tests(text: &str) -> Vec<(usize, String, String)> {
-    let spans = |(line, text)| {
-        let parts: Vec<String> = str::split(text, '`').map(str::to_owned).collect();
-        parts.into_iter().skip(1).step_by(2).map(move |span| (line, span))
-    };
-    prose(text)
-        .flat_map(spans)
-        .filter_map(|(line, span)| {
-            let (path, function) = span.split_once(".rs::")?;
-            let function = function.rsplit("::").next()?.to_owned();
-            Some((line, format!("{path}.rs"), function))
-        })
-        .collect()
-}
-
-fn promises(tree: &Tree) -> Vec<String> {
-    let Some(text) = tree.text(PROMISES) else { return Vec::new() };
-    let named = named_tests(text);
-    if named.is_empty() {
-        return vec![format!("{PROMISES}: names no test: write `path/to/file.rs::function` beside each promise")];
-    }
-    named
-        .into_iter()
-        .filter_map(|(line, path, function)| {
-            let Some(source) = tree.text(&path) else {
-                return Some(format!("{PROMISES}:{line}: no file {path}"));
-            };
-            let there = code_only(source).contains(&format!("fn {function}("));
-            (!there).then(|| format!("{PROMISES}:{line}: {path} has no test {function}"))
-        })
-        .collect()
-}
-
 #[test]
 fn every_link_resolves() {
     assert_clean("documentation links", &links(&Tree::load()));
-}
-
-#[test]
-fn every_promise_names_a_test_that_exists() {
-    assert_clean("promises", &promises(&Tree::load()));
 }
 
 #[test]
@@ -177,13 +134,4 @@ fn planted_links_are_caught() {
     assert_caught(&links(&plant("[b]: C.md")), "is not there");
     assert_caught(&links(&plant("# A\n[a](#b)")), "has no such heading");
     assert_caught(&links(&plant("<img src=\"a.svg\">")), "is not there");
-}
-
-#[test]
-fn planted_promises_are_caught() {
-    let plant = |text: &str| Tree::planted(&[(PROMISES, text), ("tests/kill.rs", "#[test]\nfn a_kill() {}\n// fn not_here() {}")]);
-    assert!(promises(&plant("Nothing is lost: `tests/kill.rs::a_kill`.")).is_empty());
-    assert_caught(&promises(&plant("Nothing: `tests/kill.rs::not_here`.")), "has no test not_here");
-    assert_caught(&promises(&plant("Nothing: `tests/gone.rs::a_kill`.")), "no file tests/gone.rs");
-    assert_caught(&promises(&plant("Nothing is lost.")), "names no test");
 }

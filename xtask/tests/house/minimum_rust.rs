@@ -3,18 +3,13 @@
 //! Two checks of words, which need no second compiler. That an older one really builds and passes is proved by the part
 //! `minimum-rust` of `./verify`, which fetches it; clippy's `incompatible_msrv` (in the part `clippy`) reads `rust-version`
 //! and refuses newer library items meanwhile. It refuses to know any version itself: the manifests say it.
-#![forbid(unsafe_code)]
 
+use crate::tree::root;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const CRATES: [&str; 3] = ["tidegate-model", "tidegate-matcher", "tidegate-core"];
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
 
 /// `1.85` and `1.85.0` are the same version.
 fn version(text: &str) -> (u32, u32, u32) {

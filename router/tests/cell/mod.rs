@@ -10,8 +10,6 @@ mod gauges;
 mod kill;
 mod limits;
 mod moves;
-#[path = "../support/oracle.rs"]
-mod oracle;
 mod parity;
 mod replicas;
 mod snapshots;

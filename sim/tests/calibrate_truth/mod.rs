@@ -6,11 +6,7 @@
 //! - `slowdown`: the curve of several contacts at once.
 
 mod away;
-#[path = "../calibrate_kit/mod.rs"]
-mod calibrate_kit;
 mod fits;
 mod machines;
 mod made;
-#[path = "../calibrate_kit/record.rs"]
-mod record;
 mod slowdown;

@@ -1,0 +1,4 @@
+//! Integration tests of `tidegate-channels`, built as one binary.
+
+mod contract;
+mod kit;

@@ -1,0 +1,4 @@
+//! Integration tests of `tidegate-model`, built as one binary.
+
+mod codec;
+mod hours;

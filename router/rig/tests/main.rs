@@ -1,0 +1,4 @@
+//! Integration tests of the replication test harness, built as one binary.
+
+mod cells;
+mod rig;

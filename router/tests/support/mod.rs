@@ -1,0 +1,4 @@
+//! Helpers shared by the tests of cells and of whole nodes.
+
+pub mod collector;
+pub mod oracle;

@@ -1,0 +1,9 @@
+//! Integration tests of `tidegate-plan`, built as one binary.
+
+mod apart;
+mod compare;
+mod exact;
+mod examples;
+mod rostering;
+mod tune;
+mod tune_text;

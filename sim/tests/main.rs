@@ -1,0 +1,31 @@
+//! Integration tests of `tidegate-sim`, built as one binary.
+
+mod bank_mapping;
+mod calendar_order;
+mod calibrate_bands;
+mod calibrate_bank;
+mod calibrate_input;
+mod calibrate_kit;
+mod calibrate_truth;
+mod core_rig;
+mod erlang_chat;
+mod erlang_known;
+mod erlang_reference;
+mod erlang_units;
+mod erlang_varying;
+mod floor;
+mod forecast_accuracy;
+mod output_coverage;
+mod output_student;
+mod output_sums;
+mod parity_kit;
+mod parity_mutants;
+mod parity_replay;
+mod patience_published;
+mod rng_streams;
+mod support;
+mod trace_bad_input;
+mod twin_arrival;
+mod twin_bank;
+mod twin_explain;
+mod twin_journal;

@@ -1,0 +1,21 @@
+//! Integration tests of the `tidegate` binary, built as one binary.
+
+mod answers;
+mod api;
+mod cli;
+mod config;
+mod demo;
+mod erlang;
+mod exchange;
+mod explain;
+mod forecast;
+mod plan;
+mod report;
+mod security;
+mod serve;
+mod shifts;
+mod simulate;
+mod support;
+mod tutorials;
+mod whatif;
+mod why;

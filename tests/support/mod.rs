@@ -1,0 +1,5 @@
+//! Helpers shared by the tests of the binary.
+
+pub mod golden;
+pub mod node;
+pub mod run;

@@ -1,0 +1,4 @@
+//! The runner behind `./verify`.
+#![forbid(unsafe_code)]
+
+fn main() {}
