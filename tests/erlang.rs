@@ -132,7 +132,7 @@ fn a_table_that_is_off_in_its_twelfth_digit_fails_and_names_the_line() {
 #[test]
 fn the_planners_page_is_what_the_command_prints() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let page = root.join("docs/planner/erlang.md");
+    let page = root.join("docs/guides/planning/erlang.md");
     let text = std::fs::read_to_string(&page).expect("read");
     let mut runs = 0;
     for block in text.split("```console\n").skip(1) {

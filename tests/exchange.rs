@@ -34,7 +34,7 @@ fn examples() -> TempDir {
 /// Each `$` line of the page is run, one after the other in one directory; what follows is what it printed, progress left away.
 #[test]
 fn the_page_on_files_is_what_the_commands_print() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/planner/files.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/planning/files.md");
     let text = fs::read_to_string(page).expect("read");
     let (dir, mut runs) = (examples(), 0);
     for block in text.split("```console\n").skip(1) {

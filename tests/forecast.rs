@@ -47,7 +47,7 @@ fn examples() -> TempDir {
 /// Each `$` line of the page is run in one directory; `[…]` stands for lines that the page leaves out.
 #[test]
 fn the_page_is_what_the_commands_print() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/planner/forecast.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/planning/forecast.md");
     let text = fs::read_to_string(page).expect("read");
     let (dir, mut runs) = (examples(), 0);
     for block in text.split("```console\n").skip(1) {

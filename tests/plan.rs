@@ -19,7 +19,7 @@ fn desk() -> PathBuf {
 /// The page shows what two threads printed; one prints the same.
 #[test]
 fn the_page_is_what_any_number_of_threads_prints() {
-    let page = std::fs::read_to_string(root().join("docs/planner/plan.md")).expect("read");
+    let page = std::fs::read_to_string(root().join("docs/guides/planning/plan.md")).expect("read");
     let block = page.split("```console\n").nth(1).and_then(|rest| rest.split("```").next()).expect("a transcript");
     let (line, expected) = block.split_once('\n').expect("a command and what it prints");
     assert_eq!(line, "$ tidegate plan examples/scenarios/two-desks.toml");

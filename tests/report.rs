@@ -122,7 +122,7 @@ fn a_plan_is_a_page() {
 #[test]
 fn the_planners_page_is_what_the_command_prints() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let text = fs::read_to_string(root.join("docs/planner/report.md")).expect("read");
+    let text = fs::read_to_string(root.join("docs/guides/planning/report.md")).expect("read");
     let dir = tempdir().expect("a temporary directory");
     for name in ["mmc", "mmcab", "three-tiers"] {
         fs::copy(root.join(format!("examples/scenarios/{name}.toml")), dir.path().join(format!("{name}.toml"))).expect("copied");

@@ -65,7 +65,7 @@ fn a_wrong_roster_is_told_at_its_line() {
 /// The page's transcript: each `$` line is run, and what follows is what it printed.
 #[test]
 fn the_page_is_what_the_command_prints() {
-    let page = root().join("docs/planner/shifts.md");
+    let page = root().join("docs/guides/planning/shifts.md");
     let text = std::fs::read_to_string(&page).expect("read");
     let mut runs = 0;
     for block in text.split("```console\n").skip(1) {

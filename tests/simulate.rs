@@ -120,7 +120,7 @@ fn a_steady_state_is_read_of_mirrored_replications_and_its_result_is_verified() 
 
 #[test]
 fn the_page_of_steady_states_is_what_the_command_prints() {
-    let page = include_str!("../docs/scenarios/steady.md");
+    let page = include_str!("../docs/reference/scenarios/steady.md");
     let block = page.split("```console\n$ tidegate ").nth(1).and_then(|rest| rest.split("```").next()).expect("a transcript");
     let (line, expected) = block.split_once('\n').expect("a line of arguments");
     let from_root = |word: &str| word.replace("examples/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/"));

@@ -10,7 +10,7 @@ use std::process::Command;
 const PAGES: [&str; 3] = ["operator", "planner", "platform"];
 
 fn page(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tutorials").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/start").join(name)
 }
 
 /// The `sh` blocks of a page, in order.

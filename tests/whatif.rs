@@ -34,7 +34,7 @@ fn the_page_is_what_the_commands_print() {
     let dir = tempdir().expect("a temporary directory");
     golden::unpack(1, dir.path());
     let (log, tuned) = (text(dir.path()), text(&dir.path().join("tuned.toml")));
-    let page = fs::read_to_string(root().join("docs/planner/what-if.md")).expect("read");
+    let page = fs::read_to_string(root().join("docs/guides/planning/what-if.md")).expect("read");
     let mut runs = 0;
     for block in page.split("```console\n").skip(1) {
         let block = block.split("```").next().unwrap_or_default();

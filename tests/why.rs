@@ -15,7 +15,7 @@ fn at(name: &str) -> PathBuf {
 /// The page shows the end of what is printed: the plan before it is another page's.
 #[test]
 fn the_page_shows_what_the_command_prints() {
-    let page = std::fs::read_to_string(at("docs/planner/why.md")).expect("read");
+    let page = std::fs::read_to_string(at("docs/guides/planning/why.md")).expect("read");
     let command = format!("$ tidegate plan {SCENARIO} --why\n");
     let shown = page.split_once(&command).and_then(|(_, rest)| rest.split_once("```")).expect("a transcript").0;
     let ran = tidegate(["plan".as_ref(), at(SCENARIO).as_os_str(), "--why".as_ref()]).ends(0, &[]);

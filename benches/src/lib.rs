@@ -1,7 +1,7 @@
 //! What the benches share; the benches themselves live in `benches/`.
 //!
 //! Each bench prints the peers and the physical limit measured in the same run, CPU and wall, percentiles and the load average,
-//! and checks the result before it prints a speed. `docs/TESTING.md` says how to repeat each figure. Nothing here knows what is
+//! and checks the result before it prints a speed. `docs/contributing/testing.md` says how to repeat each figure. Nothing here knows what is
 //! measured.
 #![forbid(unsafe_code)]
 

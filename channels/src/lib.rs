@@ -5,7 +5,7 @@
 //! `tidegate_model::port`; nothing here decides who serves whom, and no body or token is ever logged.
 //!
 //! [`router`] returns the axum router for customers and desks together with its [`Handle`] (drain, gauges, counters). Field
-//! names of every frame stand in `docs/protocol.md`. Delivery is by pull: a connection reads numbered transcript pages with
+//! names of every frame stand in `docs/reference/protocol.md`. Delivery is by pull: a connection reads numbered transcript pages with
 //! its own credit, so a slow reader buffers nothing and a resumed one continues where it stopped.
 //!
 //! Accounts at somebody else's service stand on [`provider`], one module each ([`wechat`]).

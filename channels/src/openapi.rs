@@ -2,7 +2,7 @@
 //!
 //! Written beside the routes and not in them: the frames' own strict reader stays the only judge of bodies. A test of the whole
 //! document compares it with the routes, and the contract check asks a running node. Frames of the two WebSockets are told in
-//! `docs/protocol.md`; OpenAPI has no words for them. It refuses to know the router's part.
+//! `docs/reference/protocol.md`; OpenAPI has no words for them. It refuses to know the router's part.
 //!
 //! Drive it: [`openapi`], then merge.
 
@@ -337,7 +337,7 @@ fn routes() -> Vec<Route> {
         tag,
         id,
         summary,
-        says: "WebSocket (RFC 6455). Frames, limits and close codes: docs/protocol.md. The token comes in the first frame.",
+        says: "WebSocket (RFC 6455). Frames, limits and close codes: docs/reference/protocol.md. The token comes in the first frame.",
         token: None,
         body: None,
         query: Vec::new(),

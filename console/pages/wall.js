@@ -1,6 +1,6 @@
 // The wall: a floor at a glance, from five metres. Read-only; the node pushes a view twice a second, this page draws it.
 //
-// The shape that it reads stands in docs/protocol.md (Wall). It keeps ten minutes of waiting counts for its line, one a second,
+// The shape that it reads stands in docs/reference/protocol.md (Wall). It keeps ten minutes of waiting counts for its line, one a second,
 // and says when it has had no news: an old figure must never look like a new one.
 
 import { html, render } from "./htm-preact.js";

@@ -2,7 +2,7 @@
 //!
 //! Files are what they are in `console/`: plain ES modules, style sheets, Fluent texts and two vendored libraries, without any
 //! build step. They are packed once at start, answered with an entity tag, and hold no state. This crate refuses to know what
-//! the pages say to the node (`docs/protocol.md` does) and who may see what: pages are public, what they fetch is not.
+//! the pages say to the node (`docs/reference/protocol.md` does) and who may see what: pages are public, what they fetch is not.
 //!
 //! Drive it: mount [`routes`] on the node's listener; every path that it does not know is somebody else's.
 //!

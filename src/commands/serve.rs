@@ -275,8 +275,8 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
     println!(
         "\n{}",
         lang.say(
-            "a customer (open a session, then speak over WebSocket; docs/protocol.md):",
-            "客户（先开会话，再走 WebSocket；见 docs/protocol.md）："
+            "a customer (open a session, then speak over WebSocket; docs/reference/protocol.md):",
+            "客户（先开会话，再走 WebSocket；见 docs/reference/protocol.md）："
         )
     );
     for inbox in inboxes {

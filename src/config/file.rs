@@ -485,7 +485,7 @@ const fn slots() -> u16 {
     50
 }
 
-/// An account at a provider that a profile describes (docs/channels/webhooks.md). The provider calls `/v1/callbacks/NAME`.
+/// An account at a provider that a profile describes (docs/guides/channels/webhooks.md). The provider calls `/v1/callbacks/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProfileAccount {

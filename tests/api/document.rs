@@ -65,7 +65,7 @@ fn references(value: &Value, f: &mut impl FnMut(&str)) {
     }
 }
 
-/// Asked by providers alone, in forms that are theirs: docs/channels says where each has written them down.
+/// Asked by providers alone, in forms that are theirs: docs/guides/channels says where each has written them down.
 const CALLBACKS: &str = "/v1/callbacks/{account}";
 
 /// Every `.route("…"` of the sources is a path of the document.

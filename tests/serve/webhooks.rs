@@ -16,7 +16,7 @@ use tidegate_channels::provider::http::Caller;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-const GUIDE: &str = include_str!("../../docs/channels/webhooks.md");
+const GUIDE: &str = include_str!("../../docs/guides/channels/webhooks.md");
 const KEYS: &str = "the-new-key\nthe-old-key\n";
 
 /// The provider's API: what it was asked, in order.

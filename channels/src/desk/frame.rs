@@ -2,7 +2,7 @@
 //!
 //! Every command carries the desk's own `command_id`: repeated after a cut it is answered as the first was. Decoding is as
 //! strict as the web's. Times are log time; an offer names the server's `now` beside its deadline, so that a desk counts
-//! down from the difference and never trusts its own clock. Field names: `docs/protocol.md`.
+//! down from the difference and never trusts its own clock. Field names: `docs/reference/protocol.md`.
 
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::files::{self, Named};

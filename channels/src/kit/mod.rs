@@ -8,7 +8,7 @@
 //! Challenge, signature, digest, where it stands and how it is written, cipher, window, what an event is, the answer, and how
 //! messages leave are the axes; [`BUILTIN`] holds the profiles that come with the product, as files to read and copy. The
 //! machine has no I/O, no clock and no memory, so that it runs in virtual time and under a fuzzer. It refuses to know any
-//! provider by name. `docs/channels/webhooks.md` explains a profile from nothing.
+//! provider by name. `docs/guides/channels/webhooks.md` explains a profile from nothing.
 //!
 //! Reading order: [`json`], [`request`], `template`, [`account`], [`profile`], `text`, `proof`, [`machine`], [`send`], [`channel`]
 //! (the only one with a runtime: it mounts an account on the rim of providers).

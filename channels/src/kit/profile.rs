@@ -1,7 +1,7 @@
 //! A profile as the machines read it: how a provider proves itself, what its callbacks say, how it is answered and called.
 //!
 //! Made from a text by [`Profile::parse`], which checks it; nothing here can contradict itself. It refuses to know any provider
-//! by name. What people write into it is explained in `docs/channels/webhooks.md`.
+//! by name. What people write into it is explained in `docs/guides/channels/webhooks.md`.
 
 use super::json::Path;
 use super::template::{Condition, Source, Template};

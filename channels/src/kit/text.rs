@@ -147,7 +147,7 @@ impl Profile {
         let raw: RawProfile = match toml::from_str(text) {
             Ok(raw) => raw,
             Err(error) => {
-                let remedy = "docs/channels/webhooks.md explains every field";
+                let remedy = "docs/guides/channels/webhooks.md explains every field";
                 found.add(error.span().map_or(0, |span| span.start), "profile", error.message(), remedy);
                 return Err(found.all());
             }

@@ -1,7 +1,7 @@
 //! Frames of the web protocol: what a customer may say, and what the server says.
 //!
 //! Decoding is strict: unknown fields, wrong types and anything past a limit are refused by field name. The HTTP fall-back
-//! reads its bodies by the same functions, so that both faces have one set of limits. Field names: `docs/protocol.md`.
+//! reads its bodies by the same functions, so that both faces have one set of limits. Field names: `docs/reference/protocol.md`.
 
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::files::{self, Named};

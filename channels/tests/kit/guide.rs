@@ -6,7 +6,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tidegate_channels::kit::{Means, Outcome, Outgoing, Profile, Refused, Said, Verdict};
 
-const GUIDE: &str = include_str!("../../../docs/channels/webhooks.md");
+const GUIDE: &str = include_str!("../../../docs/guides/channels/webhooks.md");
 
 /// The code block that begins with this line.
 fn block(first: &str) -> &'static str {

@@ -9,8 +9,8 @@
 //! caller's), and what to do about damage beyond the three ways of [`OnDamage`].
 //!
 //! How to drive it: `Journal::open(disk, Options::default())`, look at the [`Recovery`], take `journal.writer()`, append,
-//! sync, acknowledge only what a sync has returned. The promises and their tests stand in docs/SEMANTICS.md and
-//! docs/TESTING.md; the reason for a log of our own in docs/decisions.
+//! sync, acknowledge only what a sync has returned. The promises and their tests stand in docs/concepts/guarantees.md and
+//! docs/contributing/testing.md; the reason for a log of our own in docs/decisions.
 //!
 //! ```
 //! use tidegate_journal::{FaultyDisk, Journal, Options, Position, Record, Scanned};

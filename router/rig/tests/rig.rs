@@ -1,7 +1,7 @@
 //! Whole groups of replicas under everything that the stack rig can do to them, and the rig under bugs that it must notice.
 //!
 //! `TIDEGATE_SEED` makes one run and prints its history; `TIDEGATE_NIGHTLY=1` raises the seeds to their full count, and
-//! `TIDEGATE_RIG_SEEDS=2001..4001` makes these, for the tally in docs/TESTING.md.
+//! `TIDEGATE_RIG_SEEDS=2001..4001` makes these, for the tally in docs/contributing/testing.md.
 
 use openraft_rt::AsyncRuntime;
 use std::collections::BTreeMap;

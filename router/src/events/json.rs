@@ -4,7 +4,7 @@
 //! `subject` (`conversations/{hex}` where there is one), `time` (log time, RFC 3339), `datacontenttype`, `data`, and the
 //! extensions `sequence` (sorts as text as the log does) and `tenant`. In `data`: ids of 64 bits are decimal text,
 //! conversations hexadecimal, as everywhere in the API; times end in `_ms` and are log time in milliseconds since the epoch.
-//! A name that no active policy has held since the start is `#` and its symbol. docs/protocol.md has the table.
+//! A name that no active policy has held since the start is `#` and its symbol. docs/reference/protocol.md has the table.
 
 use super::fact::{Event, Fact, KINDS};
 use serde_json::{Map, Value, json};

@@ -5,7 +5,7 @@
 //! every body, depth, count, rate and time has a limit. It refuses to know how a listener is opened and what channels serve
 //! beside it: `src/` mounts both, and hands their description to [`Api::beside`].
 //!
-//! Drive it: [`router`] with an [`Api`]; [`openapi_text`] for the document. Guide: `docs/api/README.md`.
+//! Drive it: [`router`] with an [`Api`]; [`openapi_text`] for the document. Guide: `docs/reference/api.md`.
 
 mod asked;
 mod conversations;

@@ -165,7 +165,7 @@ fn node() -> Vec<Op> {
             .problems(&["bad-parameter", "unknown", "unknown-tenant", "unknown-parameter", "not-movable", "timeout", "audit-failed"]),
         Op::get("/v1/wall/events", wall::events)
             .named("metrics", "wallEvents", "A floor at a glance, once a second, as server-sent events")
-            .says("The token may come as `token=` for `EventSource`, which cannot set headers. Shape: docs/protocol.md, Wall.")
+            .says("The token may come as `token=` for `EventSource`, which cannot set headers. Shape: docs/reference/protocol.md, Wall.")
             .needs(Permission::ReadFigures)
             .query("token", any_text(), "The token, where a header cannot be set.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))

@@ -2,7 +2,7 @@
 //!
 //! One view serves every viewer: it is asked of the tenants' machines at most four times a second, whoever watches, in one short
 //! question each between two batches (linear in seats and queues). What machines do not count (served, service level, codes of
-//! wrap-ups, oldest waits) comes from the views beside the deciding thread. Shape: `docs/protocol.md`, "Wall". It refuses to
+//! wrap-ups, oldest waits) comes from the views beside the deciding thread. Shape: `docs/reference/protocol.md`, "Wall". It refuses to
 //! know conversations.
 //!
 //! Drive it: `GET /v1/wall/events?token=…`, scope viewer; `EventSource` cannot set headers, hence the parameter.

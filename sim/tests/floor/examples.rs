@@ -51,13 +51,13 @@ fn every_scenario_accounts_for_every_contact() {
 
 #[test]
 fn every_scenario_has_its_page() {
-    let overview = std::fs::read_to_string(root().join("docs/scenarios/README.md")).expect("the overview is there");
+    let overview = std::fs::read_to_string(root().join("docs/reference/scenarios/README.md")).expect("the overview is there");
     for name in names() {
         let name = name.trim_end_matches(".toml");
-        assert!(overview.contains(&format!("`{name}`")), "docs/scenarios/README.md does not name {name}");
-        let page = if root().join(format!("docs/scenarios/{name}.md")).exists() { name } else { "published" };
-        let text = std::fs::read_to_string(root().join(format!("docs/scenarios/{page}.md"))).expect("the page is there");
-        assert!(text.contains(&format!("{name}.toml")), "docs/scenarios/{page}.md does not speak of {name}.toml");
+        assert!(overview.contains(&format!("`{name}`")), "docs/reference/scenarios/README.md does not name {name}");
+        let page = if root().join(format!("docs/reference/scenarios/{name}.md")).exists() { name } else { "published" };
+        let text = std::fs::read_to_string(root().join(format!("docs/reference/scenarios/{page}.md"))).expect("the page is there");
+        assert!(text.contains(&format!("{name}.toml")), "docs/reference/scenarios/{page}.md does not speak of {name}.toml");
     }
 }
 

@@ -3,7 +3,7 @@
 //! The floor is real: seats signed in over sockets and full, contacts that wait, messages running in the background. Each page
 //! stands in a browser of its own, so that it gets its frames, and notes by a MutationObserver when a change had been drawn (the
 //! task after the frame). An act's clock starts before its request leaves; both clocks are this machine's. Nothing is asserted
-//! about time: the figures are printed, and stand in docs/FIGURES.md. `TIDEGATE_NIGHTLY=1`: 1,000 agents and 10,000 waiting.
+//! about time: the figures are printed, and stand in docs/reference/performance.md. `TIDEGATE_NIGHTLY=1`: 1,000 agents and 10,000 waiting.
 
 use crate::support::{ALT, AWAKE, LIVE, desk, nightly};
 use crate::talk::{begin, post, waits};

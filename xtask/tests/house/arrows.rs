@@ -1,6 +1,6 @@
 //! The arrows between the rooms, read from `cargo tree`: who may see whom, and which rooms never compile a runtime.
 //!
-//! Arrows point down only (docs/ARCHITECTURE.md). The table [`ALLOWED`] is the design's; a dependency of tests is held to it
+//! Arrows point down only (docs/internals/architecture.md). The table [`ALLOWED`] is the design's; a dependency of tests is held to it
 //! too, except where [`ALLOWED_IN_TESTS`] opens a door. The deciding rooms are also type-checked as `no_std`.
 //! This file refuses to know why a room wants an edge: a new one changes the design first, and then this table.
 
@@ -91,7 +91,7 @@ fn forbidden_edges(room: &str, direct: &[String], in_tests: bool) -> Vec<String>
         .filter(|name| name.starts_with("tidegate"))
         .filter(|name| !of(ALLOWED).contains(&name.as_str()))
         .filter(|name| !(in_tests && of(ALLOWED_IN_TESTS).contains(&name.as_str())))
-        .map(|name| format!("{room} must not see {name}: arrows point down only (docs/ARCHITECTURE.md)"))
+        .map(|name| format!("{room} must not see {name}: arrows point down only (docs/internals/architecture.md)"))
         .collect()
 }
 

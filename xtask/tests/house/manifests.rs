@@ -1,11 +1,11 @@
 //! Rules about manifests: one dependency table with a reason for each line, lints inherited, nothing from git.
 //!
-//! The table is `[workspace.dependencies]` of the root; the reasons stand in `docs/decisions/0002-dependencies.md`, one
+//! The table is `[workspace.dependencies]` of the root; the reasons stand in `docs/internals/dependencies.md`, one
 //! table row a dependency, the crate's name in backticks first. A member takes a dependency from the table or by path.
 
 use crate::tree::{Tree, assert_caught, assert_clean};
 
-const REASONS: &str = "docs/decisions/0002-dependencies.md";
+const REASONS: &str = "docs/internals/dependencies.md";
 
 /// A reason is a sentence, not a word.
 const REASON_MIN: usize = 24;

@@ -1,6 +1,6 @@
 //! Every input is answered once, and rightly; what was said before is answered from memory and done once (I7).
 //!
-//! Source: DESIGN §13, I7 and the promise of idempotency keys (docs/SEMANTICS.md). A naive oracle: at the answer it looks into the book of
+//! Source: DESIGN §13, I7 and the promise of idempotency keys (docs/concepts/guarantees.md). A naive oracle: at the answer it looks into the book of
 //! outputs whether what is said to be done is so, and whether what was refused had to be. It knows the answers that must be kept: of an
 //! event for as long as these runs last, of a seat the last sixteen.
 

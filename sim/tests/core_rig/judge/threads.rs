@@ -1,6 +1,6 @@
 //! A thread's items are numbered without a gap for as long as there is a log, and only who serves it is told of them (I12).
 //!
-//! Source: DESIGN §13 and docs/SEMANTICS.md. A thread that has left memory and comes back goes on with its numbers: the ingress knows them.
+//! Source: DESIGN §13 and docs/concepts/guarantees.md. A thread that has left memory and comes back goes on with its numbers: the ingress knows them.
 
 use super::Invariant;
 use super::book::{Book, Stage};
