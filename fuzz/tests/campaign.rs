@@ -1,6 +1,6 @@
 //! Every target over its corpus, then under mutation, as plain tests.
 //!
-//! `TIDEGATE_FUZZ_SECONDS` is the time of mutation per target (default 2, `./verify` gives 30; 0 runs a small fixed number of
+//! `TIDEGATE_FUZZ_SECONDS` is the time of mutation per target (`./verify --nightly` gives 30; the default, 0, runs a fixed number of
 //! inputs), `TIDEGATE_SEED` the seed (printed on failure). A failing input is written to `<target>/fuzz-failures/` and its path
 //! printed; put it into `corpus/<target>/`, where it stays. `TIDEGATE_BLESS=1` writes the seeds into the corpus.
 //! What this file refuses to know is what a target means.
@@ -14,7 +14,7 @@ use tidegate_fuzz::seeds::seeds;
 use tidegate_fuzz::targets::tenant::{Reach, reach};
 use tidegate_fuzz::{TARGETS, Target};
 
-const SECONDS_DEFAULT: u64 = 2;
+const SECONDS_DEFAULT: u64 = 0;
 
 /// Inputs tried when no time is given, and between two looks at the clock.
 const ROUND: usize = 500;

@@ -2,7 +2,7 @@
 //! has more than its units; an offer ends once; a returned contact keeps its seniority; every contact leaves once.
 //!
 //! The population (`tidegate_core::rig`) repeats, forges, transfers, picks, leaves early and loses its link; policies are swapped all the
-//! while. `TIDEGATE_AUDITED_INPUTS` says how many (`./verify` gives 10,000,000; a few without it), `TIDEGATE_NIGHTLY=1` in release makes it a
+//! while. `TIDEGATE_AUDITED_INPUTS` says how many (`./verify --nightly` gives 10,000,000; a few without it), `TIDEGATE_NIGHTLY=1` in release makes it a
 //! thousand million; `TIDEGATE_SEED` gives another life. The machine's own check of its state runs now and then beside it.
 
 use tidegate_core::rig::auditor::Auditor;

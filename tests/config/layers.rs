@@ -1,7 +1,7 @@
 //! Defaults, file, environment: which wins, where each value is said to come from, and the schema that editors read.
 
 use super::example;
-use super::run::{Ran, tidegate, tidegate_in};
+use crate::support::run::{Ran, tidegate, tidegate_in};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Fifty wrong files: each has one mistake that people make, and each is answered with its line, its field and a remedy.
 
 use super::example;
-use super::run::tidegate;
+use crate::support::run::tidegate;
 use std::fs;
 
 const NODE: &str = "tidegate.toml";

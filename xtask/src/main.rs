@@ -1,4 +1,62 @@
-//! The runner behind `./verify`.
+//! Development tasks: the test gate behind `./verify`, and tests of single crates.
+//!
+//! [`parts`] lists what the gate checks, [`runner`] runs each part in a process of its own, and [`outcome`] judges its log.
 #![forbid(unsafe_code)]
 
-fn main() {}
+mod checks;
+mod lint;
+mod options;
+mod outcome;
+mod parts;
+mod process;
+mod runner;
+mod suites;
+mod tools;
+
+use std::process::ExitCode;
+
+use anyhow::{Context, Result};
+
+use options::Options;
+
+const USAGE: &str = "\
+usage: ./verify [--quick | --nightly [--again] | --list | --help] [--within MINUTES] [PART...]
+       cargo xtask test CRATE [NEXTEST ARGUMENT...]
+
+  (no option)        everything that must hold for every commit
+  --quick            formatting, lints, licences, and the tests that start no nodes and run no long simulations
+  --nightly          the long tier; a part that passed on this tree is not repeated, unless --again is given
+  --within MINUTES   skip the parts that do not fit; they are counted, and fail the run when CI is set
+  --list             list the parts and what each checks
+  PART...            run only these parts
+
+environment: TIDEGATE_DATA (outside data sets), TIDEGATE_SEED (replay a seed),
+             TIDEGATE_FUZZ_SECONDS (time per fuzz target), CARGO_TARGET_DIR, CI";
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    dispatch(&arguments).unwrap_or_else(|error| {
+        eprintln!("error: {error:#}");
+        ExitCode::FAILURE
+    })
+}
+
+fn dispatch(arguments: &[&str]) -> Result<ExitCode> {
+    let usage_error = |message: &str| {
+        eprintln!("{message}\n\n{USAGE}");
+        Ok(ExitCode::from(2))
+    };
+    match arguments {
+        _ if arguments.iter().take(2).any(|argument| ["--help", "-h"].contains(argument)) => println!("{USAGE}"),
+        ["test", package, rest @ ..] => suites::one_crate(package, rest)?,
+        ["run-part", name] => (parts::find(name).context("no such part")?.run)()?,
+        ["verify", rest @ ..] if rest.contains(&"--list") => runner::list(),
+        ["verify", rest @ ..] => match Options::parse(rest) {
+            Ok(options) => return runner::run(&options),
+            Err(error) => return usage_error(&error.to_string()),
+        },
+        _ => return usage_error("unknown task"),
+    }
+    Ok(ExitCode::SUCCESS)
+}

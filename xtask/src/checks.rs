@@ -1,0 +1,125 @@
+//! The parts that count as one check each: static analysis, and runs of the built binary.
+
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Stdio};
+
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+
+use crate::process::{Run, cargo, command, env_or, is_set, script, target};
+use crate::{suites, tools};
+
+/// Ends a part that cannot run here. The runner counts it, and decides whether that is allowed.
+pub fn skip(reason: &str) -> Result<()> {
+    println!("SKIPPED: {reason}");
+    Ok(())
+}
+
+pub fn clippy() -> Result<()> {
+    cargo("clippy --locked --workspace --all-targets --keep-going -- -D warnings").run()
+}
+
+pub fn deny() -> Result<()> {
+    command(tools::cargo_deny()?, "--locked --workspace check bans licenses sources").run()
+}
+
+pub fn rustdoc() -> Result<()> {
+    cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings").run()
+}
+
+pub fn minimum_rust(arguments: &str) -> Result<()> {
+    let packages = "--locked -p tidegate-model -p tidegate-matcher -p tidegate-core";
+    script("oldest-cargo").args(arguments.split(' ')).args(packages.split(' ')).run()
+}
+
+pub fn package() -> Result<()> {
+    tools::cargo_tool("cargo-deb", "3.8.0")?;
+    tools::apt("lintian", "lintian")?;
+    tools::apt("python3", "python3")?;
+    script("package").run()
+}
+
+pub fn benches() -> Result<()> {
+    cargo("bench --locked -p tidegate-benches --features peers --no-fail-fast").env("TIDEGATE_BENCH_DAY", "1").run()
+}
+
+fn test_binary() -> Result<PathBuf> {
+    suites::build_binary().map(|()| target("debug/tidegate"))
+}
+
+pub fn demo() -> Result<()> {
+    play(&test_binary()?, &["--speed", &env_or("TIDEGATE_DEMO_SPEED", "1440")])
+}
+
+pub fn demo_trace() -> Result<()> {
+    if !is_set("TIDEGATE_DATA") {
+        return skip("TIDEGATE_DATA is not set");
+    }
+    let may = std::path::absolute(env_or("TIDEGATE_DATA", ""))?.join("anonymous-bank/may.txt.gz");
+    let speed = env_or("TIDEGATE_DEMO_SPEED", "1440");
+    play(&test_binary()?, &["--speed", &speed, "--trace", &may.to_string_lossy(), "--day", "1999-05-23"])
+}
+
+pub fn release() -> Result<()> {
+    cargo("build --locked --release").run()?;
+    play(&target("release/tidegate"), &[])?;
+    play(&target("release/tidegate"), &["--speed", "4000", "--week"])
+}
+
+/// Runs `demo` in an empty directory. Its exit code judges the ledger and parity; the counts are checked again here.
+fn play(binary: &Path, arguments: &[&str]) -> Result<()> {
+    let directory = tempfile::tempdir()?;
+    let output = command(binary, "demo --json").args(arguments).current_dir(&directory).read()?;
+    println!("{output}");
+    let verdict: Value = serde_json::from_str(&output)?;
+    for key in ["lost", "double_assignments", "over_capacity", "unowned", "mismatches"] {
+        let values = values_of(&verdict, key);
+        ensure!(!values.is_empty() && values.iter().all(|value| **value == 0), "demo: {key} is {values:?}, not 0");
+    }
+    Ok(())
+}
+
+/// Every value under `key` in nested objects.
+fn values_of<'a>(value: &'a Value, key: &str) -> Vec<&'a Value> {
+    let fields = value.as_object().into_iter().flatten();
+    fields.flat_map(|(name, value)| if name == key { vec![value] } else { values_of(value, key) }).collect()
+}
+
+/// A child process that is killed when dropped.
+struct Node(Child);
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// Schemathesis against a node on loopback, with `examples` per operation.
+pub fn contract(examples: u32) -> Result<()> {
+    let programs = tools::venv("schemathesis", "schemathesis==4.32.5")?;
+    let directory = tempfile::tempdir()?;
+    // Hundreds of failed authentications are part of the check.
+    let mut serve = command(test_binary()?, "serve --json --auth-failures 100000 --listen 127.0.0.1:0 --dir");
+    let mut node = Node(serve.arg(directory.path()).stdout(Stdio::piped()).spawn()?);
+    let mut line = String::new();
+    BufReader::new(node.0.stdout.as_mut().context("the node's output")?).read_line(&mut line)?;
+    let started: Value = serde_json::from_str(&line).context("the node did not start")?;
+    let field = |pointer: &str| started.pointer(pointer).and_then(Value::as_str).with_context(|| format!("no {pointer} in {line}"));
+    let url = field("/address")?;
+
+    let open_session = "import json, sys, urllib.request as r; \
+        print(json.load(r.urlopen(r.Request(sys.argv[1], b'{\"inbox\":\"shop\"}', {'content-type': 'application/json'})))['token'])";
+    let session = command(programs.join("python"), "-c").arg(open_session).arg(format!("{url}/v1/web/sessions")).read()?;
+
+    // A drain would end the node, and streams and sockets have no end; the Rust tests cover those.
+    let mut check = command(programs.join("st"), "--config-file tests/api/schemathesis.toml run docs/api/openapi.json --no-color");
+    check.args(["--url", url, "--exclude-path", "/v1/drain", "--exclude-path-regex", "/(events|ws)$", "--continue-on-failure"]);
+    check.args(["--max-examples", &env_or("TIDEGATE_CONTRACT_EXAMPLES", &examples.to_string())]);
+    check.args(["--seed", &env_or("TIDEGATE_SEED", "618")]);
+    check.env("TIDEGATE_CONTRACT_URL", url).env("TIDEGATE_CONTRACT_SESSION", session.trim_end());
+    check.env("TIDEGATE_CONTRACT_ADMIN", field("/admin_token")?).env("TIDEGATE_CONTRACT_AGENT", field("/agents/0/token")?).run()?;
+    ensure!(node.0.try_wait()?.is_none(), "the node ended during the check");
+    Ok(())
+}
