@@ -37,7 +37,11 @@ pub fn command(program: impl AsRef<OsStr>, arguments: &str) -> Command {
 }
 
 pub fn cargo(arguments: &str) -> Command {
-    command("cargo", arguments)
+    let mut cargo = command("cargo", arguments);
+    if !is_set("RUSTC_WRAPPER") {
+        cargo.env("RUSTC_WRAPPER", root().join("xtask/scripts/rustc-wrapper"));
+    }
+    cargo
 }
 
 /// A script of `xtask/scripts`.

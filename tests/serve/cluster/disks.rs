@@ -60,7 +60,7 @@ async fn a_leader_whose_disk_is_full_stands_aside() {
     };
     let (stand, ()) = Stand::prepared(|files, _| {
         let text = std::fs::read_to_string(&files[0]).expect("a configuration");
-        std::fs::write(&files[0], format!("segment_mib = 1\n{text}")).expect("written");
+        std::fs::write(&files[0], text.replacen("segment_mib = 4", "segment_mib = 1", 1)).expect("written");
         std::os::unix::fs::symlink(mount.path(), files[0].with_extension("")).expect("linked");
     });
     let crowd = busy(&stand).await;

@@ -109,7 +109,8 @@ impl Stand {
             made["configurations"].as_array().expect("files").iter().map(|f| f.as_str().expect("a path").into()).collect();
         for file in &files {
             let text = std::fs::read_to_string(file).expect("a configuration");
-            std::fs::write(file, text + more).expect("written");
+            // A node fills each new segment with zeroes. At the default size, three starting nodes saturate a disk for seconds.
+            std::fs::write(file, format!("segment_mib = 4\n{text}{more}")).expect("written");
         }
         for (name, text) in beside {
             std::fs::write(path.join(name), text).expect("written");
