@@ -50,13 +50,13 @@ pub async fn join(membership: &Membership, cells: Vec<(NodeConfig, RealDisk)>, d
 pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
     let shared = dir.join("cluster");
     if !is_member {
-        ensure!(!shared.exists(), "{} holds the log of a node of a cluster: give the node its [cluster] settings", dir.display());
+        ensure!(!shared.exists(), "{} holds the log of a cluster node: add the node's [cluster] settings", dir.display());
         return Ok(dir.to_owned());
     }
     let names = std::fs::read_dir(dir).with_context(|| format!("{} cannot be read", dir.display()))?;
     let is_alone = names.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("wal-"));
-    ensure!(!is_alone, "{} holds the log of a node alone: begin a cluster with new directories", dir.display());
-    std::fs::create_dir_all(&shared).with_context(|| format!("{} cannot be made", shared.display()))?;
+    ensure!(!is_alone, "{} holds the log of a standalone node: start a cluster with new directories", dir.display());
+    std::fs::create_dir_all(&shared).with_context(|| format!("{} cannot be created", shared.display()))?;
     Ok(shared)
 }
 
@@ -91,11 +91,11 @@ pub async fn list(membership: &Membership, wire: &NodeWire, cells: &Cells) -> an
 async fn transport(membership: &Membership) -> anyhow::Result<NodeWire> {
     let identity = Identity::read(&membership.key_files.0, &membership.key_files.1).context("this node's key")?;
     let allow = allowed(membership);
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock stands before 1970")?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the system clock is set before 1970")?;
     let incarnation = u64::try_from(now.as_millis())?;
     let config = Config::new(membership.cluster, membership.me, incarnation, identity, allow);
     let listen = resolve(&membership.listen).await?;
-    let wire = NodeWire::start(config, listen).context("the port between nodes")?;
+    let wire = NodeWire::start(config, listen).context("the cluster port")?;
     addresses(membership).await?.into_iter().for_each(|(node, address)| wire.meet(node, address));
     Ok(wire)
 }
@@ -104,7 +104,7 @@ async fn transport(membership: &Membership) -> anyhow::Result<NodeWire> {
 async fn resolve(address: &str) -> anyhow::Result<SocketAddr> {
     let name = address.to_owned();
     let found = tokio::task::spawn_blocking(move || name.to_socket_addrs().map(|mut found| found.next())).await?;
-    found.with_context(|| format!("{address} cannot be resolved"))?.ok_or_else(|| anyhow!("{address} names no address"))
+    found.with_context(|| format!("{address} cannot be resolved"))?.ok_or_else(|| anyhow!("{address} resolves to no address"))
 }
 
 /// A number of the system's, another one each time.

@@ -288,7 +288,7 @@ impl Floor {
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
-        self.server.await.context("the server ended by a panic")?.context("the listener failed")?;
+        self.server.await.context("the server panicked")?.context("the listener failed")?;
         drained.context("the node could not drain")?;
         Ok(())
     }
@@ -304,7 +304,7 @@ async fn start_cells(
     let mut cells = Vec::new();
     for (cell, mut config) in (1..).map(CellId).zip(configs) {
         let home = home::of(dir, cell);
-        std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be made", home.display()))?;
+        std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
         let log = cluster::log_directory(&home, membership.is_some())?;
         let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
         config.keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
@@ -313,7 +313,7 @@ async fn start_cells(
     if let Some(membership) = membership {
         return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
     }
-    let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a node alone has one cell") };
+    let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
     let node = Node::start(config, disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
     Ok((node.into(), None))
 }
@@ -321,7 +321,7 @@ async fn start_cells(
 async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Arc<dyn Blobs>> {
     let mut files = Vec::new();
     for (cell, node) in (1..).map(CellId).zip(cells.all()) {
-        let tree = Tree::open(home::of(dir, cell).join("blobs")).context("the directory of files")?;
+        let tree = Tree::open(home::of(dir, cell).join("blobs")).context("the attachment directory")?;
         files.push(Files::start(tree, limits, blobs::wall_clock(), node).await.context("files")?);
     }
     Ok(Arc::new(FilesByCell::new(cells.clone(), files)))
@@ -330,7 +330,7 @@ async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::R
 /// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.
 fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
     let tokens = Tokens::open(&dir.join("tokens.json"), secret, wall_ms).context("API tokens")?;
-    let audit = Audit::open(&dir.join("audit"), audit_key(secret), wall_ms).context("the audit")?;
+    let audit = Audit::open(&dir.join("audit"), audit_key(secret), wall_ms).context("the audit log")?;
     Ok((tokens, audit))
 }
 
@@ -377,7 +377,7 @@ fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
 /// Bytes of the operating system's entropy.
 pub fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("the system gives no entropy: {error}"))?;
+    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
     Ok(bytes)
 }
 

@@ -19,7 +19,7 @@ fn directory(dir: &Path) -> PathBuf {
 pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
     let place = directory(dir);
     if !place.exists() {
-        DirBuilder::new().mode(0o700).create(&place).with_context(|| format!("{} cannot be made", place.display()))?;
+        DirBuilder::new().mode(0o700).create(&place).with_context(|| format!("{} cannot be created", place.display()))?;
     }
     let disk = RealDisk::open(&place).with_context(|| format!("{} cannot be used", place.display()))?;
     let opened = if is_member { Keys::open_shared(disk, wall_clock()) } else { Keys::open(disk, wall_clock()) };
@@ -28,7 +28,7 @@ pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
         tracing::error!(
             broken,
             keys = count,
-            "keys are damaged: what was said under them cannot be read; restore them from a copy"
+            "some keys are damaged: messages encrypted with them cannot be read; restore them from a backup"
         );
     }
     Ok(keys)

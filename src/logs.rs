@@ -37,7 +37,7 @@ impl Logs {
 
     /// Another level from now on.
     pub fn set(&self, level: &str) -> anyhow::Result<()> {
-        self.level.reload(filter(level)).context("the log's level cannot be changed")
+        self.level.reload(filter(level)).context("the log level cannot be changed")
     }
 }
 

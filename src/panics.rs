@@ -24,7 +24,7 @@ pub fn install() {
 fn said(info: &PanicHookInfo<'_>, thread: Option<&str>) -> String {
     let payload = info.payload();
     let message = payload.downcast_ref::<&str>().copied().or_else(|| payload.downcast_ref::<String>().map(String::as_str));
-    let place = info.location().map_or_else(|| "an unknown place".to_owned(), ToString::to_string);
+    let place = info.location().map_or_else(|| "an unknown location".to_owned(), ToString::to_string);
     let (thread, message) = (thread.unwrap_or("unnamed"), mask_text(message.unwrap_or("no message")));
     format!("tidegate: thread {thread:?} panicked at {place}: {message}")
 }

@@ -45,7 +45,7 @@ impl Reloader {
         // Recorded like any administrative act: asked for before it is done, and how it ended.
         let audit = floor.audit.clone();
         let asked = tokio::task::spawn_blocking(move || audit.asked("config.reload", Actor::node(), None, &[])).await;
-        let unrecorded = || anyhow!("the audit cannot be written, so nothing was reloaded");
+        let unrecorded = || anyhow!("the audit log cannot be written, so nothing was reloaded");
         let asked =
             asked.map_err(|_| unrecorded()).and_then(|asked| asked.with_context(unrecorded)).map_err(ReloadError::Refused)?;
         let done = self.planned(floor, logs).await;
@@ -56,7 +56,7 @@ impl Reloader {
         };
         let recorded = tokio::task::spawn_blocking(move || asked.outcome(outcome, &[("changed", what)])).await;
         if !matches!(recorded, Ok(Ok(()))) {
-            tracing::error!("the outcome of a reload could not be recorded; it stands as asked for");
+            tracing::error!("audit write failed; only the reload request is logged, not its outcome");
         }
         done
     }

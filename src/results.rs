@@ -23,7 +23,9 @@ pub struct Known {
 pub fn read(path: &Path) -> Result<Known, Failure> {
     let shown = path.display();
     let bad = |error: anyhow::Error| {
-        Failure::Input(error.context(format!("{shown}: name a result of `tidegate simulate --json` or a page of `--report`")))
+        Failure::Input(
+            error.context(format!("{shown}: give a result of `tidegate simulate --json` or an HTML report from `--report`")),
+        )
     };
     let text = std::fs::read_to_string(path).map_err(|error| bad(error.into()))?;
     if !is_page(&text) {
@@ -37,20 +39,18 @@ impl Known {
     /// Compares with what the same scenario gives now: the digest, and of a page every byte.
     pub fn verify(&self, played: &Outcome, scenario: &Scenario) -> Result<(), Failure> {
         if self.outcome.digest != played.digest {
-            return Err(Failure::check(format!("digest {} is not the report's {}", played.digest, self.outcome.digest)));
+            return Err(Failure::check(format!("digest {} does not match the report's {}", played.digest, self.outcome.digest)));
         }
-        eprintln!("verified: {} replications give digest {} again", played.replications.len(), played.digest);
+        eprintln!("verified: {} replications reproduce digest {}", played.replications.len(), played.digest);
         let Some((read, text)) = &self.page else { return Ok(()) };
         let again = SimulationPage { outcome: played, scenario, file: &read.file, language: read.language }.to_html();
         if again == *text {
-            eprintln!("verified: the page is what they give, byte for byte");
+            eprintln!("verified: the report matches them byte for byte");
         } else if read.version == env!("CARGO_PKG_VERSION") {
-            return Err(Failure::check(
-                "the page shows something else than its replications give: do not trust its words and pictures",
-            ));
+            return Err(Failure::check("the report does not match its replications: do not trust its text and charts"));
         } else {
             eprintln!(
-                "the page was written by version {}: its replications are verified, its words and pictures are not",
+                "the report was written by version {}: its replications are verified, but not its text and charts",
                 read.version
             );
         }
@@ -65,7 +65,7 @@ pub fn check_place(page: Option<&Path>) -> Result<(), Failure> {
     if directory.is_dir() && !page.is_dir() {
         return Ok(());
     }
-    Err(Failure::Input(anyhow!("--report: {} cannot be written: name a file in a directory that exists", page.display())))
+    Err(Failure::Input(anyhow!("--report: {} cannot be written: choose a file in an existing directory", page.display())))
 }
 
 /// The language of a page.

@@ -30,21 +30,21 @@ pub struct Platform {
 impl Platform {
     /// Starts it on a free port.
     pub fn start() -> anyhow::Result<Self> {
-        let program = std::env::current_exe().context("this program's own file")?;
+        let program = std::env::current_exe().context("cannot locate this executable")?;
         let arguments = ["wechat-sim", "--tied", "--json", "--listen", "127.0.0.1:0"];
         let mut child = Command::new(program)
             .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
-            .context("the stand-in did not start")?;
+            .context("the WeChat simulator did not start")?;
         let said = child.stdout.take().map(BufReader::new).and_then(|mut output| {
             let mut line = String::new();
             output.read_line(&mut line).ok().map(|_| line)
         });
         let said: Option<serde_json::Value> = said.and_then(|line| serde_json::from_str(&line).ok());
         let address = said.and_then(|said| said["address"].as_str().map(str::to_owned));
-        Ok(Self { child, address: address.ok_or_else(|| anyhow!("the stand-in did not say where it listens"))? })
+        Ok(Self { child, address: address.ok_or_else(|| anyhow!("the WeChat simulator did not report its address"))? })
     }
 
     /// The account that it plays, for a tenant.
@@ -53,7 +53,7 @@ impl Platform {
             account: Account { tenant, account: ACCOUNT, name: NAME.to_owned() },
             app_id: APP_ID.to_owned(),
             app_secret: Secret::new(SECRET),
-            keys: vec![Key::new(TOKEN, AES_KEY, APP_ID).context("the stand-in's key")?],
+            keys: vec![Key::new(TOKEN, AES_KEY, APP_ID).context("the WeChat simulator's key")?],
             safe_only: true,
             menu_keys: Vec::new(),
             union_ids: true,
@@ -76,7 +76,11 @@ impl Platform {
         let caller = Caller::new(std::time::Duration::from_secs(10));
         let answered = caller.call(post_json(&format!("{}/sim/callback", self.address), &body)?, 4_096).await?;
         let said = String::from_utf8_lossy(&answered.body).into_owned();
-        if answered.status.is_success() { Ok(()) } else { Err(anyhow!("the stand-in does not accept the node: {said}")) }
+        if answered.status.is_success() {
+            Ok(())
+        } else {
+            Err(anyhow!("the WeChat simulator rejected the node's callback: {said}"))
+        }
     }
 }
 

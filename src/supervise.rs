@@ -25,7 +25,7 @@ pub fn reloading() {
     // Without the time of this moment the manager would take an older READY for the end of this reload.
     match NotifyState::monotonic_usec_now() {
         Ok(now) => tell(&[NotifyState::Reloading, now]),
-        Err(error) => tracing::warn!(%error, "the service manager could not be told of a reload"),
+        Err(error) => tracing::warn!(%error, "the service manager could not be notified of a reload"),
     }
 }
 
@@ -36,7 +36,7 @@ pub fn stopping() {
 
 fn tell(states: &[NotifyState<'_>]) {
     if let Err(error) = sd_notify::notify(states) {
-        tracing::warn!(%error, "the service manager could not be told");
+        tracing::warn!(%error, "the service manager could not be notified");
     }
 }
 
@@ -59,7 +59,7 @@ async fn feed(cells: Cells, tenants: Vec<TenantId>, within: Duration) {
         if decides {
             tell(&[NotifyState::Watchdog]);
         } else {
-            tracing::error!("the deciding thread does not answer: the watchdog is not fed");
+            tracing::error!("the routing thread is not responding: watchdog notifications have stopped");
         }
     }
 }

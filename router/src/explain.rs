@@ -13,36 +13,37 @@ use tidegate_model::record::{Face, Terms};
 use tidegate_model::{SeatId, TenantId};
 use utoipa::ToSchema;
 
-/// Why a contact went where it went.
+/// How a contact was routed, and why.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ContactExplanation {
     tenant: u32,
-    /// Decimal text.
+    /// Decimal string.
     contact: String,
-    /// Whether the log that is kept begins before the contact; without, its first decisions may be missing.
+    /// Whether the retained log covers the whole contact. If false, its first decisions may be missing.
     whole: bool,
-    /// When it asked for an agent; null when it never did.
+    /// When the contact asked for an agent; null if it never did.
     asked_at_ms: Option<u64>,
-    /// Every decision about it and every search that found nobody, in order.
+    /// Every routing decision, and every attempt that found no agent, in order.
     looks: Vec<Look>,
-    /// How many there were; more than are listed past 256.
+    /// Total number of decisions and attempts; at most 256 are listed.
     looks_total: u32,
-    /// Contacts that went first, to an agent who could have taken this one; the newest.
+    /// The most recent contacts that went first to an agent who could have taken this one.
     overtaken: Vec<Overtaking>,
-    /// How many did.
+    /// Total number of such contacts.
     overtaken_total: u32,
-    /// How it left; null while it is open.
+    /// How the contact ended; null while it is open.
     exit: Option<&'static str>,
     ended_at_ms: Option<u64>,
 }
 
-/// One decision, or a search that found nobody.
+/// One routing decision, or an attempt that found no agent.
 #[derive(Debug, Serialize, ToSchema)]
 struct Look {
     at_ms: u64,
-    /// The log's entry that caused the decision; null when nobody was found.
+    /// The log entry that caused the decision; null if no agent was found.
     seq: Option<u64>,
-    /// `contact` when the contact looked for an agent, `agent` when an agent looked for a contact, `person` when an agent picked it by hand, `supervisor` when it was assigned.
+    /// `contact` if an agent was selected for the contact, `agent` if a contact was selected for an agent, `person` if an agent
+    /// picked it, `supervisor` if a supervisor assigned it.
     looked: &'static str,
     waited_ms: u64,
     queue: String,
@@ -54,38 +55,39 @@ struct Look {
     policy: String,
     /// First 16 hexadecimal digits of the policy's hash.
     policy_hash: String,
-    /// Version of the deciding code.
+    /// Version of the routing logic.
     version: u32,
-    /// The agent that it was offered to, decimal text; null when nobody was found.
+    /// The agent who got the offer, as a decimal string; null if no agent was found.
     chosen: Option<String>,
-    /// `accepted`, `declined`, `missed`, `customer_left`, `timed_out` or `agent_gone`; null while the offer is out.
+    /// `accepted`, `declined`, `missed`, `customer_left`, `timed_out` or `agent_gone`; null while the offer is pending.
     answer: Option<&'static str>,
     answered_at_ms: Option<u64>,
-    /// Agents who could take it, best first. Where the contact looked, the first was chosen and the second is the runner-up.
+    /// Eligible agents, best first. When an agent was selected for the contact, the first was chosen and the second is the
+    /// runner-up.
     candidates: Vec<ConsideredSeat>,
     candidates_total: u32,
-    /// Agents who could not, those first that lacked least.
+    /// Ineligible agents, closest to eligible first.
     refused: Vec<ConsideredSeat>,
-    /// How many could not, by the first reason of each.
+    /// Number of ineligible agents, by the first reason of each.
     refused_total: BTreeMap<&'static str, u32>,
-    /// Where an agent looked: the contacts that the agent could take, best first; the first was chosen, the second is the runner-up.
+    /// When a contact was selected for an agent: the contacts that the agent could take, best first. The first was chosen.
     contacts: Vec<ConsideredContact>,
     contacts_total: u32,
-    /// Whether looking at everybody gave the recorded winner, terms and runner-up again; null when nobody was found.
+    /// Whether an exhaustive search reproduced the recorded winner, score terms and runner-up; null if no agent was found.
     agrees: Option<bool>,
 }
 
-/// An agent at a decision.
+/// An agent considered in a decision.
 #[derive(Debug, Serialize, ToSchema)]
 struct ConsideredSeat {
-    /// Decimal text.
+    /// Decimal string.
     agent: String,
     name: String,
-    /// Null where the agent could not take the contact.
+    /// Null if the agent was not eligible.
     terms: Option<ScoreTerms>,
     /// How long the agent had been idle: among equal scores the longest wins.
     idle_for_ms: Option<u64>,
-    /// Why not; empty for candidates.
+    /// Why the agent was not eligible; empty for candidates.
     why: Vec<Reason>,
     /// Each of these alone would have given this agent the contact.
     would_change: Vec<SingleChange>,
@@ -94,7 +96,7 @@ struct ConsideredSeat {
 /// Another contact that an agent could have taken.
 #[derive(Debug, Serialize, ToSchema)]
 struct ConsideredContact {
-    /// Decimal text.
+    /// Decimal string.
     contact: String,
     terms: ScoreTerms,
     /// Each of these alone would have put this contact first.
@@ -110,10 +112,10 @@ struct ScoreTerms {
     queue_ms: f64,
     wait_ms: f64,
     idle_ms: f64,
-    /// Not above 0 for a cost above 0.
+    /// The agent's cost; a positive cost lowers the score.
     cost_ms: f64,
     affinity_ms: f64,
-    /// In the overdue tier, which goes before every score.
+    /// Whether the contact is overdue, which outranks any score.
     overdue: bool,
 }
 
@@ -130,12 +132,12 @@ struct Reason {
     has: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none")]
     needs: Option<u16>,
-    /// For whom it was reserved, decimal text.
+    /// The agent for whom the contact was reserved, as a decimal string.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent: Option<String>,
 }
 
-/// A change to one agent or contact, everything else as it was.
+/// A single change to one agent or contact, with everything else unchanged.
 #[derive(Debug, Serialize, ToSchema)]
 struct SingleChange {
     /// `idle_longer`, `cost_lower`, `level`, `more_free`, `open`, `allowed` or `waited_longer`.
@@ -154,10 +156,10 @@ struct SingleChange {
 #[derive(Debug, Serialize, ToSchema)]
 struct Overtaking {
     at_ms: u64,
-    /// Decimal text.
+    /// Decimal string.
     agent: String,
     name: String,
-    /// Who went first, decimal text.
+    /// The contact that went first, as a decimal string.
     contact: String,
     theirs: ScoreTerms,
     ours: ScoreTerms,

@@ -104,10 +104,10 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
 /// How this node sees the others.
 fn members(cluster: &Cluster) {
     describe_gauge!("tidegate_cluster_leads", "1 while this node leads the cell");
-    describe_gauge!("tidegate_cluster_silent_nodes", "Other nodes that were not heard for two seconds");
-    describe_gauge!("tidegate_cluster_unfit", "1 while this node is cut off or limps, and people are better off at another one");
-    describe_gauge!("tidegate_cluster_repair", "1 while this node is given everything anew by the others");
-    describe_gauge!("tidegate_cluster_clock_skew_milliseconds", "How far the wall clock of the node that differs most is off");
+    describe_gauge!("tidegate_cluster_silent_nodes", "Other nodes that have been silent for two seconds");
+    describe_gauge!("tidegate_cluster_unfit", "1 while this node is partitioned or degraded and clients should use another node");
+    describe_gauge!("tidegate_cluster_repair", "1 while this node is being rebuilt from the other nodes");
+    describe_gauge!("tidegate_cluster_clock_skew_milliseconds", "Largest wall clock offset from another node");
     let (status, standings) = (cluster.status(), cluster.standings());
     let skew = standings.iter().map(|node| node.skew_ms.unsigned_abs()).max().unwrap_or(0);
     gauge!("tidegate_cluster_leads").set(f64::from(u8::from(cluster.leads())));
@@ -118,8 +118,8 @@ fn members(cluster: &Cluster) {
 }
 
 fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
-    describe_gauge!("tidegate_queue_length", "Entries standing in a queue of the node");
-    describe_gauge!("tidegate_queue_limit", "Most entries that the queue holds");
+    describe_gauge!("tidegate_queue_length", "Entries in an internal queue of the node");
+    describe_gauge!("tidegate_queue_limit", "Capacity of the internal queue");
     for queue in node.gauges().read() {
         gauge!("tidegate_queue_length", "queue" => queue.name.clone()).set(queue.length as f64);
         gauge!("tidegate_queue_limit", "queue" => queue.name).set(queue.limit as f64);
@@ -127,7 +127,7 @@ fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
     cell(node);
     live(node);
     if let Some(counts) = node.file_counts() {
-        describe_counter!("tidegate_files_total", "Files stored, read, refused, swept, since the start");
+        describe_counter!("tidegate_files_total", "Files stored, read, refused and cleaned up since startup");
         for (what, value) in counts.all() {
             counter!("tidegate_files_total", "what" => what).absolute(value);
         }
@@ -149,7 +149,7 @@ fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
 
 fn cell(node: &NodeHandle) {
     let status = node.cell().status();
-    describe_gauge!("tidegate_ready", "1 while the node should get traffic");
+    describe_gauge!("tidegate_ready", "1 while the node is ready for traffic");
     gauge!("tidegate_ready").set(f64::from(u8::from(node.is_ready())));
     gauge!("tidegate_log_failed").set(f64::from(u8::from(status.intake == Intake::LogFailed)));
     gauge!("tidegate_acknowledged_on_disks").set(f64::from(status.acknowledged_on_disks));
@@ -165,18 +165,18 @@ fn cell(node: &NodeHandle) {
     counter!("tidegate_snapshot_failures_total").absolute(status.snapshot_failures);
     describe_counter!(
         "tidegate_snapshot_differences_total",
-        "Snapshots not written: the log's replay and the live machines differ"
+        "Snapshots not written because the log replay differs from the live state"
     );
     counter!("tidegate_snapshot_differences_total").absolute(status.snapshot_differences);
-    describe_counter!("tidegate_scrub_rounds_total", "Times that log and snapshots were read again, whole");
+    describe_counter!("tidegate_scrub_rounds_total", "Completed integrity scans of the log and snapshots");
     counter!("tidegate_scrub_rounds_total").absolute(status.scrubbed.rounds);
-    describe_gauge!("tidegate_damaged_places", "Places of log and snapshots that did not check then; /v1/status names them");
+    describe_gauge!("tidegate_damaged_places", "Damaged locations found by the integrity scan; /v1/status lists them");
     gauge!("tidegate_damaged_places").set(status.scrubbed.damaged.len() as f64);
-    describe_counter!("tidegate_inputs_refused_total", "Inputs answered Busy, by cause");
+    describe_counter!("tidegate_inputs_refused_total", "Inputs refused as busy, by cause");
     counter!("tidegate_inputs_refused_total", "cause" => "tenant_share").absolute(status.refused.tenant_share);
     counter!("tidegate_inputs_refused_total", "cause" => "front_full").absolute(status.refused.front_full);
     counter!("tidegate_inputs_refused_total", "cause" => "apply_behind").absolute(status.refused.apply_behind);
-    describe_gauge!("tidegate_stage_microseconds", "How long an input stands in a stage, since the start");
+    describe_gauge!("tidegate_stage_microseconds", "Time that an input spends in a pipeline stage, since startup");
     for stage in node.cell().stages().summaries() {
         let name = stage.stage.slug();
         for (quantile, value) in [("0.5", stage.p50_us), ("0.99", stage.p99_us), ("0.999", stage.p999_us), ("1", stage.max_us)] {
@@ -188,7 +188,7 @@ fn cell(node: &NodeHandle) {
 
 fn live(node: &NodeHandle) {
     let live = node.live().status();
-    describe_gauge!("tidegate_live", "Slots, actors, watchers and rung bells of the live halves");
+    describe_gauge!("tidegate_live", "Actor slots, running actors, watchers and wake-ups");
     for (family, census) in [("conversations", live.conversations), ("seats", live.seats), ("outboxes", live.outboxes)] {
         let Census { slots, live, watchers, rung } = census;
         for (what, value) in [("slots", slots), ("actors", live), ("watchers", watchers), ("rung", rung)] {
@@ -215,7 +215,7 @@ fn live(node: &NodeHandle) {
 
 fn events(node: &NodeHandle) {
     let Some(status) = node.events().map(crate::events::Events::status) else { return };
-    describe_gauge!("tidegate_events_lag_entries", "Entries handed to the event journal and not yet durable in it");
+    describe_gauge!("tidegate_events_lag_entries", "Entries passed to the event journal that are not yet durable");
     gauge!("tidegate_events_lag_entries").set(status.taken.0.saturating_sub(status.durable.0) as f64);
     gauge!("tidegate_events_failed").set(f64::from(u8::from(status.failure.is_some())));
     gauge!("tidegate_events_oldest_entry").set(status.floor.seq.0 as f64);
@@ -235,8 +235,8 @@ fn webhooks(node: &NodeHandle) {
     let now = node.cell().status().log_time;
     for view in node.webhooks().map(|webhooks| webhooks.all()).unwrap_or_default() {
         let labels = [("tenant", view.subscription.tenant.0.to_string()), ("webhook", view.subscription.id.to_string())];
-        describe_gauge!("tidegate_webhook_lag_entries", "Entries of the log that a subscription has not read yet");
-        describe_gauge!("tidegate_webhook_lag_seconds", "Age, in log time, of the oldest event that waits for its delivery");
+        describe_gauge!("tidegate_webhook_lag_entries", "Log entries that a webhook has not read yet");
+        describe_gauge!("tidegate_webhook_lag_seconds", "Age of the oldest undelivered event, in log time");
         let age = view.oldest.map_or(0, |oldest| now.0.saturating_sub(oldest.0));
         for (name, value) in [
             ("tidegate_webhook_lag_entries", view.lag_entries as f64),
@@ -264,7 +264,7 @@ fn webhooks(node: &NodeHandle) {
 
 fn traces(node: &NodeHandle) {
     let Some(status) = node.traces().map(crate::traces::Traces::status) else { return };
-    describe_counter!("tidegate_trace_spans_total", "Spans made, and what became of those that wait no more");
+    describe_counter!("tidegate_trace_spans_total", "Trace spans created, and their export outcomes");
     for (what, value) in [
         ("made", status.made),
         ("exported", status.exported),
@@ -273,7 +273,7 @@ fn traces(node: &NodeHandle) {
     ] {
         counter!("tidegate_trace_spans_total", "what" => what).absolute(value);
     }
-    describe_counter!("tidegate_trace_contacts_unfollowed_total", "Sampled contacts whose trace was given up");
+    describe_counter!("tidegate_trace_contacts_unfollowed_total", "Sampled contacts whose trace was dropped");
     counter!("tidegate_trace_contacts_unfollowed_total").absolute(status.unfollowed);
     counter!("tidegate_trace_facts_dropped_total").absolute(status.facts_dropped);
     gauge!("tidegate_trace_export_failing").set(f64::from(u8::from(status.is_failing)));
@@ -283,18 +283,18 @@ fn traces(node: &NodeHandle) {
 fn floor(node: &NodeHandle, figures: &TenantFigures) {
     let tenant = figures.id.0.to_string();
     let now = node.cell().status().log_time;
-    describe_gauge!("tidegate_queue_oldest_wait_seconds", "How long the longest waiting contact of a queue waits, in log time");
-    describe_gauge!(
-        "tidegate_queue_level",
-        "Counts of the service level over the last hour of log time, at the queue's own target"
-    );
-    describe_counter!("tidegate_tally_missed_total", "Records that are in no count of queues and wrap-ups");
+    describe_gauge!("tidegate_queue_oldest_wait_seconds", "Wait of the oldest contact in a queue, in log time");
+    describe_gauge!("tidegate_queue_level", "Service level counts over the last hour of log time, at the queue's own threshold");
+    describe_counter!("tidegate_tally_missed_total", "Records missed by the queue and wrap-up statistics");
     counter!("tidegate_tally_missed_total").absolute(node.live().tallies().missed());
     describe_gauge!(
         "tidegate_fairness_jain",
-        "Jain's index of occupancy among equal agents over the last hour: of the least even class"
+        "Jain's index of occupancy among agents with the same skills over the last hour, for the least even group"
     );
-    describe_gauge!("tidegate_fairness_idle_gap_seconds", "Longest time that one of them stood free without a contact");
+    describe_gauge!(
+        "tidegate_fairness_idle_gap_seconds",
+        "Longest time that an agent of that group was available without a contact"
+    );
     describe_gauge!("tidegate_class_wait_seconds", "Waits by customer class over the last hour of log time");
     let fair =
         node.live().tallies().read(figures.id, |tally| (tally.evenness(&figures.seats, now), tally.waits(now).collect::<Vec<_>>()));
@@ -313,7 +313,7 @@ fn floor(node: &NodeHandle, figures: &TenantFigures) {
             }
         }
     }
-    describe_counter!("tidegate_findings_total", "What the review found wrong in running conversations, by severity");
+    describe_counter!("tidegate_findings_total", "Findings of the live quality review, by severity");
     let found = node.live().tallies().read(figures.id, |tally| tally.findings().map(|(_, found)| found).collect::<Vec<_>>());
     for gravity in Gravity::ALL {
         let of = found.iter().flatten().filter(|found| found.gravity == gravity).map(|found| found.count).sum();
@@ -345,7 +345,7 @@ fn floor(node: &NodeHandle, figures: &TenantFigures) {
 fn ledger(figures: &TenantFigures) {
     let tenant = figures.id.0.to_string();
     let ledger = &figures.ledger;
-    describe_counter!("tidegate_contacts_offered_total", "Contacts that came in, refused ones included");
+    describe_counter!("tidegate_contacts_offered_total", "Contacts offered, including refused ones");
     counter!("tidegate_contacts_offered_total", "tenant" => tenant.clone()).absolute(ledger.offered);
     for (exit, count) in exit_slugs().into_iter().zip(ledger.exits) {
         counter!("tidegate_contacts_exited_total", "tenant" => tenant.clone(), "exit" => exit).absolute(count);

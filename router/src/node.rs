@@ -108,7 +108,7 @@ pub enum NodeError {
     #[error(transparent)]
     Traces(#[from] TracesError),
     /// Keys that are not for such a node.
-    #[error("a node alone and one of several keep keys differently: these are the other one's")]
+    #[error("standalone and cluster nodes store keys differently, and these keys are of the other kind")]
     Keys,
     /// The supervision tree.
     #[error(transparent)]
@@ -117,7 +117,7 @@ pub enum NodeError {
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
     /// The runtime ended while the node started.
-    #[error("the runtime ended while the node started")]
+    #[error("the runtime stopped while the node was starting")]
     Runtime,
 }
 
@@ -483,6 +483,6 @@ impl NodeHandle {
         if let Some(cluster) = self.cluster() {
             cluster.leave().await;
         }
-        drained.unwrap_or_else(|_| Err(DrainError::Broken("the draining thread ended".to_owned())))
+        drained.unwrap_or_else(|_| Err(DrainError::Broken("the drain thread stopped".to_owned())))
     }
 }

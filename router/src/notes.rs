@@ -93,7 +93,7 @@ impl Notes for NoteFiles {
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> Result<T, NoteError> {
     let done = tokio::task::spawn_blocking(work).await;
-    let done = done.unwrap_or_else(|_| Err(io::Error::other("the runtime is going down")));
+    let done = done.unwrap_or_else(|_| Err(io::Error::other("the runtime is shutting down")));
     done.map_err(|error| NoteError::Disk { what: error.to_string() })
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
     };
     match bytes.split_first_chunk::<HASH_BYTES>() {
         Some((hash, note)) if blake3::hash(note).as_bytes() == hash => Ok(Some(note.to_vec())),
-        _ => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{} is damaged; remove it to begin anew", path.display()))),
+        _ => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{} is damaged; remove it to start afresh", path.display()))),
     }
 }
 

@@ -35,7 +35,7 @@ pub(super) struct Kept {
 impl Kept {
     /// Opens the directory, and makes it where it is not.
     pub(super) fn open(dir: &Path) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be made", dir.display()))?;
+        std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
         let path = dir.join("judged.jsonl");
         let file = append(&path).with_context(|| format!("{} cannot be written", path.display()))?;
         Ok(Self { file: Arc::new(Mutex::new((path, file))), room: Arc::new(Semaphore::new(WAITING_MAX)) })
@@ -50,13 +50,13 @@ impl Kept {
             "verdict": judged.verdict.slug(), "sent": judged.sent,
         });
         let Ok(place) = Arc::clone(&self.room).try_acquire_owned() else {
-            return tracing::warn!("an agent's judgement of a draft was not kept: the disk is slow");
+            return tracing::warn!("an agent's verdict on a draft was not saved: the disk is slow");
         };
         let file = Arc::clone(&self.file);
         tokio::task::spawn_blocking(move || {
             let (path, file) = &mut *file.lock().unwrap_or_else(PoisonError::into_inner);
             if let Err(error) = write(path, file, &format!("{line}\n")) {
-                tracing::warn!(%error, "an agent's judgement of a draft was not kept");
+                tracing::warn!(%error, "an agent's verdict on a draft was not saved");
             }
             drop(place);
         });

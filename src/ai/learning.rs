@@ -77,11 +77,11 @@ async fn keep(pupils: Vec<Pupil>, cells: Cells, log: PathBuf, trusted: BTreeMap<
                         if let Some(seat) = trusted.get(&(pupil.tenant, pupil.seat)) {
                             seat.set(file.modes());
                         }
-                        tracing::info!(tenant = pupil.tenant.0, seat = %pupil.seat, "an AI agent's trust was renewed from outcomes");
+                        tracing::info!(tenant = pupil.tenant.0, seat = %pupil.seat, "an AI agent's trust was updated from outcomes");
                     }
                 }
                 Err(error) => {
-                    tracing::warn!(error = format!("{error:#}"), "AI agents' trust could not be renewed, and stays as it was");
+                    tracing::warn!(error = format!("{error:#}"), "AI agents' trust could not be updated and is unchanged");
                     pause = EVERY;
                 }
             }
@@ -98,8 +98,8 @@ async fn aside(due: Vec<(CellId, Pupil)>, log: PathBuf) -> anyhow::Result<Vec<Tr
         let _as_it_was = rustix::process::setpriority_process(None, NICE);
         let _ = tell.send(renewed(&due, &log));
     };
-    std::thread::Builder::new().name("trust".to_owned()).spawn(work).context("no thread")?;
-    told.await.context("it ended by a panic")?
+    std::thread::Builder::new().name("trust".to_owned()).spawn(work).context("cannot start a thread")?;
+    told.await.context("it panicked")?
 }
 
 fn renewed(due: &[(CellId, Pupil)], log: &Path) -> anyhow::Result<Vec<TrustFile>> {
@@ -138,7 +138,7 @@ fn copied(log: &Path) -> anyhow::Result<tempfile::TempDir> {
             return Ok(copy);
         }
     }
-    anyhow::bail!("the log lets go of old parts faster than they are copied: keep more of it (`retain_gib`)")
+    anyhow::bail!("old log segments expire faster than they are copied: raise `retain_gib`")
 }
 
 /// A copy may take half of what is free: a node without room acknowledges nothing.
@@ -146,7 +146,7 @@ fn leaves_room(needed: u64, free: u64) -> anyhow::Result<()> {
     let (needed_mib, free_mib) = (needed >> 20, free >> 20);
     anyhow::ensure!(
         needed <= free / 2,
-        "a copy of the log takes {needed_mib} MiB, more than half of the {free_mib} MiB that are free"
+        "a copy of the log needs {needed_mib} MiB, more than half of the {free_mib} MiB that are free"
     );
     Ok(())
 }

@@ -74,7 +74,7 @@ impl AiConfig {
 pub fn read_faq(path: &Path) -> anyhow::Result<(Faq, Vec<Finding>)> {
     let shown = path.display();
     let format = Format::of(&shown.to_string());
-    let format = format.ok_or_else(|| anyhow!("{shown} is neither .toml nor .csv; a FAQ is one of them"))?;
+    let format = format.ok_or_else(|| anyhow!("{shown} is not a FAQ file; use .toml or .csv"))?;
     let bytes = std::fs::read(path).with_context(|| format!("{shown} cannot be read"))?;
     Faq::read(&bytes, format).map_err(|error| {
         let findings: String = match &error {
@@ -99,7 +99,7 @@ pub async fn learn(configs: Vec<AiConfig>) -> anyhow::Result<Vec<Learnt>> {
         // A table of the running seat's own: the configuration that it came from is compared with later ones.
         config.agent.modes.learnt = LearntModes::new(std::mem::take(&mut config.trusted));
         let faqs = tokio::task::spawn_blocking(move || Faqs::new(faqs.into_iter().map(Answers::new)));
-        let faqs = Arc::new(faqs.await.context("a FAQ could not be learnt")?);
+        let faqs = Arc::new(faqs.await.context("a FAQ could not be indexed")?);
         let mind: Arc<dyn Mind> = match &config.model {
             Some(model) => Arc::new(model.mind(faqs)?),
             None => faqs,
@@ -245,7 +245,7 @@ impl AiSeats {
         let _ = self.stop.send(true);
         for seat in self.seats {
             if let Err(error) = seat.await {
-                tracing::error!(%error, "an AI agent's keeper ended by a panic");
+                tracing::error!(%error, "an AI agent's supervisor panicked");
             }
         }
     }
@@ -307,15 +307,15 @@ async fn keep(Seated { mut ports, agent, mind }: Seated, mut stopped: watch::Rec
         match served {
             Ok(Ok(())) | Ok(Err(AiError::Closed(_))) => return,
             Ok(Err(error @ AiError::Replaced)) => {
-                tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent serves no more");
+                tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent has stopped");
                 return;
             }
-            Ok(Err(error)) => tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent begins anew"),
-            Err(error) => tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent begins anew"),
+            Ok(Err(error)) => tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent is restarting"),
+            Err(error) => tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent is restarting"),
         }
         ports.run = run();
         if let Err(error) = give_back(&ports).await {
-            tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent's contacts could not be given back");
+            tracing::error!(tenant = ports.tenant.0, seat = %ports.seat, %error, "an AI agent's contacts could not be returned to the queue");
             return;
         }
         tokio::select! {

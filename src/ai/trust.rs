@@ -20,8 +20,9 @@ use tidegate_sim::calibrate::Estimate;
 const ALONE_MIN: u16 = 600;
 const ASSISTED_MIN: u16 = 300;
 
-const HEAD: &str = "# Who answers what, as it follows from outcomes. Written by: tidegate outcomes LOG --learn CONFIGURATION\n\
-    # A node that names this file as an AI agent's `trust` takes it at its start and at a reload. To try something again, delete its rows.\n\n";
+const HEAD: &str = "# Which intents the AI agent may answer, learned from outcomes. Written by: tidegate outcomes LOG --learn \
+     CONFIGURATION\n# A node that names this file as an AI agent's `trust` reads it at startup and on reload. To retry an \
+     intent, delete its rows.\n\n";
 
 /// The file.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -62,7 +63,9 @@ impl TrustFile {
     pub fn read(path: &Path) -> anyhow::Result<Self> {
         let shown = path.display();
         match std::fs::read_to_string(path) {
-            Ok(text) => toml::from_str(&text).with_context(|| format!("{shown} is no file of trust; delete it to begin anew")),
+            Ok(text) => {
+                toml::from_str(&text).with_context(|| format!("{shown} is not a valid trust file; delete it to start afresh"))
+            }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
             Err(error) => Err(error).with_context(|| format!("{shown} cannot be read")),
         }

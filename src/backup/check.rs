@@ -26,7 +26,7 @@ pub(super) struct Checked {
 pub(super) fn check(data: &Path) -> anyhow::Result<Checked> {
     let (_, log) = log_of(data);
     for events in of_each_cell(data, EVENTS).iter().map(|events| data.join(events)).filter(|events| events.is_dir()) {
-        whole(&events, "the journal of events")?;
+        whole(&events, "the event journal")?;
     }
     let recovery = whole(&log, "the log")?;
     if log != data {
@@ -67,8 +67,8 @@ fn newest_snapshot(log: &Path) -> anyhow::Result<Position> {
 
 /// As [`check`], for the log of a node among others: its snapshots name places in the log that they have in common.
 fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
-    let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a node among others")?;
-    let Some(stopped) = stopped else { bail!("{} is not the log of a node among others", log.display()) };
+    let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a cluster node")?;
+    let Some(stopped) = stopped else { bail!("{} is not the log of a cluster node", log.display()) };
     let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
     for cell in stopped.cells() {
         let told = stopped.read(cell, |record| {
@@ -79,7 +79,7 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
         });
         let Some(told) = told.context("the log")? else { continue };
         if let Some(what) = told.hurt {
-            bail!("this node forgot something ({what}) and is repaired by the others: back up one of them");
+            bail!("this node lost data ({what}) and is being repaired: back up another node");
         }
         // A cell without a snapshot has nothing to be copied there.
         let snapshots = log_of(&home::of(data, cell)).1;

@@ -66,7 +66,7 @@ pub fn standing(dir: &Path) -> anyhow::Result<Standing> {
     let shown = dir.display();
     let disk = RealDisk::beside(dir).with_context(|| format!("{shown} cannot be read"))?;
     let standing = Standing::of(&disk).with_context(|| format!("{shown} cannot be read as a log"))?;
-    ensure!(standing.recovery.is_whole(), "the log in {shown} is damaged, and no copy was made of it:\n{}", standing.recovery);
+    ensure!(standing.recovery.is_whole(), "the log in {shown} is damaged and was not copied:\n{}", standing.recovery);
     Ok(standing)
 }
 
@@ -82,7 +82,7 @@ fn files(dir: &Path, below: &str) -> anyhow::Result<Vec<String>> {
         };
         for entry in entries {
             let entry = entry.with_context(|| format!("{} cannot be read", here.display()))?;
-            let name = entry.file_name().into_string().map_err(|name| anyhow!("{here:?}: {name:?} is no text"))?;
+            let name = entry.file_name().into_string().map_err(|name| anyhow!("{here:?}: {name:?} is not valid UTF-8"))?;
             if is_passing(&name) {
                 continue;
             }
@@ -117,13 +117,13 @@ impl Copier<'_> {
         let mut tries = 0;
         let checked = loop {
             if self.histories(log)? {
-                let checked = check(&self.to).context("what was copied")?;
+                let checked = check(&self.to).context("the copy")?;
                 if checked.goes_on {
                     break checked;
                 }
             }
             tries += 1;
-            ensure!(tries < TRIES, "the log lets go of old parts faster than they are copied: keep more of it (`retain_gib`)");
+            ensure!(tries < TRIES, "old log segments expire faster than they are copied: raise `retain_gib`");
             for gone in self.manifest.files.drain(before..) {
                 fs::remove_file(self.to.join(&gone.path)).with_context(|| format!("{} cannot be removed", gone.path))?;
                 self.bar.set_position(self.bar.position().saturating_sub(gone.bytes));
@@ -186,7 +186,7 @@ impl Copier<'_> {
         // Kept elsewhere on purpose: the copy must not undo that.
         if home::within(path) == "keys/wrap.key" && from.is_symlink() {
             let to = fs::read_link(&from).with_context(|| format!("{} cannot be read", from.display()))?;
-            let to = to.to_str().with_context(|| format!("{} leads to {to:?}, which is no text", from.display()))?;
+            let to = to.to_str().with_context(|| format!("{} links to {to:?}, which is not valid UTF-8", from.display()))?;
             self.manifest.links.push(Link { path: path.to_owned(), to: to.to_owned() });
             return Ok(());
         }

@@ -107,14 +107,14 @@ impl Manifest {
         let shown = shown.display();
         let text = fs::read(backup.join(FILE)).with_context(|| format!("{shown} cannot be read: is this a backup?"))?;
         let sum = fs::read(backup.join(SUM)).with_context(|| format!("{} cannot be read", backup.join(SUM).display()))?;
-        ensure!(sum == line(&text).into_bytes(), "{shown} is damaged: it is not what {SUM} says");
+        ensure!(sum == line(&text).into_bytes(), "{shown} is damaged: it does not match {SUM}");
         #[derive(Deserialize)]
         struct Format {
             format: u32,
         }
-        let Format { format } = serde_json::from_slice(&text).with_context(|| format!("{shown} is no manifest"))?;
+        let Format { format } = serde_json::from_slice(&text).with_context(|| format!("{shown} is not a backup manifest"))?;
         ensure!(format <= FORMAT, "{shown} has format {format}, this release reads up to {FORMAT}: use the release that wrote it");
-        let manifest: Self = serde_json::from_slice(&text).with_context(|| format!("{shown} is no manifest"))?;
+        let manifest: Self = serde_json::from_slice(&text).with_context(|| format!("{shown} is not a backup manifest"))?;
         manifest.check().with_context(|| format!("{shown} cannot be used"))?;
         Ok(manifest)
     }
@@ -126,7 +126,7 @@ impl Manifest {
         for path in files.chain(self.links.iter().map(|link| &link.path)) {
             let is_inside = !path.is_empty() && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
             if !is_inside || !seen.insert(path) {
-                bail!("the path {path:?} leads out of the directory, or is there twice");
+                bail!("the path {path:?} is outside the directory, or is listed twice");
             }
         }
         Ok(())

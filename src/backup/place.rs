@@ -33,13 +33,16 @@ impl Place {
     /// A place that is not there yet, or empty; `may_hold` one that is replaced. It must not lie in the data directory.
     pub fn new(to: &Path, data: &Path, may_hold: bool) -> anyhow::Result<Self> {
         let shown = to.display();
-        let to = std::path::absolute(to).with_context(|| format!("{shown} names no directory"))?;
-        let parent = to.parent().with_context(|| format!("{shown} names no directory"))?.to_owned();
+        let to = std::path::absolute(to).with_context(|| format!("{shown} is not a valid directory name"))?;
+        let parent = to.parent().with_context(|| format!("{shown} is not a valid directory name"))?.to_owned();
         directory(&parent)?;
         let data = data.canonicalize().with_context(|| format!("{} cannot be read", data.display()))?;
         let outside = parent.canonicalize().with_context(|| format!("{} cannot be read", parent.display()))?;
-        ensure!(!outside.starts_with(data), "{shown} lies in the data directory: a backup belongs elsewhere, best on another disk");
-        ensure!(may_hold || is_empty(&to)?, "{shown} is not empty: name a directory that is not there yet");
+        ensure!(
+            !outside.starts_with(data),
+            "{shown} is inside the data directory: put the backup elsewhere, preferably on another disk"
+        );
+        ensure!(may_hold || is_empty(&to)?, "{shown} is not empty: choose a new or empty directory");
         Ok(Self { to, parent, may_hold })
     }
 
@@ -60,7 +63,7 @@ impl Place {
         match lock.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => bail!("another backup is being written to {}", self.to.display()),
-            Err(TryLockError::Error(error)) => return Err(error).context("the place of the backup cannot be locked"),
+            Err(TryLockError::Error(error)) => return Err(error).context("the backup destination cannot be locked"),
         }
         clear(&unfinished)?;
         let made = match make(&unfinished) {
@@ -72,17 +75,18 @@ impl Place {
             }
         };
         sync(&unfinished)?;
-        fs::remove_file(unfinished.join(LOCK)).context("the lock of the backup")?;
+        fs::remove_file(unfinished.join(LOCK)).context("the backup lock")?;
         let former = self.named(".former");
         if !is_empty(&self.to)? {
-            ensure!(self.may_hold, "{} is not empty any more", self.to.display());
+            ensure!(self.may_hold, "{} is no longer empty", self.to.display());
             if former.exists() {
                 destroy(&former)?;
             }
             fs::rename(&self.to, &former).with_context(|| format!("{} cannot be replaced", self.to.display()))?;
         }
-        fs::rename(&unfinished, &self.to)
-            .map_err(|error| anyhow!("{} cannot have its name ({error}): name a directory in it", self.to.display()))?;
+        fs::rename(&unfinished, &self.to).map_err(|error| {
+            anyhow!("the backup cannot be renamed to {} ({error}): choose a directory inside it", self.to.display())
+        })?;
         sync(&self.parent)?;
         if former.exists() {
             destroy(&former)?;
@@ -103,8 +107,8 @@ impl Room {
         let (needed, free) = (self.needed.div_ceil(1 << 20), self.free >> 20);
         ensure!(
             self.needed <= self.free,
-            "{} has no room: {needed} MiB are needed, and {free} MiB may be taken (of the node's own disk half of what is free); \
-             make room, or name another disk",
+            "{} has too little space: {needed} MiB are needed and {free} MiB may be used (on the node's own disk, half of the \
+             free space); free some, or choose another disk",
             place.display()
         );
         Ok(())
@@ -113,7 +117,7 @@ impl Room {
 
 /// Bytes that are free on a directory's disk.
 pub fn free(dir: &Path) -> anyhow::Result<u64> {
-    let disk = rustix::fs::statvfs(dir).with_context(|| format!("{} cannot be looked at", dir.display()))?;
+    let disk = rustix::fs::statvfs(dir).with_context(|| format!("{} cannot be accessed", dir.display()))?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
 }
 

@@ -57,9 +57,9 @@ impl<'a> Part<'a> {
             let read = File::open(&path).and_then(|mut file| pour(&mut file, &mut io::sink(), bar));
             match read {
                 Ok((bytes, _)) if bytes != stored.bytes => {
-                    damaged.push(format!("{}: {bytes} bytes, and {} were written", path.display(), stored.bytes));
+                    damaged.push(format!("{}: {bytes} bytes, expected {}", path.display(), stored.bytes));
                 }
-                Ok((_, hash)) if hash != stored.blake3 => damaged.push(format!("{}: its digest does not hold", path.display())),
+                Ok((_, hash)) if hash != stored.blake3 => damaged.push(format!("{}: checksum mismatch", path.display())),
                 Ok(_) => {}
                 Err(error) => damaged.push(format!("{}: {error}", path.display())),
             }
@@ -86,7 +86,7 @@ impl<'a> Part<'a> {
         for link in self.manifest.links.iter().filter(|link| self.takes(&link.path)) {
             let at = dir.join(&link.path);
             at.parent().map_or(Ok(()), directory)?;
-            symlink(&link.to, &at).with_context(|| format!("{} cannot be made", at.display()))?;
+            symlink(&link.to, &at).with_context(|| format!("{} cannot be created", at.display()))?;
         }
         Ok(())
     }
@@ -98,7 +98,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     parts.iter().try_for_each(|part| part.check(bar))?;
     if let Some(node) = parts.first() {
         let checked = check(&node.backup.join(DATA)).with_context(|| format!("{} cannot be restored", node.backup.display()))?;
-        ensure!(checked.goes_on, "{}: the log begins behind the newest snapshot", node.backup.display());
+        ensure!(checked.goes_on, "{}: the log starts after the newest snapshot", node.backup.display());
     }
     directory(dir)?;
     let mark = dir.join(UNFINISHED);
@@ -107,7 +107,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
-        refound(disk, entropy).context("the cluster cannot be founded anew")?;
+        refound(disk, entropy).context("the cluster cannot be re-created")?;
     }
     sync(dir)?;
     fs::remove_file(&mark).with_context(|| format!("{} cannot be removed", mark.display()))?;
@@ -117,6 +117,6 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
 /// A node must not start on half of a directory.
 pub fn refuse_unfinished(dir: &Path) -> anyhow::Result<()> {
     let shown = dir.display();
-    ensure!(!dir.join(UNFINISHED).exists(), "a restore into {shown} did not end: empty the directory and restore again");
+    ensure!(!dir.join(UNFINISHED).exists(), "a restore into {shown} did not finish: empty the directory and restore again");
     Ok(())
 }

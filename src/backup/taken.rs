@@ -78,7 +78,7 @@ pub(super) fn create(path: &Path) -> anyhow::Result<File> {
 /// A directory for its owner's eyes alone; one that is there stays as it is.
 pub(super) fn directory(path: &Path) -> anyhow::Result<()> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
-    made.with_context(|| format!("{} cannot be made", path.display()))
+    made.with_context(|| format!("{} cannot be created", path.display()))
 }
 
 /// A file whose parts are overwritten in their places, each within a sector: every sector is what it was at some moment of the reading.
@@ -106,7 +106,7 @@ pub(super) fn settled(mut read: impl FnMut() -> io::Result<Vec<u8>>) -> io::Resu
 /// Has everything on a directory's file system reach the disk, names included.
 pub(super) fn sync(dir: &Path) -> anyhow::Result<()> {
     let synced = File::open(dir).and_then(|dir| Ok(rustix::fs::syncfs(&dir)?));
-    synced.with_context(|| format!("{} cannot be brought to the disk", dir.display()))
+    synced.with_context(|| format!("{} cannot be synced to disk", dir.display()))
 }
 
 #[cfg(test)]

@@ -62,19 +62,19 @@ fn check(file: &File, lang: Lang) -> Result<(), Failure> {
             let Totals { texts, answered, right } = trial.totals();
             heard(match lang {
                 Lang::En => {
-                    writeln!(out, "tried with {texts} questions that it had not learnt: {answered} answered, {right} of them right")
+                    writeln!(out, "tested on {texts} held-out questions: {answered} answered, {right} of them correctly")
                 }
                 Lang::Zh => writeln!(out, "用没有学过的 {texts} 个问题试答：回答 {answered} 个，其中 {right} 个正确"),
             })?;
             for (id, taken_for, count) in trial.worst(CONFUSED) {
                 heard(match lang {
-                    Lang::En => writeln!(out, "  {count} of {id} taken for {taken_for}"),
+                    Lang::En => writeln!(out, "  {count} of {id} mistaken for {taken_for}"),
                     Lang::Zh => writeln!(out, "  {id} 有 {count} 个被当作 {taken_for}"),
                 })?;
             }
         }
     }
-    if findings.is_empty() { Ok(()) } else { Err(Failure::check(format!("{} line(s) of {shown} want a look", findings.len()))) }
+    if findings.is_empty() { Ok(()) } else { Err(Failure::check(format!("{} line(s) of {shown} need attention", findings.len()))) }
 }
 
 /// Pairs of entries that are told to resemble each other.
@@ -100,7 +100,7 @@ fn ask(file: &File, question: &str, lang: Lang) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     heard(match reply.answer() {
         Some(entry) => writeln!(out, "{}", entry.answer),
-        None => writeln!(out, "{}", lang.say("(no answer: this one is for a person)", "（没有把握，转人工）")),
+        None => writeln!(out, "{}", lang.say("(no confident answer: transfer to a human agent)", "（没有把握，转人工）")),
     })?;
     let confidence = 100.0 * reply.confidence();
     let nearest = reply.candidates.first().map_or("-", |near| near.entry.id.as_str());
@@ -191,8 +191,8 @@ fn tried(file: &File, log: &Path, tenant: Option<TenantId>, lang: Lang) -> Resul
     heard(match lang {
         Lang::En => writeln!(
             out,
-            "{talks} conversations; of {messages} messages before a hand-over {answered} answered\n{all} handed over; after the customer's \
-             first messages {by}"
+            "{talks} conversations; {messages} messages before a hand-over, {answered} answered\n{all} handed over; cumulative \
+             by customer message: {by}"
         ),
         Lang::Zh => writeln!(
             out,

@@ -16,7 +16,7 @@ pub fn run(command: &Api) -> Result<(), Failure> {
             super::heard(std::io::stdout().lock().write_all(text.as_bytes()))
         }
         Api::Problems { dir } => {
-            std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be made", dir.display()))?;
+            std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
             for row in tidegate_model::problem::PROBLEMS {
                 let path = dir.join(format!("{}.md", row.slug));
                 std::fs::write(&path, http::problem_markdown(row))

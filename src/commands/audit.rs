@@ -28,7 +28,7 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure>
     let path = audit_of(dir)?;
     let file = dir.join("token.key");
     let secret = std::fs::read(&file).map_err(|error| {
-        Failure::Input(anyhow!("{}: {error}; the chain is keyed with the node's secret, so verify needs it", file.display()))
+        Failure::Input(anyhow!("{}: {error}; verification needs the node's secret, which keys the chain", file.display()))
     })?;
     match audit::verify(&path, &audit_key(&secret), noted) {
         Ok(verified) => {
@@ -42,7 +42,7 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure>
             let mut out = std::io::stdout().lock();
             heard(writeln!(
                 out,
-                "whole: {} records in {} files, {} acts without outcome\nhead {}",
+                "intact: {} records in {} files, {} actions without an outcome\nhead {}",
                 verified.records, verified.files, verified.without_outcome, verified.head
             ))
         }
@@ -63,8 +63,9 @@ fn show(dir: &Path, after: u64, as_json: bool) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     let mut after = after;
     loop {
-        let page = audit::read(&path, after, PAGE)
-            .map_err(|error| Failure::check(format!("{}: {error}; `tidegate audit verify` says where", path.display())))?;
+        let page = audit::read(&path, after, PAGE).map_err(|error| {
+            Failure::check(format!("{}: {error}; run `tidegate audit verify` to locate the damage", path.display()))
+        })?;
         for record in &page {
             let line = if as_json { serde_json::to_string(record).map_err(anyhow::Error::from)? } else { line(record) };
             heard(writeln!(out, "{line}"))?;
@@ -90,5 +91,5 @@ fn audit_of(dir: &Path) -> Result<std::path::PathBuf, Failure> {
     if path.is_dir() {
         return Ok(path);
     }
-    Err(Failure::Input(anyhow!("{} holds no audit; name a node's data directory", dir.display())))
+    Err(Failure::Input(anyhow!("{} has no audit log; give a node's data directory", dir.display())))
 }

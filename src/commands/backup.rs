@@ -68,7 +68,7 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
         room.check(to).map_err(Failure::Input)?;
         let (takes, free) = (bytes.div_ceil(1 << 20), mib(room.free));
         match lang {
-            Lang::En => eprintln!("{}: about {takes} MiB, of {free} MiB that may be taken", to.display()),
+            Lang::En => eprintln!("{}: about {takes} MiB needed, {free} MiB available", to.display()),
             Lang::Zh => eprintln!("{}：约需 {takes} MiB，可用 {free} MiB", to.display()),
         }
         let bar = bar(bytes, lang.say("copying", "复制"));
@@ -90,9 +90,10 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     let mut whole = Part::open(backup).map_err(Failure::Input)?;
     whole.with_keys = args.keys.is_none() && !args.without_keys;
     let problem = match whole.manifest.holds {
-        Holds::Keys => Some("holds keys alone: name it with --keys, beside a backup of the node"),
+        Holds::Keys => Some("holds only keys: pass it with --keys, together with a backup of the node"),
         Holds::AllButKeys if whole.with_keys => Some(
-            "has no keys, which were kept apart: name their directory with --keys, or restore --without-keys what nobody can read then",
+            "has no keys because they were backed up separately: pass their directory with --keys, or use --without-keys to \
+             restore with unreadable messages",
         ),
         _ => None,
     };
@@ -100,13 +101,13 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         return Err(Failure::Input(anyhow!("{} {problem}", backup.display())));
     }
     if !is_empty(dir).map_err(Failure::Input)? {
-        return Err(Failure::Input(anyhow!("{} is not empty: move away what is there, or name another directory", dir.display())));
+        return Err(Failure::Input(anyhow!("{} is not empty: move its contents away, or choose another directory", dir.display())));
     }
     let mut parts = vec![whole];
     if let Some(keys) = &args.keys {
         let part = Part::open(keys).map_err(Failure::Input)?;
         if part.manifest.holds != Holds::Keys {
-            return Err(Failure::Input(anyhow!("{} is no directory of keys that `backup --keys` wrote", keys.display())));
+            return Err(Failure::Input(anyhow!("{} is not a key directory written by `backup --keys`", keys.display())));
         }
         parts.push(part);
     }
@@ -115,7 +116,10 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     let free = free(if dir.is_dir() { dir.as_path() } else { above })?;
     if bytes > free {
         let (needed, free) = (bytes.div_ceil(1 << 20), mib(free));
-        return Err(Failure::Input(anyhow!("{} has no room: {needed} MiB are needed, and {free} MiB are free", dir.display())));
+        return Err(Failure::Input(anyhow!(
+            "{} has too little space: {needed} MiB are needed and {free} MiB are free",
+            dir.display()
+        )));
     }
     let bar = bar(parts.iter().map(|part| 2 * part.manifest.bytes()).sum(), lang.say("checking and copying", "校验并复制"));
     let restored = restore(&parts, dir, crate::cluster::entropy()?, &bar);
@@ -130,8 +134,8 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     if parts.len() == 1 && parts[0].with_keys {
         let since = moment(manifest.began_ms);
         heard(match lang {
-            Lang::En => writeln!(out, "who was erased after {since} can be read again: erase him again"),
-            Lang::Zh => writeln!(out, "{since} 之后抹除的客户又可以读取：请重新抹除"),
+            Lang::En => writeln!(out, "customers erased after {since} were restored: erase them again"),
+            Lang::Zh => writeln!(out, "{since} 之后抹除的客户数据已被恢复：请重新抹除"),
         })?;
     }
     Ok(())
@@ -141,7 +145,7 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
 fn data_directory(dir: &Path) -> Result<&Path, Failure> {
     let shared = dir.join("cluster");
     let log = super::log_directory(if shared.is_dir() { &shared } else { dir });
-    log.map(|_| dir).map_err(|_| Failure::Input(anyhow!("{} holds no node's log: name its data directory", dir.display())))
+    log.map(|_| dir).map_err(|_| Failure::Input(anyhow!("{} has no log: give the node's data directory", dir.display())))
 }
 
 fn mib(bytes: u64) -> u64 {

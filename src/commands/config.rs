@@ -18,7 +18,7 @@ pub fn run(command: &Config, environment: &Environment) -> Result<(), Failure> {
                     "inboxes": checked.inboxes.len(), "tokens": checked.tokens.len(),
                 }));
             }
-            heard(writeln!(std::io::stdout(), "{}: good; {} tenant(s), {agents} agent(s)", file.display(), checked.tenants.len()))
+            heard(writeln!(std::io::stdout(), "{}: valid; {} tenant(s), {agents} agent(s)", file.display(), checked.tenants.len()))
         }
         Config::Explain { file, json } => {
             let settings = config::explain(file, environment).map_err(Failure::Input)?;

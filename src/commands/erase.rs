@@ -75,7 +75,7 @@ fn erased(text: &str) -> Result<Erased, String> {
     match (number, text.len()) {
         (Some(id), 16) => Ok(Erased::Customer(CustomerId(id as u64))),
         (Some(id), 32) => Ok(Erased::Conversation(ConversationId(id))),
-        _ => Err("write 16 or 32 hexadecimal digits, or name: and your own id of the customer".into()),
+        _ => Err("write 16 or 32 hexadecimal digits, or name:ID with your own customer id".into()),
     }
 }
 
@@ -84,7 +84,7 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
         (Some(at), _) => on_running(args, at)?,
         (None, Some(dir)) => on_stopped(args, dir)?,
         (None, None) => {
-            return Err(Failure::Input(anyhow!("name a running node (--at) or the directory of a stopped one (--dir)")));
+            return Err(Failure::Input(anyhow!("give a running node (--at) or the directory of a stopped one (--dir)")));
         }
     };
     if args.json {
@@ -93,15 +93,17 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
     let (count, left) = (erased.conversations.len(), erased.linked.len());
     let mut out = std::io::stdout();
     heard(match lang {
-        Lang::En => writeln!(out, "erased: nobody can read any more what was said in {count} conversation(s)"),
+        Lang::En => writeln!(out, "erased: the messages of {count} conversation(s) are permanently unreadable"),
         Lang::Zh => writeln!(out, "已抹除：{count} 个会话的内容再也无法读取"),
     })?;
     if left == 0 {
         return Ok(());
     }
     heard(match lang {
-        Lang::En => writeln!(out, "left as they are: {left} conversation(s) linked by proofs; --linked takes them along:"),
-        Lang::Zh => writeln!(out, "保留：{left} 个凭证明关联的会话；使用 --linked 可一并抹除："),
+        Lang::En => {
+            writeln!(out, "not erased: {left} conversation(s) linked by a verified identity; use --linked to erase them too:")
+        }
+        Lang::Zh => writeln!(out, "保留：{left} 个通过已验证身份关联的会话；使用 --linked 可一并抹除："),
     })?;
     erased.linked.iter().try_for_each(|id| heard(writeln!(out, "  {id}")))
 }
@@ -113,7 +115,7 @@ fn tenant_of(args: &Erase, known: &[TenantId]) -> Result<TenantId, Failure> {
         (None, [only]) => Ok(*only),
         (None, several) => {
             let names: Vec<String> = several.iter().map(|tenant| tenant.0.to_string()).collect();
-            Err(Failure::Input(anyhow!("--tenant: there are keys of tenants {}; name one of them", names.join(", "))))
+            Err(Failure::Input(anyhow!("--tenant: there are keys for tenants {}; choose one", names.join(", "))))
         }
     }
 }
@@ -141,21 +143,22 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
 fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     let shown = dir.display();
     if dir.join("cluster").is_dir() {
-        let problem =
-            "is a node of a cluster, and the others have his keys, too: a cluster erases through any node that runs (--at URL)";
+        let problem = "belongs to a cluster node, and the other nodes also have the customer's keys: erase through any running node \
+             (--at URL)";
         return Err(Failure::Input(anyhow!("{shown} {problem}")));
     }
     let _stopped = RealDisk::open(log_directory(dir)?)
         .with_context(|| {
             format!(
-                "{shown} cannot be opened; a running node erases over its API: POST /v1/tenants/TENANT/customers/CUSTOMER/erase"
+                "{shown} cannot be opened; if the node is running, use its API: POST \
+                 /v1/tenants/TENANT/customers/CUSTOMER/erase"
             )
         })
         .map_err(Failure::Input)?;
     let keys = crate::keys::beside(dir).map_err(Failure::Input)?;
     let keys = keys.ok_or_else(|| {
         Failure::Input(anyhow!(
-            "{shown} has no keys: what was said there is stored as it was said, and goes with the log's old segments"
+            "{shown} has no keys: its messages are stored unencrypted and are deleted only when old log segments expire"
         ))
     })?;
     let tenant = tenant_of(args, &keys.tenants())?;
@@ -169,13 +172,13 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
         return Err(Failure::Input(anyhow!("{shown}: {}", EraseError::Unknown)));
     }
     let secret =
-        std::fs::read(dir.join("token.key")).context("the node's secret, by which the audit is chained").map_err(Failure::Input)?;
-    let audit = Audit::open(&dir.join("audit"), audit_key(&secret), wall_ms).context("the audit")?;
+        std::fs::read(dir.join("token.key")).context("the node's secret, which keys the audit log").map_err(Failure::Input)?;
+    let audit = Audit::open(&dir.join("audit"), audit_key(&secret), wall_ms).context("the audit log")?;
     let details = [("count", threads.len().to_string()), ("conversation", format!("{:032x}", threads[0].0))];
     let actor = Actor { name: "command line".to_owned(), ..Actor::node() };
-    let asked = audit.asked("customer.erase", actor, Some(tenant.0), &details).context("the audit")?;
+    let asked = audit.asked("customer.erase", actor, Some(tenant.0), &details).context("the audit log")?;
     let done = erase(dir, &keys, tenant, whom, &threads);
-    asked.outcome(if done.is_ok() { "done" } else { "failed" }, &[]).context("the audit")?;
+    asked.outcome(if done.is_ok() { "done" } else { "failed" }, &[]).context("the audit log")?;
     done?;
     let conversations = threads.iter().map(|id| format!("{:032x}", id.0)).collect();
     Ok(Erasure { tenant, conversations, linked: Vec::new() })
@@ -184,10 +187,10 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
 fn erase(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom, threads: &[ConversationId]) -> anyhow::Result<()> {
     let blobs = dir.join("blobs");
     if blobs.is_dir() {
-        let tree = Tree::open(&blobs).context("the directory of files")?;
+        let tree = Tree::open(&blobs).context("the attachment directory")?;
         let (store, _) =
-            Store::sealed(tree, BlobLimits::default(), wall_clock(), Some(keys.clone())).context("the directory of files")?;
-        store.forget(tenant, threads).context("his files")?;
+            Store::sealed(tree, BlobLimits::default(), wall_clock(), Some(keys.clone())).context("the attachment directory")?;
+        store.forget(tenant, threads).context("the customer's files")?;
     }
-    keys.erase(tenant, whom).context("his keys").map(drop)
+    keys.erase(tenant, whom).context("the customer's keys").map(drop)
 }

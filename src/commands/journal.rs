@@ -26,10 +26,10 @@ pub fn run(command: &Command) -> Result<(), Failure> {
 fn open(args: &JournalDir, log: &Log) -> Result<(Journal<RealDisk>, Recovery), Failure> {
     let shown = args.journal.display();
     let disk = RealDisk::open(log)
-        .with_context(|| format!("{shown} cannot be opened; stop the node that runs on it first"))
+        .with_context(|| format!("{shown} cannot be opened; stop the node that uses it first"))
         .map_err(Failure::Input)?;
     let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Tail, ..Options::default() };
-    Journal::open(disk, options).with_context(|| format!("{shown} holds no log that this release reads")).map_err(Failure::Input)
+    Journal::open(disk, options).with_context(|| format!("{shown} has no log that this release can read")).map_err(Failure::Input)
 }
 
 /// What was read.
@@ -50,7 +50,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
     let known: BTreeSet<String> = recovery.holes.iter().map(ToString::to_string).collect();
     let mut out = BufWriter::new(std::io::stdout().lock());
     let mut scan = journal.scan(Position::START);
-    while let Some(step) = scan.step().context("the log cannot be read on")? {
+    while let Some(step) = scan.step().context("the rest of the log cannot be read")? {
         match step {
             ScanStep::Hole(hole) => found.damage.extend(Some(hole.to_string()).filter(|hole| !known.contains(hole))),
             ScanStep::Entry(entry) => {
@@ -68,7 +68,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
                             heard(writeln!(out, "{}", line(&decoded)))?;
                         }
                     }
-                    Err(error) => found.damage.push(format!("entry {} is no entry of this release: {error}", entry.index)),
+                    Err(error) => found.damage.push(format!("entry {} cannot be decoded by this release: {error}", entry.index)),
                 }
             }
         }
@@ -81,7 +81,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
     }
     if (verify || export) && !found.damage.is_empty() {
         let parts = found.damage.len();
-        return Err(Failure::Check(anyhow!("{parts} part(s) of the log cannot be read; restore the files from a copy")));
+        return Err(Failure::Check(anyhow!("{parts} part(s) of the log cannot be read; restore it from a backup")));
     }
     Ok(())
 }

@@ -38,7 +38,7 @@ impl Log {
         let (dir, cell) = home::meant(path);
         let dir = dir.as_path();
         if cell == home::FIRST && home::all(dir).len() > 1 {
-            eprintln!("this is cell 1; another one is read by its directory, as {}", home::of(dir, CellId(2)).display());
+            eprintln!("reading cell 1; for another cell give its directory, such as {}", home::of(dir, CellId(2)).display());
         }
         let shared = dir.join("cluster");
         let from = log_directory(if shared.is_dir() { &shared } else { dir })?;
@@ -48,7 +48,7 @@ impl Log {
         }
         let shown = dir.display();
         let disk = RealDisk::open(from)
-            .with_context(|| format!("{shown} cannot be opened; stop the node that runs on it first"))
+            .with_context(|| format!("{shown} cannot be opened; stop the node that uses it first"))
             .map_err(Failure::Input)?;
         let stopped = Stopped::open(disk).with_context(|| format!("{shown} cannot be read as a log")).map_err(Failure::Input)?;
         let Some(stopped) = stopped else { return Ok(Self { path: from.to_owned(), _copy: None }) };
@@ -60,17 +60,17 @@ impl Log {
 }
 
 fn written_out(stopped: &Stopped, cell: CellId) -> anyhow::Result<TempDir> {
-    let copy = tempfile::tempdir().context("no temporary directory")?;
+    let copy = tempfile::tempdir().context("cannot create a temporary directory")?;
     let (journal, _) = Journal::open(RealDisk::open(copy.path())?, Options::default())?;
     let mut out = Out { writer: journal.writer()?, waits: 0 };
     let told = stopped.read(cell, |record| record.parts.iter().try_for_each(|part| out.put(&part.bytes)))?;
     out.writer.sync()?;
-    let told = told.ok_or_else(|| anyhow!("it holds no log of cell {}", cell.0))?;
+    let told = told.ok_or_else(|| anyhow!("it has no log of cell {}", cell.0))?;
     if let Some(what) = told.hurt {
-        anyhow::bail!("{} forgot something ({what}); read the log of another node", stopped.node());
+        anyhow::bail!("{} lost data ({what}); read the log of another node", stopped.node());
     }
     if told.in_doubt > 0 {
-        eprintln!("{} record(s) at the end were in doubt when the node stopped, and are left out", told.in_doubt);
+        eprintln!("{} record(s) at the end were not known to be committed when the node stopped, and are skipped", told.in_doubt);
     }
     Ok(copy)
 }
@@ -83,7 +83,7 @@ struct Out {
 impl Out {
     fn put(&mut self, payload: &[u8]) -> io::Result<()> {
         let (seq, _) =
-            codec::stamped(payload).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "an entry without a number"))?;
+            codec::stamped(payload).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "an entry has no sequence number"))?;
         self.writer.append_one(Record { group: GROUP, index: seq.0, payload }).map_err(io::Error::other)?;
         self.waits += payload.len();
         if self.waits >= BATCH_BYTES {

@@ -105,11 +105,11 @@ fn heard(written: std::io::Result<()>) -> Result<(), Failure> {
 /// The directory of a stopped node's log, which must hold one already: nothing is made by looking at it.
 fn log_directory(path: &Path) -> Result<&Path, Failure> {
     let shown = path.display();
-    let bad = |what: &str| Failure::Input(anyhow::anyhow!("{shown} {what}; name the directory of a stopped node's log"));
+    let bad = |what: &str| Failure::Input(anyhow::anyhow!("{shown} {what}; give the data directory of a stopped node"));
     let is_segment = |name: &str| name.starts_with("wal-") && name.ends_with(".seg");
     let mut names = match std::fs::read_dir(path) {
         Ok(entries) => entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()),
         Err(error) => return Err(bad(&format!("cannot be read ({error})"))),
     };
-    if names.any(|name| is_segment(&name)) { Ok(path) } else { Err(bad("holds no log (no wal-*.seg)")) }
+    if names.any(|name| is_segment(&name)) { Ok(path) } else { Err(bad("has no log (no wal-*.seg)")) }
 }

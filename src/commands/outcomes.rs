@@ -55,7 +55,7 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
     let agents = learning.map(|checked| checked.ai).unwrap_or_default();
     if args.learn.is_some() && agents.iter().all(|ai| ai.trust.is_none()) {
         return Err(Failure::Input(anyhow!(
-            "no AI agent of the configuration names a file of trust; write trust = \"trust.toml\" there"
+            "no AI agent in the configuration has a trust file; add trust = \"trust.toml\" to one"
         )));
     }
     let (books, replay) = read(&args.dir, args.within, args.tenant.map(TenantId))?;
@@ -78,11 +78,11 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
         let (Some(path), Some(tenant)) = (&ai.trust, books.tenants.get(&ai.tenant)) else { continue };
         let before = TrustFile::read(path).map_err(Failure::Input)?;
         before.renewed(&trust::names(ai), &tenant.machines(), tenant.last).write(path).map_err(Failure::Input)?;
-        eprintln!("{}: {}", path.display(), lang.say("written; a reload takes it", "已写入；重载后生效"));
+        eprintln!("{}: {}", path.display(), lang.say("written; reload the node to apply it", "已写入；重载后生效"));
     }
     let gaps: usize = books.tenants.values().map(|tenant| tenant.report().gaps.len()).sum();
     if args.check && gaps > 0 {
-        return Err(Failure::check(format!("{gaps} gap(s) between classes of customers")));
+        return Err(Failure::check(format!("{gaps} service gap(s) between customer classes")));
     }
     Ok(())
 }
@@ -101,7 +101,7 @@ fn read(dir: &Path, within_s: u64, only: Option<TenantId>) -> Result<(Books, Rep
 /// The log cannot be read, or does not know the tenant.
 pub fn of(dir: &Path, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> Result<(Value, String), Failure> {
     let (books, _) = read(dir, WITHIN_S, Some(id))?;
-    let tenant = books.tenants.get(&id).ok_or_else(|| Failure::Input(anyhow!("the log does not know tenant {}", id.0)))?;
+    let tenant = books.tenants.get(&id).ok_or_else(|| Failure::Input(anyhow!("the log has no tenant {}", id.0)))?;
     Ok((tenant.json(id, names), tenant.told(id, names, lang)))
 }
 
@@ -192,8 +192,8 @@ fn tell_intents(machines: &Machines, names: &BTreeMap<ReasonName, String>, lang:
         let (name, had, helped) = (trust::named(names, *intent), work.containment.had, part(work.helped));
         let contained = part(Share { n: work.containment.contained, of: had });
         match lang {
-            Lang::En => format!("  {name}: contained {contained}, enough where that is known {helped}\n"),
-            Lang::Zh => format!("  {name}：机器独立完成 {contained}，已知有效 {helped}\n"),
+            Lang::En => format!("  {name}: contained {contained}, resolved where known {helped}\n"),
+            Lang::Zh => format!("  {name}：机器人独立解决 {contained}，已知有效 {helped}\n"),
         }
     };
     intents.into_iter().map(line).collect()
@@ -218,48 +218,48 @@ fn tell(tenant: TenantId, report: &Report, lang: Lang) -> String {
     let Figures { summary, judged } = &report.all;
     line(lang.say("tenant", "租户"), tenant.0.to_string());
     let exits: Vec<String> = summary.exits.iter().map(|(slug, n)| format!("{slug} {n}")).collect();
-    line(lang.say("contacts", "接触"), format!("{}: {}", summary.contacts, exits.join(", ")));
+    line(lang.say("contacts", "会话"), format!("{}: {}", summary.contacts, exits.join(", ")));
     let wait = |wait: &WaitFigures| {
         let (n, mean) = (wait.n, wait.mean_ms / 1_000.0);
         format!("n {n}, mean {mean:.1}, p50 {}, p95 {}, p99 {}", seconds(wait.p50_ms), seconds(wait.p95_ms), seconds(wait.p99_ms))
     };
     line(lang.say("wait, s", "等待（秒）"), wait(&summary.wait));
-    line(lang.say("  of the served", "  已接通"), wait(&summary.wait_of_served));
-    line(lang.say("  of who hung up", "  放弃"), wait(&summary.wait_of_abandoned));
+    line(lang.say("  answered", "  已接通"), wait(&summary.wait_of_served));
+    line(lang.say("  abandoned", "  放弃"), wait(&summary.wait_of_abandoned));
     let level = &summary.service_level;
-    let within = format!("{} {} s", lang.say("within", "服务水平"), level.within_ms / 1_000);
+    let within = format!("{} {} s", lang.say("SL within", "服务水平"), level.within_ms / 1_000);
     let variants = [
-        (lang.say("served, of the offered", "接通/请求"), Share { n: level.served_within, of: level.offered }),
-        (lang.say("served, of the served", "接通/已接通"), Share { n: level.served_within, of: level.served }),
-        (lang.say("left the queue, of the offered", "离队/请求"), Share { n: level.left_within, of: level.offered }),
+        (lang.say("answered / offered", "接通/请求"), Share { n: level.served_within, of: level.offered }),
+        (lang.say("answered / all answered", "接通/已接通"), Share { n: level.served_within, of: level.served }),
+        (lang.say("answered or abandoned / offered", "离队/请求"), Share { n: level.left_within, of: level.offered }),
     ];
     line(&within, variants.map(|(name, share)| format!("{name} {}", part(share))).join("; "));
     let resolution = [
         (lang.say("confirmed by the customer", "客户确认已解决"), judged.confirmed),
         (lang.say("no repeat in 7 days", "7 天内未再来"), judged.no_repeat_7d),
-        (lang.say("came again", "再次来访"), judged.repeated),
-        (lang.say("not known", "未知"), judged.unconfirmed),
+        (lang.say("repeat contacts", "再次来访"), judged.repeated),
+        (lang.say("unknown", "未知"), judged.unconfirmed),
     ];
     let resolution = resolution.map(|(name, n)| format!("{name} {n}")).join(", ");
     line(lang.say("resolution", "解决判定"), format!("{} {}: {resolution}", judged.served, lang.say("served", "已服务")));
     let again =
         |repeats: &tidegate_outcomes::Repeats| format!("24 h {}, 7 d {}", part(repeats.within_24h), part(repeats.within_7d));
-    line(lang.say("came again", "再次来访"), again(&judged.repeats));
+    line(lang.say("repeat contacts", "再次来访"), again(&judged.repeats));
     let machines = &judged.containment;
     if machines.had > 0 {
-        let (over, contained) = (lang.say("handed over", "转人工"), lang.say("contained", "机器独立完成"));
+        let (over, contained) = (lang.say("handed over", "转人工"), lang.say("contained", "机器人独立解决"));
         let (had, again) = (machines.had, again(&machines.repeats));
         let text = format!(
             "{had}: {over} {}, {contained} {}, {} {again}",
             machines.handed_over,
             machines.contained,
-            lang.say("who came again", "再来")
+            lang.say("repeat contacts", "再次来访")
         );
-        line(lang.say("machines had", "机器接待"), text);
+        line(lang.say("bot contacts", "机器人接待"), text);
     }
     let hand_overs: Vec<String> = report.hand_overs.iter().map(|(why, n)| format!("{why} {n}")).collect();
     if !hand_overs.is_empty() {
-        line(lang.say("handed over for", "转人工原因"), hand_overs.join(", "));
+        line(lang.say("hand-over reasons", "转人工原因"), hand_overs.join(", "));
     }
     if judged.explained.all() > 0 {
         let about: Vec<String> = judged.explained.iter().map(|(about, n)| format!("{about} {n}")).collect();
@@ -280,14 +280,14 @@ fn tell(tenant: TenantId, report: &Report, lang: Lang) -> String {
     if orders.made > 0 {
         let (made, again, in_time, solved) = (orders.made, orders.again, part(orders.in_time), part(orders.solved));
         let text = match lang {
-            Lang::En => format!("{made} made, {again} begun again; done in time {in_time}; solved {solved}"),
+            Lang::En => format!("{made} created, {again} reopened; closed on time {in_time}; solved {solved}"),
             Lang::Zh => format!("新建 {made}，重开 {again}；按时完成 {in_time}；已解决 {solved}"),
         };
-        line(lang.say("orders", "工单"), text);
+        line(lang.say("tickets", "工单"), text);
     }
     if report.classes.len() > 1 {
         for of in &report.classes {
-            let name = if of.class.is_empty() { lang.say("(never asked)", "（未请求人工）") } else { &of.class };
+            let name = if of.class.is_empty() { lang.say("(never queued)", "（未请求人工）") } else { &of.class };
             let shares = Measure::ALL.map(|measure| format!("{} {}", said(measure, lang), part(measure.of(&of.figures))));
             line(
                 name,
@@ -303,13 +303,13 @@ fn tell(tenant: TenantId, report: &Report, lang: Lang) -> String {
     for Gap { class, measure, here, elsewhere } in &report.gaps {
         let (measure, here, others) = (said(*measure, lang), part(*here), part(*elsewhere));
         let text = match lang {
-            Lang::En => format!("{class} fares worse in \"{measure}\": {here}, all others {others}"),
+            Lang::En => format!("{class} does worse on \"{measure}\": {here}, all others {others}"),
             Lang::Zh => format!("{class} 的“{measure}”偏低：{here}，其他客户 {others}"),
         };
         line(lang.say("ALARM", "告警"), text);
     }
     for (n, name) in
-        [(report.cut_short, lang.say("judged early", "提前判定")), (report.late_words, lang.say("late answers", "过期答复"))]
+        [(report.cut_short, lang.say("assessed early", "提前判定")), (report.late_words, lang.say("late answers", "过期答复"))]
     {
         if n > 0 {
             line(name, n.to_string());
@@ -320,10 +320,10 @@ fn tell(tenant: TenantId, report: &Report, lang: Lang) -> String {
 
 const fn said(measure: Measure, lang: Lang) -> &'static str {
     match measure {
-        Measure::ServedInTime => lang.say("served in time", "及时接通"),
-        Measure::Stayed => lang.say("did not hang up", "未放弃"),
-        Measure::HandedOver => lang.say("reached a person from a machine", "机器转人工成功"),
-        Measure::NotRepeated => lang.say("did not come again", "未再来"),
-        Measure::SaidSolved => lang.say("says solved", "确认已解决"),
+        Measure::ServedInTime => lang.say("service level", "服务水平"),
+        Measure::Stayed => lang.say("not abandoned", "未放弃"),
+        Measure::HandedOver => lang.say("reached an agent from the bot", "转人工成功"),
+        Measure::NotRepeated => lang.say("no repeat contact", "未再次来访"),
+        Measure::SaidSolved => lang.say("confirmed solved", "确认已解决"),
     }
 }

@@ -29,7 +29,7 @@ pub fn run(args: &Review, lang: Lang) -> Result<(), Failure> {
     }
     missed.whole()?;
     let severe = args.check.map(|severity| review.figures.at_least(severity)).filter(|count| *count > 0);
-    severe.map_or(Ok(()), |count| Err(Failure::check(format!("{count} finding(s) of the severity that must not be"))))
+    severe.map_or(Ok(()), |count| Err(Failure::check(format!("{count} finding(s) at or above the --check severity"))))
 }
 
 /// All figures and findings of a log, as `--json` prints them.
@@ -113,7 +113,7 @@ impl<'a> Conversations<'a> {
         let (open, without) = (self.open.len(), missed.without_text);
         let mut out = match lang {
             Lang::En => format!(
-                "{conversations} conversations with {messages} messages reviewed, all of them; {open} still open, {without} messages \
+                "reviewed all {conversations} conversations with {messages} messages; {open} still open, {without} messages \
                  without text\n{found} findings\n"
             ),
             Lang::Zh => format!(
@@ -124,8 +124,8 @@ impl<'a> Conversations<'a> {
         line(format_args!(
             "\n{:<10} {:>9} {:>9} {:>9}  {}\n",
             lang.say("severity", "严重度"),
-            lang.say("judged", "适用"),
-            lang.say("broken", "违反"),
+            lang.say("checked", "适用"),
+            lang.say("failed", "违反"),
             lang.say("findings", "次数"),
             lang.say("rule", "规则")
         ));

@@ -65,7 +65,8 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
         None => config::demonstration(args.ai.as_ref().map(Option::as_deref))?,
     };
     if args.wechat_sim && checked.cluster.is_some() {
-        let problem = "--wechat-sim: its platform knows one node; start `tidegate wechat-sim` beside the cluster, with an account in [[tenant.wechat]]";
+        let problem = "--wechat-sim supports one node only; for a cluster, run `tidegate wechat-sim` separately and add an account in \
+             [[tenant.wechat]]";
         return Err(Failure::Input(anyhow!(problem)));
     }
     let platform = args.wechat_sim.then(Platform::start).transpose()?;
@@ -78,9 +79,9 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
     let dir = match (&args.dir, &args.config) {
         (Some(dir), _) => DataDir::Named(dir.clone()),
         (None, Some(_)) => DataDir::Named(checked.data_dir.clone()),
-        (None, None) => DataDir::Temporary(tempfile::tempdir().context("no temporary directory")?),
+        (None, None) => DataDir::Temporary(tempfile::tempdir().context("cannot create a temporary directory")?),
     };
-    std::fs::create_dir_all(dir.path()).with_context(|| format!("{} cannot be made", dir.path().display()))?;
+    std::fs::create_dir_all(dir.path()).with_context(|| format!("{} cannot be created", dir.path().display()))?;
     backup::refuse_unfinished(dir.path()).map_err(Failure::Input)?;
     let drawn = if checked.tokens.is_empty() { Some(random_token()?) } else { None };
     let own: Vec<_> = drawn.iter().map(|token| ("local".to_owned(), Role::Admin, token.clone())).collect();
@@ -168,7 +169,7 @@ fn secret(dir: &Path) -> anyhow::Result<Vec<u8>> {
         .mode(0o600)
         .open(&path)
         .with_context(|| format!("{} cannot be written", path.display()))?;
-    file.write_all(&bytes).and_then(|()| file.sync_all()).context("the key of tokens cannot be written")?;
+    file.write_all(&bytes).and_then(|()| file.sync_all()).context("the token signing key cannot be written")?;
     Ok(bytes)
 }
 
@@ -202,11 +203,11 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
     } else if supervise::is_there() {
         // No token: this goes into the manager's journal, and stays there.
         println!("{} {base}", lang.say("serving on", "服务地址"));
-        println!("{} {}", lang.say("log in", "日志目录"), dir.path().display());
+        println!("{} {}", lang.say("data directory", "数据目录"), dir.path().display());
     } else {
         greet(&floor, &dir, lang, drawn.as_deref(), &inboxes, &agents);
         if let Some(phone) = &phone {
-            println!("\n{}\n  {phone}", lang.say("the phone of a WeChat customer:", "微信客户的手机："));
+            println!("\n{}\n  {phone}", lang.say("simulated WeChat customer's phone:", "模拟微信客户的手机："));
         }
     }
     supervise::ready(&base);
@@ -220,7 +221,7 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
         }
     }
     supervise::stopping();
-    eprintln!("{}", lang.say("draining", "正在排空"));
+    eprintln!("{}", lang.say("draining", "正在下线"));
     floor.drain().await?;
     if let Some(watchdog) = watchdog {
         watchdog.abort();
@@ -240,7 +241,7 @@ async fn reload(reloader: &mut Reloader, is_configured: bool, floor: &Floor, log
         Ok(done) => eprintln!("{} {done}", lang.say("reloaded:", "已重载：")),
         Err(error) => {
             let said = match error {
-                ReloadError::Refused(_) => lang.say("the reload is refused, nothing has changed:", "重载被拒绝，未作任何更改："),
+                ReloadError::Refused(_) => lang.say("reload refused; nothing has changed:", "重载被拒绝，未作任何更改："),
                 ReloadError::Halfway(_) => lang.say("the reload stopped half-way:", "重载中途停止："),
             };
             eprintln!("{said}\n{error}");
@@ -259,12 +260,12 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
     println!("{} {base}", lang.say("serving on", "服务地址"));
     println!(
         "{} {}{}",
-        lang.say("log in", "日志目录"),
+        lang.say("data directory", "数据目录"),
         dir.path().display(),
         match dir {
             DataDir::Named(_) => "",
             DataDir::Temporary(_) =>
-                lang.say(" (temporary: gone when it stops; --dir keeps it)", "（临时目录，停止后删除；用 --dir 保留）"),
+                lang.say(" (temporary: deleted on exit; use --dir to keep the data)", "（临时目录，停止后删除；用 --dir 保留）"),
         }
     );
     if recovered(floor) > 0 {
@@ -275,7 +276,7 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
     println!(
         "\n{}",
         lang.say(
-            "a customer (open a session, then speak over WebSocket; docs/reference/protocol.md):",
+            "customer API (open a session, then connect by WebSocket; see docs/reference/protocol.md):",
             "客户（先开会话，再走 WebSocket；见 docs/reference/protocol.md）："
         )
     );
@@ -283,7 +284,7 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
         println!("  curl -s {base}/v1/web/sessions -H 'content-type: application/json' -d '{{\"inbox\":\"{inbox}\"}}'");
     }
     println!("  websocat {}/v1/web/ws", base.replace("http", "ws"));
-    println!("\n{}", lang.say("an agent's desk (hello with its token):", "坐席（用令牌登录）："));
+    println!("\n{}", lang.say("agent desk API (send hello with the agent's token):", "坐席（用令牌登录）："));
     println!("  websocat {}/v1/desk/ws", base.replace("http", "ws"));
     for agent in agents {
         println!(
@@ -293,7 +294,7 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
         );
     }
     println!("\n{}", lang.say("administration:", "管理："));
-    let token = drawn.unwrap_or(lang.say("TOKEN (of the configuration)", "TOKEN（见配置）"));
+    let token = drawn.unwrap_or(lang.say("TOKEN (from the configuration)", "TOKEN（见配置）"));
     println!("  curl -s {base}/v1/status -H 'authorization: Bearer {token}'");
     println!("  curl -s {base}/metrics -H 'authorization: Bearer {token}'");
 }

@@ -109,7 +109,7 @@ fn load(text: &str) -> Result<script::Load, String> {
         };
         (load.customers > 0 && load.messages > 0 && load.per_second > 0).then_some(load)
     };
-    read().ok_or_else(|| "write customers, messages of each and messages a second, as in 100x20@500".to_owned())
+    read().ok_or_else(|| "write customers, messages per customer and messages per second, such as 100x20@500".to_owned())
 }
 
 pub fn run(args: &WechatSim, lang: Lang) -> Result<(), Failure> {
@@ -147,7 +147,7 @@ fn secrets(args: &WechatSim) -> anyhow::Result<(String, Key)> {
     let mut lines = text.lines();
     let secret = lines.next().unwrap_or_default().trim().to_owned();
     let (token, aes_key) = lines.next().unwrap_or_default().trim().split_once(' ').unwrap_or_default();
-    Ok((secret, Key::new(token, aes_key.trim(), &args.id).context("the second line of the secrets")?))
+    Ok((secret, Key::new(token, aes_key.trim(), &args.id).context("the second line of the secrets file")?))
 }
 
 async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script::Step>>, lang: Lang) -> Result<(), Failure> {
@@ -157,8 +157,11 @@ async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script
     if args.json {
         println!("{}", json!({"address": address}));
     } else {
-        println!("{} {address}", lang.say("the platform's stand-in is at", "平台替身地址"));
-        println!("{} {address}/?who=wang", lang.say("a customer's phone, for a browser:", "客户的手机（浏览器打开）："));
+        println!("{} {address}", lang.say("the WeChat simulator is at", "微信模拟器地址"));
+        println!(
+            "{} {address}/?who=wang",
+            lang.say("simulated customer's phone (open in a browser):", "模拟客户的手机（浏览器打开）：")
+        );
     }
     let routes = http::routes(Arc::clone(&standin));
     let server = tokio::spawn(async move { axum::serve(listener, routes).await });

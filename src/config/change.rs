@@ -50,7 +50,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     let mut restart = Vec::new();
     let mut differs = |what: &str, differs: bool| {
         if differs {
-            restart.push(format!("{what} changed: only a restart can take it"));
+            restart.push(format!("{what} changed: this needs a restart"));
         }
     };
     differs("listen", old.listen != new.listen);
@@ -65,9 +65,12 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[traces], or the headers that it names,", old.traces != new.traces);
     let fixed_part =
         |cluster: &Option<Membership>| cluster.clone().map(|membership| Membership { nodes: Vec::new(), ..membership });
-    differs("[cluster] but for its list of nodes, or a file that it names,", fixed_part(&old.cluster) != fixed_part(&new.cluster));
+    differs(
+        "[cluster] (other than its list of nodes), or a file that it names,",
+        fixed_part(&old.cluster) != fixed_part(&new.cluster),
+    );
     differs("[oidc] or an agent's login", old.oidc != new.oidc);
-    differs("an account at a provider, or a file that it names,", old.providers != new.providers);
+    differs("a provider account, or a file that it names,", old.providers != new.providers);
     differs("an AI agent, or a FAQ that it names,", fixed(&old.ai) != fixed(&new.ai));
     let (before, after) = (by_id(&old.tenants), by_id(&new.tenants));
     for id in before.keys().chain(after.keys()) {
@@ -104,7 +107,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
         found.agents.extend(changed.map(|(seat, profile)| (*id, *seat, profile.clone())));
         for (seat, profile) in &was.agents {
             let gone = !tenant.agents.iter().any(|(other, _)| other == seat);
-            differs(&format!("agent \"{}\" (seat {}) is gone: the roster", profile.name, seat.0), gone);
+            differs(&format!("agent \"{}\" (seat {}) was removed: the roster", profile.name, seat.0), gone);
         }
     }
     restart.dedup();

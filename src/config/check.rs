@@ -87,8 +87,7 @@ pub fn read(path: &Path) -> anyhow::Result<Checked> {
 /// # Errors
 /// Every fault that can be named at once, with file, line, column and field, or the variable.
 pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Checked> {
-    let text =
-        std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; name an existing file", path.display()))?;
+    let text = std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; check the path", path.display()))?;
     read_text(path, &text, environment)
 }
 
@@ -117,7 +116,7 @@ pub fn address(text: &str) -> Result<String, String> {
     let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse::<u16>().ok()?)));
     match parts {
         Some((host, _)) if !host.is_empty() => Ok(text.to_owned()),
-        _ => Err(format!("\"{text}\" is no address; write HOST:PORT as in 127.0.0.1:8080 (port 0 takes a free one)")),
+        _ => Err(format!("\"{text}\" is not an address; write HOST:PORT, such as 127.0.0.1:8080 (port 0 picks a free port)")),
     }
 }
 
@@ -126,13 +125,13 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         faults.add(&Field::key("listen"), "listen", problem);
     }
     if file.data_dir.as_os_str().is_empty() {
-        faults.add(&Field::key("data_dir"), "data_dir", "is empty; name a directory");
+        faults.add(&Field::key("data_dir"), "data_dir", "must not be empty; give a directory");
     }
     if !(1..=1_024).contains(&file.segment_mib) {
-        faults.add(&Field::key("segment_mib"), "segment_mib", format!("is 1 to 1024 (MiB), found {}", file.segment_mib));
+        faults.add(&Field::key("segment_mib"), "segment_mib", format!("must be 1 to 1024 (MiB), found {}", file.segment_mib));
     }
     if file.retain_gib > 65_536 {
-        let problem = format!("is 0 (keep all) to 65536 (GiB), found {}", file.retain_gib);
+        let problem = format!("must be 0 (keep all) to 65536 (GiB), found {}", file.retain_gib);
         faults.add(&Field::key("retain_gib"), "retain_gib", problem);
     }
     let ranges = [
@@ -142,7 +141,7 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
     ];
     for (at, found, low, high, unit) in ranges {
         if !(low..=high).contains(&found) {
-            faults.add(&at, &at.to_string(), format!("is {low} to {high} ({unit}), found {found}"));
+            faults.add(&at, &at.to_string(), format!("must be {low} to {high} ({unit}), found {found}"));
         }
     }
     if let Err(error) = EnvFilter::try_new(&file.log.level) {
@@ -160,7 +159,7 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
     for (index, tenant) in file.tenant.iter().enumerate() {
         let at = Field::key("tenant").at(index);
         if tenant.id == 0 || !ids.insert(tenant.id) {
-            faults.add(&at.then("id"), "tenant.id", "a number from 1, unlike any other tenant's");
+            faults.add(&at.then("id"), "tenant.id", "must be at least 1 and unique among tenants");
         }
         read_inboxes(tenant, &at, &mut inboxes, faults);
         read_media_types(tenant, &at, &mut files, faults);
@@ -243,23 +242,28 @@ fn read_tokens(base: &Path, admins: &[Admin], faults: &mut Faults<'_>) -> Vec<(S
         let file = base.join(&admin.token_file);
         let role = role(admin.scope);
         if admin.name.is_empty() || admin.name.len() > NAME_BYTES_MAX {
-            faults.add(&at.then("name"), "admin.name", format!("1 to {NAME_BYTES_MAX} bytes: the audit names its holder"));
+            faults.add(
+                &at.then("name"),
+                "admin.name",
+                format!("must have 1 to {NAME_BYTES_MAX} bytes; it identifies the holder in the audit log"),
+            );
         }
         if role == auth::Role::Agent {
-            let problem = "an agent has a seat: sign in, or draw a token with POST /v1/tenants/{tenant}/seats/{seat}/token";
+            let problem = "an agent token needs a seat: use single sign-on, or create one with POST \
+                 /v1/tenants/{tenant}/seats/{seat}/token";
             faults.add(&at.then("scope"), "admin.scope", problem);
         }
         match std::fs::read_to_string(&file) {
             Ok(text) => {
                 let token = text.lines().next().unwrap_or("").trim().to_owned();
                 if let Err(error) = table.add(&token, AdminGrant::of_node(admin.name.clone(), role)) {
-                    let remedy = "draw one with `openssl rand -hex 32`";
+                    let remedy = "generate one with `openssl rand -hex 32`";
                     faults.add(&at.then("token_file"), &field, format!("{}: {error}; {remedy}", file.display()));
                 }
                 tokens.push((admin.name.clone(), role, token));
             }
             Err(error) => {
-                let problem = format!("{}: {error}; make the file with the token as its first line", file.display());
+                let problem = format!("{}: {error}; create the file with the token as its first line", file.display());
                 faults.add(&at.then("token_file"), &field, problem);
             }
         }
@@ -295,15 +299,15 @@ fn read_inboxes(tenant: &Tenant, tenant_at: &Field, known: &mut Vec<channels::In
         let at = tenant_at.then("inbox").at(index);
         let field = |part: &str| format!("inbox \"{}\".{part}", inbox.name);
         if inbox.name.is_empty() || inbox.name.len() > NAME_BYTES_MAX || known.iter().any(|other| other.name == inbox.name) {
-            let problem = format!("1 to {NAME_BYTES_MAX} bytes, unlike any other inbox's");
+            let problem = format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes");
             faults.add(&at.then("name"), &field("name"), problem);
         }
         let account = (TenantId(tenant.id), AccountId(inbox.account));
         if account.1.0 == 0 || known.iter().any(|other| (other.tenant, other.account) == account) {
-            faults.add(&at.then("account"), &field("account"), "a number from 1, unlike any other of the tenant");
+            faults.add(&at.then("account"), &field("account"), "must be at least 1 and unique within the tenant");
         }
         if inbox.weight == 0 {
-            faults.add(&at.then("weight"), &field("weight"), "is 1 or more");
+            faults.add(&at.then("weight"), &field("weight"), "must be at least 1");
         }
         for (i, origin) in inbox.origins.iter().enumerate() {
             if let Err(problem) = check_origin(origin) {
@@ -319,7 +323,7 @@ fn read_inboxes(tenant: &Tenant, tenant_at: &Field, known: &mut Vec<channels::In
 fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
     let mut range = |name: &'static str, found: u64, least: u64, most: u64, unit: &str| {
         if !(least..=most).contains(&found) {
-            let problem = format!("is {least} to {most} ({unit}), found {found}");
+            let problem = format!("must be {least} to {most} ({unit}), found {found}");
             faults.add(&Field::key("files").then(name), &format!("files.{name}"), problem);
         }
         found.clamp(1, most)
@@ -377,7 +381,7 @@ fn face(inbox: &Inbox, at: &Field, faults: &mut Faults<'_>) -> channels::config:
         let Some(words) = words else { continue };
         let longest = words.en.len().max(words.zh.as_deref().map_or(0, str::len));
         if words.en.is_empty() || longest > FACE_BYTES_MAX {
-            faults.add(&at.then(part), &field(part), format!("1 to {FACE_BYTES_MAX} bytes a language; en is needed"));
+            faults.add(&at.then(part), &field(part), format!("must have 1 to {FACE_BYTES_MAX} bytes per language; en is required"));
         }
         *place = channels::config::Both::new(&words.en, words.zh.as_deref());
     }
@@ -420,7 +424,7 @@ fn read_tenant(
     let text = match std::fs::read_to_string(&at) {
         Ok(text) => text,
         Err(error) => {
-            faults.add(&policy_at, "tenant.policy", format!("{shown}: {error}; name an existing policy file"));
+            faults.add(&policy_at, "tenant.policy", format!("{shown}: {error}; check the path of the policy file"));
             return None;
         }
     };
@@ -435,7 +439,7 @@ fn read_tenant(
     for (index, agent) in tenant.agent.iter().enumerate() {
         let at = tenant_at.then("agent").at(index);
         if agent.seat == 0 || !seats.insert(agent.seat) {
-            let problem = "a number from 1, unlike any other seat of the tenant";
+            let problem = "must be at least 1 and unique among the tenant's seats";
             faults.add(&at.then("seat"), &field_of(agent, "seat"), problem);
         }
         check_agent(agent, &at, &policy, faults);
@@ -485,18 +489,18 @@ pub(super) fn check_skills(
             faults.add(&at, &field, unknown(skill, &known));
         }
         if !(1..=Level::MAX.0).contains(level) {
-            faults.add(&at, &field, format!("a level is 1 to {}, found {level}", Level::MAX.0));
+            faults.add(&at, &field, format!("the level must be 1 to {}, found {level}", Level::MAX.0));
         }
     }
 }
 
 fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
     if agent.name.is_empty() || agent.name.len() > NAME_BYTES_MAX {
-        faults.add(&at.then("name"), &field_of(agent, "name"), format!("1 to {NAME_BYTES_MAX} bytes"));
+        faults.add(&at.then("name"), &field_of(agent, "name"), format!("must have 1 to {NAME_BYTES_MAX} bytes"));
     }
     let units_max = tidegate_router::http::UNITS_MAX;
     if agent.units == 0 || i64::from(agent.units) > units_max {
-        let problem = format!("is 1 to {units_max}, found {}", agent.units);
+        let problem = format!("must be 1 to {units_max}, found {}", agent.units);
         faults.add(&at.then("units"), &field_of(agent, "units"), problem);
     }
     check_skills(&agent.skills, policy, at, |part| field_of(agent, part), faults);

@@ -58,9 +58,11 @@ pub struct Member {
 pub(super) fn read_homes(file: &File, faults: &mut Faults<'_>) -> BTreeMap<TenantId, CellId> {
     for (index, tenant) in file.tenant.iter().enumerate() {
         let problem = match &file.cluster {
-            None if tenant.cell != 1 => "a node alone has one cell; more need [cluster], which may list a single node".to_owned(),
+            None if tenant.cell != 1 => {
+                "a standalone node has one cell; more cells need [cluster], which may list a single node".to_owned()
+            }
             Some(Cluster { cells, .. }) if !(1..=(*cells).max(1)).contains(&tenant.cell) => {
-                format!("is 1 to {cells}, found {}; `cells` of [cluster] says how many there are", tenant.cell)
+                format!("must be 1 to {cells}, found {}; `cells` in [cluster] sets the number of cells", tenant.cell)
             }
             _ => continue,
         };
@@ -78,12 +80,12 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     for (index, node) in cluster.node.iter().enumerate() {
         let at = at.then("node").at(index);
         if node.name.is_empty() || !names.insert(node.name.as_str()) {
-            faults.add(&at.then("name"), "cluster.node.name", "a name unlike any other node's");
+            faults.add(&at.then("name"), "cluster.node.name", "must be non-empty and unique among nodes");
         }
         if let Err(problem) = super::address(&node.address) {
             faults.add(&at.then("address"), "cluster.node.address", problem);
         } else if !addresses.insert(node.address.as_str()) {
-            faults.add(&at.then("address"), "cluster.node.address", "another node has the same one");
+            faults.add(&at.then("address"), "cluster.node.address", "another node has the same address");
         }
         let keys: Result<Vec<KeyId>, _> = node.keys.iter().map(|key| key.parse()).collect();
         match keys {
@@ -94,7 +96,11 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
                 }
                 nodes.push(Member { name: node.name.clone(), id, address: node.address.clone(), keys });
             }
-            Ok(_) => faults.add(&at.then("keys"), "cluster.node.keys", "at least one; `tidegate cluster keys` draws one"),
+            Ok(_) => faults.add(
+                &at.then("keys"),
+                "cluster.node.keys",
+                "at least one key is needed; generate one with `tidegate cluster keys`",
+            ),
             Err(error) => faults.add(&at.then("keys"), "cluster.node.keys", error),
         }
     }
@@ -102,27 +108,31 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
         faults.add(
             &at.then("node"),
             "cluster.node",
-            format!("1 to {NODES_MAX} nodes, this one included; three survive the loss of one"),
+            format!("expected 1 to {NODES_MAX} nodes, including this one; three nodes survive the loss of one"),
         );
     }
     if !(1..=CELLS_MAX).contains(&cluster.cells) {
-        faults.add(&at.then("cells"), "cluster.cells", format!("is 1 to {CELLS_MAX}, found {}", cluster.cells));
+        faults.add(&at.then("cells"), "cluster.cells", format!("must be 1 to {CELLS_MAX}, found {}", cluster.cells));
     }
     if cluster.name.is_empty() {
-        faults.add(&at.then("name"), "cluster.name", "a name; nodes of a cluster with another one are turned away");
+        faults.add(&at.then("name"), "cluster.name", "a cluster name is required; nodes with a different one are rejected");
     }
     let key_files = (base.join(&cluster.certificate), base.join(&cluster.private_key));
     let own = match Identity::read(&key_files.0, &key_files.1) {
         Ok(identity) => Some(identity.key()),
         Err(error) => {
-            faults.add(&at.then("certificate"), "cluster.certificate", format!("{error}; `tidegate cluster keys` draws a pair"));
+            faults.add(
+                &at.then("certificate"),
+                "cluster.certificate",
+                format!("{error}; generate a key pair with `tidegate cluster keys`"),
+            );
             None
         }
     };
     let secret = secret(base, cluster, &at, faults);
     let own = own?;
     let Some(me) = nodes.iter().find(|node| node.keys.contains(&own)) else {
-        faults.add(&at.then("certificate"), "cluster.certificate", format!("its key {own} is no node's in [[cluster.node]]"));
+        faults.add(&at.then("certificate"), "cluster.certificate", format!("its key {own} is not listed in any [[cluster.node]]"));
         return None;
     };
     let listen = cluster.listen.clone().unwrap_or_else(|| me.address.clone());
@@ -131,7 +141,11 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     }
     let decides = cluster.decide_by.unwrap_or(SEM_VERSION);
     if !(1..=SEM_VERSION).contains(&decides) {
-        faults.add(&at.then("decide_by"), "cluster.decide_by", format!("is 1 to {SEM_VERSION} in this release, found {decides}"));
+        faults.add(
+            &at.then("decide_by"),
+            "cluster.decide_by",
+            format!("must be 1 to {SEM_VERSION} in this release, found {decides}"),
+        );
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();
     let id = u64::from_le_bytes(digest[..8].try_into().ok()?);
@@ -141,7 +155,7 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
 fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -> Option<Vec<u8>> {
     let file = base.join(&cluster.secret_file);
     let mut fault = |problem: String| {
-        let problem = format!("{}: {problem}; draw one with `openssl rand -hex 32` and copy it to every node", file.display());
+        let problem = format!("{}: {problem}; generate one with `openssl rand -hex 32` and copy it to every node", file.display());
         faults.add(&at.then("secret_file"), "cluster.secret_file", problem);
     };
     match std::fs::read_to_string(&file) {

@@ -23,7 +23,7 @@ const AI: &[(&str, &str)] = &[
 /// A FAQ that cannot be read, or no temporary directory.
 pub fn demonstration(ai: Option<Option<&Path>>) -> anyhow::Result<Checked> {
     // Written to a directory of their own and read like any others.
-    let dir = tempfile::tempdir().context("no temporary directory")?;
+    let dir = tempfile::tempdir().context("cannot create a temporary directory")?;
     let examples = if ai.is_some() { AI } else { SERVE };
     for (name, text) in examples {
         let file = dir.path().join(name);

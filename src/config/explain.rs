@@ -45,7 +45,7 @@ pub enum Origin {
 /// As `config check`, but only for the form: values are not looked at.
 pub fn explain(path: &Path, environment: &Environment) -> anyhow::Result<Vec<Setting>> {
     let shown = path.display().to_string();
-    let text = std::fs::read_to_string(path).with_context(|| format!("{shown}: cannot be read; name an existing file"))?;
+    let text = std::fs::read_to_string(path).with_context(|| format!("{shown}: cannot be read; check the path"))?;
     let layers = layers(&shown, &text, environment).map_err(|fault| anyhow!(fault))?;
     let mut settings = Vec::new();
     walk(&Field::default(), &value(&layers.file)?, &mut |field, value| {

@@ -13,20 +13,20 @@ use std::path::PathBuf;
 #[serde(deny_unknown_fields)]
 #[schemars(title = "tidegate.toml")]
 pub struct File {
-    /// Address to listen on, as HOST:PORT; port 0 takes a free one.
+    /// Address to listen on, as HOST:PORT; port 0 picks a free port.
     #[serde(default = "listen")]
     pub listen: String,
-    /// Directory in which the node keeps its log; relative to this file.
+    /// The node's data directory; relative to this file.
     pub data_dir: PathBuf,
-    /// Size of the log's files, in MiB: 1 to 1024.
+    /// Size of each log segment, in MiB: 1 to 1024.
     #[serde(default = "segment_mib")]
     #[schemars(range(min = 1, max = 1024))]
     pub segment_mib: u32,
-    /// How much of the old log stays, in GiB, beyond what a restart needs: transcripts read bodies from it. 0 keeps all.
+    /// Old log to retain beyond what a restart needs, in GiB; 0 keeps all. Transcripts read message bodies from it.
     #[serde(default = "retain_gib")]
     #[schemars(range(min = 0, max = 65536))]
     pub retain_gib: u64,
-    /// Memory of tables that is written ahead at the start, in MiB, so that no input waits for the kernel; 0 for none.
+    /// Table memory to touch at startup, in MiB, so that inputs do not wait for page faults; 0 for none.
     #[serde(default)]
     #[schemars(range(min = 0, max = 1048576))]
     pub prefault_mib: u64,
@@ -36,7 +36,7 @@ pub struct File {
     /// Webhooks.
     #[serde(default)]
     pub webhooks: WebhookSettings,
-    /// What the node writes to standard error.
+    /// Logging to standard error.
     #[serde(default)]
     pub log: Log,
     /// Files that customers and agents send.
@@ -45,13 +45,13 @@ pub struct File {
     /// Administration tokens.
     #[serde(default)]
     pub admin: Vec<Admin>,
-    /// Sign-in of people by an OpenID Connect provider.
+    /// Single sign-on through an OpenID Connect provider.
     #[serde(default)]
     pub oidc: Option<Oidc>,
-    /// Traces of contacts, sent to an OpenTelemetry collector; without it there are none.
+    /// Contact traces, sent to an OpenTelemetry collector; off by default.
     #[serde(default)]
     pub traces: Option<Traces>,
-    /// The cluster that this node belongs to; without it the node is alone.
+    /// The cluster that this node belongs to; omit it for a standalone node.
     #[serde(default)]
     pub cluster: Option<Cluster>,
     /// Tenants: at least one.
@@ -75,28 +75,28 @@ const fn retain_gib() -> u64 {
     8
 }
 
-/// A cluster: several nodes that carry the same conversations together. Everything but the key is the same on all of them.
+/// Cluster settings. Everything except the node's own key is the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
-    /// Its name: nodes of another cluster are turned away, even when their keys are known.
+    /// Cluster name. Nodes with a different name are rejected, even if their keys are known.
     pub name: String,
     /// The certificate of this node's key, from `tidegate cluster keys`; relative to this file.
     pub certificate: PathBuf,
     /// The private key; relative to this file.
     pub private_key: PathBuf,
-    /// A file whose first line is the secret behind the tokens of customers and agents: 32 bytes or more, the same on every node, so
-    /// that people can be sent to any of them.
+    /// A file whose first line is the secret that signs customer and agent tokens: 32 bytes or more. It must be the same on every
+    /// node, so that clients can use any of them.
     pub secret_file: PathBuf,
-    /// UDP address to listen on, as HOST:PORT; without it the one that the list of nodes names.
+    /// UDP address to listen on, as HOST:PORT; defaults to this node's address in the node list.
     #[serde(default)]
     pub listen: Option<String>,
-    /// The newest version of the deciding code that this node decides by; without it the newest that its release knows. A smaller one holds all
-    /// nodes back, so that the release before can return.
+    /// Highest routing logic version to use; defaults to the newest in this release. A lower value holds back all nodes, so that
+    /// you can roll back to the previous release.
     #[serde(default)]
     pub decide_by: Option<u32>,
-    /// So many cells: each decides for its own tenants on threads of its own, and their leaders are spread over the nodes. 1 to 64, never
-    /// fewer than before; more of them need a start of all nodes together.
+    /// Number of cells: 1 to 64. Each routes its own tenants on its own threads, and cell leaders are spread over the nodes. It can
+    /// never be lowered; raising it requires restarting all nodes together.
     #[serde(default = "one_cell")]
     #[schemars(range(min = 1, max = 64))]
     pub cells: u32,
@@ -109,12 +109,12 @@ pub struct Cluster {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterNode {
-    /// Its name, for people.
+    /// Display name.
     pub name: String,
-    /// Where the others reach it over UDP, as HOST:PORT.
+    /// UDP address at which the other nodes reach it, as HOST:PORT.
     pub address: String,
-    /// Its keys, as `tidegate cluster keys` names them. The first one is what the node is known by for ever; a key is replaced by adding
-    /// the new one on every node first.
+    /// Key fingerprints, as printed by `tidegate cluster keys`. The first is the node's permanent identity. To replace a key, first
+    /// add the new one on every node.
     pub keys: Vec<String>,
 }
 
@@ -122,13 +122,13 @@ pub struct ClusterNode {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct EventSettings {
-    /// How much of it stays, in MiB: 64 to 1048576.
+    /// Size to retain, in MiB: 64 to 1048576.
     #[schemars(range(min = 64, max = 1048576))]
     pub retain_mib: u64,
-    /// For how many days: 1 to 3650; whichever bound is met first lets old events go.
+    /// Days to retain: 1 to 3650. Old events expire when either limit is reached.
     #[schemars(range(min = 1, max = 3650))]
     pub retain_days: u64,
-    /// Whether every assignment decision is an event, too.
+    /// Whether to emit an event for every assignment decision.
     pub decisions: bool,
 }
 
@@ -142,47 +142,47 @@ impl Default for EventSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct WebhookSettings {
-    /// Whether receivers may have addresses of the inside (loopback, private, link-local). Whoever may create a webhook could
-    /// then make this node ask anything in its network.
+    /// Whether receivers may have loopback, private or link-local addresses. Anyone who can create a webhook could then make this
+    /// node send requests into its own network.
     pub allow_inside: bool,
 }
 
-/// What the node writes to standard error.
+/// Logging to standard error.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Log {
-    /// How much: a level (`error`, `warn`, `info`, `debug`, `trace`) or directives such as `warn,tidegate_router=info`.
-    /// Empty means `warn`. The variable TIDEGATE_LOG wins over it.
+    /// A level (`error`, `warn`, `info`, `debug`, `trace`) or directives such as `warn,tidegate_router=info`. Empty means `warn`.
+    /// The variable TIDEGATE_LOG overrides it.
     pub level: String,
-    /// In which form.
+    /// Output format.
     pub format: LogFormat,
 }
 
-/// Form of the log on standard error.
+/// Format of the log on standard error.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
     /// One JSON object a line, for collectors.
     Json,
 }
 
-/// Files that customers and agents send; they lie in `blobs` under the data directory.
+/// Files that customers and agents send; stored in `blobs` under the data directory.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Files {
     /// Largest file, in MiB: 1 to 1024.
     #[schemars(range(min = 1, max = 1024))]
     pub largest_mib: u64,
-    /// Room of all files of a tenant, in MiB.
+    /// Storage quota of each tenant, in MiB.
     #[schemars(range(min = 2, max = 1_073_741_824))]
     pub tenant_mib: u64,
-    /// What one conversation may bring in an hour, in MiB.
+    /// Upload quota of each conversation, in MiB per hour.
     #[schemars(range(min = 2, max = 1_073_741_824))]
     pub conversation_mib_per_hour: u64,
-    /// How long a file stays that stands in no transcript, in hours: 1 to 8760.
+    /// How long to keep an upload that no transcript refers to, in hours: 1 to 8760.
     #[schemars(range(min = 1, max = 8760))]
     pub grace_hours: u64,
 }
@@ -197,61 +197,61 @@ impl Default for Files {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Admin {
-    /// Whose.
+    /// The holder's name, shown in the audit log.
     pub name: String,
-    /// What its holder is to the floor; docs/operating/roles.md says what each role may do.
+    /// The holder's role; see docs/operating/roles.md.
     pub scope: Role,
     /// A file whose first line is the token, 32 bytes or more; relative to this file.
     pub token_file: PathBuf,
 }
 
-/// What somebody is to the floor.
+/// A user's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Watches figures.
+    /// Views metrics.
     Viewer,
-    /// Serves customers at a seat: by sign-in alone, no configured token has it.
+    /// Serves customers at a seat. Available only through sign-in, not for configured tokens.
     Agent,
-    /// Watches and helps agents.
+    /// Monitors and assists agents.
     Supervisor,
-    /// Runs the floor and the platform's programs.
+    /// Operates the contact centre and its integrations.
     Operator,
-    /// Plans: reads figures and tries policies.
+    /// Reads metrics and validates policies.
     Planner,
-    /// Everything but a seat.
+    /// Everything except working at a seat.
     Admin,
 }
 
-/// Sign-in of people by an OpenID Connect provider.
+/// Single sign-on through an OpenID Connect provider.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Oidc {
-    /// The provider's issuer, as https://HOST[/PATH]; its description is fetched from below it.
+    /// The provider's issuer URL, as https://HOST[/PATH]; its discovery document is fetched from there.
     pub issuer: String,
-    /// This node's name at the provider.
+    /// The OAuth client id.
     pub client_id: String,
-    /// A file whose first line is the node's secret at the provider; relative to this file. None for a public client.
+    /// A file whose first line is the client secret; relative to this file. Omit it for a public client.
     pub client_secret_file: Option<PathBuf>,
-    /// Where browsers reach this node, as `https://HOST:PORT`; the provider must know it with /v1/auth/oidc/callback behind it.
+    /// This node's public URL, as `https://HOST:PORT`. Register it with the provider, followed by /v1/auth/oidc/callback.
     pub redirect: String,
-    /// Scopes beside `openid`.
+    /// Scopes to request in addition to `openid`.
     #[serde(default = "scopes")]
     pub scopes: Vec<String>,
-    /// The claim that says what a person is: a text or a list of texts.
+    /// The claim that holds the user's role: a string or a list of strings.
     #[serde(default = "role_claim")]
     pub role_claim: String,
-    /// A claim that holds an agent's seat number; the tenant is then the map's.
+    /// A claim that holds an agent's seat number; the tenant then comes from `map`.
     pub seat_claim: Option<String>,
-    /// The claim that is an agent's `login` otherwise. An `email` counts only when the provider says that it verified it.
+    /// Otherwise, the claim to match against an agent's `login`. An `email` counts only if the provider has verified it.
     #[serde(default = "login_claim")]
     pub login_claim: String,
-    /// From a value of the role claim to a role: at least one; the first that fits counts.
+    /// Maps values of the role claim to roles. At least one is needed; the first match wins.
     #[serde(default)]
     pub map: Vec<OidcMap>,
 }
 
-/// What a value of the role claim makes of a person.
+/// Maps one value of the role claim to a role.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OidcMap {
@@ -259,7 +259,7 @@ pub struct OidcMap {
     pub value: String,
     /// The role.
     pub role: Role,
-    /// The one tenant that it reaches; all without it.
+    /// Restricts the role to one tenant; all tenants by default.
     #[schemars(range(min = 1))]
     pub tenant: Option<u32>,
 }
@@ -280,22 +280,22 @@ fn login_claim() -> String {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Traces {
-    /// The collector's base, as <http://HOST:4318>; /v1/traces is put behind it.
+    /// The collector's base URL, such as <http://HOST:4318>; /v1/traces is appended.
     pub endpoint: String,
-    /// How they are sent.
+    /// Export protocol.
     #[serde(default)]
     pub protocol: TraceProtocol,
-    /// A file of headers for every request, one NAME: VALUE a line; relative to this file. Its content is a secret.
+    /// A file of headers for every request, one NAME: VALUE per line; relative to this file. Its content is treated as a secret.
     pub headers_file: Option<PathBuf>,
-    /// Which part of the contacts is traced: 0 to 1, decided by the number of the trace.
+    /// Fraction of contacts to trace: 0 to 1, sampled by trace id.
     #[serde(default = "sample_ratio")]
     #[schemars(range(min = 0, max = 1))]
     pub sample_ratio: f64,
-    /// Spans that wait for the collector at most: 1 to 1048576; further ones are dropped and counted.
+    /// Maximum number of spans waiting for export: 1 to 1048576. Further spans are dropped and counted.
     #[serde(default = "queue_limit")]
     #[schemars(range(min = 1, max = 1_048_576))]
     pub queue_limit: usize,
-    /// What this node is called there: service.name.
+    /// The service.name reported to the collector.
     #[serde(default = "service_name")]
     pub service_name: String,
 }
@@ -328,13 +328,13 @@ pub struct Tenant {
     /// Its number, from 1.
     #[schemars(range(min = 1))]
     pub id: u32,
-    /// The cell that it lives in, for ever: 1 to `cells` of `[cluster]`.
+    /// The cell that the tenant is in: 1 to `cells` of `[cluster]`. Change it with `tidegate cluster move`.
     #[serde(default = "one_cell")]
     #[schemars(range(min = 1, max = 64))]
     pub cell: u32,
     /// Its policy file; relative to this file.
     pub policy: PathBuf,
-    /// Rules by which conversations are reviewed while they run, as `tidegate review` reads them; relative to this file.
+    /// Rules for the live quality review, in the format of `tidegate review`; relative to this file.
     #[serde(default)]
     pub review: Option<PathBuf>,
     /// Web inboxes.
@@ -343,10 +343,10 @@ pub struct Tenant {
     /// WeChat official accounts and mini-programs.
     #[serde(default)]
     pub wechat: Vec<WeChat>,
-    /// Accounts of WeCom's customer service (微信客服).
+    /// WeCom customer service (微信客服) accounts.
     #[serde(default)]
     pub wecom: Vec<WeCom>,
-    /// Accounts at providers that a profile describes: Feishu, WhatsApp, SMS, and anything of one's own.
+    /// Provider accounts described by a profile: Feishu, WhatsApp, SMS or your own.
     #[serde(default)]
     pub channel: Vec<ProfileAccount>,
     /// Agents.
@@ -357,49 +357,50 @@ pub struct Tenant {
     pub ai: Vec<Ai>,
 }
 
-/// An AI agent: a seat that answers from FAQs, and hands over to people (docs/guides/answers.md). It has the skill `ai`; who is offered to it
-/// is the policy's matter.
+/// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the
+/// policy decides which contacts it gets.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Ai {
-    /// Seat number, from 1, unlike that of any agent.
+    /// Seat number, from 1; must differ from every agent's.
     #[schemars(range(min = 1))]
     pub seat: u64,
     /// Name.
     pub name: String,
-    /// FAQs that it answers from, TOML or CSV; relative to this file. One a language, or as many as wanted.
+    /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need.
     pub faq: Vec<PathBuf>,
-    /// A language model for what the FAQs have no sure answer to; it may say only what their nearest entries say.
+    /// A language model for questions that the FAQs cannot answer confidently. Its replies must be grounded in the nearest FAQ
+    /// entries.
     pub model: Option<AiModel>,
-    /// The queue in which a person takes over.
+    /// The queue for hand-overs to human agents.
     pub people: String,
-    /// Queues of people who know about something, by topic (`account_security`, `regulator`, …) or intent.
+    /// Specialist hand-over queues, by topic (`account_security`, `regulator`, …) or intent.
     #[serde(default)]
     pub queues: BTreeMap<String, String>,
-    /// Who answers what is not named under `modes`.
+    /// Default answer mode, for anything not listed in `modes`.
     #[serde(default)]
     pub mode: AiMode,
-    /// Who answers, by intent or by the name of an entry. What a FAQ gives to people stays theirs.
+    /// Answer mode by intent or entry name. Entries that a FAQ reserves for human agents stay reserved.
     #[serde(default)]
     pub modes: BTreeMap<String, AiMode>,
-    /// A file of what it is trusted with, which `tidegate outcomes --learn` writes from outcomes; relative to this file. It takes from what is
-    /// allowed here, and adds nothing. A reload takes a changed one.
+    /// A trust file, which `tidegate outcomes --learn` writes from outcomes; relative to this file. It can only restrict the modes
+    /// set here. Changes apply on reload.
     pub trust: Option<PathBuf>,
-    /// Whether the node writes that file itself, once a day, from its own log.
+    /// Whether the node updates the trust file itself, once a day, from its own log.
     #[serde(default)]
     pub learns: bool,
-    /// Skills with levels from 1 to 10, beside `ai`.
+    /// Skills in addition to `ai`, with levels from 1 to 10.
     #[serde(default)]
     pub skills: BTreeMap<String, u8>,
-    /// Contacts at once: 1 to 64.
+    /// Concurrent contacts: 1 to 64.
     #[serde(default = "slots")]
     #[schemars(range(min = 1, max = 64))]
     pub slots: u16,
-    /// Minutes of a customer's silence after which his contact ends: 1 to 1440.
+    /// Minutes of customer inactivity after which the contact ends: 1 to 1440.
     #[serde(default = "silence_minutes")]
     #[schemars(range(min = 1, max = 1440))]
     pub silence_minutes: u32,
-    /// Questions a minute; 0 for no limit. Who would wait longer than ten seconds for his turn is a person's.
+    /// Questions per minute; 0 for no limit. A customer who would wait more than ten seconds is handed over to a human agent.
     #[serde(default)]
     pub questions_per_minute: u32,
     /// Cost of a contact, in milliseconds of virtual wait.
@@ -407,46 +408,47 @@ pub struct Ai {
     pub cost_ms: i64,
 }
 
-/// A language model behind any endpoint that speaks OpenAI's chat completions (docs/guides/models.md).
+/// A language model at any endpoint compatible with OpenAI chat completions (docs/guides/models.md).
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AiModel {
-    /// What stands before /chat/completions, as <http://127.0.0.1:8080/v1>.
+    /// Base URL before /chat/completions, such as <http://127.0.0.1:8080/v1>.
     pub address: String,
-    /// The model's name there.
+    /// Model name.
     pub model: String,
-    /// A file whose first line is the key; relative to this file. None for a server without one.
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
     pub key_file: Option<PathBuf>,
-    /// Who answers in its words, where `modes` and the entries that it stands on are not stricter.
+    /// Answer mode for model-written replies, unless `modes` or the FAQ entries used are stricter.
     #[serde(default = "assisted")]
     pub mode: AiMode,
-    /// Requests a minute that its provider allows, from 1.
+    /// The provider's limit of requests per minute, from 1.
     #[serde(default = "model_requests")]
     #[schemars(range(min = 1))]
     pub requests_per_minute: u32,
-    /// Tokens a minute that its provider allows, from 1000. A request that could cost more is never made.
+    /// The provider's limit of tokens per minute, from 1000. A request that could exceed it is never sent.
     #[serde(default = "model_tokens")]
     #[schemars(range(min = 1_000))]
     pub tokens_per_minute: u32,
-    /// Another one, asked as soon as 95 of 100 answers of the first would have begun, and while the first fails or is asked too much.
+    /// A fallback model. It is called when the first takes longer than its 95th percentile to start replying, fails or is
+    /// rate-limited.
     pub second: Option<SecondModel>,
 }
 
-/// A language model that stands in for another one.
+/// A fallback language model.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SecondModel {
-    /// What stands before /chat/completions.
+    /// Base URL before /chat/completions.
     pub address: String,
-    /// The model's name there.
+    /// Model name.
     pub model: String,
-    /// A file whose first line is the key; relative to this file. None for a server without one.
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
     pub key_file: Option<PathBuf>,
-    /// Requests a minute that its provider allows, from 1.
+    /// The provider's limit of requests per minute, from 1.
     #[serde(default = "model_requests")]
     #[schemars(range(min = 1))]
     pub requests_per_minute: u32,
-    /// Tokens a minute that its provider allows, from 1000.
+    /// The provider's limit of tokens per minute, from 1000.
     #[serde(default = "model_tokens")]
     #[schemars(range(min = 1_000))]
     pub tokens_per_minute: u32,
@@ -464,16 +466,16 @@ const fn assisted() -> AiMode {
     AiMode::Assisted
 }
 
-/// Who answers questions of a kind.
+/// Who answers a type of question.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum AiMode {
     /// The AI agent alone.
     #[default]
     Alone,
-    /// The AI agent drafts; a person approves or corrects it before the customer reads it.
+    /// The AI agent drafts; a human agent approves or corrects the reply before it is sent.
     Assisted,
-    /// A person alone.
+    /// Human agents only.
     Person,
 }
 
@@ -485,32 +487,32 @@ const fn slots() -> u16 {
     50
 }
 
-/// An account at a provider that a profile describes (docs/guides/channels/webhooks.md). The provider calls `/v1/callbacks/NAME`.
+/// A provider account described by a profile (docs/guides/channels/webhooks.md). The provider calls `/v1/callbacks/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProfileAccount {
-    /// Its public name, the last part of the address that the provider calls; unlike any other account's of the node.
+    /// Public name: the last part of the callback URL. Must be unique on the node.
     pub name: String,
-    /// Its account number, from 1; unlike that of any inbox or account of the tenant.
+    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
     #[schemars(range(min = 1))]
     pub account: u32,
-    /// A profile of the product: `dingtalk`, `douyin`, `feishu`, `messenger`, `signed`, `telegram`, `twilio`, `weibo` or `whatsapp`. Or
-    /// a file of your own that ends in `.toml`; relative to this file.
+    /// A built-in profile: `dingtalk`, `douyin`, `feishu`, `messenger`, `signed`, `telegram`, `twilio`, `weibo` or `whatsapp`. Or
+    /// your own `.toml` file; relative to this file.
     pub profile: String,
-    /// The whole address that the provider was told to call, where its signatures cover that (Twilio).
+    /// The full callback URL, for providers whose signatures cover it (Twilio).
     pub url: Option<String>,
-    /// Settings that the profile asks for, by name.
+    /// Settings that the profile requires, by name.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
-    /// Files with the secrets that the profile asks for, by name; relative to this file. Each holds its secret as its first line.
-    /// While it is changed two lines hold, the newest first.
+    /// Files with the secrets that the profile requires, by name; relative to this file. The first line is the secret. During a
+    /// rotation, use two lines, newest first.
     #[serde(default)]
     pub secret_files: BTreeMap<String, PathBuf>,
-    /// Units that one contact takes of a seat.
+    /// Capacity units that one contact uses.
     #[serde(default = "one")]
     #[schemars(range(min = 1))]
     pub weight: u16,
-    /// Queue of its contacts; the policy's default without it.
+    /// Queue for its contacts; defaults to the policy's default queue.
     pub queue: Option<String>,
 }
 
@@ -518,59 +520,58 @@ pub struct ProfileAccount {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WeChat {
-    /// Its public name, the last part of the address that the platform calls; unlike any other account's of the node.
+    /// Public name: the last part of the callback URL. Must be unique on the node.
     pub name: String,
-    /// Its account number, from 1; unlike that of any inbox or account of the tenant.
+    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
     #[schemars(range(min = 1))]
     pub account: u32,
     /// AppID.
     pub app_id: String,
     /// A file whose first line is the AppSecret; relative to this file.
     pub app_secret_file: PathBuf,
-    /// A file with the token and the `EncodingAESKey` of the callback in one line, a space between them; relative to this file.
-    /// While they are changed two lines hold, the newest first.
+    /// A file with the callback token and `EncodingAESKey` on one line, separated by a space; relative to this file. During a
+    /// rotation, use two lines, newest first.
     pub callback_keys_file: PathBuf,
-    /// Whether encrypted pushes alone are taken, as the platform's safe mode sends them. Off, anybody on the way can read them.
+    /// Whether to accept only encrypted pushes (the platform's safe mode). Unencrypted pushes can be read in transit.
     #[serde(default = "yes")]
     pub safe_only: bool,
-    /// Keys of menu entries by which customers ask for people: pressing one is a message.
+    /// Keys of menu entries that ask for a human agent; pressing one counts as a message.
     #[serde(default)]
     pub menu_keys: Vec<String>,
-    /// Whether the platform is asked for customers' UnionIDs, so that they are known on all accounts of the same owner. It has them when
-    /// the account is bound to an owner on the Weixin Open Platform, and for official accounts alone: a mini-program's server knows its
-    /// own and tells them by the API.
+    /// Whether to fetch customers' UnionIDs, which identify them across accounts of the same owner. This needs an official account
+    /// bound to the Weixin Open Platform. For a mini-program, your server reports them through the API.
     #[serde(default)]
     pub union_ids: bool,
-    /// Answers that the platform lets through after a customer's message.
+    /// Replies that the platform allows after a customer's message.
     #[serde(default = "answers")]
     #[schemars(range(min = 1, max = 1000))]
     pub answers: u16,
-    /// And for how many hours after it.
+    /// Reply window after a customer's message, in hours.
     #[serde(default = "answer_hours")]
     #[schemars(range(min = 1, max = 720))]
     pub answer_hours: u16,
-    /// Messages a second to all customers together.
+    /// Outgoing messages per second, across all customers.
     #[serde(default = "per_second")]
     #[schemars(range(min = 1, max = 10000))]
     pub per_second: u32,
-    /// Units that one contact takes of a seat.
+    /// Capacity units that one contact uses.
     #[serde(default = "one")]
     #[schemars(range(min = 1))]
     pub weight: u16,
-    /// Queue of its contacts; the policy's default without it.
+    /// Queue for its contacts; defaults to the policy's default queue.
     pub queue: Option<String>,
-    /// Where the platform is; a stand-in's address for trying out.
+    /// Base URL of the platform's API; use the simulator's address for testing.
     pub api: Option<String>,
 }
 
-/// An account of WeCom's customer service (微信客服). The platform calls `/v1/callbacks/NAME`.
+/// A WeCom customer service (微信客服) account. The platform calls `/v1/callbacks/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WeCom {
-    /// Its public name, the last part of the address that the platform calls; unlike any other account's of the node. Several
-    /// accounts of one application share the address of any of them.
+    /// Public name: the last part of the callback URL. Must be unique on the node. Accounts of the same application can share the
+    /// URL of any one of them.
     pub name: String,
-    /// Its account number, from 1; unlike that of any inbox or account of the tenant.
+    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
     #[schemars(range(min = 1))]
     pub account: u32,
     /// The account's id at the platform.
@@ -579,39 +580,39 @@ pub struct WeCom {
     pub corp_id: String,
     /// A file whose first line is the secret of the application that may use the account; relative to this file.
     pub secret_file: PathBuf,
-    /// A file with the token and the `EncodingAESKey` of the callback in one line, a space between them; relative to this file.
-    /// While they are changed two lines hold, the newest first.
+    /// A file with the callback token and `EncodingAESKey` on one line, separated by a space; relative to this file. During a
+    /// rotation, use two lines, newest first.
     pub callback_keys_file: PathBuf,
-    /// First words to who opens the chat and has not been greeted for two days.
+    /// Greeting for a customer who opens the chat and has not been greeted for two days.
     pub welcome: Option<String>,
-    /// Last words to a customer whose session an agent ends in WeCom itself.
+    /// Closing message sent when an agent ends the session in WeCom itself.
     pub farewell: Option<String>,
-    /// How often messages are fetched without the platform's bell, in seconds: what a lost bell costs at most.
+    /// Polling interval, in seconds: the longest delay that a lost notification can cause.
     #[serde(default = "poll_s")]
     #[schemars(range(min = 10, max = 3600))]
     pub poll_s: u64,
-    /// Whether the platform is asked for customers' UnionIDs, so that they are known on all accounts of the same owner.
+    /// Whether to fetch customers' UnionIDs, which identify them across accounts of the same owner.
     #[serde(default)]
     pub union_ids: bool,
-    /// Answers that the platform lets through after a customer's message.
+    /// Replies that the platform allows after a customer's message.
     #[serde(default = "answers")]
     #[schemars(range(min = 1, max = 1000))]
     pub answers: u16,
-    /// And for how many hours after it.
+    /// Reply window after a customer's message, in hours.
     #[serde(default = "answer_hours")]
     #[schemars(range(min = 1, max = 720))]
     pub answer_hours: u16,
-    /// Messages a second to all customers together.
+    /// Outgoing messages per second, across all customers.
     #[serde(default = "per_second")]
     #[schemars(range(min = 1, max = 10000))]
     pub per_second: u32,
-    /// Units that one contact takes of a seat.
+    /// Capacity units that one contact uses.
     #[serde(default = "one")]
     #[schemars(range(min = 1))]
     pub weight: u16,
-    /// Queue of its contacts; the policy's default without it.
+    /// Queue for its contacts; defaults to the policy's default queue.
     pub queue: Option<String>,
-    /// Where the platform is; a stand-in's address for trying out.
+    /// Base URL of the platform's API; use the simulator's address for testing.
     pub api: Option<String>,
 }
 
@@ -639,44 +640,44 @@ const fn per_second() -> u32 {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Inbox {
-    /// Its public name, unlike any other inbox's of the node.
+    /// Public name; must be unique among the node's inboxes.
     pub name: String,
     /// Its account number, from 1.
     #[schemars(range(min = 1))]
     pub account: u32,
-    /// Pages that may speak to it, as `https://HOST:PORT`.
+    /// Allowed page origins, as `https://HOST:PORT`.
     #[serde(default)]
     pub origins: Vec<String>,
-    /// Units that one contact takes of a seat.
+    /// Capacity units that one contact uses.
     #[serde(default = "one")]
     #[schemars(range(min = 1))]
     pub weight: u16,
-    /// Queue of requests that name none.
+    /// Queue for requests that specify none.
     pub queue: Option<String>,
-    /// What its page shows before a conversation.
+    /// The welcome screen.
     #[serde(default)]
     pub face: Face,
-    /// Kinds of files that its customers may send, by media type; without it images, PDF and plain text.
+    /// Media types that customers may upload; defaults to images, PDF and plain text.
     pub media_types: Option<Vec<String>>,
 }
 
-/// What an inbox's page shows before a conversation.
+/// The welcome screen that an inbox shows before a conversation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Face {
-    /// What the page calls the inbox; its name without it.
+    /// Display name; defaults to the inbox's name.
     pub display: Option<Words>,
-    /// Head of the page.
+    /// Page heading.
     pub title: Option<Words>,
-    /// First words to a customer.
+    /// Greeting shown to the customer.
     pub greeting: Option<Words>,
     /// Languages offered, en and zh, the preferred one first.
     pub languages: Option<Vec<String>>,
-    /// Whether the elders' mode is offered; it is by default.
+    /// Whether to offer elder mode; on by default.
     pub elder_mode: Option<bool>,
-    /// Whether the human button comes before anything else.
+    /// Whether to show the button for a human agent first.
     pub human_first: Option<bool>,
-    /// The policy's class of customers who turn the elders' mode on: one that is `people_only` never meets an AI agent.
+    /// Policy class for customers who turn on elder mode. A `people_only` class never gets an AI agent.
     pub elder_class: Option<String>,
 }
 
@@ -686,7 +687,7 @@ pub struct Face {
 pub struct Words {
     /// English.
     pub en: String,
-    /// Chinese; the English text without it.
+    /// Chinese; defaults to the English text.
     pub zh: Option<String>,
 }
 
@@ -713,6 +714,6 @@ pub struct Agent {
     /// Cost of a contact, in milliseconds of virtual wait.
     #[serde(default)]
     pub cost_ms: i64,
-    /// By which login the agent signs in, such as lin@shop.example; see `oidc.login_claim`.
+    /// The agent's single sign-on login, such as lin@shop.example; see `oidc.login_claim`.
     pub login: Option<String>,
 }

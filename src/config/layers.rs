@@ -209,10 +209,10 @@ fn remedy(message: &str) -> String {
     match () {
         () if message.starts_with("missing field") => "; add it (`tidegate config example` shows where)".to_owned(),
         () if message.starts_with("invalid type") || message.starts_with("invalid value") => {
-            "; `tidegate config schema` has the types".to_owned()
+            "; `tidegate config schema` lists the types".to_owned()
         }
         () if message.starts_with("unknown") => String::new(),
-        () => "; text stands in double quotes, lists in [ ], and `[[tenant]]` begins a tenant".to_owned(),
+        () => "; put strings in double quotes and lists in [ ], and start each tenant with `[[tenant]]`".to_owned(),
     }
 }
 

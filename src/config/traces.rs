@@ -33,7 +33,7 @@ fn headers(base: &Path, traces: &Traces, at: &Field, faults: &mut Faults<'_>) ->
     let Some(file) = traces.headers_file.as_ref().map(|file| base.join(file)) else { return SecretHeaders::default() };
     let found = match std::fs::read_to_string(&file) {
         Ok(text) => SecretHeaders::read(&text).map_err(|error| error.to_string()),
-        Err(error) => Err(format!("{error}; make the file with a line NAME: VALUE for each header")),
+        Err(error) => Err(format!("{error}; create the file with one NAME: VALUE line for each header")),
     };
     found.unwrap_or_else(|problem| {
         faults.add(&at.then("headers_file"), "traces.headers_file", format!("{}: {problem}", file.display()));

@@ -83,7 +83,7 @@ impl Hearing {
     pub async fn stop(self) {
         let _ = self.stop.send(true);
         if let Err(error) = self.listening.await {
-            tracing::error!(%error, "whoever listens to conversations ended by a panic");
+            tracing::error!(%error, "the live quality review panicked");
         }
     }
 }
@@ -119,7 +119,7 @@ async fn follow(
             Ok(()) = reviews.changed() => {}
             _ = node.residents_after(&tenants) => {}
             Some(ended) = listening.join_next() => {
-                tracing::error!(?ended, "whoever listens to conversations begins anew");
+                tracing::error!(?ended, "the live quality review is restarting");
                 sleep(PAUSE).await;
             }
             () = &mut over => return,
@@ -180,7 +180,7 @@ impl Ear {
             match read.await.ok()? {
                 (next, Ok(page)) => return Some((next, page)),
                 (next, Err(error)) => {
-                    tracing::error!(tenant = self.tenant.0, %error, "events cannot be read, so nobody listens to conversations");
+                    tracing::error!(tenant = self.tenant.0, %error, "events cannot be read, so the live quality review is not running");
                     cursor = next;
                     sleep(PAUSE * TRIES).await;
                 }
@@ -222,7 +222,7 @@ impl Ear {
                 Ok(Outcome::Done { .. } | Outcome::Duplicate { .. } | Outcome::Conflict) | Err(PortError::Closed) => return,
                 Err(PortError::Busy { .. } | PortError::AskAgain { .. }) => sleep(PAUSE).await,
                 other => {
-                    return tracing::warn!(tenant = self.tenant.0, ?other, "what a conversation calls for was not noted");
+                    return tracing::warn!(tenant = self.tenant.0, ?other, "a live quality review result could not be recorded");
                 }
             }
         }

@@ -35,7 +35,7 @@ pub enum KindError {
     #[error("the policy has no such class")]
     UnknownClass,
     /// The lanes do not fit the limits.
-    #[error("no lane is free: raise the limit of lanes")]
+    #[error("no lane is free: raise the lane limit")]
     Lanes,
 }
 

@@ -104,7 +104,8 @@ pub enum OpenError {
     },
     /// Durable records cannot be read, and the options say to refuse.
     #[error(
-        "the journal is damaged before its durable watermark, not opened; restore the files from a copy, or open read-only to see what is left\n{recovery}"
+        "the journal is damaged before its durable watermark and was not opened; restore it from a backup, or open it \
+         read-only to see what is left\n{recovery}"
     )]
     Damaged {
         /// What was found; nothing on the disk was changed.
@@ -135,7 +136,7 @@ pub enum PurgeError {
     #[error("the journal is open read-only")]
     ReadOnly,
     /// An earlier failure of the disk ended all writing.
-    #[error("the journal takes nothing more since {reason}")]
+    #[error("the journal accepts no more writes: {reason}")]
     Poisoned {
         /// What failed.
         reason: String,

@@ -81,7 +81,7 @@ pub enum ReadError {
         durable: Position,
     },
     /// The segment was given back by a purge.
-    #[error("position {position} was purged: segment {} is not kept any more", position.segment)]
+    #[error("position {position} was purged: segment {} is no longer retained", position.segment)]
     Purged {
         /// What was asked.
         position: Position,

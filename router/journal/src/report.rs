@@ -28,9 +28,9 @@ pub enum HoleCause {
 impl fmt::Display for HoleCause {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str(match self {
-            Self::SegmentHead => "both copies of the segment's head are damaged",
+            Self::SegmentHead => "both copies of the segment header are damaged",
             Self::SegmentMissing => "the segment's file is missing",
-            Self::FrameHead => "no frame's head checks here",
+            Self::FrameHead => "no valid frame header here",
             Self::FrameBody => "a frame's body does not match its checksum",
             Self::BelowWatermark => "the log ends before the durable watermark",
         })
@@ -97,7 +97,7 @@ impl fmt::Display for Torn {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             out,
-            "torn tail cut off at {} of {}: {} bytes, {} whole frames behind the tear",
+            "incomplete write truncated at {} of {}: {} bytes, including {} whole frames after it",
             self.position.offset,
             segment_name(self.position.segment),
             self.bytes,
@@ -148,14 +148,14 @@ impl fmt::Display for Note {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::HeadCopy { file, copy } => {
-                write!(out, "{file}: copy {copy} of the segment's head is damaged, the other holds")
+                write!(out, "{file}: copy {copy} of the segment header is damaged; the other copy is intact")
             }
             Self::WatermarkSlots { damaged } => {
                 write!(out, "watermark: {damaged} of 2 slots are damaged")
             }
             Self::WatermarkMissing => out.write_str("watermark: the file is missing"),
             Self::ShortFile { file, bytes } => {
-                write!(out, "{file}: cut to {bytes} bytes behind the end of the log")
+                write!(out, "{file}: truncated to {bytes} bytes after the end of the log")
             }
             Self::Removed { file } => write!(out, "{file}: left over, removed"),
         }
@@ -221,7 +221,7 @@ impl fmt::Display for Recovery {
             write!(out, "\nhole: {hole}")?;
         }
         if self.holes_total > self.holes.len() {
-            write!(out, "\nand {} holes more", self.holes_total - self.holes.len())?;
+            write!(out, "\nand {} more holes", self.holes_total - self.holes.len())?;
         }
         if let Some(torn) = &self.torn {
             write!(out, "\n{torn}")?;

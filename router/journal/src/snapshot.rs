@@ -133,7 +133,7 @@ impl fmt::Display for DamagedSnapshot {
             SnapshotPart::Block => "block",
             SnapshotPart::Trailer => "trailer",
         };
-        write!(out, "{}: the {part} at offset {} does not check", self.id.file(), self.offset)
+        write!(out, "{}: the {part} at offset {} fails its checksum", self.id.file(), self.offset)
     }
 }
 

@@ -53,7 +53,7 @@ pub enum AppendError {
     },
     /// The disk has no room for another segment. What was appended before can still be synced, reading goes on, and
     /// appending works again once there is room.
-    #[error("the disk is full: {bytes} bytes are wanted for a segment; purge, or make room")]
+    #[error("the disk is full: a new segment needs {bytes} bytes; purge the log or free disk space")]
     DiskFull {
         /// Bytes wanted.
         bytes: u64,
@@ -62,10 +62,10 @@ pub enum AppendError {
         source: DiskFault,
     },
     /// The disk failed while making the next segment; the journal takes nothing more.
-    #[error("the next segment could not be made, the journal takes nothing more")]
+    #[error("the next segment could not be created; the journal accepts no more writes")]
     Disk(#[source] DiskFault),
     /// An earlier failure of the disk ended all writing; restart on a disk that works.
-    #[error("the journal takes nothing more since {reason}")]
+    #[error("the journal accepts no more writes: {reason}")]
     Poisoned {
         /// What failed.
         reason: String,
@@ -77,13 +77,13 @@ pub enum AppendError {
 #[non_exhaustive]
 pub enum SyncError {
     /// The disk has no room, though the segment was preallocated (a copying file system); open again once there is room.
-    #[error("the disk is full; open the journal again once there is room")]
+    #[error("the disk is full; free disk space and reopen the journal")]
     DiskFull(#[source] DiskFault),
     /// The write or the sync failed. Trying again would lie: the system may have dropped the bytes.
-    #[error("the disk failed, the journal takes nothing more")]
+    #[error("the disk failed; the journal accepts no more writes")]
     Disk(#[source] DiskFault),
     /// An earlier failure of the disk ended all writing.
-    #[error("the journal takes nothing more since {reason}")]
+    #[error("the journal accepts no more writes: {reason}")]
     Poisoned {
         /// What failed.
         reason: String,

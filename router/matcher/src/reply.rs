@@ -93,7 +93,7 @@ pub struct Ticket {
 
 /// The caller will get no answer: the answerer dropped the operation or gave it up.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
-#[error("the operation was given up without an answer; its outcome is unknown here")]
+#[error("the operation was dropped without a reply; its outcome is unknown")]
 pub struct NoAnswer;
 
 /// Why an answer did not reach its caller; it comes back inside.

@@ -109,7 +109,7 @@ impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown => f.write_str("it has no such service or cell"),
-            Self::Busy => f.write_str("it has too much to do"),
+            Self::Busy => f.write_str("it is overloaded"),
             Self::Closing => f.write_str("it is stopping"),
             Self::Invalid(what) => f.write_str(what),
         }

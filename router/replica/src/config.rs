@@ -45,15 +45,18 @@ impl Config {
         let Timing { heartbeat, election_min, election_max, append, snapshot_piece } = self.timing;
         let ms = Duration::from_millis;
         if self.node.is_none() {
-            return Err("the node's number is 0: each node needs one of its own".into());
+            return Err("the node id is 0: each node needs a unique, non-zero id".into());
         }
         if heartbeat < ms(1) || election_min < heartbeat * 2 || election_max <= election_min {
             let found = format!("heartbeat {heartbeat:?}, election {election_min:?} to {election_max:?}");
-            return Err(format!("{found}: an election must take at least two heartbeats, and at most longer than at least"));
+            return Err(format!(
+                "{found}: the minimum election timeout must be at least two heartbeats, and the maximum must exceed the minimum"
+            ));
         }
         if append < election_min || snapshot_piece < append {
             return Err(format!(
-                "deadlines of {append:?} and {snapshot_piece:?}: shorter than an election, they would take slow disks for dead"
+                "timeouts of {append:?} and {snapshot_piece:?} are shorter than an election, so slow disks would be treated as \
+                 failed"
             ));
         }
         let Limits { parts, record_bytes, proposed_bytes, message_bytes, piece_bytes, .. } = self.limits;

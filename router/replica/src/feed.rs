@@ -88,14 +88,14 @@ pub enum Event {
 #[non_exhaustive]
 pub enum FeedError {
     /// The replica was closed or failed; everything that was committed here before that was given.
-    #[error("the replica ended: {what}")]
+    #[error("the replica stopped: {what}")]
     Ended {
         /// Why.
         what: String,
     },
     /// The log begins behind the feed's place, and the owner has no snapshot that reaches there: have the replica
     /// [begin anew](crate::Group::renew).
-    #[error("the log is kept from entry {kept} on, and no snapshot stands for what was before")]
+    #[error("the log starts at entry {kept}, and no snapshot covers the earlier entries")]
     NoSnapshot {
         /// Where it begins.
         kept: Index,

@@ -16,13 +16,13 @@ pub struct Place(pub u64);
 #[non_exhaustive]
 pub enum FilesError {
     /// It is not kept (any more), or nothing of the owner's stands there.
-    #[error("place {:#x} is not kept (purged, or never written)", place.0)]
+    #[error("position {:#x} is not retained (purged, or never written)", place.0)]
     NotKept {
         /// Which.
         place: Place,
     },
     /// What stands there does not check; it is never returned.
-    #[error("place {:#x} is damaged: {what}", place.0)]
+    #[error("position {:#x} is damaged: {what}", place.0)]
     Damaged {
         /// Which.
         place: Place,

@@ -57,10 +57,10 @@ pub enum ChangeError {
         leader: Option<NodeId>,
     },
     /// Another change is under way.
-    #[error("another change of the group's members is under way")]
+    #[error("another membership change is in progress")]
     Busy,
     /// A node did not answer, has no replica of the cell that waits to be added, or may not lead.
-    #[error("node {node} is not fit for it: {what}")]
+    #[error("node {node} is not eligible: {what}")]
     Unfit {
         /// Which.
         node: NodeId,
@@ -74,7 +74,7 @@ pub enum ChangeError {
         what: String,
     },
     /// The leader was deposed or stopped before the change was committed: it may happen yet. Look at the status.
-    #[error("the change was not seen to its end ({what}); look at the group's members")]
+    #[error("the membership change was not confirmed ({what}); check the group's members")]
     InDoubt {
         /// What came in between.
         what: String,
@@ -86,7 +86,7 @@ pub enum ChangeError {
 #[non_exhaustive]
 pub enum BarrierError {
     /// Nobody leads the cell now.
-    #[error("nobody leads the cell now")]
+    #[error("the cell has no leader")]
     NoLeader,
     /// The leader has no majority that says so, or did not answer.
     #[error("no majority answered: {what}")]

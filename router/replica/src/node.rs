@@ -104,7 +104,7 @@ pub enum OpenError {
         what: String,
     },
     /// There is no thread for the writer.
-    #[error("no thread for the log's writer")]
+    #[error("cannot start the log writer thread")]
     Thread(#[source] std::io::Error),
 }
 
@@ -131,7 +131,7 @@ pub enum StartError {
         cell: CellId,
     },
     /// Something is missing of the only replica that there is: nobody can repair it.
-    #[error("the log of cell {cell} is damaged, and no other node has it; restore the files from a copy ({what})")]
+    #[error("the log of cell {cell} is damaged, and no other node has it; restore it from a backup ({what})")]
     Damaged {
         /// Which.
         cell: CellId,
@@ -139,7 +139,7 @@ pub enum StartError {
         what: String,
     },
     /// The disk or the engine failed.
-    #[error("cell {cell} does not start: {what}")]
+    #[error("cell {cell} failed to start: {what}")]
     Failed {
         /// Which.
         cell: CellId,

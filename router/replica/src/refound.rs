@@ -35,10 +35,10 @@ pub enum RefoundError {
     #[error("the log cannot be written")]
     Sync(#[from] SyncError),
     /// It is no log of a replica.
-    #[error("this is not the log of a node among others")]
+    #[error("this is not the log of a cluster node")]
     Other,
     /// A replica forgot something, or never had anything.
-    #[error("the replica of cell {cell} forgot something ({what}): take the log of another node")]
+    #[error("the replica of cell {cell} lost data ({what}): use the log of another node")]
     Hurt {
         /// Of which cell.
         cell: CellId,

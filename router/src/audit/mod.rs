@@ -36,7 +36,7 @@ pub const DETAILS_MAX: usize = 32;
 #[non_exhaustive]
 pub enum AuditError {
     /// The disk.
-    #[error("the audit in {path} cannot be {what}")]
+    #[error("the audit log in {path} cannot be {what}")]
     Io {
         /// Where.
         path: PathBuf,
@@ -47,7 +47,7 @@ pub enum AuditError {
         source: io::Error,
     },
     /// What is there is broken: nothing is appended to a broken chain.
-    #[error("the audit in {path} is broken: {broken}; keep the files, move them away, and start a new chain")]
+    #[error("the audit log in {path} is broken: {broken}; move its files to a safe place to start a new chain")]
     Broken {
         /// Where.
         path: PathBuf,
@@ -55,7 +55,7 @@ pub enum AuditError {
         broken: Broken,
     },
     /// An earlier write failed: what is on the disk is not known.
-    #[error("the audit could not be written earlier; administrative acts are refused until the node is restarted")]
+    #[error("an earlier audit log write failed; administrative actions are refused until the node is restarted")]
     Failed,
 }
 

@@ -157,7 +157,7 @@ impl FromStr for Head {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let parts = text.split_once(':').and_then(|(n, hash)| Some((n.parse().ok()?, blake3::Hash::from_hex(hash).ok()?)));
-        let (n, hash) = parts.ok_or("a head is NUMBER:HASH, the hash in 64 hexadecimal digits")?;
+        let (n, hash) = parts.ok_or("expected NUMBER:HASH, with a hash of 64 hexadecimal digits")?;
         Ok(Self { n, hash: *hash.as_bytes() })
     }
 }

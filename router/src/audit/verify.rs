@@ -42,10 +42,10 @@ pub struct Broken {
 #[non_exhaustive]
 pub enum VerifyError {
     /// It cannot be read.
-    #[error("the audit cannot be read")]
+    #[error("the audit log cannot be read")]
     Io(#[from] io::Error),
     /// It is broken.
-    #[error("the audit is broken at {0}")]
+    #[error("the audit log is broken at {0}")]
     Broken(#[from] Broken),
 }
 
@@ -73,9 +73,9 @@ pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<V
                 break;
             }
             let Some(json) = text.strip_suffix(b"\n") else {
-                return Err(broken(line, "the line has no end: it was cut or is far too long".into()).into());
+                return Err(broken(line, "the line is truncated or too long".into()).into());
             };
-            let record: Record = Record::read(json).map_err(|error| broken(line, format!("no record: {error}")))?;
+            let record: Record = Record::read(json).map_err(|error| broken(line, format!("invalid record: {error}")))?;
             if record.n != head.n + 1 {
                 return Err(broken(line, format!("record {} follows {}: {} is missing", record.n, head.n, head.n + 1)).into());
             }
@@ -83,7 +83,7 @@ pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<V
                 return Err(broken(line, format!("record {} does not follow the one before it", record.n)).into());
             }
             if record.hash != record.hashed(key) || record.to_line().as_bytes() != text {
-                return Err(broken(line, format!("record {} has been changed, or another key wrote it", record.n)).into());
+                return Err(broken(line, format!("record {} was modified, or written with another key", record.n)).into());
             }
             head = Head { n: record.n, hash: record.hash };
             is_noted |= noted == Some(head);
@@ -95,7 +95,7 @@ pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<V
         }
     }
     if let Some(noted) = noted.filter(|_| !is_noted) {
-        let what = format!("the head {noted} that was noted is not on this chain, which ends with {head}: its end was cut off");
+        let what = format!("the expected head {noted} is not on this chain, which ends with {head}: the audit log was truncated");
         return Err(Broken { file: directory.display().to_string(), line: 0, what }.into());
     }
     Ok(Verified { records: head.n, files: files.len() as u32, without_outcome: open.len() as u64, head })

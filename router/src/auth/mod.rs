@@ -59,7 +59,7 @@ impl AdminGrant {
 #[non_exhaustive]
 pub enum AdminsError {
     /// It can be guessed, or is longer than a header may be.
-    #[error("the token of {name:?} has {found} bytes; {ADMIN_TOKEN_BYTES_MIN} to {ADMIN_TOKEN_BYTES_MAX} are expected")]
+    #[error("the token of {name:?} has {found} bytes; expected {ADMIN_TOKEN_BYTES_MIN} to {ADMIN_TOKEN_BYTES_MAX}")]
     Length {
         /// Whose.
         name: String,

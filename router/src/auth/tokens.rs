@@ -121,7 +121,7 @@ pub enum TokensError {
         source: io::Error,
     },
     /// The file is not what this release writes.
-    #[error("{path}: {what}; restore it, or move it away: all API tokens end then")]
+    #[error("{path}: {what}; restore it, or move it away, which revokes all API tokens")]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -132,22 +132,22 @@ pub enum TokensError {
     #[error("the node keeps at most {TOKENS_MAX} API tokens; revoke some")]
     TooMany,
     /// A name out of its range.
-    #[error("a token's name has 1 to {NAME_BYTES_MAX} bytes and no control characters")]
+    #[error("a token name must have 1 to {NAME_BYTES_MAX} bytes and no control characters")]
     Name,
     /// A life out of its range.
-    #[error("a token lives {LIFE_S_MIN} to {LIFE_S_MAX} seconds")]
+    #[error("a token's lifetime must be {LIFE_S_MIN} to {LIFE_S_MAX} seconds")]
     Life,
     /// A grace out of its range.
-    #[error("the secret before a rotation stays good for at most {GRACE_S_MAX} seconds")]
+    #[error("the old secret can stay valid for at most {GRACE_S_MAX} seconds after a rotation")]
     Grace,
     /// A seat without the role, or the role without a seat.
-    #[error("an agent's token names its tenant and seat, and no other token names a seat")]
+    #[error("an agent token needs a tenant and a seat; other tokens cannot have a seat")]
     Seat,
     /// No such token, or it has ended.
-    #[error("there is no such token, or it has ended")]
+    #[error("the token does not exist, has expired or was revoked")]
     Unknown,
     /// The system gives no entropy.
-    #[error("the system gives no entropy")]
+    #[error("the system's random number generator failed")]
     Entropy,
 }
 
@@ -237,11 +237,13 @@ impl Tokens {
         let rows = match std::fs::metadata(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
             Err(error) => return Err(io("read")(error)),
-            Ok(meta) if meta.len() > FILE_BYTES_MAX => return Err(damaged(format!("{} bytes are too many", meta.len()))),
+            Ok(meta) if meta.len() > FILE_BYTES_MAX => {
+                return Err(damaged(format!("the file is too large ({} bytes)", meta.len())));
+            }
             Ok(_) => {
                 let bytes = std::fs::read(path).map_err(io("read"))?;
                 // The error's text tells where and never what: hashes are not for logs.
-                let place = |e: serde_json::Error| damaged(format!("line {} column {} is not as written", e.line(), e.column()));
+                let place = |e: serde_json::Error| damaged(format!("invalid content at line {} column {}", e.line(), e.column()));
                 let kept: OnDisk<Row> = serde_json::from_slice(&bytes).map_err(place)?;
                 if kept.version != 1 {
                     return Err(damaged(format!("version {} is not known to this release", kept.version)));
@@ -249,7 +251,7 @@ impl Tokens {
                 let count = kept.tokens.len();
                 let rows: BTreeMap<_, _> = kept.tokens.into_iter().map(|row| (row.id.clone(), Arc::new(row))).collect();
                 if rows.len() != count || rows.values().any(|row| !row.is_sound()) {
-                    return Err(damaged("a row stands twice or has an unknown role".to_owned()));
+                    return Err(damaged("a row is duplicated or has an unknown role".to_owned()));
                 }
                 rows
             }

@@ -65,7 +65,7 @@ impl Default for BlobLimits {
 #[non_exhaustive]
 pub enum FilesError {
     /// A limit is smaller than one file.
-    #[error("{what} is {found} bytes: less than one file of the largest size is charged ({needed})")]
+    #[error("{what} is {found} bytes, less than one file of the maximum size needs ({needed})")]
     Limit {
         /// Which.
         what: &'static str,
@@ -75,10 +75,10 @@ pub enum FilesError {
         needed: u64,
     },
     /// The directory.
-    #[error("the directory of files cannot be read")]
+    #[error("the attachment directory cannot be read")]
     Disk(#[from] io::Error),
     /// The runtime ended.
-    #[error("the runtime ended while files were opened")]
+    #[error("the runtime stopped while the attachment store was opening")]
     Runtime,
 }
 
@@ -154,7 +154,10 @@ impl<D: Disk> Files<D> {
     /// [`FilesError`].
     pub async fn start(disk: D, limits: BlobLimits, clock: Clock, node: &NodeHandle) -> Result<Self, FilesError> {
         let needed = store::least(&limits);
-        let least = [("files of a tenant", limits.tenant_bytes), ("an hour of a conversation", limits.conversation_bytes_per_hour)];
+        let least = [
+            ("the tenant's file quota", limits.tenant_bytes),
+            ("the hourly quota of a conversation", limits.conversation_bytes_per_hour),
+        ];
         if let Some((what, found)) = least.into_iter().find(|(_, found)| *found < needed) {
             return Err(FilesError::Limit { what, found, needed });
         }
@@ -185,7 +188,7 @@ impl<D: Disk> Files<D> {
             let Some(inner) = weak.upgrade() else { return Box::pin(std::future::ready(Ok(()))) };
             let forgotten = inner.runtime.clone().spawn_blocking(move || inner.store.forget(tenant, &conversations));
             Box::pin(
-                async move { forgotten.await.unwrap_or_else(|_| Err(io::Error::other("the runtime is going down"))).map(drop) },
+                async move { forgotten.await.unwrap_or_else(|_| Err(io::Error::other("the runtime is shutting down"))).map(drop) },
             )
         }));
         let is_swept = files.can_sweep();
@@ -222,7 +225,7 @@ impl<D: Disk> Files<D> {
             }
             Ok(Err(error)) => {
                 self.inner.counts.sweeps_failed.fetch_add(1, Ordering::Relaxed);
-                tracing::warn!(%error, "files were not swept");
+                tracing::warn!(%error, "unused files could not be cleaned up");
                 Swept::default()
             }
             Err(_) => Swept::default(),

@@ -139,7 +139,7 @@ impl<D: Disk> Store<D> {
                     opened.records += 1;
                 }
                 _ => {
-                    tracing::warn!(file = %key.hash, tenant = key.owner.tenant.0, "a file's record is broken or its bytes are gone");
+                    tracing::warn!(file = %key.hash, tenant = key.owner.tenant.0, "a file's record is damaged or its content is missing");
                     opened.broken += 1;
                 }
             }
@@ -187,14 +187,14 @@ impl<D: Disk> Store<D> {
         if is_full(error) {
             return BlobError::DiskFull;
         }
-        tracing::error!(what, %error, "the disk of files failed");
+        tracing::error!(what, %error, "the attachment disk failed");
         BlobError::Failed
     }
 
     /// A sync that failed is final.
     fn sync_fault(&self, what: &'static str, error: &io::Error) -> BlobError {
         self.failed.store(true, Ordering::Release);
-        tracing::error!(what, %error, "a sync of files failed: no file is taken until the next start");
+        tracing::error!(what, %error, "an attachment sync failed: uploads are refused until the node is restarted");
         BlobError::Failed
     }
 
@@ -214,7 +214,7 @@ impl<D: Disk> Store<D> {
         }
         let reserved = self.book().reserve(owner, announced.unwrap_or(limit), &self.limits, (self.clock)())?;
         let name = self.temporary();
-        let begun = self.disk.create(&name).map_err(|error| self.fault("creating a temporary", &error));
+        let begun = self.disk.create(&name).map_err(|error| self.fault("creating a temporary file", &error));
         let begun = begun.and_then(|file| Ok((self.sealing(owner, &file)?, file)));
         let (sealing, file) = match begun {
             Ok(begun) => begun,
@@ -241,7 +241,7 @@ impl<D: Disk> Store<D> {
     fn sealing(&self, owner: FileOwner, file: &D::File) -> Result<Option<Sealing>, BlobError> {
         let Some(keys) = &self.keys else { return Ok(None) };
         let (key, head) = keys.new_file(owner.tenant, owner.conversation).map_err(|_| BlobError::Busy { retry_after: AGAIN })?;
-        file.write_all_at(&head, 0).map_err(|error| self.fault("writing a temporary", &error))?;
+        file.write_all_at(&head, 0).map_err(|error| self.fault("writing a temporary file", &error))?;
         Ok(Some(Sealing { key, part: 0, waiting: Vec::new(), at: FILE_HEAD as u64 }))
     }
 
@@ -402,7 +402,7 @@ impl<D: Disk> Store<D> {
         let file = written.map_err(|error| self.fault("writing a record", &error));
         let done = file.and_then(|file| {
             file.sync_data().map_err(|error| self.sync_fault("a record", &error))?;
-            self.disk.rename(&temporary, &name_of(key)).map_err(|error| self.fault("naming a record", &error))
+            self.disk.rename(&temporary, &name_of(key)).map_err(|error| self.fault("renaming a record", &error))
         });
         if done.is_err() {
             let _ = self.disk.remove(&temporary);
@@ -434,7 +434,7 @@ impl<D: Disk> Upload<D> {
             Some(sealing) => sealing.put(&self.file, bytes),
             None => self.file.write_all_at(bytes, self.written),
         };
-        put.map_err(|error| self.store.fault("writing a temporary", &error))?;
+        put.map_err(|error| self.store.fault("writing a temporary file", &error))?;
         self.hasher.update(bytes);
         self.written = written;
         Ok(())
@@ -442,7 +442,7 @@ impl<D: Disk> Upload<D> {
 
     fn other_length(&self, written: u64) -> BlobError {
         let announced = self.announced.unwrap_or(0);
-        BlobError::Invalid { what: format!("{announced} bytes were announced, {written} came") }
+        BlobError::Invalid { what: format!("{announced} bytes were declared, {written} were received") }
     }
 
     /// Makes it durable, and durably its owner's.
@@ -464,7 +464,7 @@ impl<D: Disk> Upload<D> {
         let mut stored = facts.clone();
         if let (Some(keys), Some(sealing)) = (&store.keys, self.sealing.take()) {
             let FileOwner { tenant, conversation, .. } = self.owner;
-            sealing.end(&self.file).map_err(|error| store.fault("writing a temporary", &error))?;
+            sealing.end(&self.file).map_err(|error| store.fault("writing a temporary file", &error))?;
             let id = u128::from_le_bytes(std::array::from_fn(|i| hash.0[i]));
             stored.name = keys.seal_name(tenant, conversation, id, &facts.name).map_err(|_| BlobError::Failed)?;
             // Before anything is named that nobody could open after a power cut.
@@ -479,7 +479,7 @@ impl<D: Disk> Upload<D> {
             // Name and record in one step, as a sweep sees it.
             let mut book = store.book();
             if let Some(temporary) = &self.temporary {
-                store.disk.rename(temporary, &blob).map_err(|error| store.fault("naming a blob", &error))?;
+                store.disk.rename(temporary, &blob).map_err(|error| store.fault("renaming a blob", &error))?;
                 store.copies().extend(copy_of(&blob));
             }
             self.temporary = None;

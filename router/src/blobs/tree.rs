@@ -56,7 +56,7 @@ impl Tree {
         }
         match name.get(..2) {
             Some(two) if two.bytes().all(|byte| byte.is_ascii_hexdigit()) && !name.contains('/') => Ok(self.inner.root.join(two)),
-            _ => Err(io::Error::new(io::ErrorKind::InvalidInput, "no name of a blob")),
+            _ => Err(io::Error::new(io::ErrorKind::InvalidInput, "invalid blob name")),
         }
     }
 

@@ -198,7 +198,7 @@ impl Apply {
             Step::Batch(_) if self.void => {}
             Step::Batch(batch) if !batch.is_empty() && batch.first().0 != self.last.seq.0 + 1 => {
                 self.void = true;
-                self.shared.void(format!("entry {} came behind entry {}", batch.first().0, self.last.seq.0));
+                self.shared.void(format!("entry {} arrived after entry {}", batch.first().0, self.last.seq.0));
             }
             Step::Batch(batch) => self.batch(batch),
             Step::Lead { term, begins } => self.lead(term, begins),

@@ -33,7 +33,7 @@ pub struct Committed {
 
 /// A batch of a log that no cell of this program can have written.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("entry {index} of a batch is no entry that follows the one before it: {what}")]
+#[error("entry {index} of a batch is invalid or out of sequence: {what}")]
 pub struct BatchError {
     /// Which, from 0.
     pub index: usize,
@@ -59,7 +59,7 @@ impl Committed {
             let found = codec::stamped(&carried.bytes);
             let expected = (Seq(first.0 + index as u64), at);
             if found != Some(expected) {
-                return Err(BatchError { index, what: format!("{found:?} stands where {expected:?} belongs") });
+                return Err(BatchError { index, what: format!("found {found:?}, expected {expected:?}") });
             }
         }
         Ok(Self::new(first, at, entries))

@@ -54,7 +54,7 @@ pub struct Explained {
 #[non_exhaustive]
 pub enum ExplainError {
     /// No such contact.
-    #[error("tenant {} has had no contact {}: contacts are counted from 1, and the newest is {newest}", tenant.0, contact.0)]
+    #[error("tenant {} has no contact {}: contacts are numbered from 1, and the newest is {newest}", tenant.0, contact.0)]
     UnknownContact {
         /// Whose.
         tenant: TenantId,
@@ -64,28 +64,28 @@ pub enum ExplainError {
         newest: u64,
     },
     /// No such tenant.
-    #[error("the log holds no tenant {}", tenant.0)]
+    #[error("the log has no tenant {}", tenant.0)]
     UnknownTenant {
         /// What was asked for.
         tenant: TenantId,
     },
     /// The log that is kept begins behind it.
-    #[error("contact {} left before the log that is kept begins", contact.0)]
+    #[error("contact {} ended before the start of the retained log", contact.0)]
     Forgotten {
         /// What was asked for.
         contact: ContactId,
     },
     /// There is no log on a disk.
-    #[error("this node keeps no log on a disk")]
+    #[error("this node keeps no log on disk")]
     NoLog,
     /// Somebody else's question is being answered.
-    #[error("another explanation is under way; ask again in a moment")]
+    #[error("another explanation is in progress; try again shortly")]
     Busy,
     /// The node goes down, or nobody waits any more.
-    #[error("the node is going down")]
+    #[error("the node is shutting down")]
     Stopped,
     /// It lies too far back.
-    #[error("more log lies behind it than a running node reads for one question ({TIME_MAX:?}); ask `tidegate explain` on a copy")]
+    #[error("reading this much log exceeds the time limit of a running node ({TIME_MAX:?}); run `tidegate explain` on a copy")]
     TooLong,
     /// The disk, or a snapshot of a later version.
     #[error("snapshots cannot be read")]
@@ -94,7 +94,7 @@ pub enum ExplainError {
     #[error("the log cannot be opened")]
     Open(#[from] OpenError),
     /// The log cannot be read on.
-    #[error("the log cannot be read behind entry {after}; if it is damaged, restore the files from a copy")]
+    #[error("the log cannot be read after entry {after}; if it is damaged, restore it from a backup")]
     Past {
         /// The last entry before.
         after: Seq,
@@ -103,7 +103,7 @@ pub enum ExplainError {
         source: PastError,
     },
     /// Bytes that are no entry.
-    #[error("an entry behind {after} cannot be decoded: {error}")]
+    #[error("an entry after {after} cannot be decoded: {error}")]
     Codec {
         /// The last entry before.
         after: Seq,

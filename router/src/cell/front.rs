@@ -332,10 +332,13 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
         Input::Effects(results) => results.packed.len(),
         Input::Move(MoveAct::Import { part, .. }) => part.len(),
         Input::Admin(Admin::Version(version)) if *version > SEM_VERSION => {
-            return invalid(format!("version: {version}; this release decides by versions up to {SEM_VERSION}"));
+            return invalid(format!("version: {version}; this release supports routing logic versions up to {SEM_VERSION}"));
         }
         Input::Tick | Input::Hash | Input::LeaderStarted { .. } => {
-            return invalid("input: ticks, hashes and terms are the cell's own entries; expected a customer's, a seat's, effects' or an administrator's".into());
+            return invalid(
+                "input: ticks, hashes and terms are internal entries; expected a customer, seat, effect or administration input"
+                    .into(),
+            );
         }
         _ => 0,
     };

@@ -61,13 +61,13 @@ pub struct Drained {
 #[non_exhaustive]
 pub enum DrainError {
     /// Another caller drained it.
-    #[error("the cell was drained before")]
+    #[error("the cell is already drained")]
     Already,
     /// The log failed.
     #[error("the log failed before the cell was drained: {0}")]
     Log(LogError),
     /// A thread of the cell panicked.
-    #[error("a thread of the cell broke down: {0}")]
+    #[error("a thread of the cell crashed: {0}")]
     Broken(String),
     /// Everything is in the log, but the final snapshot could not be written: the next start replays.
     #[error("the final snapshot could not be written: {0}")]
@@ -97,7 +97,9 @@ impl CellHandle {
         loop {
             let all_done = self.on_apply(move |machines| machines.iter().all(|(_, tenant)| is_done(tenant)));
             let (Ok(all_done), None) = (all_done, shared.broken.get()) else {
-                return Err(StartError::Broken(shared.broken.get().cloned().unwrap_or_else(|| "the deciding thread ended".into())));
+                return Err(StartError::Broken(
+                    shared.broken.get().cloned().unwrap_or_else(|| "the routing thread stopped".into()),
+                ));
             };
             let applied = shared.applied.load(Ordering::Acquire);
             if all_done && applied >= until.0 && shared.emitted.load(Ordering::Acquire) >= applied {

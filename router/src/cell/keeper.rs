@@ -70,19 +70,19 @@ impl Order {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeepError {
     /// The cell ends: the drain writes its own.
-    #[error("the cell ends")]
+    #[error("the cell is stopping")]
     Stopped,
     #[error("the replay for a snapshot failed")]
     Replay(#[from] RecoverError),
     #[error(
-        "the replay does not agree with the live machines: tenant {tenant} at entry {}: live {live:?}, replayed {replayed:?}; \
-         no snapshot was written, keep the log and report this",
+        "the replay does not match the live state: tenant {tenant} at entry {}: live {live:?}, replayed {replayed:?}; no \
+         snapshot was written, keep the log and report this",
         live.seq.0
     )]
     Differs { tenant: TenantId, live: Digests, replayed: Option<Digests> },
     #[error("the log ends with entry {reached:?}, before entry {wanted:?} that was applied")]
     Short { wanted: Seq, reached: Seq },
-    #[error("what is kept beside the log is not durable: {0}")]
+    #[error("data derived from the log is not durable: {0}")]
     Tap(#[from] TapError),
     #[error(transparent)]
     Write(#[from] SnapshotError),
@@ -348,7 +348,7 @@ fn serve(order: Order, vault: &dyn Vault, files: &dyn LogFiles, shared: &Shared)
             if let Some(floor) = kept.floor {
                 match files.release(floor) {
                     Ok(()) => shared.transcripts.forget_before(files.oldest()),
-                    Err(error) => shared.snapshot_failed(format!("the log could not be released: {error}")),
+                    Err(error) => shared.snapshot_failed(format!("old log segments could not be removed: {error}")),
                 }
             }
         }
@@ -359,7 +359,7 @@ fn serve(order: Order, vault: &dyn Vault, files: &dyn LogFiles, shared: &Shared)
                 shared.snapshot_differences.fetch_add(1, Ordering::Relaxed);
                 tracing::error!(up_to = seq.0, "{why}");
             } else {
-                tracing::warn!(up_to = seq.0, "no snapshot: {why}");
+                tracing::warn!(up_to = seq.0, "no snapshot was written: {why}");
             }
             shared.snapshot_failed(why);
         }

@@ -65,7 +65,7 @@ pub struct LogStatus {
 #[non_exhaustive]
 pub enum LogError {
     /// The disk is full. Nothing of the batch is acknowledged; make room and restart the node.
-    #[error("the disk is full ({what}); nothing more is acknowledged: make room and restart the node")]
+    #[error("the disk is full ({what}); nothing more is acknowledged: free disk space and restart the node")]
     DiskFull {
         /// What the disk said.
         what: String,
@@ -96,7 +96,7 @@ pub enum LogError {
         position: u64,
     },
     /// It was written before this replica was given its state by another one, whose log has it.
-    #[error("it stands in the logs of other nodes only")]
+    #[error("it is only in the logs of other nodes")]
     Elsewhere,
     /// What stands at the position is damaged; it is never returned.
     #[error("position {position:#x} of the log is damaged: {what}")]

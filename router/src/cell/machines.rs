@@ -28,8 +28,8 @@ pub enum ReplayError {
     },
     /// A newer release has decided from here on, by a version of the deciding code that this one does not know.
     #[error(
-        "tenant {tenant} is decided by version {version} from entry {seq:?} on, and this release knows versions up to {SEM_VERSION}: \
-         start the release that wrote it, or a newer one"
+        "tenant {tenant} uses routing logic version {version} from entry {seq:?} on, but this release supports only up to \
+         {SEM_VERSION}: start the release that wrote it, or a newer one"
     )]
     TooNew {
         /// The entry.
@@ -40,7 +40,7 @@ pub enum ReplayError {
         version: u32,
     },
     /// An entry out of its place.
-    #[error("entry {found:?} stands where {expected:?} belongs")]
+    #[error("found entry {found:?}, expected {expected:?}")]
     OutOfOrder {
         /// What should stand there.
         expected: Seq,

@@ -252,7 +252,7 @@ impl Proposer {
         }
         let why = odd.to_string();
         if let Err(error) = self.vault.forget() {
-            tracing::error!("snapshots of a state that is not the others' cannot be removed, tried again: {}", chain(&error));
+            tracing::error!("snapshots of a diverged state cannot be removed; will retry: {}", chain(&error));
             return;
         }
         self.shared.void(why.clone());
@@ -305,7 +305,7 @@ impl Proposer {
         self.shared.begin_term(term);
         self.shared.front.follow(leader);
         if self.post != Post::Follows {
-            tracing::info!(term = term.0, leader = leader.map(|leader| leader.0), "this node does not lead the cell any more");
+            tracing::info!(term = term.0, leader = leader.map(|leader| leader.0), "this node no longer leads the cell");
             self.post = Post::Follows;
             self.unapplied.clear();
             self.shared.clock.follow();

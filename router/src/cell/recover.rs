@@ -56,7 +56,7 @@ pub enum RecoverError {
     #[error("snapshots cannot be read")]
     Snapshot(#[from] SnapshotError),
     /// A part of the log that is needed cannot be read.
-    #[error("the log cannot be read behind entry {after:?}; if it is damaged, restore the files from a copy")]
+    #[error("the log cannot be read after entry {after:?}; if it is damaged, restore it from a backup")]
     Past {
         /// The last entry before.
         after: Seq,
@@ -66,7 +66,8 @@ pub enum RecoverError {
     },
     /// The log does not go on where the state ends.
     #[error(
-        "entry {expected:?} is missing: the log goes on with {found:?}; the snapshot that held the entries between is gone or damaged: restore it from a copy"
+        "entry {expected:?} is missing: the log continues with {found:?}; the snapshot that covered the gap is missing or \
+         damaged: restore it from a backup"
     )]
     Gap {
         /// What should come.
@@ -75,10 +76,10 @@ pub enum RecoverError {
         found: Seq,
     },
     /// What is kept beside the log is of another log.
-    #[error("what is kept beside the log does not belong to it: {0}")]
+    #[error("data derived from the log does not match it: {0}")]
     Tap(#[from] TapError),
     /// An entry that cannot be replayed.
-    #[error("the entry behind {after:?} cannot be replayed: {source}")]
+    #[error("the entry after {after:?} cannot be replayed: {source}")]
     Replay {
         /// The last entry before.
         after: Seq,

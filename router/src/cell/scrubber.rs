@@ -61,7 +61,8 @@ impl Scrubber {
         for what in found.into_iter().take(NAMED_MAX - self.found.len()) {
             if !told.damaged.contains(&what) && told.damaged.len() < NAMED_MAX {
                 tracing::error!(
-                    "damage on the disk: {what}; a node of a cluster is repaired by a restart, one alone from a backup"
+                    "damage on the disk: {what}; restart a cluster node to repair it, or restore a standalone node from a \
+                     backup"
                 );
                 told.damaged.push(what.clone());
             }

@@ -155,7 +155,7 @@ impl Reader<'_> {
         let node = match &self.take::<8>()? {
             MAGIC => NodeId::NONE,
             MAGIC_OF_NODE => NodeId(self.u64()?),
-            _ => return Err(StateError { at: 0, what: "it does not begin as a cell's snapshot of this version does".into() }),
+            _ => return Err(StateError { at: 0, what: "not a cell snapshot of a supported version".into() }),
         };
         let term = Term(self.u64()?);
         Ok(Head { node, term, last: Last { seq: Seq(self.u64()?), at: Timestamp(self.u64()?), resume: self.u64()? } })

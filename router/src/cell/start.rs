@@ -44,10 +44,10 @@ pub enum StartError {
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// The journal did not open.
-    #[error("the journal does not open")]
+    #[error("the journal cannot be opened")]
     Journal(#[from] OpenError),
     /// The journal gives no writer.
-    #[error("the journal gives no writer")]
+    #[error("the journal cannot be opened for writing")]
     Writer(#[from] WriterError),
     /// The state could not be recovered.
     #[error("the state cannot be recovered")]
@@ -59,7 +59,7 @@ pub enum StartError {
     #[error("a thread of the cell cannot be started")]
     Thread(#[source] std::io::Error),
     /// A thread ended by a panic: a fault of ours.
-    #[error("the cell broke down while it started: {0}")]
+    #[error("the cell crashed during startup: {0}")]
     Broken(String),
 }
 

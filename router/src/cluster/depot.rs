@@ -320,7 +320,7 @@ impl Cluster {
             let keep = move || objects.chunks(AT_ONCE).try_for_each(|part| cluster.keep_objects(kind, &*shelf, part));
             let kept = tokio::task::spawn_blocking(keep).await;
             if let Err(error) = kept.ok()? {
-                tracing::warn!(%peer, ?kind, %error, "what another node has could not be taken over; tried again");
+                tracing::warn!(%peer, ?kind, %error, "data from another node could not be copied; will retry");
                 return None;
             }
             rest = rest.get(count.max(1)..).unwrap_or_default();
@@ -353,7 +353,7 @@ impl Cluster {
                 match self.keep_objects(kind, &*shelf, &objects) {
                     Ok(()) => Told::Kept,
                     Err(error) => {
-                        tracing::error!(?kind, %error, "objects of the cluster cannot be kept here");
+                        tracing::error!(?kind, %error, "replicated objects cannot be stored on this node");
                         Told::No
                     }
                 }
@@ -361,7 +361,7 @@ impl Cluster {
             Asked::Tell(objects) => match shelf(Kind::Tokens)?.keep(&objects) {
                 Ok(()) => Told::Kept,
                 Err(error) => {
-                    tracing::error!(%error, "API tokens of the cluster cannot be kept here");
+                    tracing::error!(%error, "replicated API tokens cannot be stored on this node");
                     Told::No
                 }
             },

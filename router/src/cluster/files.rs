@@ -220,7 +220,7 @@ impl Cluster {
             // The other one has it no more, or has it damaged.
             Err(BlobError::Unknown) => false,
             Err(error) => {
-                tracing::warn!(%peer, ?error, "a file of the cluster cannot be kept here");
+                tracing::warn!(%peer, ?error, "a replicated file cannot be stored on this node");
                 false
             }
         }
@@ -262,7 +262,7 @@ impl Cluster {
         if let Some(rack) = self.inner.depot.files.get().cloned() {
             let forgotten = tokio::task::spawn_blocking(move || rack.forget_erased()).await;
             if let Ok(Err(error)) = forgotten {
-                tracing::error!(%error, "files of people who were erased cannot be removed; nobody can read them");
+                tracing::error!(%error, "files of erased customers cannot be removed; they remain unreadable");
             }
         }
         while !self.has_ended() {

@@ -60,7 +60,7 @@ impl Fitness {
         match self {
             Self::Fit | Self::Back => None,
             Self::Apart | Self::Stranded => Some("it is cut off from the majority or from its leader"),
-            Self::Limping => Some("its process pauses or its disk is slow, unlike the other nodes'"),
+            Self::Limping => Some("its process stalls or its disk is slow, compared with the other nodes"),
         }
     }
 }

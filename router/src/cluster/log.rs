@@ -365,7 +365,9 @@ impl Past for Again {
                 Some(Event::Record(record)) => Some(record),
                 Some(Event::Term { .. }) => None,
                 Some(Event::Snapshot(snapshot)) => {
-                    return Err(PastError::Other { what: format!("the log is kept only behind a snapshot at {}", snapshot.index) });
+                    return Err(PastError::Other {
+                        what: format!("the log is retained only after the snapshot at {}", snapshot.index),
+                    });
                 }
             };
         }
@@ -373,7 +375,7 @@ impl Past for Again {
             return Ok(Read::Other);
         };
         let Some((seq, _)) = codec::stamped(&part.bytes) else {
-            return Err(PastError::Other { what: format!("a part of record {} is no entry", record.index) });
+            return Err(PastError::Other { what: format!("a part of record {} is not a valid entry", record.index) });
         };
         // Behind the last part the log goes on with the next record; before it this one must be read again.
         let is_last = self.part + 1 == record.parts.len();

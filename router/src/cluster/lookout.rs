@@ -72,7 +72,7 @@ impl Cluster {
             if fitness != lookout.fitness() && lookout.fitness.send_replace(fitness).trouble() != fitness.trouble() {
                 match fitness.trouble() {
                     Some(why) => tracing::warn!(cell = self.cell().0, vitals = ?lookout.vitals(), "this node is not ready: {why}"),
-                    None => tracing::info!(cell = self.cell().0, "this node serves again"),
+                    None => tracing::info!(cell = self.cell().0, "this node is ready again"),
                 }
             }
             if fitness == Fitness::Limping && self.leads() && handing_over.as_ref().is_none_or(JoinHandle::is_finished) {
@@ -117,7 +117,7 @@ impl Cluster {
             }
         };
         if let Err(error) = std::thread::Builder::new().name("lookout".into()).spawn(count) {
-            tracing::warn!(%error, "no thread to count this node's stalls: it will not notice when it limps");
+            tracing::warn!(%error, "cannot start the stall monitor: this node will not detect its own slowness");
         }
     }
 }

@@ -72,8 +72,8 @@ impl Cluster {
                 Step::Voters(voters) => self.inner.group.change_members(voters.clone()).await,
             };
             match changed {
-                Ok(()) => tracing::info!(?step, "the group follows the list of nodes"),
-                Err(error) => tracing::info!(?step, "the group does not follow the list yet: {error}"),
+                Ok(()) => tracing::info!(?step, "the group's membership matches the node list"),
+                Err(error) => tracing::info!(?step, "the group's membership does not match the node list yet: {error}"),
             }
         }
     }

@@ -141,7 +141,7 @@ pub enum JoinError {
         node: NodeId,
     },
     /// The runtime ended meanwhile.
-    #[error("the runtime ended while the node joined its cluster")]
+    #[error("the runtime stopped while the node was joining its cluster")]
     Runtime,
 }
 
@@ -250,10 +250,10 @@ impl Cluster {
             }
             if status.role == Role::Leader {
                 match group.change_members(nodes.iter().copied().collect()).await {
-                    Ok(()) => return tracing::info!(cell = group.cell().0, nodes = nodes.len(), "the cluster is founded"),
+                    Ok(()) => return tracing::info!(cell = group.cell().0, nodes = nodes.len(), "the cluster has formed"),
                     Err(error) if told.is_none_or(|at| at.elapsed() > TELL_EVERY) => {
                         told = Some(Instant::now());
-                        tracing::info!("the cluster is founded once every node is there: {error}");
+                        tracing::info!("the cluster will form once every node is up: {error}");
                     }
                     Err(_) => {}
                 }
@@ -452,7 +452,7 @@ impl Cluster {
                 Ok(()) => {}
                 Err(ChangeError::NotLeader { .. }) => return false,
                 Err(error) => {
-                    tracing::info!(%heir, "it does not take the lead: {error}");
+                    tracing::info!(%heir, "it did not become leader: {error}");
                     continue;
                 }
             }
@@ -493,7 +493,7 @@ async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, n
             None => {
                 if told.is_none_or(|at| at.elapsed() > TELL_EVERY) {
                     told = Some(Instant::now());
-                    tracing::info!(node = %peer, "this log is new: waiting for the other nodes, to found the cluster with them");
+                    tracing::info!(node = %peer, "this log is new: waiting for the other nodes to form the cluster");
                 }
                 sleep(AGAIN).await;
             }

@@ -39,32 +39,31 @@ const PATIENCE: Duration = Duration::from_secs(20);
 #[non_exhaustive]
 pub enum MoveError {
     /// No such cell.
-    #[error("this node has the cells 1 to {cells}")]
+    #[error("this node has cells 1 to {cells}")]
     NoCell {
         /// So many there are.
         cells: usize,
     },
     /// No such tenant.
-    #[error("no cell of this node has such a tenant")]
+    #[error("no cell of this node has this tenant")]
     NoTenant,
     /// Some node could not read the entries.
     #[error(
-        "the tenant is decided by version {version}, and moves from version {MOVES_SINCE} on: upgrade every node, and hold none back by `decide_by`"
+        "the tenant uses routing logic version {version}, and moves need version {MOVES_SINCE}: upgrade every node and remove \
+         any `decide_by` setting"
     )]
     Held {
         /// Its version of the deciding code.
         version: u32,
     },
     /// Its route is as long as one can be.
-    #[error(
-        "the tenant has moved {MOVES_MAX} times, and stays where it is: give its cell other leaders, or move the other tenants"
-    )]
+    #[error("the tenant has reached the limit of {MOVES_MAX} moves: move its cell's leader or the other tenants instead")]
     TooOften,
     /// Somebody else was first.
-    #[error("the tenant was sent to another cell at the same moment: see where it is, and ask again")]
+    #[error("the tenant was moved to another cell at the same time: check where it is and try again")]
     Crossed,
     /// Nobody leads, or the tenant has had work waiting all the time.
-    #[error("the move is not over: if it has begun it ends by itself once both cells are led; ask again")]
+    #[error("the move has not finished: if it has begun, it completes once both cells have a leader; try again")]
     NotOver,
 }
 
@@ -119,7 +118,7 @@ async fn redraw(all: &[Cluster], atlas: &Atlas) {
         for index in &indices {
             index.share_with(tenant, indices.iter().filter(|other| !Arc::ptr_eq(index, other)).map(Arc::downgrade).collect());
         }
-        tracing::info!(%tenant, cell = route.last().map(|last| last.to.0), moves = route.len(), "a tenant is decided by another cell");
+        tracing::info!(%tenant, cell = route.last().map(|last| last.to.0), moves = route.len(), "a tenant has moved to another cell");
         atlas.draw(tenant, route);
     }
 }
@@ -174,7 +173,7 @@ async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BT
     }
     match submit(MoveAct::Arrive { number }).await.ok()? {
         Outcome::Refused(why) => {
-            tracing::error!(%tenant, cell = made.to.0, ?why, "a tenant's state was not taken over; tried again")
+            tracing::error!(%tenant, cell = made.to.0, ?why, "a tenant's state could not be imported; will retry")
         }
         _ => tracing::info!(%tenant, cell = made.to.0, bytes = bytes.len(), took = ?began.elapsed(), "a tenant was imported"),
     }

@@ -24,7 +24,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Why notes cannot be kept in common.
 #[derive(Debug, thiserror::Error)]
-#[error("the directory of what all nodes keep cannot be used")]
+#[error("the directory of replicated data cannot be used")]
 pub struct NotesError(#[from] io::Error);
 
 /// One node's notes, or what else is small and in common.
@@ -60,7 +60,7 @@ impl Drawer {
             match notes::read(&path)?.map(|bytes| postcard::from_bytes(&bytes)) {
                 Some(Ok(object)) => inner.put(object),
                 // A lone node's: it begins anew, which costs a pull.
-                _ => tracing::warn!("{} is no note of a cluster, and is passed over", path.display()),
+                _ => tracing::warn!("{} is not a replicated record and is ignored", path.display()),
             }
         }
         Ok(Self { dir: dir.to_owned(), inner: Mutex::new(inner) })
@@ -128,7 +128,7 @@ struct Shared {
 }
 
 fn over() -> NoteError {
-    NoteError::Disk { what: "another node leads: the account works there".to_owned() }
+    NoteError::Disk { what: "the account runs on the leader, which is another node".to_owned() }
 }
 
 fn name(tenant: TenantId, account: AccountId) -> Name {

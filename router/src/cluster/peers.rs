@@ -226,7 +226,7 @@ impl Cluster {
                 if let Some(odd) = cell.odd_one_out()
                     && leads(cell)
                 {
-                    tracing::error!("this node leads with a state that is not the others': {odd}");
+                    tracing::error!("this node is the leader, but its state differs from the other nodes': {odd}");
                     self.hand_over(None).await;
                 }
             }

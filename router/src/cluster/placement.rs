@@ -39,7 +39,8 @@ pub enum PlacementError {
         found: usize,
     },
     /// A tenant lives elsewhere.
-    #[error("tenant {} lives in cell {}, as {by} knows, and is configured for cell {}: write `cell = {}`; `tidegate cluster move` has another cell decide for it", tenant.0, lives.0, wanted.0, lives.0)]
+    #[error("tenant {} is in cell {} according to {by}, but is configured for cell {}: write `cell = {}`; use `tidegate cluster \
+         move` to move it", tenant.0, lives.0, wanted.0, lives.0)]
     Tenant {
         /// Which.
         tenant: TenantId,
@@ -51,7 +52,7 @@ pub enum PlacementError {
         by: String,
     },
     /// Cells would be left behind.
-    #[error("this node has had {had} cells and is configured for {wanted}: cells are never taken away, write `cells = {had}`")]
+    #[error("this node had {had} cells and is configured for {wanted}: cells cannot be removed, write `cells = {had}`")]
     Fewer {
         /// So many there are.
         had: u32,
@@ -60,8 +61,8 @@ pub enum PlacementError {
     },
     /// Another node runs with another number.
     #[error(
-        "node {node} runs with {theirs} cell(s) and this one is configured for {ours}: write the same `cells` everywhere; for more of them, stop \
-         all nodes and start them again"
+        "node {node} runs with {theirs} cell(s) and this one is configured for {ours}: write the same `cells` everywhere; to \
+         add cells, stop all nodes and start them again"
     )]
     Others {
         /// Which.
@@ -72,7 +73,7 @@ pub enum PlacementError {
         ours: u32,
     },
     /// The record.
-    #[error("the record of which tenant lives in which cell cannot be used")]
+    #[error("the tenant placement record cannot be used")]
     Disk(#[from] io::Error),
 }
 
@@ -192,7 +193,7 @@ impl Register {
         match known.await.map_err(|_| Refused::Closing)? {
             Ok(known) => Ok(write(&Placement { cells, ..known })),
             Err(error) => {
-                tracing::error!(%error, "which tenant lives in which cell cannot be recorded here");
+                tracing::error!(%error, "tenant placement cannot be recorded on this node");
                 Err(Refused::Busy)
             }
         }
@@ -231,7 +232,7 @@ async fn ask_majority(
         }
         if told.elapsed() > TELL_EVERY {
             told = Instant::now();
-            tracing::warn!(?silent, "waiting for a majority of the nodes: this one is new, or has new tenants");
+            tracing::warn!(?silent, "waiting for a majority of the nodes: this node is new, or has new tenants");
         }
         sleep(AGAIN).await;
     }

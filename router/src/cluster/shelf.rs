@@ -152,7 +152,7 @@ impl<D: Disk> Incoming<D> {
         let (seq, resume) =
             snapshot_place(&self.head).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.to_string()))?;
         if resume != self.index.0 {
-            let what = format!("a snapshot at {} that says it stands at {resume}", self.index);
+            let what = format!("the snapshot at {} claims position {resume}", self.index);
             return Err(io::Error::new(io::ErrorKind::InvalidData, what));
         }
         let id = SnapshotId { name: SNAPSHOT_NAME.to_owned(), sequence: seq.0 };

@@ -65,7 +65,7 @@ pub(crate) async fn open<D: Disk + Clone>(
     let opened = runtime.spawn_blocking(move || tidegate_replica::Node::open(disk, wire, log));
     let (log, opened) = opened.await.map_err(|_| JoinError::Runtime)??;
     for damage in &opened.damage {
-        tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is repaired from the others: {}", damage.what);
+        tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is being repaired from the other nodes: {}", damage.what);
     }
     let staying = AtomicUsize::new(disks.len());
     let (began, doors, shedding) = (Instant::now(), OnceLock::new(), Mutex::default());

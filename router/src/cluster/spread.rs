@@ -57,7 +57,7 @@ pub(crate) async fn spread(all: Vec<Cluster>) {
         let cells: Vec<Led> = inhabited.iter().map(|cell| cell.led()).collect();
         if let Some((place, heir)) = next(first.me(), &cells, &heirs) {
             let is_taken = inhabited[place].hand_over(Some(heir)).await;
-            tracing::info!(cell = inhabited[place].cell().0, %heir, is_taken, "a lead is given to a node that has fewer");
+            tracing::info!(cell = inhabited[place].cell().0, %heir, is_taken, "transferring leadership to a node that leads fewer cells");
             if !is_taken {
                 well.remove(&heir);
             }

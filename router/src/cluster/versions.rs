@@ -42,7 +42,7 @@ impl Cluster {
                 all &= matches!(is_behind, Ok(false));
                 if matches!(is_behind, Ok(true)) {
                     let raised = cell.submit(*tenant, &Input::Admin(Admin::Version(known))).await;
-                    tracing::info!(%tenant, version = known, ?raised, "every node knows this version of the deciding code");
+                    tracing::info!(%tenant, version = known, ?raised, "every node supports this version of the routing logic");
                 }
             }
             done = all.then_some((known, tenants));

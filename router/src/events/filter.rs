@@ -17,7 +17,7 @@ pub struct Filter(u32);
 #[non_exhaustive]
 pub enum FilterError {
     /// Unknown.
-    #[error("no event is called {pattern:?}; kinds are: {}", KINDS.join(", "))]
+    #[error("unknown event type {pattern:?}; valid types: {}", KINDS.join(", "))]
     Unknown {
         /// The head of what was asked.
         pattern: String,

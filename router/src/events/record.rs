@@ -35,7 +35,7 @@ pub(crate) enum Record<'a> {
 #[non_exhaustive]
 pub enum RecordError {
     /// Too short.
-    #[error("an event record ends early")]
+    #[error("an event record is truncated")]
     Short,
     /// Another version or kind.
     #[error("an event record of version {version}, kind {kind}; this program reads version {VERSION}")]

@@ -84,7 +84,7 @@ pub enum EventsError {
         high: u64,
     },
     /// The directory.
-    #[error("the directory of events, {directory}, cannot be used")]
+    #[error("the event directory {directory} cannot be used")]
     Directory {
         /// Which.
         directory: String,
@@ -93,10 +93,10 @@ pub enum EventsError {
         source: std::io::Error,
     },
     /// The journal.
-    #[error("the event journal does not open")]
+    #[error("the event journal cannot be opened")]
     Open(#[from] OpenError),
     /// Its writer.
-    #[error("the event journal gives no writer")]
+    #[error("the event journal cannot be opened for writing")]
     Writer(#[from] WriterError),
     /// What is there cannot be read.
     #[error("the event journal cannot be read: {what}")]
@@ -108,14 +108,15 @@ pub enum EventsError {
     #[error("the thread that writes events cannot be started")]
     Thread(#[source] std::io::Error),
     /// The journal takes nothing more.
-    #[error("events cannot be written: {why}; free the disk and restart the node, which makes them again from the log")]
+    #[error("events cannot be written: {why}; free disk space and restart the node, which rebuilds them from the log")]
     Failed {
         /// What the disk said.
         why: String,
     },
     /// The event journal goes on where the log does not.
     #[error(
-        "the event journal reaches entry {known:?}, the log only {last:?}: it is of another log, or the log was restored from an older copy; move its directory away"
+        "the event journal reaches entry {known:?}, but the log only {last:?}: it belongs to another log, or the log was \
+         restored from an older backup; move its directory away"
     )]
     Ahead {
         /// The event journal's last entry.
@@ -124,7 +125,7 @@ pub enum EventsError {
         last: Seq,
     },
     /// The node is going down.
-    #[error("events are closed")]
+    #[error("the event journal is closed")]
     Closed,
 }
 

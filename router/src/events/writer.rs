@@ -169,7 +169,7 @@ impl<D: Disk> Shelved<D> {
         self.index.forget_before(Position { segment: position.segment, offset: 0 }, before);
         shared.floor.fetch_max(before.0, Ordering::AcqRel);
         if let Err(error) = self.journal.purge(Position { segment: position.segment, offset: 0 }) {
-            tracing::warn!(error = chain(&error), "old events could not be let go; tried again at the next segment");
+            tracing::warn!(error = chain(&error), "old events could not be removed; will retry at the next segment");
         }
     }
 }
@@ -219,7 +219,7 @@ impl Drop for Ending<'_> {
         let mut progress = self.0.progress();
         progress.ended = true;
         if std::thread::panicking() && progress.failure.is_none() {
-            progress.failure = Some("its writer ended by a panic: a fault of ours".to_owned());
+            progress.failure = Some("its writer panicked (internal error)".to_owned());
         }
         drop(progress);
         self.0.moved.notify_all();
@@ -252,7 +252,7 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
                 let dropped: u64 = batches.iter().flat_map(|batch| &batch.spans).map(|span| u64::from(span.events)).sum();
                 shared.dropped.fetch_add(dropped, Ordering::Relaxed);
                 if let Some(why) = why {
-                    tracing::error!(why, "events cannot be written; snapshots stop, a restart makes the events again");
+                    tracing::error!(why, "events cannot be written; snapshots are suspended until a restart rebuilds the events");
                     shared.progress().failure = Some(why);
                 }
                 shared.moved.notify_all();
@@ -356,7 +356,7 @@ impl Pen {
             self.segment = segment;
             shelf.retain(shared, self.newest);
             if let Err(error) = shelf.journal.prepare_spare() {
-                tracing::debug!(%error, "no spare segment for events; the next roll makes its own");
+                tracing::debug!(%error, "no spare event segment could be prepared; one will be created when needed");
             }
         }
         Ok(())

@@ -44,30 +44,30 @@ const PLACES: u32 = 4_096;
 /// Questions for one page: a page may be short, and its `next` goes on.
 const QUESTIONS: u32 = 256;
 
-/// What has an open contact.
+/// State of an open contact.
 #[derive(Serialize, ToSchema, Clone, Copy, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum ContactState {
-    /// A bot has it.
+    /// With a bot.
     Bot,
-    /// It waits in a queue.
+    /// Waiting in a queue.
     Waiting,
-    /// An offer is out.
+    /// Offered to an agent.
     Offered,
-    /// A seat serves it.
+    /// Being served by an agent.
     InService,
-    /// A decision about it failed; people look after it.
+    /// Routing failed; the contact needs manual handling.
     Manual,
-    /// It is called back later.
+    /// Waiting for a callback.
     Callback,
-    /// The customer's provider takes no more answers to him: it waits for his next word.
+    /// The provider accepts no more replies until the customer writes again.
     Unanswerable,
 }
 
 /// An open contact. Times are log time in milliseconds since the Unix epoch.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Contact {
-    /// Decimal text.
+    /// Decimal string.
     contact: String,
     /// 32 hexadecimal digits.
     conversation: String,
@@ -77,26 +77,26 @@ pub(super) struct Contact {
     queue: Option<String>,
     /// The priority class; null with a bot.
     class: Option<String>,
-    /// Relaxation step it stands at, from 0.
+    /// Current relaxation step, from 0.
     step: u8,
     /// The step's name.
     step_name: Option<String>,
-    /// Whether it is past its queue's T_max.
+    /// Whether the contact has waited longer than its queue's `overdue_after`.
     overdue: bool,
     began_at_ms: u64,
     /// When the customer began to wait; null with a bot.
     waiting_since_ms: Option<u64>,
     offered_at_ms: Option<u64>,
     assigned_at_ms: Option<u64>,
-    /// The seat of the offer or claim, decimal text.
+    /// The seat that has the offer or the contact, as a decimal string.
     seat: Option<String>,
-    /// The offer, which is the claim's number too, decimal text.
+    /// The offer id, which is also the claim id, as a decimal string.
     offer: Option<String>,
     /// Offers made so far.
     offers: u16,
 }
 
-/// A conversation that is in the machine.
+/// An active conversation.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Conversation {
     /// 32 hexadecimal digits.
@@ -116,7 +116,7 @@ pub(super) struct Conversation {
 pub(super) struct ConversationPage {
     tenant: u32,
     conversations: Vec<Conversation>,
-    /// `after` of the next page; null at the end. A page may be short and still have a next one.
+    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
     next: Option<String>,
 }
 
@@ -125,27 +125,27 @@ pub(super) struct ConversationPage {
 pub(super) struct ContactPage {
     tenant: u32,
     contacts: Vec<Contact>,
-    /// `after` of the next page; null at the end. A page may be short and still have a next one.
+    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
     next: Option<String>,
 }
 
-/// A conversation in which a contact was begun.
+/// The conversation in which a contact was started.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Begun {
     /// 32 hexadecimal digits.
     conversation: String,
-    /// The contact, decimal text.
+    /// The contact id, as a decimal string.
     contact: Option<String>,
-    /// Newest item of the transcript when it was done.
+    /// Number of the newest transcript item at that time.
     n: u32,
 }
 
-/// An act that was taken.
+/// An accepted command.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Taken {
     /// 32 hexadecimal digits.
     conversation: String,
-    /// The item that it gave the transcript, or the newest one.
+    /// Number of the transcript item that it created, or of the newest item.
     n: u32,
 }
 
@@ -282,7 +282,7 @@ async fn listed(
             let digits =
                 text.strip_prefix('c').filter(|d| (1..=8).contains(&d.len()) && !d.bytes().any(|b| b.is_ascii_uppercase()));
             let place = digits.filter(|d| !d.starts_with('+')).and_then(|digits| u32::from_str_radix(digits, 16).ok());
-            place.ok_or_else(|| Problem::parameter("after", "expected the `next` of the page before"))?
+            place.ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))?
         }
     };
     let mut views = Vec::new();
@@ -332,11 +332,11 @@ pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, ask
         if let Some(view) = found {
             let names = Names::read(api, tenant).await?;
             let open = view.contact.as_ref().map(|contact| contact_row(&view, contact, &names));
-            return open.map(Json).ok_or_else(|| Problem::internal("a contact without itself"));
+            return open.map(Json).ok_or_else(|| Problem::internal("the contact's details are missing"));
         }
         from = next;
     }
-    Err(Problem::not_found("unknown-contact", "no open contact has this id: it has ended, or never was"))
+    Err(Problem::not_found("unknown-contact", "no open contact has this id: it has ended or never existed"))
 }
 
 /// GET one conversation.
@@ -351,8 +351,8 @@ pub(super) async fn one(Path((tenant, conversation)): Path<(String, String)>, as
 async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<ConversationView, Problem> {
     let view = api.node(tenant).query(tenant, move |machine| machine.conversation(id)).await;
     view.map_err(|error| Problem::of_port(&error))?.ok_or_else(|| {
-        let detail = "not in the machine: never begun here, or closed after a long silence; begin it again by POST conversations \
-                      with the same account and customer. What was said is still read under messages";
+        let detail = "the conversation is not active: it never began here, or was closed after inactivity; start it again with POST \
+             conversations and the same account and customer. Its transcript is still available under messages";
         Problem::not_found("unknown-conversation", detail)
     })
 }
@@ -452,7 +452,7 @@ async fn accepted(api: &Api, tenant: TenantId, inbound: Inbound<'_>, act: &Act) 
     match outcome.map_err(|error| Problem::of_port(&error))? {
         Outcome::Done { n, .. } | Outcome::Duplicate { n } => Ok(n),
         Outcome::Conflict => Err(idempotency::conflict()),
-        other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("a refusal that is none"))),
+        other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
     }
 }
 
@@ -511,7 +511,7 @@ pub(super) async fn answer(Path(path): Path<(String, String)>, sent: Sent) -> Re
         let (least, greatest) = question.range();
         let value = fields.integer("value", i64::from(least)..=i64::from(greatest), None)?;
         let word = u8::try_from(value).ok().and_then(|value| Word::new(question, value));
-        let word = word.ok_or_else(|| Problem::field("value", "no answer to this question"))?;
+        let word = word.ok_or_else(|| Problem::field("value", "unexpected reply to an internal query"))?;
         Ok(Act::Answer { contact, word })
     })
     .await

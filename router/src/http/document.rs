@@ -11,26 +11,27 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::tag::TagBuilder;
 use utoipa::openapi::{Components, OpenApi, OpenApiBuilder, ServerBuilder};
 
-const DESCRIPTION: &str = "\
-The platform API of a Tidegate node. Everything under `/v1/tenants/{tenant}` belongs to one tenant and takes an administration token \
-(`Authorization: Bearer`); `/v1/web` and `/v1/desk` are the customers' and agents' own protocols with tokens of their own.
-
-**Writes are done once.** Every POST that creates or acts takes an `Idempotency-Key`; repeated with the same key on the same path \
-it is done once and answered as the first time (`Idempotent-Replay: true` when the answer was kept). Another body under the same key is \
-refused with 422, a first request still under way with 409. Keys belong to the token's holder, the tenant and the path. Answers are kept in memory for \
-24 hours (the newest 4,096); acts that enter the log are recognised by the tenant machine beyond that and after a restart: customers' acts for the last \
-`dedup_events` events of the tenant (its limits), a seat's for its last sixteen commands.
-
-**Pages.** A list answers `next`; give it back as `after`. Cursors are opaque and stay good while rows come and go.
-
-**Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms`, `*_until_ms` are log time in milliseconds since the Unix epoch. Ids of 64 bits \
-are decimal text, conversations 32 hexadecimal digits. The desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.
-
-**Errors** are RFC 9457 problem details; `type` is a path on this node that leads to a page about it, in English and Chinese.
-
-**Limits.** A token may make 2,000 requests a second (4,000 at once), an address 4,000 (8,000 at once), and 1 failed authentication a second (20 at once); past \
-that the answer is 429 with `Retry-After`. `RateLimit-Policy` and `RateLimit` tell what is left. Bodies: acts 32 KiB, profiles 16 KiB, policies 128 KiB; JSON nests at most \
-8 deep with at most 1,024 values, no key twice; a message has at most 4,096 bytes; a query 1,024 bytes; a request at most 30 seconds.";
+const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under `/v1/tenants/{tenant}` belongs to one tenant and needs an \
+     administration token (`Authorization: Bearer`). `/v1/web` and `/v1/desk` are the customer and agent protocols, which have \
+     their own tokens.\n\n\
+     **Idempotency.** Every POST that creates or changes something takes an `Idempotency-Key`. A retry with the same key on \
+     the same path is applied once and gets the original response (with `Idempotent-Replay: true` if that response was \
+     cached). A different body with the same key gets 422; a retry while the first request is still running gets 409. Keys are \
+     scoped to the token's holder, the tenant and the path. Responses are cached in memory for 24 hours (the newest 4,096). \
+     Logged commands are also deduplicated after that, and after a restart: customer commands within the tenant's last \
+     `dedup_events` events (see its limits), and each seat's last sixteen commands.\n\n\
+     **Pagination.** A list returns `next`; pass it back as `after`. Cursors are opaque and stay valid while rows are added \
+     and removed.\n\n\
+     **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \
+     in milliseconds since the Unix epoch. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
+     desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.\n\n\
+     **Errors** are RFC 9457 problem details. `type` is the path of a page on this node that describes the error in English \
+     and Chinese.\n\n\
+     **Limits.** A token may make 2,000 requests a second (burst 4,000). An address may make 4,000 (burst 8,000) and 1 failed \
+     authentication a second (burst 20). Beyond that the response is 429 with `Retry-After`. `RateLimit-Policy` and \
+     `RateLimit` report the remaining quota. Body limits: commands 32 KiB, profiles 16 KiB, policies 128 KiB. JSON may nest 8 \
+     deep and hold 1,024 values, with no duplicate keys. A message may have 4,096 bytes and a query string 1,024 bytes. A \
+     request times out after 30 seconds.";
 
 /// The document of this crate's routes and `others`.
 pub fn openapi(others: Option<OpenApi>) -> OpenApi {
@@ -53,20 +54,20 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         op.describe(&mut document);
     }
     let tags = [
-        ("conversations", "Customers' threads, for platforms with their own front end"),
-        ("identities", "One customer on several channels, by proofs"),
-        ("messages", "What was said"),
+        ("conversations", "Customer conversations, for platforms with their own front end"),
+        ("identities", "Verified identities that link one customer across channels"),
+        ("messages", "Messages and transcripts"),
         ("contacts", "Open requests for service"),
         ("agents", "The roster"),
-        ("seats", "Agents' signed-in presence, and their acts"),
-        ("queues", "Who waits, and who could serve"),
-        ("policies", "How contacts are routed"),
+        ("seats", "Agent presence and commands"),
+        ("queues", "Waiting contacts and available agents"),
+        ("policies", "Routing policy"),
         ("accounts", "Channel accounts"),
         ("metrics", "Figures"),
-        ("events", "What happens, as a stream"),
-        ("access", "API tokens, the audit, sign-in of people"),
-        ("webhooks", "What happens, delivered"),
-        ("node", "The node itself"),
+        ("events", "Event stream"),
+        ("access", "API tokens, audit log and single sign-on"),
+        ("webhooks", "Event delivery to your endpoints"),
+        ("node", "Node health and operations"),
         ("reference", "Documents"),
     ];
     let tag = |(name, says): (&str, &str)| TagBuilder::new().name(name).description(Some(says)).build();

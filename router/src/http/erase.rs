@@ -34,9 +34,9 @@ const NAMED: usize = 16;
 /// What was erased.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Erasure {
-    /// Its conversations, each 32 hexadecimal digits. Their transcripts keep their items and have no words.
+    /// The erased conversations, each 32 hexadecimal digits. Their transcripts keep their items, without text.
     conversations: Vec<String>,
-    /// Conversations that proofs link to these and that were left as they are; none when `linked` was asked for.
+    /// Conversations linked by a verified identity that were not erased; empty if `linked` was set.
     linked: Vec<String>,
 }
 
@@ -55,7 +55,7 @@ pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, Str
 fn customer_of(text: &str) -> Result<CustomerId, Problem> {
     let is_hex = (1..=16).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let id = if is_hex { u64::from_str_radix(text, 16).ok().filter(|id| *id != 0) } else { None };
-    id.map(CustomerId).ok_or_else(|| Problem::parameter("customer", "expected an id of 1 to 16 hexadecimal digits, not 0"))
+    id.map(CustomerId).ok_or_else(|| Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits"))
 }
 
 async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str) -> Result<Response, Problem> {
@@ -66,7 +66,10 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
     let whom = whom?;
     let node = ready.api.node(id);
     if node.keys().is_none() {
-        return Err(Problem::of("no-keys", "what is said is stored as it was said here, and goes with the log's old segments"));
+        return Err(Problem::of(
+            "no-keys",
+            "this node stores messages unencrypted; they are deleted only when old log segments expire",
+        ));
     }
     let mut named = Vec::new();
     let act = async {
@@ -74,8 +77,8 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
             EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
             EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
             EraseError::Disk(cause) => {
-                tracing::error!(%cause, "keys or files of somebody who is to be erased cannot be removed");
-                Problem::internal("the disk refused it: restart the node and erase again; see the node's log")
+                tracing::error!(%cause, "keys or files of a customer being erased cannot be removed");
+                Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
             }
         })?;
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();

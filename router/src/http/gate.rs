@@ -21,7 +21,7 @@ impl Api {
     pub(super) fn allow(&self, headers: &HeaderMap, need: Permission) -> Result<AdminGrant, Problem> {
         let grant = self.grant(headers, need)?;
         if grant.tenant.is_some() {
-            return Err(forbidden("this token reaches one tenant; a token for the whole node is needed"));
+            return Err(forbidden("this token is limited to one tenant; a node-wide token is needed"));
         }
         Ok(grant)
     }
@@ -35,7 +35,7 @@ impl Api {
         match id.filter(reaches) {
             Some(id) => Ok((grant, id)),
             None => {
-                Err(Problem::not_found("unknown-tenant", "no such tenant on this node, or not within this token's reach")
+                Err(Problem::not_found("unknown-tenant", "the tenant does not exist on this node, or this token cannot access it")
                     .at("tenant"))
             }
         }
@@ -46,7 +46,7 @@ impl Api {
         let grant = self.who(headers)?;
         if !grant.role.may(need) {
             let roles: Vec<_> = need.roles().iter().map(|role| role.word()).collect();
-            let detail = format!("{need} is needed (roles: {}); this token is of the role {}", roles.join(", "), grant.role);
+            let detail = format!("{need} is needed (roles: {}); this token has the role {}", roles.join(", "), grant.role);
             return Err(forbidden(detail));
         }
         Ok(grant)
@@ -55,9 +55,9 @@ impl Api {
     /// The holder of a request's token.
     pub(super) fn who(&self, headers: &HeaderMap) -> Result<AdminGrant, Problem> {
         let Some(token) = bearer(headers) else {
-            return Err(unauthorised("send the header Authorization: Bearer <token>, once"));
+            return Err(unauthorised("send exactly one header Authorization: Bearer <token>"));
         };
-        self.holder(token).ok_or_else(|| unauthorised("the token is not known here"))
+        self.holder(token).ok_or_else(|| unauthorised("unknown token"))
     }
 
     /// The holder of a token: one that the API made, or a configured one.
@@ -86,7 +86,7 @@ pub(super) fn forbidden(detail: impl Into<std::borrow::Cow<'static, str>>) -> Pr
 
 /// Reads a body of at most `limit` bytes.
 pub(super) async fn body(headers: &HeaderMap, body: Body, limit: usize) -> Result<Bytes, Problem> {
-    let too_large = || Problem::of("too-large", format!("at most {limit} bytes are read here"));
+    let too_large = || Problem::of("too-large", format!("the body may have at most {limit} bytes"));
     let announced =
         headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()).and_then(|text| text.parse::<u64>().ok());
     if announced.is_some_and(|bytes| bytes > limit as u64) {
@@ -96,7 +96,7 @@ pub(super) async fn body(headers: &HeaderMap, body: Body, limit: usize) -> Resul
     match axum::body::to_bytes(body, limit).await {
         Ok(bytes) => Ok(bytes),
         Err(error) if is_limit(&error) => Err(too_large()),
-        Err(_) => Err(Problem::malformed("the body ended before its announced length")),
+        Err(_) => Err(Problem::malformed("the body is shorter than its declared length")),
     }
 }
 
@@ -132,7 +132,7 @@ impl<'q> Query<'q> {
     pub(super) fn read(query: Option<&'q str>, known: &[&str]) -> Result<Self, Problem> {
         let query = query.unwrap_or_default();
         if query.len() > QUERY_BYTES_MAX {
-            return Err(Problem::parameter("query", format!("{} bytes; at most {QUERY_BYTES_MAX} are read", query.len())));
+            return Err(Problem::parameter("query", format!("{} bytes; the limit is {QUERY_BYTES_MAX}", query.len())));
         }
         let mut pairs: Vec<(&str, &str)> = Vec::new();
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
@@ -140,12 +140,12 @@ impl<'q> Query<'q> {
             if !known.contains(&name) {
                 let detail = match known {
                     [] => "this route takes no parameters".to_owned(),
-                    known => format!("no such parameter; parameters are: {}", known.join(", ")),
+                    known => format!("unknown parameter; valid parameters: {}", known.join(", ")),
                 };
                 return Err(Problem::of("unknown-parameter", detail).at(name.chars().take(64).collect::<String>()));
             }
             if pairs.iter().any(|(other, _)| *other == name) {
-                return Err(Problem::parameter(name, "stands twice"));
+                return Err(Problem::parameter(name, "appears twice"));
             }
             pairs.push((name, value));
         }
@@ -161,7 +161,9 @@ impl<'q> Query<'q> {
     pub(super) fn after(&self) -> Result<u64, Problem> {
         match self.value("after") {
             None => Ok(0),
-            Some(text) => decimal(text).ok_or_else(|| Problem::parameter("after", "expected the `next` of the page before")),
+            Some(text) => {
+                decimal(text).ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))
+            }
         }
     }
 
@@ -189,7 +191,7 @@ impl<'q> Query<'q> {
 /// An id in a path: decimal, not 0, no sign, no leading zero: one spelling for one id.
 pub(super) fn id<T: TryFrom<u64>>(name: &str, text: &str) -> Result<T, Problem> {
     let id = decimal(text).and_then(|id| T::try_from(id).ok());
-    id.ok_or_else(|| Problem::parameter(name, "expected a decimal id, not 0, without sign and leading zeros"))
+    id.ok_or_else(|| Problem::parameter(name, "expected a non-zero decimal id without a sign or leading zeros"))
 }
 
 /// The number of a decimal id.
@@ -200,7 +202,7 @@ pub(super) fn decimal(text: &str) -> Option<u64> {
 
 /// A conversation's id in a path.
 pub(super) fn conversation(text: &str) -> Result<ConversationId, Problem> {
-    let wrong = || Problem::parameter("conversation", "expected an id of 1 to 32 hexadecimal digits, not 0");
+    let wrong = || Problem::parameter("conversation", "expected a non-zero id of 1 to 32 hexadecimal digits");
     hexadecimal(text).map(ConversationId).ok_or_else(wrong)
 }
 
@@ -220,13 +222,13 @@ pub(super) async fn problems_only(request: Request, next: Next) -> Response {
     }
     let (slug, detail) = match status {
         StatusCode::REQUEST_TIMEOUT | StatusCode::SERVICE_UNAVAILABLE | StatusCode::GATEWAY_TIMEOUT => {
-            ("timeout", "it may or may not have been done: repeat it with the same Idempotency-Key")
+            ("timeout", "the request may or may not have been applied: retry with the same Idempotency-Key")
         }
         StatusCode::NOT_FOUND => ("no-such-route", "no such path"),
         StatusCode::METHOD_NOT_ALLOWED => ("method", "see the Allow header"),
         StatusCode::INTERNAL_SERVER_ERROR => ("internal", "see the node's log"),
         // What axum itself refuses: a path that is no UTF-8 once its escapes are resolved.
-        _ => ("bad-parameter", "the path cannot be read"),
+        _ => ("bad-parameter", "invalid path"),
     };
     let mut problem = Problem::of(slug, detail).into_response();
     if let Some(allow) = response.headers().get(header::ALLOW) {

@@ -187,7 +187,7 @@ async fn guarded(api: Api, security: Arc<Security>, act: &'static Act, request: 
     let asked = match asked {
         Ok(Ok(asked)) => asked,
         Ok(Err(error)) => return failed(act, &error.to_string()),
-        Err(_) => return failed(act, "the audit's thread ended"),
+        Err(_) => return failed(act, "the audit thread stopped"),
     };
     // Of its own: a caller who hangs up, or is too slow, leaves an act whole and with its outcome.
     let done = tokio::spawn(async move {
@@ -195,23 +195,23 @@ async fn guarded(api: Api, security: Arc<Security>, act: &'static Act, request: 
         let (outcome, details) = outcome_of(&response);
         let recorded = tokio::task::spawn_blocking(move || asked.outcome(outcome, &details)).await;
         if !matches!(recorded, Ok(Ok(()))) {
-            tracing::error!(action = act.action, "the outcome of an act could not be recorded; it stands as asked for");
+            tracing::error!(action = act.action, "audit write failed; only the request is logged, not its outcome");
         }
         response
     });
-    done.await.unwrap_or_else(|_| Problem::internal("the act ended by a panic; see the node's log").into_response())
+    done.await.unwrap_or_else(|_| Problem::internal("the action panicked; see the node's log").into_response())
 }
 
 fn failed(act: &Act, cause: &str) -> Response {
-    tracing::error!(cause, "the audit cannot be written");
+    tracing::error!(cause, "the audit log cannot be written");
     unrecorded(act.action).into_response()
 }
 
 /// The problem of an act that was not done because it could not be recorded.
 pub(super) fn unrecorded(action: &str) -> Problem {
-    tracing::error!(action, "an act is refused, because it cannot be recorded");
-    let detail = "the audit cannot be written, so nothing was done; customers and agents are served on; see the node's log";
-    Problem::new("audit-failed", StatusCode::SERVICE_UNAVAILABLE, "The act cannot be recorded", detail)
+    tracing::error!(action, "an administrative action was refused because the audit log cannot be written");
+    let detail = "the audit log cannot be written, so nothing was done; customers and agents are not affected; see the node's log";
+    Problem::new("audit-failed", StatusCode::SERVICE_UNAVAILABLE, "The audit log cannot be written", detail)
 }
 
 /// Records a refused sign-in, within the bound of refused attempts.

@@ -135,7 +135,7 @@ pub(super) fn key(headers: &HeaderMap, holder: &str, path: &str) -> Result<Optio
     let fits = |key: &&str| (1..=KEY_BYTES_MAX).contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic());
     match (value.to_str().ok().filter(fits), values.next()) {
         (Some(key), None) => Ok(Some(Key::new(holder, path, key))),
-        (_, Some(_)) => Err(Problem::parameter("Idempotency-Key", "stands twice")),
+        (_, Some(_)) => Err(Problem::parameter("Idempotency-Key", "appears twice")),
         _ => Err(Problem::parameter("Idempotency-Key", format!("expected 1 to {KEY_BYTES_MAX} visible ASCII characters"))),
     }
 }
@@ -179,12 +179,12 @@ impl Answers {
             Some(row) if row.request != request => Err(conflict()),
             Some(Row { answer: Some(answer), .. }) => Ok(Claim::Done(answer.clone())),
             Some(Row { answer: None, .. }) => {
-                let problem = Problem::of("idempotency-under-way", "try again for its answer").at("Idempotency-Key");
+                let problem = Problem::of("idempotency-under-way", "retry to get its response").at("Idempotency-Key");
                 Err(problem.after(Millis(1_000)))
             }
             None => {
                 if !table.make_room() {
-                    return Err(Problem::of("busy", "too many writes are under way").after(Millis(1_000)));
+                    return Err(Problem::of("busy", "too many writes are in progress").after(Millis(1_000)));
                 }
                 table.rows.insert(name, Row { request, answer: None });
                 Ok(Claim::First(Held { table: self.clone(), name, finished: false }))

@@ -29,25 +29,25 @@ use utoipa::openapi::{RefOr, Schema};
 pub(super) const EVIDENCE: [(&str, Evidence); 3] =
     [("token", Evidence::Token), ("union_id", Evidence::UnionId), ("phone", Evidence::Phone)];
 
-/// What is known of who a customer is.
+/// A customer's verified identities and linked conversations.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Identities {
     /// 32 hexadecimal digits.
     conversation: String,
-    /// What was proved here.
+    /// Identities verified in this conversation.
     identities: Vec<Identity>,
-    /// His other conversations, as long as the links hold.
+    /// The customer's other conversations that are currently linked.
     linked: Vec<Linked>,
 }
 
-/// An identity that was proved in a conversation.
+/// An identity verified in a conversation.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Identity {
-    /// 32 hexadecimal digits: a hash, the same wherever the same was proved.
+    /// A hash of 32 hexadecimal digits, equal wherever the same identity was verified.
     identity: String,
     /// `token`, `union_id` or `phone`.
     by: &'static str,
-    /// Whether it links; otherwise it was taken back.
+    /// True while the identity links conversations; false once it is revoked.
     stands: bool,
 }
 
@@ -57,7 +57,7 @@ pub(super) struct Linked {
     /// 32 hexadecimal digits.
     conversation: String,
     account: u32,
-    /// By what it is linked.
+    /// The kind of identity that links it.
     by: Vec<&'static str>,
 }
 
@@ -95,7 +95,8 @@ async fn known(api: &Api, tenant: TenantId, id: ConversationId) -> Result<(Accou
         Some((account, Identities::of(id, machine.proofs(id), &machine.linked(id))))
     });
     question.await.map_err(|error| Problem::of_port(&error))?.ok_or_else(|| {
-        let detail = "not in the machine, and nothing was proved in it: name its `account`, or wait until the customer is there";
+        let detail =
+            "the conversation is not active and has no verified identity: give its `account`, or wait until the customer writes";
         Problem::not_found("unknown-conversation", detail)
     })
 }
@@ -120,7 +121,7 @@ pub(super) async fn prove(Path((tenant, conversation)): Path<(String, String)>, 
         let account = AccountId(fields.integer("account", 1..=i64::from(u32::MAX), Some(0))? as u32);
         fields.end()?;
         if by == Evidence::Phone && !is_phone(&value) {
-            return Err(Problem::field("/value", "expected a telephone in international form: + and 7 to 15 digits"));
+            return Err(Problem::field("/value", "expected a phone number in international format: + and 7 to 15 digits"));
         }
         let account = match account {
             AccountId::NONE => known(api, tenant, id).await?.0,
@@ -141,7 +142,7 @@ pub(super) async fn take_back(
 ) -> Result<Response, Problem> {
     let (tenant, _) = asked.read_at(Permission::LinkCustomers, &tenant, &[])?;
     let (api, id) = (&asked.api, gate::conversation(&conversation)?);
-    let wrong = || Problem::parameter("identity", "expected an id of 1 to 32 hexadecimal digits, not 0");
+    let wrong = || Problem::parameter("identity", "expected a non-zero id of 1 to 32 hexadecimal digits");
     let identity = gate::hexadecimal(&identity).map(IdentityId).ok_or_else(wrong)?;
     let (account, _) = known(api, tenant, id).await?;
     decide(api, tenant, (account, id, EventId::NONE), InboundAct::Disprove { identity }).await?;
@@ -161,7 +162,7 @@ async fn decide(
     match api.node(tenant).submit(tenant, &Input::Inbound(inbound)).await.map_err(|error| Problem::of_port(&error))? {
         Outcome::Done { .. } | Outcome::Duplicate { .. } => Ok(()),
         Outcome::Conflict => Err(idempotency::conflict()),
-        other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("a refusal that is none"))),
+        other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
     }
 }
 

@@ -64,7 +64,7 @@ impl Fields {
     /// # Errors
     /// Missing, another type, out of range, or with control characters.
     pub fn text(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<String, Problem> {
-        let expected = format!("a text of {} to {} bytes", bytes.start(), bytes.end());
+        let expected = format!("a string of {} to {} bytes", bytes.start(), bytes.end());
         match self.take(name) {
             None if bytes.contains(&0) => Ok(String::new()),
             None => Err(self.missing(name, &expected)),
@@ -77,7 +77,7 @@ impl Fields {
     /// # Errors
     /// As [`Self::text`], missing apart.
     pub fn optional_text(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<Option<String>, Problem> {
-        let expected = format!("a text of {} to {} bytes", bytes.start(), bytes.end());
+        let expected = format!("a string of {} to {} bytes", bytes.start(), bytes.end());
         self.take(name).map(|value| line(self.pointer(name), &expected, &bytes, value)).transpose()
     }
 
@@ -86,7 +86,7 @@ impl Fields {
     /// # Errors
     /// Missing, another type, or out of range.
     pub fn prose(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<String, Problem> {
-        let expected = format!("a text of {} to {} bytes", bytes.start(), bytes.end());
+        let expected = format!("a string of {} to {} bytes", bytes.start(), bytes.end());
         match self.take(name) {
             None => Err(self.missing(name, &expected)),
             Some(Value::String(text)) => within(self.pointer(name), &expected, &bytes, text),
@@ -104,7 +104,7 @@ impl Fields {
         count_max: usize,
         bytes: RangeInclusive<usize>,
     ) -> Result<Option<Vec<String>>, Problem> {
-        let expected = format!("a text of {} to {} bytes", bytes.start(), bytes.end());
+        let expected = format!("a string of {} to {} bytes", bytes.start(), bytes.end());
         match self.take(name) {
             None => Ok(None),
             Some(Value::Array(values)) if values.len() <= count_max => {
@@ -119,7 +119,7 @@ impl Fields {
             Some(Value::Array(values)) => {
                 Err(Problem::field(self.pointer(name), format!("{} elements; at most {count_max} are allowed", values.len())))
             }
-            Some(other) => Err(Problem::field(self.pointer(name), format!("expected an array of texts, found {}", kind(&other)))),
+            Some(other) => Err(Problem::field(self.pointer(name), format!("expected an array of strings, found {}", kind(&other)))),
         }
     }
 
@@ -128,7 +128,7 @@ impl Fields {
     /// # Errors
     /// Another type or form.
     pub fn opt_id(&self, name: &'static str) -> Result<Option<u64>, Problem> {
-        let expected = "an id as decimal text, not 0";
+        let expected = "a non-zero id as a decimal string";
         match self.take(name) {
             None => Ok(None),
             Some(Value::String(text)) => match super::gate::decimal(&text) {
@@ -144,7 +144,7 @@ impl Fields {
     /// # Errors
     /// As [`Self::opt_id`], and missing.
     pub fn id(&self, name: &'static str) -> Result<u64, Problem> {
-        self.opt_id(name)?.ok_or_else(|| self.missing(name, "an id as decimal text"))
+        self.opt_id(name)?.ok_or_else(|| self.missing(name, "an id as a decimal string"))
     }
 
     /// An object within this one.
@@ -260,8 +260,8 @@ impl Fields {
         let near = asked.iter().copied().min_by_key(|name| distance(name, unknown)).filter(|name| distance(name, unknown) <= 3);
         let known = asked.join(", ");
         let detail = match near {
-            Some(near) => format!("no such field; did you mean {near:?}? Fields are: {known}"),
-            None => format!("no such field; fields are: {known}"),
+            Some(near) => format!("unknown field; did you mean {near:?}? Valid fields: {known}"),
+            None => format!("unknown field; valid fields: {known}"),
         };
         Err(Problem::unknown_field(self.pointer(shown(unknown)), detail))
     }
@@ -310,7 +310,7 @@ fn measure(bytes: &[u8]) -> Result<(), Problem> {
             b'{' | b'[' => {
                 depth += 1;
                 if depth > DEPTH_MAX {
-                    return Err(Problem::of("too-deep", format!("deeper than {DEPTH_MAX} at byte {at}")));
+                    return Err(Problem::of("too-deep", format!("nested deeper than {DEPTH_MAX} at byte {at}")));
                 }
             }
             b'}' | b']' => depth = depth.saturating_sub(1),
@@ -372,7 +372,7 @@ impl<'de> Visitor<'de> for Unrepeated {
         while let Some(key) = map.next_key::<String>()? {
             let value = map.next_value_seed(Self)?;
             if members.contains_key(&key) {
-                return Err(serde::de::Error::custom(format!("the key {:?} stands twice", shown(&key))));
+                return Err(serde::de::Error::custom(format!("duplicate key {:?}", shown(&key))));
             }
             members.insert(key, value);
         }
@@ -385,7 +385,7 @@ fn kind(value: &Value) -> &'static str {
         Value::Null => "null",
         Value::Bool(_) => "a boolean",
         Value::Number(_) => "a number",
-        Value::String(_) => "a text",
+        Value::String(_) => "a string",
         Value::Array(_) => "an array",
         Value::Object(_) => "an object",
     }

@@ -41,7 +41,7 @@ struct Told {
 
 /// Nobody knows whether it was done.
 pub(super) fn in_doubt() -> Problem {
-    Problem::of("timeout", "the node that leads changed over it: look whether it was done before you repeat it")
+    Problem::of("timeout", "the leader changed during the request: check whether it was applied before you retry")
 }
 
 /// Does what is wanted, here or at the node that leads.
@@ -68,7 +68,7 @@ async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool)
 
 async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool), Problem> {
     let began = Instant::now();
-    let unreadable = || Problem::internal("what is wanted cannot be passed on");
+    let unreadable = || Problem::internal("the request cannot be forwarded to the leader");
     let packed = postcard::to_allocvec(wish).map_err(|_| unreadable())?;
     while began.elapsed() < PATIENCE {
         match (cluster.leader_elsewhere(), api.home(wish.tenant).webhooks()) {
@@ -95,7 +95,7 @@ impl Told {
     }
 
     fn read(self) -> Result<(Answer, bool), Problem> {
-        let unreadable = || Problem::internal("the node that leads gave an answer that cannot be read");
+        let unreadable = || Problem::internal("the leader's response cannot be read");
         let status = StatusCode::from_u16(self.status).map_err(|_| unreadable())?;
         let body = serde_json::from_str(&self.body).map_err(|_| unreadable())?;
         if status.is_success() { Ok((Answer { status, etag: None, body }, self.is_repeat)) } else { Err(Problem::told(body)) }
@@ -117,7 +117,7 @@ async fn answer(api: Weak<Inner>, wish: Vec<u8>) -> Option<Vec<u8>> {
             let hooks = api.home(wish.tenant).webhooks()?;
             Told::of(here(&api, &hooks, &wish).await)
         }
-        Err(_) => Told::of(Err(Problem::internal("another node wants something that this release does not know"))),
+        Err(_) => Told::of(Err(Problem::internal("another node sent a request that this release does not support"))),
     };
     postcard::to_allocvec(&told).ok()
 }

@@ -219,7 +219,7 @@ pub fn router_within(api: Api, time_max: Duration) -> Router {
 }
 
 async fn no_route() -> Response {
-    Problem::of("no-such-route", "no such path; /docs/api lists those that there are").into_response()
+    Problem::of("no-such-route", "no such path; see /docs/api").into_response()
 }
 
 async fn no_method() -> Response {

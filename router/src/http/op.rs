@@ -143,8 +143,8 @@ impl Op {
 
     /// It takes an Idempotency-Key; a POST that creates or acts insists on one.
     pub(super) fn keyed(mut self, required: bool) -> Self {
-        let says = "Names this write: repeated with the same key on the same path it is done once and answered as the first time. \
-                    A fresh random value for each new write.";
+        let says = "Identifies this write. A retry with the same key on the same path is applied once and gets the original response. \
+             Use a fresh random value for each new write.";
         self.parameters.push(parameter("Idempotency-Key", ParameterIn::Header, required, shape::key(), says));
         self.problems.extend(["bad-parameter", "unknown-parameter", "idempotency-conflict", "idempotency-under-way"]);
         self.problems.extend(["busy", "closed", "log-failed", "poisoned"]);
@@ -292,7 +292,7 @@ pub(super) fn problem_response(rows: &[&ProblemType]) -> Response {
     let content = ContentBuilder::new().schema(Some(schema)).build();
     let mut response = ResponseBuilder::new().description(lines.join("; ")).content("application/problem+json", content);
     if rows.iter().any(|row| matches!(row.slug, "busy" | "rate-limited" | "idempotency-under-way")) {
-        let says = "Seconds to wait before the repetition.";
+        let says = "Seconds to wait before retrying.";
         response =
             response.header("Retry-After", HeaderBuilder::new().schema(Some(shape::any_text())).description(Some(says)).build());
     }

@@ -20,19 +20,19 @@ use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
 
-const AS_WRITTEN: &str = "In the order of the provider's clock, within the page: what was overtaken by two seconds at most stands where it was \
-                          written, without its `late`.";
+const AS_WRITTEN: &str = "Sort the page by the provider's timestamps: a message that arrived up to two seconds out of order is shown where it was \
+     written, without its `late` item.";
 
 fn page(op: Op, after: RefOr<Schema>) -> Op {
-    let op = op.query("after", after, "`next` of the page before; absent for the first.");
-    op.query("max", integer(1, conversations::PAGE_MAX), "Most rows of the page.")
+    let op = op.query("after", after, "The `next` value of the previous page; omit it for the first page.");
+    op.query("max", integer(1, conversations::PAGE_MAX), "Maximum number of rows.")
 }
 
 fn erasing(op: Op) -> Op {
     op.needs(Permission::EraseCustomers)
         .keyed(false)
         .optional_body()
-        .answers::<erase::Erasure>(200, "They are erased, durably.")
+        .answers::<erase::Erasure>(200, "The erasure is durable.")
         .problems(&["unknown-customer", "no-keys", "audit-failed"])
 }
 
@@ -65,9 +65,12 @@ fn guarded() -> Vec<Op> {
     let draw = [("life_s", false, integer(LIFE_S_MIN, DESK_LIFE_S_MAX))];
     vec![
         Op::post("/v1/tokens", tokens::create)
-            .named("access", "createToken", "Makes an API token")
-            .says("Its text is in this answer and nowhere else. Nobody makes a token that may more than the maker. An agent's token names its tenant and \
-                   seat; any other names no seat, and without a tenant (or with 0) it reaches the whole node.")
+            .named("access", "createToken", "Create an API token")
+            .says(
+                "The secret appears only in this response. A token cannot have more permissions than its creator. An agent \
+                 token needs a tenant and a seat. Other tokens have no seat; without a tenant (or with 0) they cover the whole \
+                 node.",
+            )
             .needs(Permission::ManageTokens)
             .keyed(false)
             .shape("CreateStaffToken", staff)
@@ -76,50 +79,50 @@ fn guarded() -> Vec<Op> {
             .answer(201, "The token.", object())
             .problems(&["too-many-tokens", "unknown-tenant", "audit-failed", "no-such-route"]),
         Op::get("/v1/tokens", tokens::list)
-            .named("access", "listTokens", "API tokens, without their texts")
+            .named("access", "listTokens", "List API tokens, without their secrets")
             .needs(Permission::ManageTokens)
-            .answer(200, "All within reach.", object())
+            .answer(200, "All tokens that the caller may see.", object())
             .problems(&["unknown-parameter", "no-such-route"]),
         Op::delete("/v1/tokens/{id}", tokens::revoke)
-            .named("access", "revokeToken", "Ends a token at once")
+            .named("access", "revokeToken", "Revoke a token immediately")
             .needs(Permission::ManageTokens)
-            .answer(200, "It has ended.", object())
+            .answer(200, "The token is revoked.", object())
             .problems(&["unknown-token", "unknown-parameter", "audit-failed", "no-such-route"]),
         Op::post("/v1/tokens/{id}/rotate", tokens::rotate)
-            .named("access", "rotateToken", "Gives a token another secret; both are good for a while")
+            .named("access", "rotateToken", "Rotate a token's secret; the old one stays valid for a grace period")
             .needs(Permission::ManageTokens)
             .keyed(false)
             .reads("RotateToken", shape::object(&rotate))
-            .answer(200, "The token with its new text.", object())
+            .answer(200, "The token with its new secret.", object())
             .problems(&["unknown-token", "audit-failed", "no-such-route"]),
         Op::post("/v1/tenants/{tenant}/seats/{seat}/token", tokens::seat)
-            .named("access", "drawSeatToken", "A short-lived desk token for a page that embeds the desk")
+            .named("access", "drawSeatToken", "Create a short-lived token for an embedded agent desk")
             .needs(Permission::IssueSeatTokens)
             .reads("DrawSeatToken", shape::object(&draw))
             .answer(201, "The token.", object())
             .problems(&["unknown-seat", "unknown-parameter", "audit-failed", "no-such-route"])
             .problems(&["busy", "closed", "log-failed"]),
         Op::get("/v1/audit", tokens::audit)
-            .named("access", "readAudit", "Administrative acts, oldest first")
+            .named("access", "readAudit", "List audit records, oldest first")
             .needs(Permission::ReadAudit)
-            .query("after", integer(0, tokens::RECORDS_MAX), "Number of the newest record that the reader has.")
-            .query("limit", integer(1, 1_000), "Most records of the page.")
-            .answer(200, "A page.", object())
+            .query("after", integer(0, tokens::RECORDS_MAX), "Return records after this number.")
+            .query("limit", integer(1, 1_000), "Maximum number of records.")
+            .answer(200, "One page of results.", object())
             .problems(&["audit-failed", "no-such-route"]),
         Op::get("/v1/auth/methods", signin::methods)
-            .named("access", "signInMethods", "How people sign in")
-            .answer(200, "The ways.", object())
+            .named("access", "signInMethods", "List sign-in methods")
+            .answer(200, "The available methods.", object())
             .problems(&["unknown-parameter"]),
         Op::get("/v1/auth/oidc/start", signin::start)
-            .named("access", "startSignIn", "Leads a browser to the sign-in provider")
-            .query("return", any_text(), "A path of this node to come back to.")
-            .answer(303, "The way there.", None)
+            .named("access", "startSignIn", "Redirect a browser to the sign-in provider")
+            .query("return", any_text(), "A path on this node to return to.")
+            .answer(303, "Redirect to the provider.", None)
             .problems(&["no-sign-in", "sign-in-unavailable"]),
         Op::get("/v1/auth/oidc/callback", signin::callback)
-            .named("access", "finishSignIn", "Where the sign-in provider leads back to")
-            .query("code", any_text(), "The provider's code.")
-            .query("state", any_text(), "The state of the start.")
-            .answer(303, "Back, with a token in the fragment.", None)
+            .named("access", "finishSignIn", "Handle the sign-in provider's callback")
+            .query("code", any_text(), "The authorization code.")
+            .query("state", any_text(), "The state value issued when sign-in began.")
+            .answer(303, "Redirect back, with a token in the URL fragment.", None)
             .problems(&["no-sign-in", "sign-in-refused", "sign-in-unavailable", "forbidden", "audit-failed", "internal"]),
     ]
 }
@@ -127,70 +130,97 @@ fn guarded() -> Vec<Op> {
 fn node() -> Vec<Op> {
     vec![
         Op::get("/healthz", status::healthz)
-            .named("node", "health", "Whether the process lives")
-            .answer(200, "It lives.", Some(("application/json", anything())))
+            .named("node", "health", "Check liveness")
+            .answer(200, "The process is running.", Some(("application/json", anything())))
             .problems(&["broken"]),
         Op::get("/readyz", status::readyz)
-            .named("node", "readiness", "Whether the node should get traffic")
-            .answer(200, "It should.", Some(("application/json", anything())))
+            .named("node", "readiness", "Check readiness")
+            .answer(200, "The node is ready for traffic.", Some(("application/json", anything())))
             .problems(&["closed", "log-failed"]),
         Op::get("/metrics", status::metrics)
-            .named("node", "metrics", "Figures for Prometheus")
+            .named("node", "metrics", "Get Prometheus metrics")
             .needs(Permission::ReadFigures)
-            .answer(200, "The figures, in Prometheus' text format.", Some(("text/plain; version=0.0.4; charset=utf-8", any_text())))
+            .answer(200, "Metrics in the Prometheus text format.", Some(("text/plain; version=0.0.4; charset=utf-8", any_text())))
             .problems(&["unknown-parameter"]),
         Op::get("/v1/status", status::status)
-            .named("node", "status", "Everything that an operator asks first")
-            .says("Intake, log, stages, queues, live halves, and each tenant with ledger and limits; with several cells, those of each under `cells`. Members are added, never changed.")
+            .named("node", "status", "Get node status")
+            .says(
+                "Ingress, log, pipeline stages, internal queues, actors, and each tenant's contact counts and limits. With \
+                 several cells, each is listed under `cells`. Fields may be added but are never changed.",
+            )
             .needs(Permission::ReadFigures)
             .answer(200, "The status.", Some(("application/json", status::document_shape())))
             .problems(&["unknown-parameter"]),
         Op::post("/v1/drain", status::drain)
-            .named("node", "drain", "Takes the node out of service gracefully")
-            .says("Readiness goes down at once; what was taken is decided and answered; then the node ends. Repeating it does nothing more.")
+            .named("node", "drain", "Drain the node")
+            .says(
+                "The node stops being ready immediately, finishes the requests it has accepted, and then exits. Repeating the \
+                 call has no further effect.",
+            )
             .needs(Permission::Drain)
-            .answer(202, "It drains.", Some(("application/json", status::drain_shape())))
+            .answer(202, "The node is draining.", Some(("application/json", status::drain_shape())))
             .problems(&["unknown-parameter"]),
         Op::post("/v1/cells/{cell}/lead", status::lead)
-            .named("node", "leadCell", "Has this node lead a cell")
-            .says("Whoever leads hands over; nothing is lost and no connection ends. The lead stays here while this node serves. Repeating it does nothing more.")
+            .named("node", "leadCell", "Make this node a cell's leader")
+            .says(
+                "The current leader hands over without losing data or closing connections. This node remains the leader while \
+                 it is healthy. Repeating the call has no further effect.",
+            )
             .needs(Permission::Drain)
-            .answer(200, "It leads.", Some(("application/json", status::lead_shape())))
+            .answer(200, "This node is the leader.", Some(("application/json", status::lead_shape())))
             .problems(&["bad-parameter", "unknown", "unknown-parameter", "audit-failed"]),
         Op::put("/v1/cells/{cell}/tenants/{tenant}", status::take)
-            .named("node", "moveTenant", "Has a cell decide for a tenant")
-            .says("The tenant is exported from its cell and imported into this one, with all that is open. Its inputs wait meanwhile; nothing is lost and no connection ends. Repeating it does nothing more.")
+            .named("node", "moveTenant", "Move a tenant to a cell")
+            .says(
+                "The tenant moves to this cell with all its open contacts. Its inputs wait during the move; no data is lost \
+                 and no connection closes. Repeating the call has no further effect.",
+            )
             .needs(Permission::Drain)
-            .answer(200, "It is there.", Some(("application/json", status::taken_shape())))
-            .problems(&["bad-parameter", "unknown", "unknown-tenant", "unknown-parameter", "not-movable", "timeout", "audit-failed"]),
+            .answer(200, "The tenant is in the cell.", Some(("application/json", status::taken_shape())))
+            .problems(&[
+                "bad-parameter",
+                "unknown",
+                "unknown-tenant",
+                "unknown-parameter",
+                "not-movable",
+                "timeout",
+                "audit-failed",
+            ]),
         Op::get("/v1/wall/events", wall::events)
-            .named("metrics", "wallEvents", "A floor at a glance, once a second, as server-sent events")
-            .says("The token may come as `token=` for `EventSource`, which cannot set headers. Shape: docs/reference/protocol.md, Wall.")
+            .named("metrics", "wallEvents", "Stream wallboard metrics once a second (server-sent events)")
+            .says(
+                "`EventSource` cannot set headers, so the token may be passed as `token=`. The format is in \
+                 docs/reference/protocol.md.",
+            )
             .needs(Permission::ReadFigures)
-            .query("token", any_text(), "The token, where a header cannot be set.")
+            .query("token", any_text(), "The token, for clients that cannot set headers.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
             .problems(&["busy"]),
-        Op::get("/v1/openapi.json", pages::document)
-            .named("reference", "openapi", "This document")
-            .answer(200, "OpenAPI 3.1.", Some(("application/json", anything()))),
+        Op::get("/v1/openapi.json", pages::document).named("reference", "openapi", "Get this OpenAPI document").answer(
+            200,
+            "OpenAPI 3.1.",
+            Some(("application/json", anything())),
+        ),
         Op::get("/docs/api", pages::reference)
-            .named("reference", "apiReference", "The API's reference as a page, offline")
+            .named("reference", "apiReference", "Show the API reference as a self-contained page")
             .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text()))),
         Op::get("/docs/api.css", pages::style)
-            .named("reference", "apiReferenceStyle", "The style of the pages")
-            .answer(200, "The style.", Some(("text/css; charset=utf-8", any_text()))),
-        Op::get("/problems", pages::problems)
-            .named("reference", "problems", "All types of problems as a page")
-            .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text()))),
+            .named("reference", "apiReferenceStyle", "Get the stylesheet of the reference pages")
+            .answer(200, "The stylesheet.", Some(("text/css; charset=utf-8", any_text()))),
+        Op::get("/problems", pages::problems).named("reference", "problems", "List all error types as a page").answer(
+            200,
+            "The page.",
+            Some(("text/html; charset=utf-8", any_text())),
+        ),
         Op::get("/problems/{slug}", pages::problem)
-            .named("reference", "problem", "A type of problem as a page: where `type` leads")
+            .named("reference", "problem", "Describe one error type; the target of a problem's `type`")
             .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text())))
             .problems(&["no-such-route"]),
         Op::get("/v1/tenants/{tenant}/metrics", status::tenant_metrics)
-            .named("metrics", "tenantMetrics", "Ledger and limits of a tenant")
-            .says("`offered` = `exits` + `open`, always. Each limit with what is used of it.")
+            .named("metrics", "tenantMetrics", "Get a tenant's contact counts and limits")
+            .says("`offered` always equals `exits` + `open`. Each limit is shown with its current usage.")
             .needs(Permission::ReadFigures)
-            .answer(200, "The figures.", Some(("application/json", status::tenant_shape())))
+            .answer(200, "The counts and limits.", Some(("application/json", status::tenant_shape())))
             .problems(&["unknown-parameter"]),
     ]
 }
@@ -225,153 +255,186 @@ fn contacts() -> Vec<Op> {
     ];
     begin.extend(request());
     let refusals = ["unknown-queue", "unknown-class", "no-policy", "limit-reached", "contradictory", "refused-by-rule"];
-    let listing = "Read in many short questions: whoever is in the machine from the first page to the last is listed exactly once.";
+    let listing = "Pages are not one snapshot, but anything that is active from the first page to the last is listed exactly once.";
     vec![
         Op::post("/v1/tenants/{tenant}/conversations", conversations::begin)
-            .named("conversations", "beginContact", "Begins a contact for a customer of the platform")
-            .says("`account` is a channel account of the tenant, `customer` the platform's own id of the customer: the same two always name the \
-                   same conversation. A conversation has one open contact at a time.")
+            .named("conversations", "beginContact", "Start a contact for a customer")
+            .says(
+                "`account` is one of the tenant's channel accounts and `customer` is your own id for the customer. The same \
+                 pair always identifies the same conversation. A conversation has one open contact at a time.",
+            )
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("BeginContact", shape::object(&begin))
-            .answers::<conversations::Begun>(201, "It began, durably.")
+            .answers::<conversations::Begun>(201, "The contact has started and is durable.")
             .problems(&refusals)
             .problems(&["unknown-account", "already-open"]),
         page(
             Op::get("/v1/tenants/{tenant}/conversations", conversations::list)
-                .named("conversations", "listConversations", "Conversations in the machine")
+                .named("conversations", "listConversations", "List active conversations")
                 .says(listing)
                 .needs(Permission::ReadFloor)
-                .query("state", shape::words(&conversations::STATES), "Only those: `open` with any open contact, `idle` without, or by who has it.")
-                .answers::<conversations::ConversationPage>(200, "A page."),
+                .query(
+                    "state",
+                    shape::words(&conversations::STATES),
+                    "Filter: `open` has an open contact, `idle` has none; the other values match the contact's state.",
+                )
+                .answers::<conversations::ConversationPage>(200, "One page of results."),
             shape::cursor(),
         ),
         Op::get("/v1/tenants/{tenant}/conversations/{conversation}", conversations::one)
-            .named("conversations", "readConversation", "A conversation and its open contact")
+            .named("conversations", "readConversation", "Get a conversation and its open contact")
             .needs(Permission::ReadFloor)
             .answers::<conversations::Conversation>(200, "The conversation.")
             .problems(&["unknown-conversation", "unknown-parameter"]),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/messages", conversations::message)
-            .named("messages", "sendMessage", "The customer writes")
-            .says("Without an open contact it begins one in the account's queue.")
+            .named("messages", "sendMessage", "Send a customer message")
+            .says("If no contact is open, this starts one in the account's queue.")
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("SendMessage", shape::object(&[("text", true, shape::prose(1, BODY_BYTES_MAX))]))
-            .answers::<conversations::Taken>(200, "It was taken, durably.")
+            .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&refusals)
             .problems(&["unknown-conversation", "unknown-account"]),
         page(
             Op::get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
-                .named("messages", "readMessages", "A conversation's transcript")
-                .says("Items are numbered from 1 without a gap; `after` is a number, 0 for the beginning.")
+                .named("messages", "readMessages", "Get a conversation's transcript")
+                .says("Items are numbered from 1 without gaps. `after` is an item number; 0 starts at the beginning.")
                 .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
                 .needs(Permission::ReadTranscripts)
-                .answers::<transcripts::TranscriptPage>(200, "A page.")
+                .answers::<transcripts::TranscriptPage>(200, "One page of results.")
                 .problems(&["unknown-conversation", "busy", "closed"]),
             integer(0, u64::from(u32::MAX)),
         ),
         page(
             Op::get("/v1/tenants/{tenant}/conversations/{conversation}/transcript", transcripts::messages)
-                .named("messages", "readTranscript", "The same as `readMessages`")
+                .named("messages", "readTranscript", "Alias of `readMessages`")
                 .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
                 .needs(Permission::ReadTranscripts)
-                .answers::<transcripts::TranscriptPage>(200, "A page.")
+                .answers::<transcripts::TranscriptPage>(200, "One page of results.")
                 .problems(&["unknown-conversation", "busy", "closed"]),
             integer(0, u64::from(u32::MAX)),
         ),
         Op::get("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::read)
-            .named("identities", "readIdentities", "What was proved of who the customer is, and his other conversations")
+            .named("identities", "readIdentities", "Get a customer's verified identities and linked conversations")
             .needs(Permission::ReadTranscripts)
-            .answers::<identities::Identities>(200, "What is known.")
+            .answers::<identities::Identities>(200, "The identities and linked conversations.")
             .problems(&["unknown-conversation", "unknown-parameter", "busy", "closed"]),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::prove)
-            .named("identities", "proveIdentity", "The platform has proof of who the customer is")
-            .says("Conversations with a proof of the same identity are one customer's: his agent reads them as one history, and his next contact \
-                   goes to the agent who has him. `value` is the subject of the site's signed identities with `token`, WeChat's UnionID with \
-                   `union_id`, and with `phone` a number in international form that he confirmed. Only its hash is kept. Never send what he merely says. \
-                   `account` is needed for a conversation that has not begun yet.")
+            .named("identities", "proveIdentity", "Record a verified identity")
+            .says(
+                "Conversations with the same verified identity belong to one customer: agents see one history, and the next \
+                 contact goes to the agent already serving that customer. `value` is the subject of your site's signed \
+                 identity for `token`, the WeChat UnionID for `union_id`, or a confirmed number in international format for \
+                 `phone`. Only its hash is stored. Never send an identity that the customer has merely claimed. `account` is \
+                 needed if the conversation has not started yet.",
+            )
             .needs(Permission::LinkCustomers)
             .keyed(true)
             .reads("ProveIdentity", identities::shape())
-            .answers::<identities::Identities>(200, "What is known now.")
+            .answers::<identities::Identities>(200, "The updated identities and linked conversations.")
             .problems(&["unknown-conversation", "unknown-account", "limit-reached", "contradictory"]),
         Op::delete("/v1/tenants/{tenant}/conversations/{conversation}/identities/{identity}", identities::take_back)
-            .named("identities", "takeBackIdentity", "Takes a proof back")
-            .says("Everything is as if it had never been, and channels do not bring it back: `proveIdentity` does.")
+            .named("identities", "takeBackIdentity", "Revoke a verified identity")
+            .says("The links that it created are removed. Channels cannot restore it; only `proveIdentity` can.")
             .needs(Permission::LinkCustomers)
-            .answers::<identities::Identities>(200, "What is known now.")
-            .problems(&["unknown-conversation", "unknown-account", "unknown-parameter", "contradictory", "busy", "closed", "log-failed", "poisoned"]),
+            .answers::<identities::Identities>(200, "The updated identities and linked conversations.")
+            .problems(&[
+                "unknown-conversation",
+                "unknown-account",
+                "unknown-parameter",
+                "contradictory",
+                "busy",
+                "closed",
+                "log-failed",
+                "poisoned",
+            ]),
         erasing(Op::post("/v1/tenants/{tenant}/conversations/{conversation}/erase", erase::conversation))
-            .named("messages", "eraseConversation", "Erases whoever speaks in a conversation")
+            .named("messages", "eraseConversation", "Erase the customer of a conversation")
             .reads("EraseConversation", shape::object(&[("linked", false, shape::switch())]))
-            .says("As `eraseCustomer`, with all of his conversations when he is known, and this one alone when he is not."),
+            .says(
+                "Like `eraseCustomer`: erases all conversations of a known customer, or only this conversation if the customer \
+                 is anonymous.",
+            ),
         erasing(Op::post("/v1/tenants/{tenant}/customers/{customer}/erase", erase::customer))
-            .named("messages", "eraseCustomer", "Erases a customer")
+            .named("messages", "eraseCustomer", "Permanently erase a customer's messages")
             .reads("EraseCustomer", shape::object(&[("linked", false, shape::switch())]))
-            .says("Destroys the keys under which everything in his conversations is stored, and removes their files. Nobody can read it any more, \
-                   in no copy of the log either. Transcripts keep their items with `erased` and without words. It cannot be undone. \
-                   His conversations on other channels, linked by proofs, are named in the answer and left as they are; with `linked` they go, too."),
+            .says(
+                "Destroys the encryption keys of the customer's conversations and removes their files, so the content is \
+                 unreadable in every copy of the log. Transcript items remain, marked `erased` and without text. This cannot \
+                 be undone. Conversations on other channels that are linked by a verified identity are listed in the response \
+                 and left alone, unless `linked` is set.",
+            ),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/request-agent", conversations::request_agent)
-            .named("conversations", "requestAgent", "The customer asks the bot for an agent")
+            .named("conversations", "requestAgent", "Ask for a human agent on the customer's behalf")
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("RequestAgent", shape::object(&request()))
-            .answers::<conversations::Taken>(200, "It waits, durably.")
+            .answers::<conversations::Taken>(200, "The contact is queued and durable.")
             .problems(&refusals)
             .problems(&["unknown-conversation", "unknown-account", "not-open", "already-open"]),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/leave", conversations::leave)
-            .named("conversations", "leave", "The customer leaves")
-            .says("The contact leaves by `abandoned_waiting`, `abandoned_with_bot` or `customer_left`; an open offer is taken back.")
+            .named("conversations", "leave", "Record that the customer left")
+            .says("The contact ends as `abandoned_waiting`, `abandoned_with_bot` or `customer_left`. Any open offer is withdrawn.")
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("Leave", shape::object(&[]))
-            .answers::<conversations::Taken>(200, "It was taken, durably.")
+            .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "no-policy", "contradictory"]),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/call-back", conversations::call_back)
-            .named("conversations", "callBack", "The waiting customer wants to be called back")
-            .says("The contact keeps its place. Without `after_ms` it is called back when its turn comes; with it not before so many milliseconds from now. \
-                   `leave` takes it back.")
+            .named("conversations", "callBack", "Request a callback for a waiting customer")
+            .says(
+                "The contact keeps its queue position and is called back when its turn comes. With `after_ms`, the callback is \
+                 no earlier than that many milliseconds from now. `leave` cancels it.",
+            )
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("CallBack", shape::object(&[("after_ms", false, integer(0, conversations::CALL_BACK_MAX_MS.unsigned_abs()))]))
-            .answers::<conversations::Taken>(200, "It was taken, durably.")
+            .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "unfit", "no-policy", "malformed", "contradictory"]),
         Op::post("/v1/tenants/{tenant}/conversations/{conversation}/answer", conversations::answer)
-            .named("conversations", "answer", "The customer answers a question about an ended contact")
-            .says("What is asked stands in the transcript as `surveyed`. `value` is 0 or 1 for `solved`, 1 to 5 for `satisfied`, 0 to 10 for `recommends`; the last \
-                   answer to a question counts. It begins no contact.")
+            .named("conversations", "answer", "Submit a survey answer for an ended contact")
+            .says(
+                "The questions appear in the transcript as `surveyed`. `value` is 0 or 1 for `solved`, 1 to 5 for `satisfied` \
+                 and 0 to 10 for `recommends`. The last answer to a question counts. This does not start a contact.",
+            )
             .needs(Permission::ActAsCustomer)
             .keyed(true)
             .reads("Answer", answer_shape())
-            .answers::<conversations::Taken>(200, "It was taken, durably.")
+            .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "no-policy", "contradictory"]),
         Op::get("/v1/tenants/{tenant}/orders", orders::list)
-            .named("contacts", "listOrders", "Open orders, the earliest deadline first")
-            .says("A seat makes one by the command `order`; it is offered and served like any contact, in a conversation of its own.")
+            .named("contacts", "listOrders", "List open tickets, earliest deadline first")
+            .says(
+                "An agent creates a ticket with the command `order`. It is offered and served like any contact, in its own \
+                 conversation.",
+            )
             .needs(Permission::ReadFloor)
-            .query("max", integer(1, orders::ROWS_MAX), "Most rows; 100 without it.")
-            .answers::<orders::Orders>(200, "The orders."),
+            .query("max", integer(1, orders::ROWS_MAX), "Maximum number of rows; default 100.")
+            .answers::<orders::Orders>(200, "The tickets."),
         page(
             Op::get("/v1/tenants/{tenant}/contacts", conversations::contacts)
-                .named("contacts", "listContacts", "Open contacts: who has each, since when, at which step")
-                .says(format!("{listing} Ended contacts are not kept in the machine: the event stream tells them, the transcript keeps them."))
+                .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
+                .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
                 .needs(Permission::ReadFloor)
-                .query("state", shape::words(&conversations::OPEN_STATES), "Only those, by who has them.")
-                .answers::<conversations::ContactPage>(200, "A page."),
+                .query("state", shape::words(&conversations::OPEN_STATES), "Filter by state.")
+                .answers::<conversations::ContactPage>(200, "One page of results."),
             shape::cursor(),
         ),
         Op::get("/v1/tenants/{tenant}/contacts/{contact}", conversations::contact)
-            .named("contacts", "readContact", "An open contact")
+            .named("contacts", "readContact", "Get an open contact")
             .needs(Permission::ReadFloor)
             .answers::<conversations::Contact>(200, "The contact.")
             .problems(&["unknown-contact", "unknown-parameter"]),
         Op::get("/v1/tenants/{tenant}/contacts/{contact}/explanation", explain::contact)
-            .named("contacts", "explainContact", "Why a contact went where it went, open or ended")
-            .says("Every decision about it: who could have taken it with the terms of the score, who could not and why, and what would have \
-                   changed the choice. Told from the log beside the deciding thread, by the deciding code itself; one question at a time, \
-                   at most 20 s.")
+            .named("contacts", "explainContact", "Explain how an open or ended contact was routed")
+            .says(
+                "Lists every routing decision: the eligible agents with their scores, the ineligible agents with reasons, and \
+                 what would have changed the choice. The routing logic replays the log on a separate thread. One request runs \
+                 at a time, for at most 20 s.",
+            )
             .needs(Permission::ReadFloor)
-            .query("rows", integer(2, explain::ROWS_MAX), "Most agents, and most contacts, that a list names; 10 without it.")
+            .query("rows", integer(2, explain::ROWS_MAX), "Maximum number of agents or contacts in each list; default 10.")
             .answers::<ContactExplanation>(200, "The explanation.")
             .problems(&["unknown-contact", "busy", "closed", "timeout"]),
     ]
@@ -396,65 +459,81 @@ fn people() -> Vec<Op> {
     vec![
         page(
             Op::get("/v1/tenants/{tenant}/agents", roster::agents)
-                .named("agents", "listAgents", "The roster")
+                .named("agents", "listAgents", "List agents")
                 .needs(Permission::ReadFloor)
-                .answers::<roster::AgentPage>(200, "A page."),
+                .answers::<roster::AgentPage>(200, "One page of results."),
             ids(),
         ),
         Op::get("/v1/tenants/{tenant}/agents/{agent}", roster::read_one_agent)
-            .named("agents", "readAgent", "An agent")
+            .named("agents", "readAgent", "Get an agent")
             .needs(Permission::ReadFloor)
             .answers::<roster::Agent>(200, "The agent.")
             .problems(&["unknown-agent", "unknown-parameter"]),
         Op::put("/v1/tenants/{tenant}/agents/{agent}", roster::agent)
-            .named("agents", "putAgent", "Adds or changes an agent")
-            .says("Waiting contacts are looked at again at once. An agent is not taken out of the roster in this release: sign the seat out.")
+            .named("agents", "putAgent", "Create or update an agent")
+            .says(
+                "Waiting contacts are re-evaluated immediately. Agents cannot be removed from the roster: sign the seat out \
+                 instead.",
+            )
             .needs(Permission::WriteRoster)
             .keyed(false)
             .reads("PutAgent", shape::object(&agent))
-            .answer(200, "It is in the log and in force.", Some(("application/json", roster::agent_written())))
+            .answer(200, "The change is logged and in effect.", Some(("application/json", roster::agent_written())))
             .problems(&writes),
         Op::get("/v1/tenants/{tenant}/accounts", roster::accounts)
-            .named("accounts", "listAccounts", "Channel accounts")
+            .named("accounts", "listAccounts", "List channel accounts")
             .needs(Permission::ReadFloor)
-            .answers::<roster::AccountList>(200, "All of them.")
+            .answers::<roster::AccountList>(200, "The complete list.")
             .problems(&["unknown-parameter"]),
         Op::get("/v1/tenants/{tenant}/accounts/{account}", roster::read_one_account)
-            .named("accounts", "readAccount", "A channel account")
+            .named("accounts", "readAccount", "Get a channel account")
             .needs(Permission::ReadFloor)
             .answers::<roster::Account>(200, "The account.")
             .problems(&["unknown-account", "unknown-parameter"]),
         Op::put("/v1/tenants/{tenant}/accounts/{account}", roster::account)
-            .named("accounts", "putAccount", "Adds or changes a channel account")
+            .named("accounts", "putAccount", "Create or update a channel account")
             .needs(Permission::WriteAccounts)
             .keyed(false)
             .reads("PutAccount", shape::object(&account))
-            .answer(200, "It is in the log and in force.", Some(("application/json", roster::account_written())))
+            .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
         page(
             Op::get("/v1/tenants/{tenant}/seats", seats::list)
-                .named("seats", "listSeats", "Seats: presence and units")
+                .named("seats", "listSeats", "List seats with presence and capacity")
                 .needs(Permission::ReadFloor)
-                .answers::<seats::SeatPage>(200, "A page."),
+                .answers::<seats::SeatPage>(200, "One page of results."),
             ids(),
         ),
         Op::get("/v1/tenants/{tenant}/seats/{seat}", seats::one)
-            .named("seats", "readSeat", "A seat with its offers and claims")
+            .named("seats", "readSeat", "Get a seat with its offers and assigned contacts")
             .needs(Permission::ReadFloor)
             .answers::<seats::SeatDetail>(200, "The seat.")
             .problems(&["unknown-seat", "unknown-parameter"]),
         Op::post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command)
-            .named("seats", "commandSeat", "An act of a seat's agent")
-            .says("The acts of a desk, for embedders without WebSocket. `sign_in` starts paused; say `ready`. `pick` takes a waiting contact out \
-                   of turn; `leaves_at` says until when the agent is there (0 takes it back). The machine keeps the outcomes of a \
-                   seat's last sixteen commands by their keys.")
+            .named("seats", "commandSeat", "Send an agent command")
+            .says(
+                "The agent desk's commands, for integrations without WebSocket. `sign_in` starts paused; follow it with \
+                 `ready`. `pick` takes a waiting contact out of turn. `leaves_at` sets when the agent's shift ends (0 clears \
+                 it). The outcomes of a seat's last sixteen commands are remembered by idempotency key.",
+            )
             .needs(Permission::ActAtAnySeat)
             .keyed(true)
             .reads("SeatCommand", seats::command_shape())
-            .answers::<seats::Commanded>(200, "It was done, durably.")
-            .problems(&["unknown-seat", "unknown-queue", "not-signed-in", "offer-gone", "claim-gone", "not-open", "unfit", "no-policy", "limit-reached", "contradictory"]),
+            .answers::<seats::Commanded>(200, "The command is applied and durable.")
+            .problems(&[
+                "unknown-seat",
+                "unknown-queue",
+                "not-signed-in",
+                "offer-gone",
+                "claim-gone",
+                "not-open",
+                "unfit",
+                "no-policy",
+                "limit-reached",
+                "contradictory",
+            ]),
         Op::get("/v1/tenants/{tenant}/queues", roster::queues)
-            .named("queues", "listQueues", "Queues: who waits since when, who could serve")
+            .named("queues", "listQueues", "List queues with waiting contacts and available agents")
             .needs(Permission::ReadFloor)
             .answers::<roster::QueueList>(200, "All queues of the active policy.")
             .problems(&["unknown-parameter"]),
@@ -467,32 +546,37 @@ fn policies() -> Vec<Op> {
     let etag = || pattern("^(\\*|\"[0-9a-f]{64}\")$");
     vec![
         Op::get("/v1/tenants/{tenant}/policy", policy::read)
-            .named("policies", "readPolicy", "The active policy's text")
+            .named("policies", "readPolicy", "Get the active policy's text")
             .needs(Permission::ReadPolicy)
-            .header("If-None-Match", any_text(), "An ETag: 304 when that policy is still active.")
+            .header("If-None-Match", any_text(), "An ETag; the response is 304 if that policy is still active.")
             .answer(200, "The text.", Some(("application/toml", any_text())))
             .with_header("ETag", "BLAKE3 of the text, in quotes.")
             .answer(304, "Unchanged.", None)
             .problems(&["unknown-policy", "unknown-parameter"]),
         Op::put("/v1/tenants/{tenant}/policy", policy::write)
-            .named("policies", "putPolicy", "Activates a policy")
-            .says("TOML of at most 128 KiB, checked whole before it is an entry; a swap keeps offers, claims and seniority.")
+            .named("policies", "putPolicy", "Activate a policy")
+            .says(
+                "TOML of at most 128 KiB, fully validated before it is logged. Offers, assignments and queue positions survive \
+                 the change.",
+            )
             .needs(Permission::WritePolicy)
             .keyed(false)
             .header("If-Match", etag(), "Activate only if this policy is active.")
             .header("If-None-Match", pattern("^\\*$"), "`*`: activate only the first policy.")
-            .query("dry_run", shape::words(&["true", "false"]), "Check only.")
+            .query("dry_run", shape::words(&["true", "false"]), "Validate without activating.")
             .reads_text(&policy::TEXT_KINDS, text())
-            .answer(200, "It is active.", Some(("application/json", policy::activated_shape())))
+            .answer(200, "The policy is active.", Some(("application/json", policy::activated_shape())))
             .with_header("ETag", "BLAKE3 of the text, in quotes.")
             .problems(&["policy-invalid", "policy-changed", "policy-under-way", "queue-in-use", "contradictory", "limit-reached"]),
         Op::post("/v1/tenants/{tenant}/policy/validate", policy::validate)
-            .named("policies", "validatePolicy", "Checks a policy and says what a swap would do")
-            .says("Nothing changes. Every fault with line, column, field, problem and remedy; for a good policy, how many waiting contacts would lose \
-                   their step or queue.")
+            .named("policies", "validatePolicy", "Validate a policy and preview its effect")
+            .says(
+                "Changes nothing. Lists every error with line, column, field, problem and remedy. For a valid policy, reports \
+                 how many waiting contacts would lose their step or queue.",
+            )
             .needs(Permission::CheckPolicy)
             .reads_text(&policy::TEXT_KINDS, text())
-            .answers::<policy::PolicyChecked>(200, "What was found.")
+            .answers::<policy::PolicyChecked>(200, "The validation result.")
             .problems(&["unknown-parameter"]),
     ]
 }
@@ -524,72 +608,85 @@ fn events() -> Vec<Op> {
     let write = |op: Op| one(op.needs(Permission::ManageWebhooks).keyed(false));
     vec![
         Op::get("/v1/tenants/{tenant}/events", stream::read)
-            .named("events", "streamEvents", "What happens at the tenant, as server-sent events")
+            .named("events", "streamEvents", "Stream a tenant's events (server-sent events)")
             .says(
-                "CloudEvents with ids; `Last-Event-ID` or `after` resumes, `after=0` is the oldest kept, without a place it begins now. A silent \
-                 stream sends an id every 15 s; what retention took from a reader is told as an event `gap`. Bodies of messages never stand here.",
+                "Events are CloudEvents with ids. Resume with `Last-Event-ID` or `after`; `after=0` starts at the oldest \
+                 retained event, and by default the stream starts now. An idle stream sends an id every 15 s. Events that \
+                 expired before they were read are reported by a `gap` event. Events never contain message bodies.",
             )
             .needs(Permission::ReadFloor)
-            .query("types", any_text(), "Kinds, separated by commas: `contact.*,message.from_customer`.")
-            .query("conversation", pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "Only this conversation's.")
-            .query("after", shape::event(), "The newest event that the reader has.")
+            .query("types", any_text(), "Event types, separated by commas: `contact.*,message.from_customer`.")
+            .query("conversation", pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "Only events of this conversation.")
+            .query("after", shape::event(), "Resume after this event id.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
             .problems(&["no-events", "events-gone", "busy"]),
         Op::get("/v1/tenants/{tenant}/webhooks", webhooks::list)
-            .named("webhooks", "listWebhooks", "Webhooks: at most 32 of a tenant")
+            .named("webhooks", "listWebhooks", "List webhooks (at most 32 per tenant)")
             .needs(Permission::ReadWebhooks)
-            .answer(200, "All of them.", Some(("application/json", shape::open_object(&[("webhooks", anything())]))))
+            .answer(200, "The complete list.", Some(("application/json", shape::open_object(&[("webhooks", anything())]))))
             .problems(&["no-webhooks", "unknown-parameter", "busy", "closed"]),
         Op::post("/v1/tenants/{tenant}/webhooks", webhooks::create)
-            .named("webhooks", "createWebhook", "Subscribes a receiver")
-            .says("The secret is in this answer and nowhere else. Deliveries are CloudEvents signed as Standard Webhooks.")
+            .named("webhooks", "createWebhook", "Create a webhook")
+            .says("The secret appears only in this response. Deliveries are CloudEvents signed according to Standard Webhooks.")
             .needs(Permission::ManageWebhooks)
             .keyed(false)
             .reads("CreateWebhook", shape::object(&create))
-            .answer(201, "It delivers.", webhook())
+            .answer(201, "The webhook is active.", webhook())
             .problems(&["no-webhooks", "limit-reached", "busy", "closed"]),
         one(Op::get("/v1/tenants/{tenant}/webhooks/{id}", webhooks::read)
-            .named("webhooks", "readWebhook", "A webhook")
+            .named("webhooks", "readWebhook", "Get a webhook")
             .needs(Permission::ReadWebhooks)
             .answer(200, "The webhook.", webhook())
             .problems(&["unknown-parameter"])),
-        write(Op::patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).named("webhooks", "changeWebhook", "Changes a webhook"))
-            .reads("ChangeWebhook", shape::object(&change))
-            .optional_body()
-            .answer(200, "It was changed.", webhook()),
-        write(Op::delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).named("webhooks", "removeWebhook", "Removes a webhook"))
-            .answer(200, "It is gone.", Some(("application/json", shape::open_object(&[("removed", shape::switch())]))))
-            .problems(&webhooks::BODY_PROBLEMS),
-        write(
-            Op::post("/v1/tenants/{tenant}/webhooks/{id}/rotate", webhooks::rotate)
-                .named("webhooks", "rotateWebhook", "A new secret; the old one goes on signing for a while"),
-        )
+        write(Op::patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).named(
+            "webhooks",
+            "changeWebhook",
+            "Update a webhook",
+        ))
+        .reads("ChangeWebhook", shape::object(&change))
+        .optional_body()
+        .answer(200, "The updated webhook.", webhook()),
+        write(Op::delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).named(
+            "webhooks",
+            "removeWebhook",
+            "Delete a webhook",
+        ))
+        .answer(200, "The webhook is deleted.", Some(("application/json", shape::open_object(&[("removed", shape::switch())]))))
+        .problems(&webhooks::BODY_PROBLEMS),
+        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/rotate", webhooks::rotate).named(
+            "webhooks",
+            "rotateWebhook",
+            "Rotate the secret; the old one also signs during a grace period",
+        ))
         .reads("RotateWebhook", shape::object(&rotate))
         .optional_body()
-        .answer(200, "The new secret is in this answer and nowhere else.", webhook()),
-        write(
-            Op::post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind)
-                .named("webhooks", "rewindWebhook", "Delivers from a place again"),
-        )
+        .answer(200, "The new secret appears only in this response.", webhook()),
+        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind).named(
+            "webhooks",
+            "rewindWebhook",
+            "Redeliver events from a given position",
+        ))
         .reads("RewindWebhook", shape::object(&[("after", true, shape::event())]))
-        .answer(200, "It delivers from there.", webhook()),
-        write(
-            Op::post("/v1/tenants/{tenant}/webhooks/{id}/test", webhooks::test)
-                .named("webhooks", "testWebhook", "Sends a ping and says how it went"),
-        )
-        .answer(200, "How it went.", Some(("application/json", shape::open_object(&[("delivered", shape::switch())]))))
+        .answer(200, "Delivery restarts from that position.", webhook()),
+        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/test", webhooks::test).named(
+            "webhooks",
+            "testWebhook",
+            "Send a test ping",
+        ))
+        .answer(200, "The result of the ping.", Some(("application/json", shape::open_object(&[("delivered", shape::switch())]))))
         .problems(&webhooks::BODY_PROBLEMS),
         one(Op::get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
-            .named("webhooks", "listDeadLetters", "What could not be delivered")
+            .named("webhooks", "listDeadLetters", "List events that could not be delivered")
             .needs(Permission::ReadWebhooks)
-            .query("after", shape::event(), "`next` of the page before; absent for the first.")
-            .query("max", integer(1, 100), "Most rows of the page.")
-            .answer(200, "A page.", Some(("application/json", shape::open_object(&[("dead_letters", anything())]))))),
-        write(
-            Op::post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend)
-                .named("webhooks", "resendDeadLetter", "Sends a dead letter again"),
-        )
-        .answer(202, "It is on its way.", Some(("application/json", shape::open_object(&[("id", any_text())]))))
+            .query("after", shape::event(), "The `next` value of the previous page; omit it for the first page.")
+            .query("max", integer(1, 100), "Maximum number of rows.")
+            .answer(200, "One page of results.", Some(("application/json", shape::open_object(&[("dead_letters", anything())]))))),
+        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend).named(
+            "webhooks",
+            "resendDeadLetter",
+            "Retry a dead letter",
+        ))
+        .answer(202, "The event is queued for delivery.", Some(("application/json", shape::open_object(&[("id", any_text())]))))
         .problems(&["unknown-dead-letter"])
         .problems(&webhooks::BODY_PROBLEMS),
     ]

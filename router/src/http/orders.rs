@@ -16,47 +16,47 @@ use utoipa::ToSchema;
 /// Most rows of an answer.
 pub(super) const ROWS_MAX: u64 = 1_000;
 
-/// Where an order stands.
+/// Status of a ticket.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Stage {
-    /// There is time.
+    /// On schedule.
     OnTime,
-    /// It will soon be late.
+    /// Close to its deadline.
     Warned,
-    /// It is late.
+    /// Past its deadline.
     Late,
-    /// It is done, and the customer is asked whether it is solved.
+    /// Done; waiting for the customer to confirm that it is solved.
     Asked,
-    /// He says that it is not: it begins again.
+    /// Reopened because the customer says that it is not solved.
     Reopened,
 }
 
-/// An order.
+/// A ticket.
 #[derive(Serialize, ToSchema)]
 struct Order {
-    /// Its own conversation, whose transcript holds its notes: 32 hexadecimal digits.
+    /// The ticket's own conversation, whose transcript holds its notes: 32 hexadecimal digits.
     conversation: String,
     /// The customer's conversation.
     from: String,
-    /// Its newest contact: decimal text.
+    /// The ticket's newest contact, as a decimal string.
     contact: String,
-    /// Which kind of the policy's.
+    /// The ticket type, as defined in the policy.
     kind: Option<String>,
-    /// By when it is, or was, to be done: log time in milliseconds.
+    /// The deadline, as log time in milliseconds.
     due_ms: u64,
     stage: Stage,
     queue: Option<String>,
-    /// Who has it: decimal text; null while nobody does.
+    /// The assigned seat, as a decimal string; null while unassigned.
     seat: Option<String>,
 }
 
-/// The orders of a tenant.
+/// A tenant's tickets.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Orders {
-    /// How many there are.
+    /// Total number of tickets.
     total: usize,
-    /// The earliest deadlines first.
+    /// Earliest deadline first.
     orders: Vec<Order>,
 }
 

@@ -57,7 +57,7 @@ pub(super) async fn problems() -> Response {
 pub(super) async fn problem(Path(slug): Path<String>) -> Response {
     match table::find(&slug) {
         Some(row) => html(page(row.slug, &problem_body(row))),
-        None => Problem::of("no-such-route", "no such type of problem; /problems lists them").into_response(),
+        None => Problem::of("no-such-route", "unknown error type; see /problems").into_response(),
     }
 }
 
@@ -77,7 +77,7 @@ fn problem_body(row: &ProblemType) -> String {
     format!("<p><a href=\"/problems\">Problems · 错误类型</a></p><h1><code>{}</code> {}</h1>{en}{zh}", row.slug, row.status)
 }
 
-/// A row as the Markdown page that `docs/problems/` holds for it.
+/// A row as the Markdown page that `tidegate api problems` writes for it.
 pub fn problem_markdown(row: &ProblemType) -> String {
     format!(
         "# {slug}\n\nHTTP {status} · `type`: `{uri}{slug}`\n\n## {}\n\n**What it means.** {}\n\n**What to do.** {}\n\n## {}\n\n**含义。** {}\n\n**处理方法。** {}\n",
@@ -205,7 +205,7 @@ fn operation(body: &mut String, path: &str, method: &str, op: &Value) {
             .collect();
         let _ = write!(body, "<p>Body · 请求体: {}</p>", kinds.join(", "));
     }
-    body.push_str("<table><tr><th>Answer · 响应</th><th></th></tr>");
+    body.push_str("<table><tr><th>Response · 响应</th><th></th></tr>");
     for (status, response) in op["responses"].as_object().into_iter().flatten() {
         let schema =
             response["content"].as_object().and_then(|content| content.values().next()).map(|content| linked(&content["schema"]));

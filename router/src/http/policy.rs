@@ -96,7 +96,7 @@ async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
     gate::content_type(headers, &TEXT_KINDS)?;
     let bytes = gate::body(headers, body, POLICY_BYTES_MAX).await?;
     String::from_utf8(bytes.into())
-        .map_err(|error| Problem::malformed(format!("no UTF-8 from byte {}", error.utf8_error().valid_up_to())))
+        .map_err(|error| Problem::malformed(format!("invalid UTF-8 at byte {}", error.utf8_error().valid_up_to())))
 }
 
 async fn activate(
@@ -133,16 +133,14 @@ fn condition(headers: &HeaderMap) -> Result<IfActive, Problem> {
 fn problem(error: &ActivateError) -> Problem {
     match error {
         ActivateError::Invalid(errors) => invalid(errors),
-        ActivateError::UnderWay => Problem::of("policy-under-way", "read the active policy again, then repeat with If-Match"),
+        ActivateError::UnderWay => Problem::of("policy-under-way", "read the active policy again, then retry with If-Match"),
         ActivateError::Changed { active } => {
-            Problem::of("policy-changed", "read the active policy again, merge, then repeat with its ETag")
+            Problem::of("policy-changed", "read the active policy again, merge, then retry with its ETag")
                 .at("If-Match")
                 .with("active", json!(active.as_ref().map(hex)))
         }
         ActivateError::Port(error) => Problem::of_port(error),
-        ActivateError::Refused(outcome) => {
-            Problem::of_outcome(*outcome).unwrap_or_else(|| Problem::internal("a refusal that is none"))
-        }
+        ActivateError::Refused(outcome) => Problem::of_outcome(*outcome).unwrap_or_else(|| Problem::internal("unexpected outcome")),
     }
 }
 
@@ -164,11 +162,11 @@ fn faults(errors: &FileFaults) -> Vec<PolicyFault> {
     errors.0.iter().take(FAULTS_SHOWN_MAX).map(fault).collect()
 }
 
-/// One fault of a policy's text.
+/// One error in a policy.
 #[derive(Serialize, ToSchema)]
 pub(super) struct PolicyFault {
     file: String,
-    /// Line, from 1; 0 when the fault is nowhere in particular.
+    /// Line, from 1; 0 if the error has no particular location.
     line: u32,
     column: u32,
     /// The field, as a path.
@@ -179,29 +177,29 @@ pub(super) struct PolicyFault {
     remedy: String,
 }
 
-/// What activating the policy would do to contacts that wait now.
+/// The effect that activating the policy would have on waiting contacts.
 #[derive(Serialize, ToSchema, Default)]
 pub(super) struct SwapEffect {
     /// Contacts waiting or offered.
     waiting: u64,
-    /// Those whose step the policy has not: they go to the nearest earlier one.
+    /// Contacts whose step is not in the new policy; they move to the nearest earlier step.
     steps_gone: u64,
-    /// Those whose queue the policy neither has nor replaces: while there are any, it cannot become active.
+    /// Contacts whose queue the new policy neither has nor replaces. It cannot be activated while there are any.
     queues_gone: u64,
 }
 
-/// What a policy would do.
+/// The result of validating a policy.
 #[derive(Serialize, ToSchema)]
 pub(super) struct PolicyChecked {
     /// Whether it could be activated.
     valid: bool,
     /// Its hash: the ETag that it would have.
     hash: String,
-    /// Number of faults; at most 64 are listed.
+    /// Number of errors; at most 64 are listed.
     faults: usize,
-    /// The faults.
+    /// The errors.
     errors: Vec<PolicyFault>,
-    /// What a swap would do now; null for a faulty policy.
+    /// The effect of activating it now; null for an invalid policy.
     swap: Option<SwapEffect>,
 }
 

@@ -39,7 +39,7 @@ impl Problem {
     pub fn of(slug: &'static str, detail: impl Into<Cow<'static, str>>) -> Self {
         let row = table::find(slug);
         let status = row.and_then(|row| StatusCode::from_u16(row.status).ok()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        let title = row.map_or("A fault of ours", |row| row.title.en);
+        let title = row.map_or("Internal error", |row| row.title.en);
         Self { slug, status, title, detail: detail.into(), field: None, retry_after: None, more: Map::new() }
     }
 
@@ -99,14 +99,14 @@ impl Problem {
 
     /// A conversation of another tenant or of nobody: indistinguishable.
     pub fn unknown_conversation() -> Self {
-        Self::not_found("unknown-conversation", "the tenant has no such conversation, or it is older than the log keeps")
+        Self::not_found("unknown-conversation", "the tenant has no such conversation, or it is older than the retained log")
     }
 
     /// An outcome that is no success.
     pub fn of_outcome(outcome: Outcome) -> Option<Self> {
         match outcome {
             Outcome::Done { .. } | Outcome::Duplicate { .. } => None,
-            Outcome::Conflict => Some(Self::of("conflict", "repeat the first content, or use a new id")),
+            Outcome::Conflict => Some(Self::of("conflict", "resend the original content, or use a new id")),
             Outcome::Refused(refusal) => Some(Self::of_refusal(refusal)),
             _ => Some(Self::internal("an outcome that this release does not know")),
         }
@@ -115,13 +115,13 @@ impl Problem {
     fn of_refusal(refusal: Refusal) -> Self {
         let detail: Cow<'static, str> = match refusal {
             Refusal::UnknownSeat | Refusal::UnknownAccount | Refusal::UnknownQueue | Refusal::UnknownClass => {
-                "name one that the tenant has: GET seats, accounts, queues and policy list them".into()
+                "use one that exists: GET seats, accounts, queues or policy to list them".into()
             }
             Refusal::NoPolicy => "activate a policy first: PUT /v1/tenants/{tenant}/policy".into(),
-            Refusal::Malformed => "the machine could not read it, or it contradicts itself".into(),
+            Refusal::Malformed => "the request is invalid or contradicts itself".into(),
             Refusal::Limit(kind) => format!("the tenant's limit of {} is reached", limit_words(kind)).into(),
-            Refusal::Poisoned => "the deciding step failed; nothing changed; see the poisoned counter".into(),
-            _ => "the machine refuses it as things stand".into(),
+            Refusal::Poisoned => "routing failed with an internal error; nothing changed; see the poisoned counter".into(),
+            _ => "the request is not allowed in the current state".into(),
         };
         Self::of(table::of_refusal(refusal), detail)
     }
@@ -130,10 +130,10 @@ impl Problem {
     pub fn of_port(error: &PortError) -> Self {
         match error {
             PortError::Busy { retry_after } => Self::of("busy", "nothing was logged; try again").after(*retry_after),
-            PortError::AskAgain { .. } => Self::of("busy", "nobody leads now; try again").after(Millis(250)),
+            PortError::AskAgain { .. } => Self::of("busy", "there is no leader at present; try again").after(Millis(250)),
             PortError::Closed => Self::of("closed", "use another node, or wait for the restart"),
             PortError::LogFailed => {
-                Self::of("log-failed", "nothing more is acknowledged; see the node's log, free the disk, restart")
+                Self::of("log-failed", "nothing more is acknowledged; see the node's log, free disk space and restart")
             }
             PortError::Invalid { what } => Self::of("bad-field", what.clone()),
             PortError::Unknown => Self::of("unknown", "no such tenant, conversation or seat on this node"),
@@ -148,7 +148,7 @@ impl Problem {
 
     /// A problem that another node told, from its [`Self::body`].
     pub(super) fn told(body: Value) -> Self {
-        let Value::Object(mut body) = body else { return Self::internal("another node told of a problem that cannot be read") };
+        let Value::Object(mut body) = body else { return Self::internal("another node returned an error that cannot be read") };
         let mut text = |name: &str| match body.remove(name) {
             Some(Value::String(text)) => text,
             _ => String::new(),

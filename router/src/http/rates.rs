@@ -120,7 +120,7 @@ impl Rates {
 }
 
 fn limited(what: &str, span: Millis) -> Problem {
-    Problem::of("rate-limited", format!("too many {what}; nothing was taken")).after(span)
+    Problem::of("rate-limited", format!("too many {what}; the request was not processed")).after(span)
 }
 
 fn counted(address: IpAddr) -> IpAddr {

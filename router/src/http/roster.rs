@@ -111,7 +111,7 @@ pub(super) fn account_written() -> RefOr<Schema> {
 /// An agent of the roster.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Agent {
-    /// The agent's seat, decimal text.
+    /// The agent's seat, as a decimal string.
     seat: String,
     name: String,
     /// Level by skill, 1 to 10. A skill that the active policy does not name is shown as `#` and hexadecimal digits.
@@ -125,20 +125,20 @@ pub(super) struct Agent {
 #[derive(Serialize, ToSchema)]
 pub(super) struct AgentPage {
     tenant: u32,
-    /// Agents in all.
+    /// Total number of agents.
     of: usize,
     agents: Vec<Agent>,
-    /// `after` of the next page; null at the end.
+    /// Pass as `after` to get the next page; null at the end.
     next: Option<String>,
 }
 
-/// How messages of an account leave.
+/// How an account's outgoing messages are delivered.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum DeliveryWord {
     /// The customer reads the numbered transcript.
     View,
-    /// A provider is called.
+    /// Messages are pushed through a provider.
     Push,
 }
 
@@ -147,13 +147,13 @@ pub(super) enum DeliveryWord {
 pub(super) struct Account {
     account: u32,
     delivery: DeliveryWord,
-    /// Units that a contact takes of a seat.
+    /// Capacity units that one contact uses.
     weight: u16,
-    /// Queue of requests that name none; null for the policy's default.
+    /// Queue for requests that specify none; null for the policy's default.
     queue: Option<String>,
-    /// For how many seconds after his last word a customer can be answered; 0 for always.
+    /// Reply window after the customer's last message, in seconds; 0 for no limit.
     answerable_s: u64,
-    /// How many answers are taken after his word; 0 for any number.
+    /// Replies allowed after each customer message; 0 for no limit.
     answers: u16,
 }
 
@@ -169,10 +169,10 @@ pub(super) struct AccountList {
 pub(super) struct Supply {
     /// Ready and connected.
     ready: u32,
-    /// Of those, with a free unit.
+    /// Ready agents with spare capacity.
     free: u32,
     paused: u32,
-    /// Missed an offer, or cut off.
+    /// Missed an offer, or disconnected.
     not_responding: u32,
     signed_out: u32,
 }
@@ -182,15 +182,15 @@ pub(super) struct Supply {
 pub(super) struct QueueRow {
     /// Its name.
     queue: String,
-    /// Contacts waiting, offers out included.
+    /// Waiting contacts, including those with a pending offer.
     waiting: u32,
-    /// Offers out.
+    /// Pending offers.
     offered: u32,
-    /// Most that may wait.
+    /// Maximum queue length.
     length_max: u32,
-    /// When the one who has waited longest began to; null when nobody waits. Log time, ms since the Unix epoch.
+    /// When the oldest contact began to wait, as log time in milliseconds since the Unix epoch; null if the queue is empty.
     oldest_waiting_since_ms: Option<u64>,
-    /// Who could serve it.
+    /// Agents who could serve this queue.
     agents: Supply,
 }
 

@@ -36,11 +36,11 @@ use utoipa::openapi::{RefOr, Schema};
 pub(super) enum PresenceWord {
     /// Not signed in.
     SignedOut,
-    /// Takes contacts while units are free.
+    /// Receives contacts while it has spare capacity.
     Ready,
-    /// Takes none.
+    /// Receives no contacts.
     Paused,
-    /// Missed an offer; takes none until it says ready.
+    /// Missed an offer; receives no contacts until it is set to ready.
     NotResponding,
 }
 
@@ -58,7 +58,7 @@ impl From<Presence> for PresenceWord {
 /// A seat in a list.
 #[derive(Serialize, ToSchema)]
 pub(super) struct SeatRow {
-    /// Decimal text.
+    /// Decimal string.
     seat: String,
     /// The agent's name.
     name: String,
@@ -67,7 +67,7 @@ pub(super) struct SeatRow {
     linked: bool,
     used_units: u16,
     units: u16,
-    /// Whether a desk of this node has it.
+    /// Whether its desk is connected to this node.
     desk_here: bool,
 }
 
@@ -75,19 +75,19 @@ pub(super) struct SeatRow {
 #[derive(Serialize, ToSchema)]
 pub(super) struct SeatPage {
     tenant: u32,
-    /// Seats in all.
+    /// Total number of seats.
     of: usize,
     seats: Vec<SeatRow>,
-    /// `after` of the next page; null at the end.
+    /// Pass as `after` to get the next page; null at the end.
     next: Option<String>,
 }
 
 /// An open offer. Times are log time in milliseconds since the Unix epoch.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Offer {
-    /// Decimal text.
+    /// Decimal string.
     offer: String,
-    /// Decimal text.
+    /// Decimal string.
     contact: String,
     /// 32 hexadecimal digits.
     conversation: String,
@@ -96,29 +96,29 @@ pub(super) struct Offer {
     deadline_ms: u64,
 }
 
-/// A claim.
+/// A contact assigned to a seat.
 #[derive(Serialize, ToSchema)]
 pub(super) struct SeatClaim {
-    /// Decimal text; the number of the offer that it came from.
+    /// Decimal string; the id of the offer that was accepted.
     claim: String,
-    /// Decimal text.
+    /// Decimal string.
     contact: String,
     /// 32 hexadecimal digits.
     conversation: String,
     /// When wrap-up ends; null while the contact is served.
     wrap_up_until_ms: Option<u64>,
-    /// `interrupted` by a contact that goes first, or `quiet`: its customer has been silent for long. Null while it goes on.
+    /// `interrupted` by a contact that takes priority, or `quiet` because the customer is inactive. Null while active.
     parked: Option<&'static str>,
-    /// As what the seat takes part, when another one has the contact: `consult`, `conference`, `monitor`, `whisper` or `barge`.
+    /// The seat's role when another seat owns the contact: `consult`, `conference`, `monitor`, `whisper` or `barge`.
     role: Option<&'static str>,
     /// Newest item of the conversation.
     n: u32,
 }
 
-/// A seat as the machine sees it.
+/// The current state of a seat.
 #[derive(Serialize, ToSchema)]
 pub(super) struct SeatDetail {
-    /// Decimal text.
+    /// Decimal string.
     seat: String,
     /// The agent's name.
     name: String,
@@ -133,14 +133,14 @@ pub(super) struct SeatDetail {
     claims: Vec<SeatClaim>,
 }
 
-/// A command that was taken.
+/// An accepted command.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Commanded {
-    /// Decimal text.
+    /// Decimal string.
     seat: String,
-    /// The contact concerned, decimal text.
+    /// The affected contact, as a decimal string.
     contact: Option<String>,
-    /// Number of the transcript item that it gave.
+    /// Number of the transcript item that it created.
     n: Option<u32>,
 }
 
@@ -414,7 +414,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),
             Outcome::Conflict => return Err(idempotency::conflict()),
-            other => return Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("a refusal that is none"))),
+            other => return Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
         };
         Ok(Answer::of(StatusCode::OK, &Commanded { seat: seat.0.to_string(), contact, n }))
     };

@@ -162,13 +162,13 @@ pub(super) fn event() -> RefOr<Schema> {
 pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
     match name {
         "tenant" => (pattern(decimal(u64::from(u32::MAX))), "The tenant."),
-        "conversation" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The conversation: 1 to 32 hexadecimal digits, not 0."),
-        "identity" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The identity: 1 to 32 hexadecimal digits, not 0."),
+        "conversation" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The conversation id: 1 to 32 hexadecimal digits, not 0."),
+        "identity" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The identity id: 1 to 32 hexadecimal digits, not 0."),
         "customer" => {
-            (pattern("^(?!0+$)[0-9a-fA-F]{1,16}$"), "The customer as conversations name him: 1 to 16 hexadecimal digits, not 0.")
+            (pattern("^(?!0+$)[0-9a-fA-F]{1,16}$"), "The customer id shown in conversations: 1 to 16 hexadecimal digits, not 0.")
         }
-        "contact" => (pattern(decimal(u64::MAX)), "The contact, as decimal text."),
-        "agent" | "seat" => (pattern(decimal(u64::MAX)), "The agent, which is the seat's id too, as decimal text."),
+        "contact" => (pattern(decimal(u64::MAX)), "The contact id, as a decimal string."),
+        "agent" | "seat" => (pattern(decimal(u64::MAX)), "The agent id, which is also the seat id, as a decimal string."),
         "account" => (pattern(decimal(u64::from(u32::MAX))), "The channel account."),
         "id" => (pattern(decimal(u64::from(u32::MAX))), "The webhook."),
         "cell" => (pattern(decimal(u64::from(u32::MAX))), "The cell."),

@@ -160,9 +160,9 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         if asked.outcome(outcome, &id.into_iter().collect::<Vec<_>>()).is_err() {
             tracing::error!("the outcome of a sign-in could not be recorded");
         }
-        made.ok_or_else(|| Problem::internal("the token could not be made; see /v1/tokens for their number"))
+        made.ok_or_else(|| Problem::internal("the token could not be created; check the number of tokens at /v1/tokens"))
     });
-    let (id, token) = done.await.map_err(|_| Problem::internal("the sign-in ended by a panic"))??;
+    let (id, token) = done.await.map_err(|_| Problem::internal("the sign-in handler panicked"))??;
     if !id.is_empty() {
         // The page that it is for may ask another node next.
         api.tell_of_token(&id).await;
@@ -179,16 +179,16 @@ fn configured(api: &Api) -> Result<Arc<Security>, Problem> {
 }
 
 fn none() -> Problem {
-    Problem::not_found("no-sign-in", "sign-in of people is not configured; use a token")
+    Problem::not_found("no-sign-in", "single sign-on is not configured; use a token")
 }
 
 fn problem(error: &OidcError) -> Problem {
     let (slug, status, title) = match error {
         OidcError::Provider(_) | OidcError::Config(_) => {
-            ("sign-in-unavailable", StatusCode::SERVICE_UNAVAILABLE, "People cannot sign in now")
+            ("sign-in-unavailable", StatusCode::SERVICE_UNAVAILABLE, "Sign-in is unavailable")
         }
-        OidcError::Nobody(_) => ("forbidden", StatusCode::FORBIDDEN, "You have no place on this floor"),
-        _ => ("sign-in-refused", StatusCode::UNAUTHORIZED, "The sign-in does not hold"),
+        OidcError::Nobody(_) => ("forbidden", StatusCode::FORBIDDEN, "Your account has no access to this contact centre"),
+        _ => ("sign-in-refused", StatusCode::UNAUTHORIZED, "Sign-in failed"),
     };
     Problem::new(slug, status, title, error.to_string())
 }
@@ -203,10 +203,10 @@ fn parameters(query: Option<&str>, known: &[&str]) -> Result<Vec<(String, String
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
         let shown = mask_text(&name.chars().take(64).collect::<String>());
         if !known.is_empty() && !known.contains(&name.as_ref()) {
-            return Err(Problem::parameter(&shown, "no such parameter"));
+            return Err(Problem::parameter(&shown, "unknown parameter"));
         }
         if value.len() > VALUE_BYTES_MAX || pairs.len() == 16 || pairs.iter().any(|(other, _)| *other == name) {
-            return Err(Problem::parameter(&shown, "stands twice, or is too long"));
+            return Err(Problem::parameter(&shown, "appears twice, or is too long"));
         }
         pairs.push((name.into_owned(), value.into_owned()));
     }
@@ -221,7 +221,7 @@ fn is_own_path(path: &str) -> bool {
 
 fn see_other(to: &str, cookie: &str) -> Response {
     let Ok(location) = HeaderValue::from_str(to) else {
-        return Problem::internal("the way on cannot be written as a header").into_response();
+        return Problem::internal("the redirect target is not a valid header value").into_response();
     };
     let none = HeaderValue::from_static("no-store");
     let headers = [(header::LOCATION, location), (header::CACHE_CONTROL, none)];

@@ -29,7 +29,7 @@ use utoipa::openapi::{RefOr, Schema};
 pub(super) async fn healthz(State(api): State<Api>) -> Result<Json<Value>, Problem> {
     match api.cells().all().iter().find_map(|node| node.cell().status().broken) {
         None => Ok(Json(json!({ "status": "alive" }))),
-        Some(_) => Err(Problem::of("broken", "restart the node; what was acknowledged is in the log")),
+        Some(_) => Err(Problem::of("broken", "restart the node; acknowledged inputs are safe in the log")),
     }
 }
 
@@ -39,7 +39,7 @@ pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Proble
     let (slug, detail) = match node.cell().intake() {
         Intake::LogFailed => ("log-failed", "the log cannot be written: nothing more is acknowledged"),
         _ if !node.is_draining() && node.cluster().is_some() => {
-            ("closed", "nobody leads the cluster now, or this node has no state yet")
+            ("closed", "the cluster has no leader, or this node has no state yet")
         }
         _ => ("closed", "the node is draining"),
     };
@@ -72,7 +72,7 @@ pub(super) async fn drain(State(api): State<Api>, RawQuery(query): RawQuery, hea
     let grant = api.allow(&headers, Permission::Drain)?;
     Query::read(query.as_deref(), &[])?;
     let is_first = api.cells().begin_drain();
-    tracing::info!(by = grant.name, is_first, "drain asked for");
+    tracing::info!(by = grant.name, is_first, "drain requested");
     api.drain_wanted().notify_one();
     Ok((StatusCode::ACCEPTED, Json(json!({ "draining": true, "first": is_first }))).into_response())
 }
@@ -87,14 +87,14 @@ pub(super) async fn lead(
     api.allow(&headers, Permission::Drain)?;
     Query::read(query.as_deref(), &[])?;
     let (id, count) = (CellId(gate::id("cell", &cell)?), api.cells().all().len());
-    let unknown = || Problem::not_found("unknown", format!("this node has the cells 1 to {count}")).at("cell");
+    let unknown = || Problem::not_found("unknown", format!("this node has cells 1 to {count}")).at("cell");
     let node = api.cells().get(id).ok_or_else(unknown)?;
     if let Some(cluster) = node.cluster()
         && !cluster.take_lead().await
     {
         return Err(Problem::of(
             "timeout",
-            "this node does not lead the cell: it is not ready, or reaches no leader; see its status",
+            "this node does not lead the cell: it is not ready, or cannot reach the leader; see its status",
         ));
     }
     Ok(Json(json!({ "cell": id.0, "term": node.cell().term().0 })))

@@ -55,12 +55,12 @@ pub(super) async fn read(
     let resumed = resumed.transpose()?;
     let after = resumed.or(asked).unwrap_or(newest);
     if after > newest && !node.comes_to(after, tenant).await {
-        let detail = format!("the newest event here is {newest}; {after} is of another node or of another log");
+        let detail = format!("the newest event here is {newest}; {after} belongs to another node or another log");
         return Err(Problem::parameter(if resumed.is_some() { "Last-Event-ID" } else { "after" }, detail));
     }
     let is_gone = resumed.is_none() && asked.is_some_and(|asked| asked != EventNo::START && asked < floor);
     if is_gone && !node.is_given_events_after(after, tenant).await {
-        return Err(Problem::of("events-gone", format!("begin again from a reading of the state, and read on with after={floor}"))
+        return Err(Problem::of("events-gone", format!("reload the current state, then resume with after={floor}"))
             .with("oldest", json!(floor.to_string())));
     }
     let Some(permit) = node.stream_place() else {
@@ -97,7 +97,7 @@ fn place(name: &str, text: &str) -> Result<EventNo, Problem> {
 fn conversation(text: &str) -> Result<ConversationId, Problem> {
     let is_hex = (1..=32).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_hexdigit());
     let id = is_hex.then(|| u128::from_str_radix(text, 16).ok()).flatten().filter(|id| *id != 0);
-    id.map(ConversationId).ok_or_else(|| Problem::parameter("conversation", "expected an id of 1 to 32 hexadecimal digits, not 0"))
+    id.map(ConversationId).ok_or_else(|| Problem::parameter("conversation", "expected a non-zero id of 1 to 32 hexadecimal digits"))
 }
 
 /// One reader.

@@ -47,7 +47,7 @@ const LIFE_S_DEFAULT: u64 = 90 * 86_400;
 
 impl Api {
     fn secured(&self) -> Result<Arc<Security>, Problem> {
-        let none = || Problem::not_found("no-such-route", "this node was started without API tokens and audit");
+        let none = || Problem::not_found("no-such-route", "this node was started without API tokens and an audit log");
         self.security().cloned().ok_or_else(none)
     }
 
@@ -114,7 +114,7 @@ pub(super) async fn revoke(
     Query::read(query.as_deref(), &[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
     if !api.tell_of_token(&view.id).await {
-        let why = "it is revoked here, and at the other nodes as soon as they answer; ask again to know it done";
+        let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }
     Ok(detailed(Json(json!(view)).into_response(), &view))
@@ -160,7 +160,7 @@ pub(super) async fn audit(State(api): State<Api>, RawQuery(query): RawQuery, hea
     let read = tokio::task::spawn_blocking(move || security.audit.read(after, limit)).await;
     let records = match read {
         Ok(Ok(records)) => records,
-        _ => return Err(Problem::internal("the audit cannot be read; run `tidegate audit verify`")),
+        _ => return Err(Problem::internal("the audit log cannot be read; run `tidegate audit verify`")),
     };
     let next = if records.len() == limit { records.last().map(|record| record.n.to_string()) } else { None };
     Ok(Json(json!({ "records": records, "next": next, "head": head.to_string() })))
@@ -177,14 +177,14 @@ fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Pro
     fields.end()?;
     let tenant = u32::try_from(tenant).ok().filter(|id| *id != 0).map(TenantId);
     if grant.tenant.is_some() && tenant != grant.tenant {
-        return Err(Problem::field("/tenant", "this token makes tokens of its own tenant alone"));
+        return Err(Problem::field("/tenant", "this token can create tokens only for its own tenant"));
     }
     if tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
         return Err(Problem::not_found("unknown-tenant", "no such tenant on this node").at("/tenant"));
     }
     // A seat's token is for the one seat: whoever may draw desk tokens may make it.
     if role != Role::Agent && !role.is_within(grant.role) {
-        return Err(gate::forbidden(format!("the role {role} may do what {} may not", grant.role)));
+        return Err(gate::forbidden(format!("the role {role} has permissions that {} lacks", grant.role)));
     }
     Ok(NewToken { name, role, tenant, seat, life_s })
 }
@@ -203,7 +203,7 @@ fn reaches(grant: &AdminGrant, row: &TokenView) -> bool {
 }
 
 fn unknown() -> Problem {
-    Problem::not_found("unknown-token", "there is no such token, or it has ended").at("id")
+    Problem::not_found("unknown-token", "the token does not exist, has expired or was revoked").at("id")
 }
 
 async fn blocking<T: Send + 'static>(change: impl FnOnce() -> Result<T, TokensError> + Send + 'static) -> Result<T, Problem> {
@@ -211,7 +211,7 @@ async fn blocking<T: Send + 'static>(change: impl FnOnce() -> Result<T, TokensEr
         Ok(Ok(done)) => Ok(done),
         Ok(Err(TokensError::Unknown)) => Err(unknown()),
         Ok(Err(TokensError::TooMany)) => {
-            let title = "There are too many tokens";
+            let title = "Too many tokens";
             Err(Problem::new("too-many-tokens", StatusCode::INSUFFICIENT_STORAGE, title, TokensError::TooMany.to_string()))
         }
         Ok(Err(error @ TokensError::Seat)) => Err(Problem::field("/seat", error.to_string())),
@@ -220,7 +220,7 @@ async fn blocking<T: Send + 'static>(change: impl FnOnce() -> Result<T, TokensEr
             tracing::error!(%error, "API tokens cannot be written");
             Err(Problem::internal("the tokens cannot be written; nothing has changed; see the node's log"))
         }
-        Err(_) => Err(Problem::internal("the change of tokens ended by a panic")),
+        Err(_) => Err(Problem::internal("the token update panicked")),
     }
 }
 

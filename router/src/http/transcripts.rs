@@ -29,7 +29,7 @@ pub(super) struct TranscriptRow {
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
     item: RowKind,
-    /// With `began`: decimal text.
+    /// With `began`: decimal string.
     #[serde(skip_serializing_if = "Option::is_none")]
     contact: Option<String>,
     /// With `queued`.
@@ -38,7 +38,7 @@ pub(super) struct TranscriptRow {
     /// With `from_customer` and `from_seat`.
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<String>,
-    /// With `from_seat` and `assigned`: decimal text.
+    /// With `from_seat` and `assigned`: decimal string.
     #[serde(skip_serializing_if = "Option::is_none")]
     seat: Option<String>,
     /// With `from_customer` and `from_seat`, in place of `text`.
@@ -47,10 +47,10 @@ pub(super) struct TranscriptRow {
     /// True in place of `text` and `file` when the customer was erased.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     erased: bool,
-    /// With `ended`: how the contact left.
+    /// With `ended`: how the contact ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     exit: Option<String>,
-    /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With orders: their deadline.
+    /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With tickets: the deadline.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_ms: Option<u64>,
     /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
@@ -72,7 +72,7 @@ pub(super) struct TranscriptRow {
     /// With `answered`: yes is 1 and no is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<u8>,
-    /// With `order_made`: the order's conversation. With `order`: the customer's.
+    /// With `order_made`: the ticket's conversation. With `order`: the customer's.
     #[serde(skip_serializing_if = "Option::is_none")]
     conversation: Option<String>,
     /// With `order`.
@@ -90,7 +90,7 @@ pub(super) struct TranscriptRow {
     /// With `flagged`: `notice`, `minor`, `major` or `critical`.
     #[serde(skip_serializing_if = "Option::is_none")]
     severity: Option<&'static str>,
-    /// With `flagged`: numbers of the messages that show it.
+    /// With `flagged`: numbers of the messages that are the evidence.
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<u32>>,
 }
@@ -98,70 +98,70 @@ pub(super) struct TranscriptRow {
 /// A file of a transcript.
 #[derive(Serialize, ToSchema)]
 pub(super) struct FileRow {
-    /// Its content's hash, by which it is fetched.
+    /// The content hash, used to download the file.
     file: String,
     name: String,
     media_type: String,
     bytes: u64,
 }
 
-/// What an item is.
+/// The type of a transcript item.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum RowKind {
     /// A contact began.
     Began,
-    /// It waits in a queue.
+    /// The contact entered a queue.
     Queued,
     /// The customer wrote.
     FromCustomer,
     /// An agent wrote.
     FromSeat,
-    /// A seat took it.
+    /// An agent accepted the contact.
     Assigned,
-    /// It was handed on.
+    /// The contact was transferred.
     Transferred,
-    /// Why a machine hands it on, with the `transferred` that follows; `whispered` above it is what it tells the next agent.
+    /// Why an AI agent handed over. A `transferred` item follows; the preceding `whispered` item is its note for the next agent.
     HandedOver,
-    /// The house answered a customer who asked about his own contact: `of` is his question.
+    /// An automatic reply to a customer's question about their own contact; `of` is the question.
     Explained,
-    /// The review found something wrong: `rule`, `severity` and the `messages` that show it.
+    /// A quality review finding: `rule`, `severity` and the `messages` that are the evidence.
     Flagged,
-    /// It left.
+    /// The contact ended.
     Ended,
     /// The customer wants to be called back.
     CallbackAsked,
     /// The customer was not reached, and is called again.
     CallbackMissed,
-    /// Somebody takes part beside the agent.
+    /// Another agent or a supervisor joined.
     Joined,
-    /// He takes part no more.
+    /// That participant left.
     Left,
-    /// Said among agents: the customer never hears it.
+    /// An internal message, which the customer never sees.
     Whispered,
     /// A message to the customer will never arrive.
     Undelivered,
-    /// Nobody knows whether a message reached the customer.
+    /// It is unknown whether a message reached the customer.
     InDoubt,
-    /// The customer is asked about a contact that has ended.
+    /// The customer was sent a survey about an ended contact.
     Surveyed,
-    /// He answered.
+    /// The customer answered a survey question.
     Answered,
-    /// An order was made; it has a conversation of its own.
+    /// A ticket was created; it has its own conversation.
     OrderMade,
-    /// An order begins in its own conversation.
+    /// The first item of a ticket's own conversation.
     Order,
-    /// An order will soon be late.
+    /// A ticket is close to its deadline.
     OrderWarned,
-    /// An order is late.
+    /// A ticket is past its deadline.
     OrderLate,
-    /// The message that follows was written `late_ms` before what stands above it.
+    /// The next message was written `late_ms` before the preceding item.
     Late,
-    /// Other conversations of the customer are known now.
+    /// An identity was verified, which links the customer's other conversations.
     IdentityProved,
-    /// That was taken back.
+    /// A verified identity was revoked.
     IdentityTakenBack,
-    /// Something of a later release.
+    /// An item type from a later release.
     Other,
 }
 
@@ -171,7 +171,7 @@ pub(super) struct TranscriptPage {
     /// 32 hexadecimal digits.
     conversation: String,
     items: Vec<TranscriptRow>,
-    /// `after` of the next page; null when there were no more.
+    /// Pass as `after` to get the next page; null at the end.
     next: Option<u32>,
 }
 

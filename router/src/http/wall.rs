@@ -258,7 +258,7 @@ pub(super) async fn events(State(api): State<Api>, RawQuery(query): RawQuery, mu
     let query = Query::read(query.as_deref(), &["token"])?;
     if let Some(token) = query.value("token") {
         let value = HeaderValue::from_str(&format!("Bearer {token}"));
-        headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "no token looks like this"))?);
+        headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
     }
     let AdminGrant { tenant, .. } = api.grant(&headers, Permission::ReadFigures)?;
     let full = || Problem::of("busy", format!("at most {VIEWERS_MAX} viewers at once")).after(tidegate_model::time::Millis(1_000));

@@ -268,7 +268,7 @@ impl From<HookError> for Problem {
     fn from(error: HookError) -> Self {
         match &error {
             HookError::Unknown => Self::not_found("unknown-webhook", "the tenant has no such webhook"),
-            HookError::UnknownLetter => Self::not_found("unknown-dead-letter", "it was sent again, or never was a dead letter"),
+            HookError::UnknownLetter => Self::not_found("unknown-dead-letter", "it was already retried, or is not a dead letter"),
             HookError::TooMany => Self::of("limit-reached", format!("{error}: remove one")),
             HookError::Url(error) => Self::field("/url", error.to_string()),
             HookError::Types(error) => Self::field("/types", error.to_string()),

@@ -125,15 +125,16 @@ pub enum Whom {
 #[non_exhaustive]
 pub enum EraseError {
     /// No key is his.
-    #[error("there is no key of this customer or conversation: nothing of his was stored, or it was erased before")]
+    #[error("there is no key for this customer or conversation: nothing was stored, or it was already erased")]
     Unknown,
     /// The disk.
     #[error(
-        "the keys cannot be written: what he said cannot be read any more while this process runs; restart it and erase him again"
+        "the keys cannot be written: the messages are unreadable only until this process stops; restart it and erase the \
+         customer again"
     )]
     Disk(#[source] io::Error),
     /// A cluster in which nobody leads.
-    #[error("no majority of the nodes answers: he may be erased on some of them only; ask again")]
+    #[error("a majority of the nodes did not respond: the customer may be erased on only some of them; try again")]
     NoMajority,
 }
 
@@ -184,7 +185,7 @@ impl Keys {
         for (number, slot) in (0..).zip(slots) {
             let held = match slot {
                 Slot::Key(held) if held.shared.is_some() != shared.is_some() => {
-                    let whose = if shared.is_some() { "a node alone" } else { "a cluster's node" };
+                    let whose = if shared.is_some() { "a standalone node" } else { "a cluster node" };
                     return Err(KeysError::Whose { whose });
                 }
                 Slot::Key(held) => {
@@ -290,7 +291,7 @@ impl Keys {
     /// Of the disk; no new key is given any more then.
     pub fn settle(&self) -> io::Result<()> {
         if self.inner.shared.is_some() && self.inner.has_failed.load(Ordering::Acquire) {
-            return Err(io::Error::other("keys could not be written before; restart the node"));
+            return Err(io::Error::other("an earlier write of keys failed; restart the node"));
         }
         if !self.inner.is_dirty.load(Ordering::Acquire) {
             return Ok(());
@@ -312,11 +313,11 @@ impl Keys {
 
     fn write(&self, files: &mut dyn Slots, slots: &[(u32, [u8; BYTES])]) -> io::Result<()> {
         if self.inner.has_failed.load(Ordering::Acquire) {
-            return Err(io::Error::other("keys could not be written before; restart the node"));
+            return Err(io::Error::other("an earlier write of keys failed; restart the node"));
         }
         files.write(slots).inspect_err(|error| {
             self.inner.has_failed.store(true, Ordering::Release);
-            tracing::error!(%error, "keys cannot be written: nobody new is taken until the next start");
+            tracing::error!(%error, "keys cannot be written: new customers are refused until the node is restarted");
         })
     }
 
@@ -577,7 +578,8 @@ impl Sealer for Keys {
             Unsealed::Broken | Unsealed::Elsewhere => {
                 if !self.inner.has_told.swap(true, Ordering::Relaxed) {
                     tracing::error!(
-                        "texts cannot be opened: their keys are damaged or another directory's; put back the directory of keys"
+                        "messages cannot be decrypted: their keys are damaged or belong to another data directory; restore the \
+                         key directory"
                     );
                 }
                 Arc::from(&b""[..])
@@ -617,8 +619,8 @@ impl Sealer for Keys {
         // What the log has let go of needs no key, and its room is wanted.
         match self.destroy(|held| held.made_ms < before && !is_known(held.tenant, held.conversation)) {
             Ok(0) => {}
-            Ok(keys) => tracing::info!(keys, "keys of conversations that are not kept any more were destroyed"),
-            Err(error) => tracing::error!(%error, "keys that nobody needs could not be destroyed"),
+            Ok(keys) => tracing::info!(keys, "destroyed the keys of expired conversations"),
+            Err(error) => tracing::error!(%error, "unused keys could not be destroyed"),
         }
     }
 }

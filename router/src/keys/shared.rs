@@ -335,7 +335,7 @@ impl Shelf for Keys {
     }
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
-        let no_key = || io::Error::new(io::ErrorKind::InvalidData, "an object that is no key");
+        let no_key = || io::Error::new(io::ErrorKind::InvalidData, "a replicated object is not a valid key");
         let new = objects.iter().map(|object| Held::of(object).ok_or_else(no_key)).collect::<io::Result<Vec<_>>>()?;
         let mut files = self.inner.files.lock().unwrap_or_else(PoisonError::into_inner);
         let mut written = Vec::new();
@@ -366,7 +366,7 @@ impl Shelf for Keys {
         }
         // Also when all of it was here already: whoever wrote that may have failed.
         self.write(&mut **files, &written)?;
-        if is_full { Err(io::Error::new(io::ErrorKind::StorageFull, "there is no room for more keys")) } else { Ok(()) }
+        if is_full { Err(io::Error::new(io::ErrorKind::StorageFull, "the key store is full")) } else { Ok(()) }
     }
 
     fn digests(&self) -> Vec<u64> {

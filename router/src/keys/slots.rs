@@ -59,24 +59,22 @@ pub(super) enum Slot {
 #[non_exhaustive]
 pub enum KeysError {
     /// The disk.
-    #[error("the directory of keys cannot be used")]
+    #[error("the key directory cannot be used")]
     Disk(#[from] io::Error),
     /// The system gives no random bytes.
-    #[error("the system gives no random bytes for keys")]
+    #[error("the system's random number generator failed")]
     Entropy,
     /// There are keys and nothing that opens them.
-    #[error(
-        "{WRAP} is missing or damaged: without it nothing that customers said can be read; put back the file that belongs to these keys"
-    )]
+    #[error("{WRAP} is missing or damaged: no message can be decrypted without it; restore the file that belongs to these keys")]
     Wrap,
     /// None of the keys is wrapped under the one that is here.
-    #[error("{WRAP} does not fit any of the {keys} keys: put back the file that belongs to them")]
+    #[error("{WRAP} does not match any of the {keys} keys: restore the file that belongs to them")]
     OtherWrap {
         /// How many there are.
         keys: u64,
     },
     /// A node alone and one of several keep keys differently.
-    #[error("these are keys of {whose}: they cannot be used here; a cluster erases through any node that runs")]
+    #[error("these keys belong to {whose} and cannot be used here; in a cluster, erase through any running node")]
     Whose {
         /// Of whom.
         whose: &'static str,

@@ -193,7 +193,7 @@ struct Inner {
 #[non_exhaustive]
 pub enum LiveError {
     /// The root actor did not start.
-    #[error("the supervision tree of the live halves could not be started")]
+    #[error("the actor supervision tree could not be started")]
     Tree(#[source] Box<ractor::SpawnErr>),
 }
 

@@ -221,7 +221,7 @@ impl<F: Family> Actor for Nursery<F> {
         state.family.restarted();
         // A panic's words may be a customer's.
         let cause = tidegate_model::mask::mask_text(&cause);
-        tracing::warn!(family = F::NAME, ?key, cause, "live half ended; starting it again");
+        tracing::warn!(family = F::NAME, ?key, cause, "an actor stopped; restarting it");
         state.again(key, &myself).await;
         Ok(())
     }
@@ -268,7 +268,7 @@ where
     match Actor::spawn_linked(None, half, arguments, supervisor).await {
         Ok((half, _)) => Spawned::Half(half.get_cell()),
         Err(error) => {
-            tracing::warn!(%error, "a live half could not be started");
+            tracing::warn!(%error, "an actor could not be started");
             Spawned::Failed
         }
     }

@@ -81,7 +81,7 @@ impl Actor for Root {
     ) -> Result<(), ActorProcessingErr> {
         let who = match message {
             SupervisionEvent::ActorFailed(who, error) => {
-                tracing::error!(%error, "a nursery failed; starting it again");
+                tracing::error!(%error, "an actor supervisor failed; restarting it");
                 who
             }
             SupervisionEvent::ActorTerminated(who, _, _) => who,
@@ -114,7 +114,7 @@ impl Warden {
                 if stopping.load(Ordering::Acquire) {
                     return;
                 }
-                tracing::error!("the root of the live halves ended; starting the tree again");
+                tracing::error!("the root actor supervisor stopped; restarting the supervision tree");
                 tree.counters.root_restarts.fetch_add(1, Ordering::Relaxed);
                 match Actor::spawn(None, Root, tree.clone()).await {
                     Ok((root, next)) => {
@@ -122,7 +122,7 @@ impl Warden {
                         ended = next;
                     }
                     Err(error) => {
-                        tracing::error!(%error, "the tree of live halves could not be started");
+                        tracing::error!(%error, "the actor supervision tree could not be started");
                         return;
                     }
                 }

@@ -49,7 +49,7 @@ pub enum BootstrapError {
         cause: ActivateError,
     },
     /// The log did not take an entry.
-    #[error("tenant {tenant}: {what} could not be brought into the log: {cause:?}")]
+    #[error("tenant {tenant}: {what} could not be logged: {cause:?}")]
     Port {
         /// Which.
         tenant: TenantId,
@@ -59,7 +59,7 @@ pub enum BootstrapError {
         cause: PortError,
     },
     /// The machine refused an entry.
-    #[error("tenant {tenant}: the machine refuses {what}: {outcome:?}")]
+    #[error("tenant {tenant}: {what} was refused: {outcome:?}")]
     Refused {
         /// Which.
         tenant: TenantId,
@@ -73,10 +73,10 @@ pub enum BootstrapError {
 pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result<(), BootstrapError> {
     let tenant = config.id;
     let port = |what: &str, cause| BootstrapError::Port { tenant, what: what.to_owned(), cause };
-    let active = known_policy(node, tenant).await.map_err(|cause| port("the question for the active policy", cause))?;
+    let active = known_policy(node, tenant).await.map_err(|cause| port("the query for the active policy", cause))?;
     // An account that was configured later is a new one: nobody can have changed it.
     let known = node.query(tenant, |machine| machine.accounts().iter().map(|view| view.account).collect::<HashSet<_>>()).await;
-    let known = known.map_err(|cause| port("the question for the accounts", cause))?;
+    let known = known.map_err(|cause| port("the query for the accounts", cause))?;
     if active.is_none() || config.accounts.iter().any(|(account, _)| !known.contains(account)) {
         let missing = config.accounts.iter().filter(|(account, _)| active.is_none() || !known.contains(account));
         let accounts = missing.map(|(account, profile)| {
@@ -91,7 +91,7 @@ pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result
         }
     }
     let known = node.query(tenant, |machine| machine.seats().iter().map(|seat| seat.seat).collect::<HashSet<_>>()).await;
-    let known = known.map_err(|cause| port("the question for the roster", cause))?;
+    let known = known.map_err(|cause| port("the query for the roster", cause))?;
     let missing = config.agents.iter().filter(|(seat, _)| !known.contains(seat)).map(|(seat, profile)| {
         let bytes = payload::agent(profile);
         (format!("agent {}", seat.0), bytes, Write::Agent(*seat))

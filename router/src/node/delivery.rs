@@ -77,7 +77,7 @@ pub(super) async fn follow(node: WeakNode, config: WebhooksConfig) {
             Err(HookError::NoMajority) => {}
             Err(error) if told.is_none_or(|at| at.elapsed() > TELL_EVERY) => {
                 told = Some(Instant::now());
-                tracing::error!(error = chain(&error), "this node leads and delivers no webhooks; tried again");
+                tracing::error!(error = chain(&error), "this node is the leader but could not start webhook delivery; will retry");
             }
             Err(_) => {}
         }

@@ -107,5 +107,5 @@ impl NodeHandle {
 }
 
 fn going_down() -> EraseError {
-    EraseError::Disk(std::io::Error::other("the node is going down"))
+    EraseError::Disk(std::io::Error::other("the node is shutting down"))
 }

@@ -193,7 +193,7 @@ impl Members {
     async fn bring_up(&self, node: &NodeHandle) -> bool {
         for tenant in self.tenants.iter().filter(|tenant| self.residents.binary_search(&tenant.id).is_ok()) {
             if let Err(error) = bootstrap::bootstrap(node, tenant.clone()).await {
-                tracing::warn!("{error}; tried again");
+                tracing::warn!("{error}; will retry");
                 return false;
             }
         }
@@ -238,7 +238,11 @@ impl Members {
         let sure: BTreeSet<Seat> = orphans.intersection(&self.orphans).copied().collect();
         for tenant in sure.iter().map(|(tenant, _)| *tenant).collect::<BTreeSet<_>>() {
             let seats: Vec<SeatId> = sure.iter().filter(|(of, _)| *of == tenant).map(|(_, seat)| *seat).collect();
-            tracing::info!(tenant = tenant.0, seats = seats.len(), "seats whose desks have gone with their node: their leases run");
+            tracing::info!(
+                tenant = tenant.0,
+                seats = seats.len(),
+                "desks were disconnected with their node: their seats' leases are now running"
+            );
             cluster.adopt(tenant, &seats);
         }
         self.orphans = orphans;

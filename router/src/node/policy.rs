@@ -61,19 +61,19 @@ pub enum ActivateError {
     #[error("the policy cannot be used:\n{0}")]
     Invalid(FileFaults),
     /// Another activation of the tenant is under way.
-    #[error("another activation of this tenant's policy is under way")]
+    #[error("another activation of this tenant's policy is in progress")]
     UnderWay,
     /// The condition does not hold.
-    #[error("the active policy is another one than expected")]
+    #[error("the active policy is not the expected one")]
     Changed {
         /// The active one, if any.
         active: Option<[u8; 32]>,
     },
     /// The port did not take it.
-    #[error("the policy could not be brought into the log: {0:?}")]
+    #[error("the policy could not be logged: {0:?}")]
     Port(PortError),
     /// The machine refused it.
-    #[error("the tenant machine refuses the policy: {0:?}")]
+    #[error("the policy was refused: {0:?}")]
     Refused(Outcome),
 }
 
@@ -118,7 +118,7 @@ impl PolicyTexts {
             File::open(directory)?.sync_all()
         };
         // The policy is in the log all the same; only its text cannot be shown after a restart.
-        write().inspect_err(|error| tracing::warn!(%error, "the text of a policy could not be kept")).is_ok()
+        write().inspect_err(|error| tracing::warn!(%error, "the text of a policy could not be stored")).is_ok()
     }
 
     /// A text by its hash; called where blocking is allowed.

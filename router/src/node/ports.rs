@@ -220,7 +220,7 @@ fn check_body(body: &[u8]) -> Result<(), PortError> {
     } else if body.len() > BODY_BYTES_MAX {
         format!("body: {} bytes; expected at most {BODY_BYTES_MAX}", body.len())
     } else if let Err(error) = std::str::from_utf8(body) {
-        format!("body: no UTF-8 from byte {}", error.valid_up_to())
+        format!("body: invalid UTF-8 at byte {}", error.valid_up_to())
     } else {
         return Ok(());
     };

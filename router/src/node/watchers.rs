@@ -84,7 +84,7 @@ impl Watchers {
             });
             if followed.await.is_err() {
                 tracing::error!(
-                    "connections could not follow their tenant to another cell: they are told nothing until they connect again"
+                    "connections could not follow their tenant to another cell: they get no updates until they reconnect"
                 );
             }
         }

@@ -64,19 +64,20 @@ impl TracesConfig {
         let mut wrong = Vec::new();
         let mut add = |field: &'static str, what: String| wrong.push(TracesError::Config { field, what });
         if self.url().is_none() {
-            let what = "write the collector's base as http://HOST:4318 or https://HOST[:PORT][/PATH], without a user, `?` or `#`";
+            let what =
+                "write the collector's base URL as http://HOST:4318 or https://HOST[:PORT][/PATH], without a user, `?` or `#`";
             add("endpoint", what.to_owned());
         }
         if !(0.0..=1.0).contains(&self.sample_ratio) {
-            add("sample_ratio", format!("is 0 to 1, found {}", self.sample_ratio));
+            add("sample_ratio", format!("must be 0 to 1, found {}", self.sample_ratio));
         }
         if !QUEUE_LIMITS.contains(&self.queue_limit) {
             let (low, high) = (QUEUE_LIMITS.start(), QUEUE_LIMITS.end());
-            add("queue_limit", format!("is {low} to {high} (spans), found {}", self.queue_limit));
+            add("queue_limit", format!("must be {low} to {high} (spans), found {}", self.queue_limit));
         }
         let name = self.service_name.trim();
         if name.is_empty() || self.service_name.len() > SERVICE_NAME_BYTES_MAX {
-            add("service_name", format!("1 to {SERVICE_NAME_BYTES_MAX} bytes"));
+            add("service_name", format!("must have 1 to {SERVICE_NAME_BYTES_MAX} bytes"));
         }
         wrong
     }
@@ -158,13 +159,13 @@ impl fmt::Debug for SecretHeaders {
 #[non_exhaustive]
 pub enum HeadersError {
     /// No header.
-    #[error("line {line}: is no header; write NAME: VALUE")]
+    #[error("line {line}: not a header; write NAME: VALUE")]
     Form {
         /// From 1.
         line: usize,
     },
     /// A bad value.
-    #[error("line {line}: the value is empty, longer than {HEADER_BYTES_MAX} bytes or holds what a header cannot")]
+    #[error("line {line}: the value is empty, longer than {HEADER_BYTES_MAX} bytes or contains invalid characters")]
     Value {
         /// From 1.
         line: usize,
@@ -176,13 +177,13 @@ pub enum HeadersError {
         line: usize,
     },
     /// One that is there already.
-    #[error("line {line}: this header stands there already; remove one")]
+    #[error("line {line}: duplicate header; remove one")]
     Twice {
         /// From 1.
         line: usize,
     },
     /// More than are sent.
-    #[error("line {line}: at most {HEADERS_MAX} headers are sent")]
+    #[error("line {line}: at most {HEADERS_MAX} headers are allowed")]
     TooMany {
         /// From 1.
         line: usize,
@@ -202,10 +203,10 @@ pub enum TracesError {
         what: String,
     },
     /// The system's certificates, for an endpoint over TLS.
-    #[error("the system's certificates cannot be read, so that no collector can be trusted")]
+    #[error("the system's root certificates cannot be read, so the collector cannot be verified")]
     Certificates(#[source] std::io::Error),
     /// The exporter, which also reads the OTEL_EXPORTER_OTLP_* variables of the environment.
-    #[error("the exporter of traces cannot be made; look at the OTEL_EXPORTER_OTLP_* variables of the environment, too")]
+    #[error("the trace exporter cannot be created; also check the OTEL_EXPORTER_OTLP_* environment variables")]
     Exporter(#[source] opentelemetry_otlp::ExporterBuildError),
 }
 

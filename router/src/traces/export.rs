@@ -38,7 +38,7 @@ const IDLE: Duration = Duration::from_secs(30);
 /// # Errors
 /// [`TracesError`]: certificates of the system, or a variable of the environment that the exporter cannot read.
 pub(super) fn exporter(config: &TracesConfig) -> Result<SpanExporter, TracesError> {
-    let url = config.url().ok_or(TracesError::Config { field: "endpoint", what: "is no URL".to_owned() })?;
+    let url = config.url().ok_or(TracesError::Config { field: "endpoint", what: "is not a URL".to_owned() })?;
     let mut exporter = SpanExporter::builder()
         .with_http()
         .with_http_client(Http::new(config.patience)?)
@@ -75,13 +75,13 @@ pub(super) async fn run(exporter: SpanExporter, mut queue: mpsc::Receiver<SpanDa
             Ok(()) => {
                 counters.exported.fetch_add(spans, Ordering::Relaxed);
                 if counters.is_failing.swap(false, Ordering::Relaxed) {
-                    tracing::warn!("the collector takes traces again");
+                    tracing::warn!("the collector accepts traces again");
                 }
             }
             Err(error) => {
                 counters.dropped_refused.fetch_add(spans, Ordering::Relaxed);
                 if !counters.is_failing.swap(true, Ordering::Relaxed) {
-                    tracing::warn!(%error, spans, "the collector does not take traces; they are dropped until it does");
+                    tracing::warn!(%error, spans, "the collector does not accept traces; they are dropped until it does");
                 }
             }
         }
@@ -97,9 +97,9 @@ struct Http {
 /// Why the collector was not heard.
 #[derive(Debug, thiserror::Error)]
 enum Unheard {
-    #[error("no answer in time")]
+    #[error("timed out")]
     Late,
-    #[error("an answer that is too long or broken off")]
+    #[error("the response is too long or truncated")]
     Answer,
 }
 

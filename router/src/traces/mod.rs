@@ -164,7 +164,7 @@ impl Traces {
                 task.abort();
                 let status = self.status();
                 let left = status.made - status.exported - status.dropped_full - status.dropped_refused;
-                tracing::warn!(spans = left, "the collector did not take the last traces in time");
+                tracing::warn!(spans = left, "timed out sending the last traces to the collector");
             }
         }
     }

@@ -62,7 +62,7 @@ pub struct Transcripts {
 
 /// What a snapshot of the index could not be read for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the snapshot's transcript index is cut short or contradicts itself at byte {at}")]
+#[error("the snapshot's transcript index is truncated or inconsistent at byte {at}")]
 pub struct IndexError {
     /// Where.
     pub at: usize,
@@ -262,7 +262,7 @@ impl Transcripts {
         }
         let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
         let Some(files) = &*files else {
-            return Err(LogError::Failed { what: "the cell has ended".to_owned() });
+            return Err(LogError::Failed { what: "the cell has stopped".to_owned() });
         };
         match files.read(position) {
             Ok(entry) => Ok(Arc::from(body_of(&entry))),

@@ -187,14 +187,14 @@ fn sealed(part: Part, content: &impl Serialize) -> Vec<u8> {
 
 fn opened<T: DeserializeOwned>(part: Part, bytes: &[u8]) -> Result<T, &'static str> {
     if bytes.len() < HEAD_BYTES || &bytes[..8] != MAGIC || bytes[8] != part as u8 {
-        return Err("it does not begin as a file of this kind and version does");
+        return Err("unknown file type or version");
     }
     if blake3::hash(&bytes[HEAD_BYTES..]).as_bytes()[..] != bytes[9..HEAD_BYTES] {
-        return Err("its checksum does not hold");
+        return Err("checksum mismatch");
     }
     match postcard::take_from_bytes(&bytes[HEAD_BYTES..]) {
         Ok((value, [])) => Ok(value),
-        Ok(_) => Err("bytes stand behind its content"),
+        Ok(_) => Err("unexpected bytes after its content"),
         Err(_) => Err("its content cannot be read"),
     }
 }
@@ -290,7 +290,7 @@ pub(super) struct Book<D>(pub D);
 impl<D: Disk> Book<D> {
     /// Numbers of the subscriptions that are there; left-overs of interrupted writes go.
     pub fn list(&self) -> Result<Vec<u32>, BookError> {
-        let named = |source| BookError::Disk { file: "the directory of webhooks".to_owned(), source };
+        let named = |source| BookError::Disk { file: "the webhook directory".to_owned(), source };
         let mut ids = Vec::new();
         for name in self.0.list().map_err(named)? {
             if name.ends_with(".new") {
@@ -343,7 +343,7 @@ impl<D: Disk> Book<D> {
                 _ => {}
             }
         }
-        self.0.sync_dir().map_err(|source| BookError::Disk { file: "the directory of webhooks".to_owned(), source })
+        self.0.sync_dir().map_err(|source| BookError::Disk { file: "the webhook directory".to_owned(), source })
     }
 }
 

@@ -45,7 +45,7 @@ pub enum UrlError {
     #[error("a user name or password in the URL is not sent: sign with the secret instead")]
     User,
     /// It leads inside.
-    #[error("{host} is an address of the inside; webhooks may not lead there unless the node's configuration allows it")]
+    #[error("{host} is a private address; webhooks may use it only if webhooks.allow_inside is set in the node's configuration")]
     Inside {
         /// The host.
         host: String,
@@ -77,7 +77,7 @@ impl Sender {
         let found = rustls_native_certs::load_native_certs();
         let (_added, ignored) = roots.add_parsable_certificates(found.certs);
         if ignored > 0 || !found.errors.is_empty() {
-            tracing::warn!(ignored, errors = found.errors.len(), "certificates of the system that cannot be read are left out");
+            tracing::warn!(ignored, errors = found.errors.len(), "skipped unreadable system certificates");
         }
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {
@@ -111,14 +111,14 @@ impl Sender {
         };
         match tokio::time::timeout(self.time, self.exchange(uri, message)).await {
             Ok(answer) => answer,
-            Err(_) => failed(format!("no answer within {} ms", self.time.as_millis())),
+            Err(_) => failed(format!("no response within {} ms", self.time.as_millis())),
         }
     }
 
     async fn exchange(&self, uri: Uri, message: Message<'_>) -> Answer {
         let seconds = message.now_ms / 1_000;
         let Some(signature) = signature(&message, i64::try_from(seconds).unwrap_or(i64::MAX)) else {
-            return failed("no secret of the subscription can sign: rotate it".to_owned());
+            return failed("the webhook has no usable signing secret: rotate it".to_owned());
         };
         let request = Request::post(uri)
             .header(CONTENT_TYPE, "application/cloudevents+json")
@@ -127,7 +127,7 @@ impl Sender {
             .header(standardwebhooks::HEADER_WEBHOOK_TIMESTAMP, seconds.to_string())
             .header(standardwebhooks::HEADER_WEBHOOK_SIGNATURE, signature)
             .body(Full::new(Bytes::from(message.body)));
-        let Ok(request) = request else { return failed("the request cannot be made: a fault of ours".to_owned()) };
+        let Ok(request) = request else { return failed("the request cannot be built (internal error)".to_owned()) };
         let response = match self.client.request(request).await {
             Ok(response) => response,
             Err(error) => return failed(crate::cell::chain(&error)),
@@ -148,7 +148,7 @@ impl Sender {
         }
         let why = if status.is_redirection() {
             let place: String = text(LOCATION).unwrap_or("(no location)").chars().take(256).collect();
-            format!("{status}: the receiver says that it moved to {place}; change the url if that is so")
+            format!("{status}: the receiver redirects to {place}; update the url if that is correct")
         } else {
             status.to_string()
         };
@@ -261,7 +261,7 @@ impl Service<Name> for Resolver {
             let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
             let allowed: Vec<SocketAddr> = found.filter(|address| inside || !is_inside(address.ip())).collect();
             if allowed.is_empty() {
-                return Err(std::io::Error::other("the name leads to addresses of the inside only, which are refused here"));
+                return Err(std::io::Error::other("the host name resolves only to private addresses, which are not allowed"));
             }
             Ok(allowed.into_iter())
         })

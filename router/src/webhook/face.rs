@@ -61,7 +61,7 @@ pub enum HookError {
     #[error("the webhook has no such dead letter")]
     UnknownLetter,
     /// Too many.
-    #[error("the tenant has {HOOKS_PER_TENANT_MAX} webhooks, and no more are allowed")]
+    #[error("the tenant has reached the limit of {HOOKS_PER_TENANT_MAX} webhooks")]
     TooMany,
     /// The URL.
     #[error(transparent)]
@@ -73,7 +73,7 @@ pub enum HookError {
     #[error("expected whsec_ and the base64 of {} to {} bytes", SECRET_BYTES.start(), SECRET_BYTES.end())]
     Secret,
     /// The place is no longer kept, or not yet there.
-    #[error("expected an event id from {floor} to {newest}, or 0 for the oldest kept")]
+    #[error("expected an event id from {floor} to {newest}, or 0 for the oldest retained event")]
     Place {
         /// The oldest.
         floor: EventNo,
@@ -84,7 +84,7 @@ pub enum HookError {
     #[error("the subscription cannot be saved")]
     Book(#[from] BookError),
     /// The directory.
-    #[error("the directory of webhooks, {directory}, cannot be used")]
+    #[error("the webhook directory {directory} cannot be used")]
     Directory {
         /// Which.
         directory: String,
@@ -93,13 +93,13 @@ pub enum HookError {
         source: std::io::Error,
     },
     /// The system gives no randomness for a secret.
-    #[error("the system gives no entropy")]
+    #[error("the system's random number generator failed")]
     Entropy,
     /// The node is going down.
     #[error("the node is draining")]
     Closed,
     /// Of a cluster.
-    #[error("no majority of the nodes took it from this one: it may have been kept, or not")]
+    #[error("a majority of the nodes did not confirm the change: it may or may not have been saved")]
     NoMajority,
 }
 

@@ -531,7 +531,7 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
         if save_at.is_some_and(|at| at <= Instant::now()) {
             save_at = None;
             if let Err(error) = inner.save(&hook).await {
-                unsaved(&hook, &error, "the cursor cannot be saved; tried again");
+                unsaved(&hook, &error, "the cursor cannot be saved; will retry");
                 save_at = Some(Instant::now() + AGAIN);
             }
         }
@@ -694,7 +694,7 @@ async fn ended_one(inner: &Arc<Inner>, hook: &Arc<Hook>, ended: Result<Ended, to
         let _one = inner.list.lock().await;
         let subscription = hook.state().subscription.clone();
         if let Err(error) = inner.save_settings(hook, &subscription).await {
-            tracing::error!(webhook = hook.id, error = chain(&error), "the pause cannot be saved; it holds until a restart");
+            tracing::error!(webhook = hook.id, error = chain(&error), "the pause cannot be saved; it lasts only until a restart");
         }
     }
 }

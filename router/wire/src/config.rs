@@ -148,7 +148,7 @@ impl Default for Pace {
 #[non_exhaustive]
 pub enum ConfigError {
     /// Out of its range; spans are in milliseconds.
-    #[error("{field} is {value}; it is from {least} to {most}")]
+    #[error("{field} is {value}; it must be from {least} to {most}")]
     Range {
         /// Which.
         field: &'static str,

@@ -309,7 +309,7 @@ impl Owed {
         let limit = self.conn.hello.body_max_bytes as usize;
         let (refusal, body) = match outcome {
             Ok(body) if body.len() > limit => {
-                tracing::error!(peer = %self.conn.peer.node, bytes = body.len(), limit, "an answer is longer than the peer takes: it is not sent");
+                tracing::error!(peer = %self.conn.peer.node, bytes = body.len(), limit, "a response exceeds the peer's size limit and was not sent");
                 (LOST, Bytes::new())
             }
             Ok(body) => (0, body.into()),

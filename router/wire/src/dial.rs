@@ -85,7 +85,7 @@ async fn dial(core: &Arc<Core>, peer: &Arc<Peer>) -> Result<(), ()> {
         })
     };
     let outcome = timeout(core.pace().dial, attempt).await;
-    let outcome = outcome.unwrap_or_else(|_| Err(Parting::new(Cause::NoAnswer, "nobody answers there")));
+    let outcome = outcome.unwrap_or_else(|_| Err(Parting::new(Cause::NoAnswer, "no response from that address")));
     outcome.map_err(|why| core.note(address, Some(peer.node), &why))
 }
 
@@ -110,10 +110,10 @@ pub(crate) async fn answer(core: Arc<Core>) {
 
 async fn meet(core: &Arc<Core>, incoming: quinn::Incoming) -> Result<(), Parting> {
     let limit = core.pace().dial;
-    let late = |_| Parting::new(Cause::NoGreeting, "no handshake in time");
+    let late = |_| Parting::new(Cause::NoGreeting, "the handshake timed out");
     let quic = timeout(limit, incoming.into_future()).await.map_err(late)?.map_err(|error| Parting::from(&error))?;
     let greeted = timeout(limit, greet(core, &quic, None)).await;
-    let greeted = greeted.unwrap_or_else(|_| Err(Parting::new(Cause::NoGreeting, "no greeting in time")));
+    let greeted = greeted.unwrap_or_else(|_| Err(Parting::new(Cause::NoGreeting, "the greeting timed out")));
     greeted.inspect_err(|why| {
         if !why.by_peer {
             why.close(&quic)

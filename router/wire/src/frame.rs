@@ -238,7 +238,7 @@ pub struct Leave {}
 #[non_exhaustive]
 pub enum FrameError {
     /// Longer than this node takes; nothing of it was kept.
-    #[error("a frame of {bytes} bytes; at most {limit} are taken")]
+    #[error("a frame of {bytes} bytes; the limit is {limit}")]
     TooLong {
         /// Its length.
         bytes: u64,

@@ -46,7 +46,7 @@ pub(crate) async fn greet(core: &Arc<Core>, quic: &Connection, expected: Option<
             Err(error) => return Err(parted(quic, &error)),
         }
     };
-    let Frame::Hello(theirs) = first else { return Err(Parting::new(Cause::BadFrame, "the first frame is no greeting")) };
+    let Frame::Hello(theirs) = first else { return Err(Parting::new(Cause::BadFrame, "the first frame is not a greeting")) };
     // Judged now and not before: a reason that is given while the other side still shakes hands does not reach it (RFC 9000, 10.2.3).
     let (node, key) = identify(core, quic, expected)?;
     let version = agree(core, node, &theirs)?;
@@ -60,13 +60,15 @@ pub(crate) async fn greet(core: &Arc<Core>, quic: &Connection, expected: Option<
 fn identify(core: &Core, quic: &Connection, expected: Option<NodeId>) -> Result<(NodeId, KeyId), Parting> {
     let certificates = quic.peer_identity().and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
     let key = certificates.and_then(|chain| KeyId::of(chain.first()?));
-    let key = key.ok_or_else(|| Parting::new(Cause::Distrusted, "no certificate that can be read"))?;
+    let key = key.ok_or_else(|| Parting::new(Cause::Distrusted, "no readable certificate"))?;
     let node = core.trust.list().node_of(key).map_err(|why| Parting::new(Cause::Distrusted, why.to_string()))?;
     match expected {
         Some(expected) if expected != node => {
             Err(Parting::new(Cause::WrongNode, format!("node {node} answers where node {expected} was expected")))
         }
-        _ if node == core.node() => Err(Parting::new(Cause::WrongNode, format!("node {node} met its own identity"))),
+        _ if node == core.node() => {
+            Err(Parting::new(Cause::WrongNode, format!("node {node} connected to a node with its own identity")))
+        }
         _ => Ok((node, key)),
     }
 }
@@ -105,7 +107,8 @@ fn agree(core: &Core, node: NodeId, theirs: &Hello) -> Result<u32, Parting> {
         let span = |hello: &Hello| format!("{} to {}", hello.version_oldest, hello.version_newest);
         let (theirs, ours) = (format!("{} (release {})", span(theirs), theirs.release), span(&ours));
         let text = format!(
-            "node {node} speaks versions {theirs} of the wire, node {} {ours} (release {}): upgrade by way of a release between them",
+            "node {node} supports protocol versions {theirs}, node {} supports {ours} (release {}): upgrade through an \
+             intermediate release",
             core.node(),
             core.config().release
         );
@@ -172,7 +175,7 @@ async fn read(core: Arc<Core>, conn: Arc<Conn>, mut stream: RecvStream, mut fram
             // The connection is gone, and its own task tells why; or the peer gave the stream up, which none of ours does.
             Err(error) => {
                 if conn.quic.close_reason().is_none() {
-                    conn.part(Parting::new(Cause::BadFrame, format!("a stream was given up: {error}")));
+                    conn.part(Parting::new(Cause::BadFrame, format!("a stream was aborted: {error}")));
                 }
                 return;
             }

@@ -42,13 +42,13 @@ pub enum KeyError {
     #[error("certificate and private key cannot be used together: {0}")]
     Mismatch(rustls::Error),
     /// The text is not 64 hexadecimal digits.
-    #[error("a key's name has 64 hexadecimal digits")]
+    #[error("a key fingerprint must have 64 hexadecimal digits")]
     Name,
     /// The certificate's span begins or ends after the year 9999.
-    #[error("a certificate's span ends before the year 10000")]
+    #[error("a certificate must expire before the year 10000")]
     Span,
     /// No key could be drawn.
-    #[error("no key could be drawn: {0}")]
+    #[error("the key could not be generated: {0}")]
     Drawing(rcgen::Error),
 }
 

@@ -60,19 +60,19 @@ pub enum Ended {
     #[error("term {0} has begun")]
     Fenced(Term),
     /// The peer does not lead the cell, or has forgotten the link.
-    #[error("nobody there takes it")]
+    #[error("the peer has no handler for it")]
     Unknown,
     /// The peer has too many links.
     #[error("the peer has too many links")]
     Busy,
     /// No connection for longer than the link's patience.
-    #[error("the peer was out of reach for too long")]
+    #[error("the peer was unreachable for too long")]
     Unreachable,
     /// The peer was started anew and knows nothing of it.
-    #[error("the peer was started anew")]
+    #[error("the peer restarted")]
     Restarted,
     /// The peer broke the rules of links: a gap, or more than it had credit for.
-    #[error("the peer broke the rules of links")]
+    #[error("the peer violated the link protocol")]
     Breach,
 }
 
@@ -110,7 +110,7 @@ impl Ended {
 #[non_exhaustive]
 pub enum SendError {
     /// No credit: the peer's owner has to finish something first.
-    #[error("the peer has not finished enough of what it was sent")]
+    #[error("the peer has too many unprocessed messages")]
     Full(Bytes),
     /// Longer than the peer ever takes.
     #[error("a message of {} bytes; the peer takes at most {limit}", .body.len())]

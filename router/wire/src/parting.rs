@@ -130,7 +130,7 @@ impl From<&ConnectionError> for Parting {
             ConnectionError::TransportError(fault) if is_tls(u64::from(fault.code)) => {
                 Self::new(Cause::Distrusted, plain(&fault.reason))
             }
-            ConnectionError::TimedOut => Self::new(Cause::Silent, "nothing was heard for too long"),
+            ConnectionError::TimedOut => Self::new(Cause::Silent, "the connection timed out"),
             ConnectionError::LocallyClosed => Self::new(Cause::Left, "this node ended the connection"),
             other => Self::new(Cause::Transport, other.to_string()),
         }
@@ -139,7 +139,7 @@ impl From<&ConnectionError> for Parting {
 
 /// The other node no longer wanted the connection: another attempt was faster, or it waited too long.
 fn given_up() -> Parting {
-    Parting { cause: Cause::Left, text: "the attempt was given up".into(), by_peer: true }
+    Parting { cause: Cause::Left, text: "the attempt was cancelled".into(), by_peer: true }
 }
 
 fn is_tls(code: u64) -> bool {

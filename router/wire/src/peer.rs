@@ -140,7 +140,8 @@ impl Peer {
         let mut state = self.state();
         let (theirs, known) = (conn.incarnation(), state.incarnation);
         if theirs < known && !planted!(EarlierProcessTaken) {
-            let text = format!("two processes use the identity of node {}: {theirs} came after its successor {known}", self.node);
+            let text =
+                format!("two processes use the identity of node {}: {theirs} connected after its successor {known}", self.node);
             return Err(Parting::new(Cause::Superseded, text));
         }
         let mut older = Vec::new();
@@ -161,7 +162,7 @@ impl Peer {
         }
         drop(state);
         for old in older {
-            let text = format!("a later process of node {} has come, from {}", self.node, conn.quic.remote_address());
+            let text = format!("a newer process of node {} connected from {}", self.node, conn.quic.remote_address());
             old.part(Parting::new(Cause::Superseded, text));
         }
         self.told(core);
@@ -194,7 +195,7 @@ impl Peer {
                 let stands = tokio::time::timeout(pause, old.quic.closed()).await.is_err();
                 // It is in use again when the newer one was lost meanwhile.
                 if stands && !old.peer.current().is_some_and(|current| Arc::ptr_eq(&current, &old)) {
-                    old.part(Parting::new(Cause::Replaced, "a newer connection took the place of this one"));
+                    old.part(Parting::new(Cause::Replaced, "a newer connection replaced this one"));
                 }
             });
         }

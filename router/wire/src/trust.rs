@@ -74,7 +74,7 @@ impl AllowList {
 #[non_exhaustive]
 pub enum Distrust {
     /// On no list.
-    #[error("key {key} is on no allow-list of this cluster")]
+    #[error("key {key} is not on this cluster's allow-list")]
     Unknown {
         /// The key.
         key: KeyId,
@@ -195,7 +195,7 @@ impl ServerCertVerifier for Trust {
         _: &CertificateDer<'_>,
         _: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        Err(rustls::Error::General("QUIC speaks TLS 1.3".into()))
+        Err(rustls::Error::General("QUIC requires TLS 1.3".into()))
     }
 
     fn verify_tls13_signature(

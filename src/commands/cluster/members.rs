@@ -37,9 +37,7 @@ pub fn join(
             if has_key && known.get("address").and_then(Item::as_str) == Some(address) {
                 return Ok(());
             }
-            bail!(
-                "\"{name}\" is listed with another address or key; a node with a new key is a new node, and needs a name of its own"
-            );
+            bail!("\"{name}\" is already listed with another address or key; a node with a new key needs a new name");
         }
         let fields = [("name", value(name)), ("address", value(address)), ("keys", value(Array::from_iter([key])))];
         nodes.push(Table::from_iter(fields));
@@ -51,7 +49,7 @@ pub fn join(
         return Ok(());
     }
     say(lang.say(
-        "then start the new node: it is given everything, and then a vote",
+        "then start the new node: it copies all data and then becomes a voter",
         "然后启动新节点：它会获得全部数据，随后获得投票权",
     ))
 }
@@ -65,7 +63,10 @@ pub fn remove(name: &str, files: &Listed, others: &Waits, environment: &Environm
             if member.name != name {
                 names.push(member.name.clone());
             } else if member.id == me {
-                return Err(Failure::Input(anyhow!("{} is {name}'s own; give those of the nodes that stay", file.display())));
+                return Err(Failure::Input(anyhow!(
+                    "{} is the configuration of {name}; give those of the remaining nodes",
+                    file.display()
+                )));
             } else {
                 ids.push(format!("{:016x}", member.id.0));
             }
@@ -74,7 +75,7 @@ pub fn remove(name: &str, files: &Listed, others: &Waits, environment: &Environm
     if ids.is_empty() {
         names.sort();
         names.dedup();
-        return Err(Failure::Input(anyhow!("no node is listed as \"{name}\"; there are: {}", names.join(", "))));
+        return Err(Failure::Input(anyhow!("no node is listed as \"{name}\"; listed nodes: {}", names.join(", "))));
     }
     let take_out = |nodes: &mut ArrayOfTables| {
         nodes.retain(|node| !is_named(node, name));
@@ -98,18 +99,18 @@ pub fn upgrade(others: &Waits, as_json: bool, lang: Lang) -> Result<(), Failure>
     for node in list(&cluster["nodes"]) {
         let (id, release) = (node["node"].as_str().unwrap_or(""), node["release"].as_str().unwrap_or("?"));
         let knows = node["decides"].as_u64().map_or("?".to_owned(), |version| version.to_string());
-        let this = if node["node"] == cluster["node"] { lang.say("  (this one)", "（本节点）") } else { "" };
+        let this = if node["node"] == cluster["node"] { lang.say("  (this node)", "（本节点）") } else { "" };
         say(&format!(
             "{id}  {} {release}, {} {knows}{this}",
             lang.say("release", "发行版"),
-            lang.say("knows version", "支持决策版本")
+            lang.say("supports routing version", "支持路由逻辑版本")
         ))?;
     }
     if let Some(version) = decided_by {
-        let text = lang.say("no way back to a release that does not know version", "不可回退到不支持此决策版本的发行版：");
+        let text = lang.say("cannot roll back to a release without routing version", "不可回退到不支持此路由逻辑版本的发行版：");
         say(&format!("{text} {version}"))?;
     }
-    say(lang.say("the others serve without this node: it may be replaced now", "其余节点可以独立服务：现在可以替换本节点"))
+    say(lang.say("the cluster can serve without this node: it is safe to replace now", "其余节点可以独立服务：现在可以替换本节点"))
 }
 
 fn list(value: &Value) -> &[Value] {
@@ -131,7 +132,7 @@ fn until_spared(waits: &Waits, without: impl Fn(&Value) -> Vec<String>) -> Resul
         match &why {
             None if held => return Ok(status),
             Some(why) if began.elapsed().as_secs() >= waits.wait => {
-                return Err(Failure::check(format!("the others cannot do without it; {why}")));
+                return Err(Failure::check(format!("the cluster cannot serve without this node; {why}")));
             }
             Some(reason) if why != told => eprintln!("waiting; {reason}"),
             _ => {}
@@ -153,7 +154,7 @@ fn needs(cell: &Value, without: &[String]) -> Option<String> {
     let majority = voters.len() / 2 + 1;
     let remedy = if unwell.is_empty() { "add a node first".to_owned() } else { format!("bring {} back first", unwell.join(", ")) };
     (well.len() < majority)
-        .then(|| format!("{} of its {} voters would serve and {majority} must: {remedy}", well.len(), voters.len()))
+        .then(|| format!("only {} of its {} voters would remain and {majority} are needed: {remedy}", well.len(), voters.len()))
 }
 
 /// A configuration as it is to be; nothing when it stays as it is.
@@ -171,7 +172,7 @@ fn drafts(
     let draft = |file: &PathBuf| {
         let before = std::fs::read_to_string(file).context("it cannot be read")?;
         let text = changed(&before, &change)?;
-        config::read_text(file, &text, environment).context("it would have faults")?;
+        config::read_text(file, &text, environment).context("the result would be invalid")?;
         anyhow::Ok(Draft { file: file.clone(), text: (text != before).then_some(text) })
     };
     let all = files.config.iter().map(|file| draft(file).with_context(|| format!("{}: no file was changed", file.display())));
@@ -181,7 +182,7 @@ fn drafts(
 fn changed(text: &str, change: impl Fn(&mut ArrayOfTables) -> anyhow::Result<()>) -> anyhow::Result<String> {
     let mut document: DocumentMut = text.parse()?;
     let nodes = document.get_mut("cluster").and_then(|cluster| cluster.as_table_mut()?.get_mut("node")?.as_array_of_tables_mut());
-    change(nodes.context("it has no tables [[cluster.node]]; a list in another form is changed by hand")?)?;
+    change(nodes.context("it has no [[cluster.node]] tables; edit a list in any other form yourself")?)?;
     Ok(document.to_string())
 }
 
@@ -189,7 +190,7 @@ fn write(drafts: &[Draft], as_json: bool, lang: Lang) -> Result<(), Failure> {
     let mut written = Vec::new();
     for Draft { file, text } in drafts {
         let Some(text) = text else { continue };
-        replace(file, text).with_context(|| format!("{} cannot be written; those before it were", file.display()))?;
+        replace(file, text).with_context(|| format!("{} cannot be written; the files before it were updated", file.display()))?;
         written.push(file);
     }
     if as_json {
@@ -199,7 +200,7 @@ fn write(drafts: &[Draft], as_json: bool, lang: Lang) -> Result<(), Failure> {
         say(&format!("{} {}", lang.say("written:", "已写入："), file.display()))?;
     }
     say(lang.say(
-        "once every node has this list, have each read it (SIGHUP, or `systemctl reload tidegate`)",
+        "once every node has this list, reload each one (SIGHUP, or `systemctl reload tidegate`)",
         "所有节点的列表都修改完毕后，让每个节点重新加载（SIGHUP 或 `systemctl reload tidegate`）",
     ))
 }

@@ -56,7 +56,7 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
             if *json {
                 print_json(&answer)
             } else {
-                say(lang.say("the node drains; the others go on", "该节点正在排空；其余节点继续服务"))
+                say(lang.say("the node is draining; the other nodes keep serving", "该节点正在下线；其余节点继续服务"))
             }
         }
     }
@@ -67,18 +67,18 @@ fn init(dir: &Path, (nodes, cells): (u16, u32), port: u16, as_json: bool, lang: 
     if as_json {
         return print_json(&json!({ "configurations": files, "admin_token_file": dir.join("admin.token") }));
     }
-    say(lang.say("start each of them, in a terminal of its own:", "分别在各自的终端中启动："))?;
+    say(lang.say("start each node in its own terminal:", "分别在各自的终端中启动："))?;
     for file in &files {
         say(&format!("  tidegate serve -c {}", file.display()))?;
     }
-    say(lang.say("and ask any of them how they stand:", "向任一节点查询状态："))?;
+    say(lang.say("then check the cluster's status on any of them:", "向任一节点查询状态："))?;
     let token = dir.join("admin.token");
     say(&format!("  tidegate cluster status --at http://127.0.0.1:{port} --token-file {}", token.display()))
 }
 
 /// Writes a cluster of nodes on this machine into a directory, at ports from `port` on: their configurations.
 pub fn begin(dir: &Path, nodes: u16, cells: u32, port: u16) -> Result<Vec<PathBuf>, Failure> {
-    std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be made", dir.display()))?;
+    std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
     write_new(dir, "cluster.secret", &format!("{}\n", random_token()?), 0o600)?;
     write_new(dir, "admin.token", &format!("{}\n", random_token()?), 0o600)?;
     write_new(dir, "policy.toml", EXAMPLE_POLICY, 0o644)?;
@@ -113,12 +113,14 @@ fn write_new(dir: &Path, name: &str, text: &str, mode: u32) -> Result<(), Failur
     let path = dir.join(name);
     let file = std::fs::OpenOptions::new().write(true).create_new(true).mode(mode).open(&path);
     let written = file.and_then(|mut file| file.write_all(text.as_bytes()));
-    written.with_context(|| format!("{} cannot be written; nothing is written over", path.display())).map_err(Failure::Input)
+    written
+        .with_context(|| format!("{} cannot be written; existing files are never overwritten", path.display()))
+        .map_err(Failure::Input)
 }
 
 /// A node's key, in two files.
 fn draw(dir: &Path, name: &str, days: u32) -> Result<(KeyFiles, [PathBuf; 2]), Failure> {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock stands before 1970")?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the system clock is set before 1970")?;
     // An hour of grace for nodes whose clocks are behind this one's.
     let from = Timestamp(u64::try_from(now.as_millis()).context("the clock")?.saturating_sub(3_600_000));
     let files = KeyFiles::make(from, days).map_err(|error| Failure::Check(error.into()))?;
@@ -127,7 +129,7 @@ fn draw(dir: &Path, name: &str, days: u32) -> Result<(KeyFiles, [PathBuf; 2]), F
 }
 
 fn keys(dir: &Path, name: &str, days: u32, as_json: bool, lang: Lang) -> Result<(), Failure> {
-    std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be made", dir.display()))?;
+    std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
     let (files, [certificate, private_key]) = draw(dir, name, days)?;
     if as_json {
         let node = format!("{:016x}", files.id.founded_node().0);
@@ -148,7 +150,7 @@ fn keys(dir: &Path, name: &str, days: u32, as_json: bool, lang: Lang) -> Result<
 fn status_of(at: &Asked) -> Result<Value, Failure> {
     let status = ask(at, "GET", "/v1/status", Vec::new(), 200)?;
     if status["cluster"].is_null() {
-        return Err(Failure::Input(anyhow!("this node is alone: its configuration has no [cluster]")));
+        return Err(Failure::Input(anyhow!("this node is standalone: its configuration has no [cluster]")));
     }
     Ok(status)
 }
@@ -178,13 +180,13 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         }
         let leader = cluster["leader"].as_str().unwrap_or(lang.say("nobody", "无"));
         say(&format!("{} {leader} ({} {})", lang.say("leader", "主节点"), lang.say("term", "任期"), cluster["term"]))?;
-        let disks = lang.say("acknowledged means on so many disks:", "“已确认”表示写入的磁盘数：");
+        let disks = lang.say("disks written before an acknowledgement:", "“已确认”表示写入的磁盘数：");
         say(&format!("{disks} {}", cluster["acknowledged_on_disks"]))?;
         for node in cluster["nodes"].as_array().into_iter().flatten() {
             say(&line(node, lang))?;
         }
         for (field, english, chinese) in
-            [("repair", "repair", "修复"), ("void", "no state", "无状态"), ("unfit", "unfit", "不宜服务")]
+            [("repair", "repair", "修复"), ("void", "no state", "无状态"), ("unfit", "unhealthy", "状态异常")]
         {
             if let Some(why) = cluster[field].as_str() {
                 say(&format!("{}: {why}", lang.say(english, chinese)))?;
@@ -192,7 +194,7 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         }
     }
     if cells.iter().any(|cell| cell["cluster"]["leader"].is_null()) || answer["ready"] != true {
-        return Err(Failure::check("the cluster does not serve here: nobody leads, or this node is unfit or has no state yet"));
+        return Err(Failure::check("this node cannot serve: there is no leader, or the node is unhealthy or has no state yet"));
     }
     Ok(())
 }
@@ -201,7 +203,7 @@ fn line(node: &Value, lang: Lang) -> String {
     let silent = match node["silent_ms"].as_u64() {
         Some(ms) if ms > 2_000 => format!(", {} {} s", lang.say("silent for", "失联"), ms / 1_000),
         Some(_) => String::new(),
-        None => format!(", {}", lang.say("never heard", "从未联系上")),
+        None => format!(", {}", lang.say("never seen", "从未联系上")),
     };
     let ready = if node["ready"] == true { lang.say("ready", "就绪") } else { lang.say("not ready", "未就绪") };
     let skew = node["skew_ms"].as_i64().filter(|skew| skew.unsigned_abs() > 250);
@@ -217,7 +219,12 @@ fn say(text: &str) -> Result<(), Failure> {
 /// One request to a node's API, and the answer that it should give.
 pub(super) fn ask(at: &Asked, method: &str, path: &str, body: Vec<u8>, expected: u16) -> Result<Value, Failure> {
     let token = std::fs::read_to_string(&at.token_file)
-        .with_context(|| format!("{} cannot be read; its first line is an administration token", at.token_file.display()))
+        .with_context(|| {
+            format!(
+                "{} cannot be read; use --token-file to name a file whose first line is an administration token",
+                at.token_file.display()
+            )
+        })
         .map_err(Failure::Input)?;
     let bearer = format!("Bearer {}", token.lines().next().unwrap_or("").trim());
     let headers = [("authorization", bearer.as_str())];
@@ -226,6 +233,6 @@ pub(super) fn ask(at: &Asked, method: &str, path: &str, body: Vec<u8>, expected:
         return Ok(answer);
     }
     let text = ["title", "detail"].map(|field| answer[field].as_str().unwrap_or("").to_owned()).join(": ");
-    let error = anyhow!("the node answers {code}: {text}");
+    let error = anyhow!("the node returned {code}: {text}");
     Err(if matches!(code, 401 | 403) { Failure::Input(error) } else { Failure::Check(error) })
 }

@@ -25,7 +25,8 @@ pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
         .with_context(|| {
             let (tenant, contact) = (args.tenant.unwrap_or(1), args.contact.0);
             format!(
-                "{shown} cannot be opened; a running node tells it itself: GET /v1/tenants/{tenant}/contacts/{contact}/explanation"
+                "{shown} cannot be opened; if the node is running, use its API: GET \
+                 /v1/tenants/{tenant}/contacts/{contact}/explanation"
             )
         })
         .map_err(Failure::Input)?;
@@ -52,7 +53,7 @@ pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
         Some(look) => {
             let entry = look.record.map_or(0, |record| record.seq.0);
             Err(Failure::check(format!(
-                "the decision of entry {entry} is not found again: a fault of ours; keep the log and report it"
+                "replay does not reproduce the decision of entry {entry} (internal error); keep the log and report this"
             )))
         }
         None => Ok(()),
@@ -66,7 +67,7 @@ fn only_tenant(disk: RealDisk) -> Result<TenantId, Failure> {
         (Some(only), None) => Ok(*only),
         _ => {
             let names: Vec<String> = known.iter().map(|tenant| tenant.0.to_string()).collect();
-            Err(Failure::Input(anyhow!("--tenant: the log holds tenants {}; name one of them", names.join(", "))))
+            Err(Failure::Input(anyhow!("--tenant: the log has tenants {}; choose one", names.join(", "))))
         }
     }
 }

@@ -13,20 +13,20 @@ use tidegate_sim::scenario::Moment;
 
 /// The whole story as text.
 pub fn tell(tenant: TenantId, story: &Story, is_whole: bool, lang: Lang) -> String {
-    let mut text = format!("{} {} ({} {})", lang.say("contact", "联络"), story.contact.0, lang.say("tenant", "租户"), tenant.0);
+    let mut text = format!("{} {} ({} {})", lang.say("contact", "会话"), story.contact.0, lang.say("tenant", "租户"), tenant.0);
     if let Some(asked) = story.asked_at {
         text += &format!(", {} {}", lang.say("asked for an agent at", "请求人工时间"), clock(asked));
     }
     let exit = story.left.map_or(lang.say("still open", "进行中"), |record| exit_words(record.exit, lang));
     text += &format!(", {exit}\n");
     if !is_whole {
-        let note = "the log that is kept begins behind its first event: earlier decisions may be missing";
-        text += &format!("  {}\n", lang.say(note, "保留的日志晚于其首个事件：更早的决定可能缺失"));
+        let note = "the retained log starts after this contact's first event: earlier decisions may be missing";
+        text += &format!("  {}\n", lang.say(note, "保留的日志晚于其首个事件：更早的分配记录可能缺失"));
     }
     if story.looks.is_empty() {
         text += &format!(
             "  {}\n",
-            lang.say("nothing was decided about it: it never waited for an agent", "没有关于它的决定：从未等待人工")
+            lang.say("no routing decisions: the contact never waited for an agent", "没有分配记录：该会话从未排队等待人工")
         );
     }
     for look in &story.looks {
@@ -35,16 +35,16 @@ pub fn tell(tenant: TenantId, story: &Story, is_whole: bool, lang: Lang) -> Stri
     }
     let more = (story.looks_total as usize).saturating_sub(story.looks.len());
     if more > 0 {
-        text += &format!("\n{more} {}\n", lang.say("further looks are not shown", "次后续查找未显示"));
+        text += &format!("\n{more} {}\n", lang.say("further routing attempts are not shown", "次后续分配尝试未显示"));
     }
     if story.overtaken_total > 0 {
         let words = lang.say(
-            "times another contact went first, to an agent who could have taken this one; the newest:",
-            "次其他联络先被本可接待它的坐席接走；最近的：",
+            "times another contact went first to an agent who could have taken this one; most recent:",
+            "次其他会话先被本可接待它的坐席接走；最近的：",
         );
         text += &format!("\n{} {words}\n", story.overtaken_total);
         for other in &story.overtaken {
-            let (contact, ours) = (lang.say("contact", "联络"), lang.say("this one", "本联络"));
+            let (contact, ours) = (lang.say("contact", "会话"), lang.say("this one", "本会话"));
             _ = writeln!(
                 text,
                 "  {}  {} ({}): {contact} {} {}",
@@ -66,14 +66,14 @@ fn one(look: &Explanation, lang: Lang) -> String {
     let mut text = format!("{}  {} {waited}: ", clock(look.at), lang.say("after waiting", "已等待"));
     let chosen = look.seats.iter().find(|seat| Some(seat.seat) == look.chosen);
     match look.face {
-        Face::Picked => text += lang.say("picked by hand, ", "人工挑选，"),
+        Face::Picked => text += lang.say("picked by the agent, ", "坐席自选，"),
         Face::Assigned => text += lang.say("assigned by a supervisor, ", "班长指派，"),
         _ => {}
     }
     match (chosen, look.chosen) {
-        (Some(seat), _) => text += &format!("{} {}", lang.say("offered to", "派给"), named(seat)),
-        (None, Some(seat)) => text += &format!("{} {}", lang.say("offered to", "派给"), seat.0),
-        (None, None) => text += lang.say("nobody could take it", "无人可接"),
+        (Some(seat), _) => text += &format!("{} {}", lang.say("offered to", "分配给"), named(seat)),
+        (None, Some(seat)) => text += &format!("{} {}", lang.say("offered to", "分配给"), seat.0),
+        (None, None) => text += lang.say("no eligible agent", "无人可接"),
     }
     if let Some((at, answer)) = look.answer {
         text += &format!(", {} {}", answer_words(answer, lang), seconds(at.since(look.at).0 as f64));
@@ -81,7 +81,7 @@ fn one(look: &Explanation, lang: Lang) -> String {
     let overdue = if look.overdue { lang.say(", overdue", ", 已超时") } else { "" };
     let [queue, class, step, policy] = match lang {
         Lang::En => ["queue", "class", "step", "policy"],
-        Lang::Zh => ["队列", "类别", "步骤", "策略"],
+        Lang::Zh => ["技能组", "类别", "步骤", "策略"],
     };
     _ = writeln!(
         text,
@@ -89,14 +89,14 @@ fn one(look: &Explanation, lang: Lang) -> String {
         look.queue, look.class, look.step_name, look.step, look.policy, look.policy_hash
     );
     if look.face == Face::SelectContact {
-        let words = lang.say("the agent was free and could take", "坐席空闲，可接联络数");
+        let words = lang.say("the agent was free and could take", "坐席空闲，可接会话数");
         _ = writeln!(text, "  {words} {}{}", look.waiting, lang.say(if look.waiting == 1 { " contact" } else { " contacts" }, ""));
         for other in &look.contacts {
-            _ = writeln!(text, "    {} {}: {}", lang.say("contact", "联络"), other.contact.0, terms(&other.terms, lang));
+            _ = writeln!(text, "    {} {}: {}", lang.say("contact", "会话"), other.contact.0, terms(&other.terms, lang));
             text += &changes(&other.changes, lang);
         }
     } else if look.able > 0 {
-        _ = writeln!(text, "  {} {}", lang.say("agents who could take it:", "可接坐席:"), look.able);
+        _ = writeln!(text, "  {} {}", lang.say("eligible agents:", "可接坐席:"), look.able);
         for seat in &look.seats {
             let idle = seat.idle.map_or_else(String::new, |idle| seconds(idle.0 as f64));
             let score = seat.terms.as_ref().map_or_else(String::new, |t| terms(t, lang));
@@ -106,7 +106,7 @@ fn one(look: &Explanation, lang: Lang) -> String {
     }
     let refused: u32 = look.reasons.values().sum();
     if refused > 0 {
-        _ = writeln!(text, "  {} {refused}", lang.say("agents who could not:", "不可接坐席:"));
+        _ = writeln!(text, "  {} {refused}", lang.say("ineligible agents:", "不可接坐席:"));
         for seat in &look.refused {
             let why: Vec<String> = seat.why.iter().map(|why| why_words(why, lang)).collect();
             _ = writeln!(text, "    {}: {}", named(seat), why.join(lang.say(", ", "，")));
@@ -115,7 +115,7 @@ fn one(look: &Explanation, lang: Lang) -> String {
         let more = (refused as usize).saturating_sub(look.refused.len());
         if more > 0 {
             let by: Vec<String> = look.reasons.iter().map(|(slug, n)| format!("{n} {}", reason_words(slug, lang))).collect();
-            let all = lang.say("all by their first reason", "按首要原因合计");
+            let all = lang.say("totals by first reason", "按首要原因合计");
             _ = writeln!(text, "    {} {more}; {all}: {}", lang.say("and", "另有"), by.join(", "));
         }
     }
@@ -130,7 +130,7 @@ fn named(seat: &SeatSaid) -> String {
 fn terms(t: &Terms, lang: Lang) -> String {
     let parts = [
         (t.base, lang.say("match", "匹配")),
-        (t.queue, lang.say("queue", "队列")),
+        (t.queue, lang.say("queue", "技能组")),
         (t.wait, lang.say("wait", "等待")),
         (t.idle, lang.say("idle", "空闲")),
         (t.cost, lang.say("cost", "成本")),
@@ -139,7 +139,7 @@ fn terms(t: &Terms, lang: Lang) -> String {
     let parts: Vec<String> =
         parts.iter().filter(|(term, _)| *term != 0).map(|(term, name)| format!("{name} {}", seconds(term_ms(*term)))).collect();
     let score = seconds(term_ms(t.score() - t.overdue));
-    let overdue = if t.overdue == 0 { "" } else { lang.say("overdue, before all others; ", "超时，先于其他；") };
+    let overdue = if t.overdue == 0 { "" } else { lang.say("overdue, so ahead of all others; ", "超时，先于其他；") };
     match parts.len() {
         0 | 1 => format!("{overdue}{} {score}", lang.say("score", "得分")),
         _ => format!("{overdue}{} {score} = {}", lang.say("score", "得分"), parts.join(" + ").replace("+ -", "- ")),
@@ -156,7 +156,7 @@ fn changes(changes: &[Changed], lang: Lang) -> String {
         (Change::Level(_, level), Lang::Zh) => format!("{} 达到 {}", changed.skill, level.0),
         (Change::MoreFree(units), Lang::En) => format!("with {units} more units free"),
         (Change::MoreFree(units), Lang::Zh) => format!("再空出 {units} 个单位"),
-        (Change::Open, _) => lang.say("if ready at that moment", "当时已就绪").to_owned(),
+        (Change::Open, _) => lang.say("if ready at that time", "当时已就绪").to_owned(),
         (Change::Allowed, _) => lang.say("if not excluded", "未被排除").to_owned(),
         (Change::WaitedLonger(by), Lang::En) => format!("if it had waited {} longer", seconds(by.0 as f64)),
         (Change::WaitedLonger(by), Lang::Zh) => format!("再多等 {}", seconds(by.0 as f64)),
@@ -171,26 +171,26 @@ fn changes(changes: &[Changed], lang: Lang) -> String {
 
 fn why_words(why: &Why, lang: Lang) -> String {
     match (why, lang) {
-        (Why::SignedOut, _) => lang.say("not signed in", "未登录").into(),
+        (Why::SignedOut, _) => lang.say("not signed in", "未签入").into(),
         (Why::Paused { .. }, _) => lang.say("paused", "小休").into(),
-        (Why::NotResponding, _) => lang.say("missed an offer and did not come back", "漏接后未恢复").into(),
+        (Why::NotResponding, _) => lang.say("missed an offer and is not ready again", "漏接后未恢复").into(),
         (Why::NotConnected, _) => lang.say("not connected", "未连接").into(),
-        (Why::Level { skill, has, needs }, Lang::En) if has.0 == 0 => format!("no {skill}, asked for {}", needs.0),
+        (Why::Level { skill, has, needs }, Lang::En) if has.0 == 0 => format!("lacks {skill}, needs level {}", needs.0),
         (Why::Level { skill, has, needs }, Lang::Zh) if has.0 == 0 => format!("无技能 {skill}，要求 {}", needs.0),
-        (Why::Level { skill, has, needs }, Lang::En) => format!("{skill} {}, asked for {}", has.0, needs.0),
+        (Why::Level { skill, has, needs }, Lang::En) => format!("{skill} {}, needs {}", has.0, needs.0),
         (Why::Level { skill, has, needs }, Lang::Zh) => format!("{skill} {}，要求 {}", has.0, needs.0),
-        (Why::Unfit, _) => lang.say("not the skills that are asked for", "技能不符合要求").into(),
-        (Why::RuledOut { skill }, Lang::En) => format!("{skill}, which rules it out"),
+        (Why::Unfit, _) => lang.say("lacks the required skills", "技能不符合要求").into(),
+        (Why::RuledOut { skill }, Lang::En) => format!("has the excluded skill {skill}"),
         (Why::RuledOut { skill }, Lang::Zh) => format!("有 {skill}，因此不可"),
-        (Why::Leaving, _) => lang.say("leaves before it would end", "在其结束前就要离开").into(),
-        (Why::KeptBack, _) => lang.say("kept for others", "留给其他联络").into(),
-        (Why::Full { free, needs }, Lang::En) => format!("full ({free} free, takes {needs})"),
+        (Why::Leaving, _) => lang.say("shift ends before the contact would", "在其结束前就要离开").into(),
+        (Why::KeptBack, _) => lang.say("reserved for other contacts", "留给其他会话").into(),
+        (Why::Full { free, needs }, Lang::En) => format!("at capacity ({free} free, needs {needs})"),
         (Why::Full { free, needs }, Lang::Zh) => format!("已满（空闲 {free}，需要 {needs}）"),
         (Why::Declined, _) => lang.say("declined it before", "此前已拒接").into(),
         (Why::Missed, _) => lang.say("missed it before", "此前已漏接").into(),
-        (Why::HandedOn, _) => lang.say("handed it on", "已将其转出").into(),
+        (Why::HandedOn, _) => lang.say("transferred it earlier", "已将其转出").into(),
         (Why::Excluded, _) => lang.say("excluded earlier", "此前已排除").into(),
-        (Why::Reserved { seat }, Lang::En) => format!("it waited for agent {} alone", seat.0),
+        (Why::Reserved { seat }, Lang::En) => format!("the contact was reserved for agent {}", seat.0),
         (Why::Reserved { seat }, Lang::Zh) => format!("仅等待坐席 {}", seat.0),
         _ => why.slug().into(),
     }
@@ -199,15 +199,15 @@ fn why_words(why: &Why, lang: Lang) -> String {
 /// A reason without its figures.
 fn reason_words(slug: &'static str, lang: Lang) -> &'static str {
     match slug {
-        "signed_out" => lang.say("not signed in", "未登录"),
+        "signed_out" => lang.say("not signed in", "未签入"),
         "paused" => lang.say("paused", "小休"),
         "not_responding" => lang.say("not responding", "未响应"),
         "not_connected" => lang.say("not connected", "未连接"),
-        "no_skill" => lang.say("without a skill", "无所需技能"),
-        "level_too_low" => lang.say("with a level too low", "等级不足"),
+        "no_skill" => lang.say("lacking a skill", "无所需技能"),
+        "level_too_low" => lang.say("with too low a skill level", "等级不足"),
         "full" => lang.say("full", "已满"),
         "excluded" => lang.say("excluded", "已排除"),
-        "reserved" => lang.say("while it waited for its own agent", "等待其专属坐席"),
+        "reserved" => lang.say("while it was reserved for another agent", "等待其专属坐席"),
         other => other,
     }
 }
@@ -226,9 +226,9 @@ fn answer_words(answer: Answer, lang: Lang) -> &'static str {
 fn exit_words(exit: Exit, lang: Lang) -> &'static str {
     match exit {
         Exit::Served => lang.say("served", "已服务"),
-        Exit::AbandonedWaiting => lang.say("left waiting", "等待中离开"),
-        Exit::AbandonedWithBot => lang.say("left with the bot", "在机器人处离开"),
-        Exit::CustomerLeft => lang.say("left in service", "服务中离开"),
+        Exit::AbandonedWaiting => lang.say("abandoned in the queue", "排队中放弃"),
+        Exit::AbandonedWithBot => lang.say("abandoned with the bot", "机器人接待时放弃"),
+        Exit::CustomerLeft => lang.say("left during service", "服务中离开"),
         Exit::TimedOut => lang.say("timed out", "超时"),
         Exit::Refused(_) => lang.say("refused by a rule or a limit", "被规则或上限拒绝"),
         exit => exit.slug(),

@@ -42,18 +42,18 @@ fn names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), 
     for name in names {
         let field = alloc::format!("{what} \"{name}\"");
         if name.is_empty() || name.len() > NAME_BYTES_MAX {
-            return Err(fault(field, alloc::format!("a name has 1 to {NAME_BYTES_MAX} bytes, this one has {}", name.len())));
+            return Err(fault(field, alloc::format!("a name must have 1 to {NAME_BYTES_MAX} bytes, found {}", name.len())));
         }
         let symbol = tidegate_model::name::symbol(name);
         match seen.iter().find(|(s, _)| *s == symbol) {
-            Some((_, other)) if other == name => return Err(fault(field, "the name stands twice")),
+            Some((_, other)) if other == name => return Err(fault(field, "duplicate name")),
             Some((_, other)) => {
-                return Err(fault(field, alloc::format!("its symbol collides with that of \"{other}\": rename one of them")));
+                return Err(fault(field, alloc::format!("the name's hash collides with that of \"{other}\": rename one of them")));
             }
             None => seen.push((symbol, name)),
         }
         if seen.len() > ROWS_MAX {
-            return Err(fault(what.to_string(), alloc::format!("at most {ROWS_MAX} of them")));
+            return Err(fault(what.to_string(), alloc::format!("at most {ROWS_MAX} are allowed")));
         }
     }
     Ok(())
@@ -76,14 +76,17 @@ fn among<'a>(field: String, what: &str, name: &str, mut names: impl Iterator<Ite
 
 fn requirements(field: &str, list: &[Requirement], skills: &[String]) -> Result<(), PolicyFault> {
     if list.len() > tidegate_model::limits::EXCLUSIONS_MAX {
-        return Err(fault(field.to_string(), "at most 8 skills in one requirement"));
+        return Err(fault(field.to_string(), "a requirement may name at most 8 skills"));
     }
     for r in list {
         if !skills.contains(&r.skill) {
-            return Err(fault(field.to_string(), alloc::format!("no skill \"{}\" among [[skill]]", r.skill)));
+            return Err(fault(field.to_string(), alloc::format!("skill \"{}\" is not declared in [[skill]]", r.skill)));
         }
         if r.level < Level(1) || r.level > Level::MAX {
-            return Err(fault(field.to_string(), alloc::format!("level of \"{}\" is 1 to 10, found {}", r.skill, r.level.0)));
+            return Err(fault(
+                field.to_string(),
+                alloc::format!("the level of \"{}\" must be 1 to 10, found {}", r.skill, r.level.0),
+            ));
         }
     }
     Ok(())
@@ -158,7 +161,7 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
         names("refuse.reason", core::iter::once(&refusal.reason))?;
     }
     if policy.surveys.len() > ROWS_MAX {
-        return Err(fault("survey".into(), alloc::format!("at most {ROWS_MAX} of them")));
+        return Err(fault("survey".into(), alloc::format!("at most {ROWS_MAX} are allowed")));
     }
     names("order_kind", policy.orders.iter().map(|o| &o.name))?;
     for order in &policy.orders {
@@ -195,14 +198,14 @@ fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
         spans.iter().all(|(from, to)| from < to && *to <= DAY_MINUTES) && spans.windows(2).all(|pair| pair[0].1 < pair[1].0)
     };
     if !hours.week.iter().chain(hours.days.iter().map(|day| &day.1)).all(ordered) {
-        return Err(fault(at("open"), "spans of a day lie inside it, in order and apart"));
+        return Err(fault(at("open"), "time ranges must lie within the day, be in order and not overlap"));
     }
     if !hours.days.is_sorted_by(|a, b| a.0 < b.0) || hours.days.len() > ROWS_MAX {
-        return Err(fault(at("except"), "days come in order, each once"));
+        return Err(fault(at("except"), "days must be in order, without duplicates"));
     }
     let sane = |offsets: &[(tidegate_model::Timestamp, i32)]| offsets.iter().all(|o| o.1.unsigned_abs() <= 2 * 86_400);
     if hours.offsets.is_empty() || !hours.offsets.is_sorted_by(|a, b| a.0 < b.0) || !sane(&hours.offsets) {
-        return Err(fault(at("zone"), "clock changes come in order, each less than two days from UTC"));
+        return Err(fault(at("zone"), "clock changes must be in order, each with a UTC offset of less than two days"));
     }
     Ok(())
 }
@@ -210,7 +213,7 @@ fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
 fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.steps.is_empty() || queue.steps.len() > STEPS_MAX {
-        return Err(fault(at("step"), alloc::format!("1 to {STEPS_MAX} steps, found {}", queue.steps.len())));
+        return Err(fault(at("step"), alloc::format!("expected 1 to {STEPS_MAX} steps, found {}", queue.steps.len())));
     }
     names(&at("step"), queue.steps.iter().map(|s| &s.name))?;
     for (i, step) in queue.steps.iter().enumerate() {
@@ -223,17 +226,17 @@ fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(),
     optional(at("promise"), queue.promise, Millis(1))?;
     optional(at("takes"), queue.takes, Millis(1))?;
     if queue.overdue_after.is_none() && queue.gives_up_after.is_none() && !equal_slopes {
-        let problem = "with unequal slopes a queue needs overdue_after or gives_up_after, else a contact may wait for ever";
+        let problem = "with unequal slopes a queue needs overdue_after or gives_up_after, or a contact could wait forever";
         return Err(fault(at("overdue_after"), problem));
     }
     if policy.order == Order::Promise && queue.promise.is_none() {
-        return Err(fault(at("promise"), "with order = \"promise\" every queue needs one"));
+        return Err(fault(at("promise"), "required for every queue when order = \"promise\""));
     }
     if queue.share_percent > 100 {
         return Err(fault(at("share"), "expected 0 to 100"));
     }
     if queue.length_max == 0 {
-        return Err(fault(at("length_max"), "at least 1"));
+        return Err(fault(at("length_max"), "must be at least 1"));
     }
     check_capacity(queue, policy)?;
     if let Some(name) = &queue.hours {
@@ -248,10 +251,10 @@ fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(),
 fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.per_agent_max == Some(0) {
-        return Err(fault(at("per_agent_max"), "at least 1"));
+        return Err(fault(at("per_agent_max"), "must be at least 1"));
     }
     if queue.callback_attempts == 0 {
-        return Err(fault(at("callback_attempts"), "at least 1"));
+        return Err(fault(at("callback_attempts"), "must be at least 1"));
     }
     span(at("callback_again_after"), queue.callback_again_after, Millis(1_000))?;
     optional(at("quiet_after"), queue.quiet_after, Millis(1_000))?;
@@ -259,7 +262,7 @@ fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
         return Err(fault(at("quiet_keeps"), "expected 0 to 100"));
     }
     if capacity::ruled(policy).count() > capacity::RULES_MAX {
-        let problem = "at most 64 queues may say exclusive, interrupted_by, per_agent_max or quiet_after, or interrupt others";
+        let problem = "at most 64 queues may set exclusive, interrupted_by, per_agent_max or quiet_after, or interrupt others";
         return Err(fault(at("interrupted_by"), problem));
     }
     // Whoever interrupts may not be interrupted in turn by what it interrupts: two contacts would stand still for each other.
@@ -285,7 +288,7 @@ fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
 fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(), PolicyFault> {
     let field = alloc::format!("queue \"{}\".step \"{}\"", queue.name, step.name);
     if step.any_of.is_empty() || step.any_of.len() > ALTERNATIVES_MAX {
-        return Err(fault(field + ".who", alloc::format!("1 to {ALTERNATIVES_MAX} alternatives")));
+        return Err(fault(field + ".who", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
     }
     for alternative in &step.any_of {
         requirements(&alloc::format!("{field}.requires"), &alternative.requires, &policy.skills)?;
@@ -294,8 +297,13 @@ fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(
     let last = i + 1 == queue.steps.len();
     match step.lasts {
         Some(lasts) if !last => span(alloc::format!("{field}.lasts"), lasts, Millis(1))?,
-        Some(_) => return Err(fault(alloc::format!("{field}.lasts"), "the last step lasts until the contact leaves")),
-        None if !last => return Err(fault(alloc::format!("{field}.lasts"), "every step but the last needs a span")),
+        Some(_) => {
+            return Err(fault(
+                alloc::format!("{field}.lasts"),
+                "the last step cannot have a duration: it lasts until the contact leaves",
+            ));
+        }
+        None if !last => return Err(fault(alloc::format!("{field}.lasts"), "every step but the last needs a duration")),
         None => {}
     }
     if !(1..=SLOPE_MAX_Q16).contains(&step.urgency_q16) {
@@ -305,12 +313,12 @@ fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(
     if step.prefers.len() > PREFERENCES_MAX || worth > PREFERENCES_MAX_MS as u64 {
         return Err(fault(
             field + ".prefers",
-            alloc::format!("at most {PREFERENCES_MAX}, together within {PREFERENCES_MAX_MS} ms"),
+            alloc::format!("at most {PREFERENCES_MAX} are allowed, totalling at most {PREFERENCES_MAX_MS} ms"),
         ));
     }
     for preferred in &step.prefers {
         if preferred.any_of.is_empty() || preferred.any_of.len() > ALTERNATIVES_MAX {
-            return Err(fault(field + ".prefers", alloc::format!("1 to {ALTERNATIVES_MAX} alternatives")));
+            return Err(fault(field + ".prefers", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
         }
         for alternative in &preferred.any_of {
             requirements(&alloc::format!("{field}.prefers"), &alternative.requires, &policy.skills)?;
@@ -321,7 +329,7 @@ fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(
         among(alloc::format!("{field}.lender"), "queue", &lender.queue, policy.queues.iter().map(|q| &q.name))?;
         span(alloc::format!("{field}.lender_waits_under"), lender.waits_under, Millis(1))?;
         if i == 0 || lender.queue == queue.name {
-            return Err(fault(field + ".lender", "another queue lends, and not to the first step"));
+            return Err(fault(field + ".lender", "the lender must be another queue, and the first step cannot have one"));
         }
     }
     Ok(())
@@ -335,7 +343,7 @@ fn check_overflow(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
         among(field(), "queue", name, policy.queues.iter().map(|q| &q.name))?;
         way.push(name);
         if way[..way.len() - 1].contains(&name.as_str()) {
-            return Err(fault(field(), alloc::format!("overflow goes in a circle: {}", way.join(" → "))));
+            return Err(fault(field(), alloc::format!("overflow forms a cycle: {}", way.join(" → "))));
         }
         next = policy.queues.iter().find(|q| q.name == *name).and_then(|q| q.overflow.as_ref());
     }

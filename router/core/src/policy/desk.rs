@@ -86,7 +86,7 @@ pub(super) fn build(raw: RawDesk, queues: &[String], faults: &mut Faults<'_>) ->
     if warn == Millis(0) || breach <= warn {
         let at = raw.breach_after.as_ref().or(raw.warn_after.as_ref()).map_or(0, |value| value.span().start);
         let problem = format!("{} ms is not after warn_after, {} ms", breach.0, warn.0);
-        faults.add(at, "desk.breach_after", problem, "let warn_after be above 0s and breach_after above it".into());
+        faults.add(at, "desk.breach_after", problem, "set warn_after above 0s and breach_after above warn_after".into());
     }
     let names: Vec<&str> = queues.iter().map(String::as_str).collect();
     let mut said: Vec<DeskQueue> = Vec::new();
@@ -95,12 +95,7 @@ pub(super) fn build(raw: RawDesk, queues: &[String], faults: &mut Faults<'_>) ->
         if !names.contains(&name.as_str()) {
             faults.unknown(at, "desk.queue.name", name, &names);
         } else if said.iter().any(|other| other.name == *name) {
-            faults.add(
-                at,
-                "desk.queue.name",
-                format!("\"{name}\" stands twice"),
-                "say all of a queue in one [[desk.queue]]".into(),
-            );
+            faults.add(at, "desk.queue.name", format!("\"{name}\" appears twice"), "use one [[desk.queue]] for each queue".into());
         }
         let en = queue.en.clone().unwrap_or_else(|| name.clone());
         said.push(DeskQueue {
@@ -135,8 +130,8 @@ fn target(queue: &RawQueue, faults: &mut Faults<'_>) -> Target {
         faults.add(
             at,
             "desk.queue.answer_within",
-            "nobody is served within 0 s".into(),
-            "write a span above it, such as 20s".into(),
+            "the service level threshold cannot be 0 s".into(),
+            "write a longer duration, such as 20s".into(),
         );
     }
     let percent = queue.answer_percent.as_ref().map_or(Ok(default.percent), |raw| match u8::try_from(*raw.get_ref()) {
@@ -144,7 +139,7 @@ fn target(queue: &RawQueue, faults: &mut Faults<'_>) -> Target {
         _ => Err(raw),
     });
     let percent = percent.unwrap_or_else(|raw| {
-        let problem = format!("{} of a hundred", raw.get_ref());
+        let problem = format!("{} is not a valid percentage", raw.get_ref());
         faults.add(raw.span().start, "desk.queue.answer_percent", problem, "write a whole number from 1 to 100".into());
         default.percent
     });
@@ -154,25 +149,20 @@ fn target(queue: &RawQueue, faults: &mut Faults<'_>) -> Target {
 fn codes(field: &str, list: &Spanned<Vec<Spanned<RawCode>>>, faults: &mut Faults<'_>) -> Vec<Code> {
     if list.get_ref().len() > DESK_CODES_MAX {
         let problem = format!("{} entries; at most {DESK_CODES_MAX} can be shown", list.get_ref().len());
-        faults.add(list.span().start, field, problem, "leave out those that are used least".into());
+        faults.add(list.span().start, field, problem, "remove the least used ones".into());
     }
     let mut found: Vec<Code> = Vec::new();
     for entry in list.get_ref() {
         let (at, raw) = (entry.span().start, entry.get_ref());
         let zh = raw.zh.as_deref().unwrap_or(&raw.en);
         if raw.code.is_empty() || raw.code.len() > NAME_BYTES_MAX {
-            faults.add(
-                at,
-                field,
-                format!("a code has 1 to {NAME_BYTES_MAX} bytes, this one has {}", raw.code.len()),
-                String::new(),
-            );
+            faults.add(at, field, format!("a code must have 1 to {NAME_BYTES_MAX} bytes, found {}", raw.code.len()), String::new());
         }
         if raw.en.is_empty() || raw.en.len().max(zh.len()) > SHOWN_BYTES_MAX {
-            faults.add(at, field, format!("a shown text has 1 to {SHOWN_BYTES_MAX} bytes"), String::new());
+            faults.add(at, field, format!("a label must have 1 to {SHOWN_BYTES_MAX} bytes"), String::new());
         }
         if found.iter().any(|other| other.code == raw.code) {
-            faults.add(at, field, format!("code \"{}\" stands twice", raw.code), "rename or remove one of them".into());
+            faults.add(at, field, format!("code \"{}\" appears twice", raw.code), "rename or remove one of them".into());
         }
         found.push(Code::new(&raw.code, &raw.en, zh));
     }

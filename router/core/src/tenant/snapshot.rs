@@ -46,7 +46,8 @@ pub enum RestoreError {
     Version(u8),
     /// Decided by a newer release.
     #[error(
-        "the tenant is decided by version {0}, and this release knows versions up to {SEM_VERSION}: start the release that wrote it"
+        "the tenant uses routing logic version {0}, but this release supports only up to {SEM_VERSION}: start the release that \
+         wrote it"
     )]
     TooNew(u32),
     /// Cut short, or not a snapshot.

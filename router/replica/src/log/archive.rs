@@ -150,7 +150,7 @@ fn entry<D: Disk>(scan: &mut Scan<D>, cell: CellId, index: u64, place: Position)
             let first = places.first().copied().unwrap_or_else(|| record.position.to_bits());
             let head = Head::read(record.payload).map_err(|error| damaged(index, &error.to_string()))?;
             let Head::Entry { stamp, body, .. } = head else {
-                return Err(damaged(index, "another record stands there"));
+                return Err(damaged(index, "another record is at its position"));
             };
             let body = match body {
                 HeadBody::Blank => Body::Blank,
@@ -161,13 +161,13 @@ fn entry<D: Disk>(scan: &mut Scan<D>, cell: CellId, index: u64, place: Position)
                 HeadBody::Packet { term, number, .. } => Body::Packet(Arc::new(Packet::new(term, number, parts))),
             };
             if stamp.index != index {
-                return Err(damaged(index, &format!("entry {stamp} stands there")));
+                return Err(damaged(index, &format!("entry {stamp} is at its position")));
             }
             let entry = Entry::new(stamp, body);
             let _first_time = entry.places.set(Places { first, parts: places });
             return Ok(entry);
         } else if !parts.is_empty() {
-            return Err(damaged(index, "its head is missing"));
+            return Err(damaged(index, "its header is missing"));
         }
     }
 }

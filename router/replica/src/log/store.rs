@@ -69,7 +69,7 @@ impl Store {
         let mut shards = BTreeMap::new();
         for (cell, found) in replayed.cells {
             if let Some(what) = &found.hurt {
-                tracing::warn!(%cell, what, "this replica forgot something: it must not vote, and will be repaired from its peers");
+                tracing::warn!(%cell, what, "this replica lost data: it must not vote, and will be repaired from its peers");
                 damage.push(Damage { cell, what: what.clone(), held: place(found.state.committed.as_ref()).into() });
             }
             shards.insert(cell, shard(cell, found));

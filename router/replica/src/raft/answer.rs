@@ -40,7 +40,7 @@ pub async fn answer<R: Runtime>(replica: Arc<Replica<R>>, from: NodeId, body: Ve
     }
     let origin = replica.core.shard.state().origin;
     if origin != 0 && address.origin != 0 && address.origin != origin {
-        tracing::warn!(cell = %replica.core.shard.cell, %from, "a node asks for a replica of another group: is it of this cluster?");
+        tracing::warn!(cell = %replica.core.shard.cell, %from, "a node requested a replica of another group; check that it belongs to this cluster");
         return Err(Refused::Invalid("this replica belongs to another group".into()));
     }
     let life = replica.life();
@@ -65,7 +65,7 @@ pub async fn answer<R: Runtime>(replica: Arc<Replica<R>>, from: NodeId, body: Ve
 }
 
 fn busy(error: &io::Error) -> Refused {
-    tracing::warn!(%error, "a replica cannot take what its leader sends");
+    tracing::warn!(%error, "a replica rejected data from its leader");
     Refused::Busy
 }
 
@@ -141,7 +141,7 @@ fn names_itself(vote: &Vote, from: Member) -> Result<(), Refused> {
     if vote.reign.leader == from {
         return Ok(());
     }
-    Err(Refused::Invalid(format!("{from} speaks in the name of {}", vote.reign.leader)))
+    Err(Refused::Invalid(format!("{from} claims to be {}", vote.reign.leader)))
 }
 
 /// What this node's journal could not hold must not reach the log.
@@ -234,7 +234,7 @@ async fn install<R: Runtime>(replica: &Arc<Replica<R>>, vote: Vote, last: Stamp,
     };
     let Incoming { members, snapshot, hasher, sink: Some(sink), .. } = known else { return Err(Refused::Busy) };
     if *hasher.finalize().as_bytes() != hash {
-        tracing::warn!(cell = %replica.core.shard.cell, %last, "a snapshot came with another hash than it was sent with; it is sent again");
+        tracing::warn!(cell = %replica.core.shard.cell, %last, "a snapshot arrived with the wrong hash; it will be sent again");
         return Err(Refused::Busy);
     }
     let finished = replica.desktop.hands.run::<R, _>(move || sink.finish()).await;

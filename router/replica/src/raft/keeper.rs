@@ -48,12 +48,12 @@ pub async fn keep<R: Runtime>(desktop: std::sync::Weak<Desktop>) {
         let archive = Arc::clone(&desktop.store.archive);
         let ready = desktop.hands.run::<R, _>(move || archive.prepare()).await;
         if let Ok(Err(error)) | Err(error) = &ready {
-            tracing::warn!(%error, "no room for the log's next segment: make room before the writer needs it");
+            tracing::warn!(%error, "no disk space for the next log segment: free some before the current segment fills");
         }
         if let Some(upto) = desktop.store.releasable()
             && let Err(error) = release::<R>(&desktop, upto).await
         {
-            tracing::warn!(%error, "old segments of the log were not given back; they will be later");
+            tracing::warn!(%error, "old log segments could not be removed; will retry");
         }
         drop(desktop);
         R::sleep(EVERY).await;
@@ -74,7 +74,7 @@ async fn release<R: Runtime>(desktop: &Desktop, upto: Place) -> io::Result<()> {
     durable::<R>(|done| desktop.store.write_own(&desktop.config, Some(done))).await?;
     let archive = Arc::clone(&desktop.store.archive);
     let purged = desktop.hands.run::<R, _>(move || archive.purge(needed)).await??;
-    tracing::debug!(?purged, "gave old segments of the log back");
+    tracing::debug!(?purged, "removed old log segments");
     Ok(())
 }
 

@@ -183,7 +183,7 @@ impl<R: Runtime> Way<R> {
                 if origin == 0 || origin == self.shard.state().origin {
                     self.peers.met(self.to.node, life);
                 }
-                Err(Unanswered::Later(format!("{} has begun anew", self.to)))
+                Err(Unanswered::Later(format!("{} was reset", self.to)))
             }
             Ok(answer) => Ok(answer),
             Err(error) => Err(Unanswered::Later(error.to_string())),
@@ -191,12 +191,12 @@ impl<R: Runtime> Way<R> {
     }
 
     fn unexpected(&self, answer: &Answer) -> Unanswered {
-        Unanswered::Later(format!("{} answered something else: {answer:?}", self.to))
+        Unanswered::Later(format!("unexpected response from {}: {answer:?}", self.to))
     }
 
     /// The member denies what it acknowledged: it is told, and the engine is not.
     async fn tell_forgotten(&self, stamp: Stamp) {
-        tracing::warn!(cell = %self.shard.cell, member = %self.to, %stamp, "a replica denies an entry that it acknowledged: it must begin anew");
+        tracing::warn!(cell = %self.shard.cell, member = %self.to, %stamp, "a replica is missing an entry that it acknowledged: it must be rebuilt");
         let deadline = self.timing().append;
         // Unheard, it is said again at the next denial.
         let _heard = self.ask(&Question::Forgot(stamp), deadline).await;
@@ -214,7 +214,7 @@ impl<R: Runtime> Way<R> {
     /// Sends a snapshot piece by piece, going on where the peer says that it stands.
     async fn send(&self, vote: openraft::Vote<Bid>, snapshot: Offered) -> Result<SnapshotResponse<Types<R>>, Unanswered> {
         let Some(last) = snapshot.meta.last_log_id.as_ref().map(types::stamp) else {
-            return Err(Unanswered::Later("a snapshot of nothing".into()));
+            return Err(Unanswered::Later("empty snapshot".into()));
         };
         let named = snapshot.snapshot.0;
         let deadline = self.timing().snapshot_piece;
@@ -229,7 +229,7 @@ impl<R: Runtime> Way<R> {
             let read = self.desktop.hands.run::<R, _>(move || snapshots.read(&named, offset, piece)).await;
             let bytes = read.and_then(|read| read).map_err(|error| Unanswered::Later(error.to_string()))?;
             if bytes.is_empty() {
-                return Err(Unanswered::Later("the snapshot is shorter than it was".into()));
+                return Err(Unanswered::Later("the snapshot was truncated".into()));
             }
             hasher.update(&bytes);
             let next = offset + bytes.len() as u64;
@@ -240,7 +240,7 @@ impl<R: Runtime> Way<R> {
                 let question = Question::Piece { last, offset: from, bytes: rest };
                 there = self.received(&question, deadline).await?;
                 if there < next {
-                    return Err(Unanswered::Again(format!("{} lost its place in the snapshot", self.to)));
+                    return Err(Unanswered::Again(format!("{} lost its position in the snapshot transfer", self.to)));
                 }
             }
             offset = next;
@@ -307,7 +307,7 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
             Answer::Conflict => match before.and_then(|before| self.peers.forgotten(self.to, vote.reign.term, before)) {
                 Some(stamp) => {
                     self.tell_forgotten(stamp).await;
-                    Err(rpc(Unanswered::Later(format!("{} forgot entry {stamp}", self.to))))
+                    Err(rpc(Unanswered::Later(format!("{} lost entry {stamp}", self.to))))
                 }
                 None => Ok(AppendEntriesResponse::Conflict),
             },

@@ -275,12 +275,12 @@ impl<R: Runtime> Replica<R> {
         let shard = &self.core.shard;
         let (start, last) = (shard.start(), place(shard.last().as_ref()));
         if reach < start {
-            return Ok(Some(format!("entries up to {start} are not kept, and the newest snapshot stands at {reach}")));
+            return Ok(Some(format!("entries up to {start} are not retained, and the newest snapshot is at {reach}")));
         }
         let is_offered = shard.offered().is_some_and(|(_, offered)| offered.index == reach);
         let votes = shard.members_at(last).members.voters.iter().any(|voters| voters.contains(&self.me()));
         let lost = last < reach && votes && !is_offered;
-        Ok(lost.then(|| format!("the newest snapshot stands at entry {reach}, and the log ends at {last}")))
+        Ok(lost.then(|| format!("the newest snapshot is at entry {reach}, but the log ends at {last}")))
     }
 
     /// Runs the engine on the log as it is.
@@ -333,9 +333,9 @@ impl<R: Runtime> Replica<R> {
     async fn do_forget(&self, what: String) {
         let turning = self.turning.lock().await;
         if self.is_alone() {
-            tracing::error!(cell = %self.core.shard.cell, what, "this replica is the only one: restore its files from a copy");
+            tracing::error!(cell = %self.core.shard.cell, what, "this is the only replica: restore it from a backup");
         } else if self.next_life.load(Ordering::SeqCst) == 0 && !self.closed.load(Ordering::SeqCst) {
-            tracing::warn!(cell = %self.core.shard.cell, what, "this replica begins anew: it will be repaired from its peers");
+            tracing::warn!(cell = %self.core.shard.cell, what, "this replica is being reset: it will be repaired from its peers");
             self.core.shard.set_hurt(what.clone());
             self.lay_down(what);
             self.stop_engine().await;
@@ -446,7 +446,7 @@ impl<R: Runtime> Replica<R> {
             Err(_) if disk.is_none() && self.core.shard.hurt().is_some() && !self.is_alone() => None,
             Err(error) => Some(disk.unwrap_or_else(|| error.to_string())),
             Ok(()) if self.panicked.load(Ordering::SeqCst) == me.life => {
-                Some("the engine ended on a promise that was broken; the node's log tells more".into())
+                Some("the Raft engine stopped on a violated invariant; see the node's log".into())
             }
             Ok(()) => None,
         };

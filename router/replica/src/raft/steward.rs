@@ -54,14 +54,14 @@ pub async fn look<R: Runtime>(replica: &Arc<Replica<R>>, raft: &Running<R>) {
             let member = Member { node, life };
             match R::timeout(ADOPTION, adopt(&raft, member)).await {
                 Ok(Ok(true)) => {
-                    tracing::info!(cell = %replica.core.shard.cell, %member, "a replica that had begun anew has its place again")
+                    tracing::info!(cell = %replica.core.shard.cell, %member, "a rebuilt replica has rejoined the group")
                 }
                 Ok(Ok(false)) => {}
                 // It is met again as long as its old life is a member.
                 Ok(Err(error)) => {
-                    tracing::info!(cell = %replica.core.shard.cell, %member, %error, "a new life is not a member yet")
+                    tracing::info!(cell = %replica.core.shard.cell, %member, %error, "a rebuilt replica is not a member yet")
                 }
-                Err(_) => tracing::info!(cell = %replica.core.shard.cell, %member, "a new life has not caught up yet"),
+                Err(_) => tracing::info!(cell = %replica.core.shard.cell, %member, "a rebuilt replica has not caught up yet"),
             }
         }
         replica.adopting.store(false, Ordering::SeqCst);
@@ -232,7 +232,7 @@ async fn ask_who<R: Runtime>(replica: &Arc<Replica<R>>, node: NodeId) -> Result<
 pub async fn change_members<R: Runtime>(replica: Arc<Replica<R>>, nodes: BTreeSet<NodeId>) -> Result<(), ChangeError> {
     let limit = crate::codec::MEMBERS_MAX / 2;
     if nodes.is_empty() || nodes.len() > limit {
-        return Err(ChangeError::Invalid { what: format!("{} voters; a group has 1 to {limit}", nodes.len()) });
+        return Err(ChangeError::Invalid { what: format!("{} voters; a group must have 1 to {limit}", nodes.len()) });
     }
     let raft = leading(&replica)?;
     if !nodes.contains(&replica.me().node) {
@@ -264,7 +264,7 @@ pub async fn change_members<R: Runtime>(replica: Arc<Replica<R>>, nodes: BTreeSe
 /// A leader that is to go takes nobody out, itself least of all: one of those who stay leads first, and is asked again. The engine ends by an
 /// assertion where a leader is no voter of the group that it appends.
 async fn give_way<R: Runtime>(replica: &Arc<Replica<R>>, known: &Members, stay: &BTreeSet<NodeId>) -> ChangeError {
-    let mut refused = ChangeError::Invalid { what: "none of those who stay has a vote yet: add one first".into() };
+    let mut refused = ChangeError::Invalid { what: "none of the remaining nodes is a voter yet: add one first".into() };
     let heirs: BTreeSet<NodeId> =
         known.voters.iter().flatten().map(|member| member.node).filter(|node| stay.contains(node)).collect();
     for heir in heirs {

@@ -127,13 +127,13 @@ impl<D: Disk> Store<D> {
             return Err(BlobError::Unknown);
         }
         let temporary = Temporary { store: self, name: self.temporary() };
-        let file = self.disk.create(&temporary.name).map_err(|error| self.fault("creating a temporary", &error))?;
+        let file = self.disk.create(&temporary.name).map_err(|error| self.fault("creating a temporary file", &error))?;
         let (whole, mut written, mut part) = (first.of, 0, first.bytes);
         while written < whole {
             if part.is_empty() || written + part.len() as u64 > whole {
                 return Err(BlobError::Unknown);
             }
-            file.write_all_at(&part, written).map_err(|error| self.fault("writing a temporary", &error))?;
+            file.write_all_at(&part, written).map_err(|error| self.fault("writing a temporary file", &error))?;
             written += part.len() as u64;
             if written < whole {
                 part = next(written).ok_or(BlobError::Unknown)?.bytes;
@@ -143,7 +143,7 @@ impl<D: Disk> Store<D> {
         let blob = if first.is_sealed { copy_name(key.copy()) } else { key.hash.to_string() };
         {
             let mut book = self.book();
-            self.disk.rename(&temporary.name, &blob).map_err(|error| self.fault("naming a blob", &error))?;
+            self.disk.rename(&temporary.name, &blob).map_err(|error| self.fault("renaming a blob", &error))?;
             self.copies().extend(copy_of(&blob));
             book.pend(key, facts.bytes);
         }

@@ -93,7 +93,7 @@ impl Faults<'_> {
     pub(in crate::policy) fn span(&mut self, field: &str, value: Option<&Spanned<String>>, default: Millis) -> Millis {
         let Some(value) = value else { return default };
         duration::parse(value.get_ref()).unwrap_or_else(|| {
-            let problem = alloc::format!("\"{}\" is no span", value.get_ref());
+            let problem = alloc::format!("\"{}\" is not a duration", value.get_ref());
             self.add(value.span().start, field, problem, "write a whole number and a unit: 500ms, 30s, 5min, 2h, 7d".into());
             default
         })
@@ -111,7 +111,7 @@ impl Faults<'_> {
         match duration::parse(magnitude).and_then(|m| i64::try_from(m.0).ok()) {
             Some(ms) => sign * ms,
             None => {
-                let problem = alloc::format!("\"{text}\" is no span");
+                let problem = alloc::format!("\"{text}\" is not a duration");
                 self.add(value.span().start, field, problem, "write a whole number and a unit: 30s, -5min".into());
                 0
             }
@@ -121,8 +121,8 @@ impl Faults<'_> {
     pub(super) fn slope(&mut self, field: &str, value: Option<&Spanned<Number>>, default: i64) -> i64 {
         let Some(value) = value else { return default };
         duration::slope_q16(&value.get_ref().text()).unwrap_or_else(|| {
-            let problem = alloc::format!("{} is no slope", value.get_ref().text());
-            self.add(value.span().start, field, problem, "write a decimal from 0 to 256 with at most six places".into());
+            let problem = alloc::format!("{} is not a valid slope", value.get_ref().text());
+            self.add(value.span().start, field, problem, "write a number from 0 to 256 with at most six decimal places".into());
             default
         })
     }

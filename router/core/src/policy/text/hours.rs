@@ -47,15 +47,15 @@ pub(super) fn build(raw: &RawHours, faults: &mut Faults<'_>) -> Hours {
     let mut said = [false; 7];
     for (days, spans) in &raw.open {
         let Some((from, to)) = weekdays(days.get_ref()) else {
-            let problem = format!("\"{}\" is no day of the week", days.get_ref());
+            let problem = format!("\"{}\" is not a day of the week", days.get_ref());
             faults.add(days.span().start, "hours.open", problem, "write mon to sun, or a range such as mon-fri".into());
             continue;
         };
         let (today, tomorrow) = spans_of(spans, "hours.open", faults);
         for day in from..=to {
             if core::mem::replace(&mut said[day], true) {
-                let problem = format!("{} stands twice", WEEKDAYS[day]);
-                faults.add(days.span().start, "hours.open", problem, "say all spans of a day in one place".into());
+                let problem = format!("{} appears twice", WEEKDAYS[day]);
+                faults.add(days.span().start, "hours.open", problem, "list all time ranges of a day in one place".into());
             }
             week[day].extend(&today);
             week[(day + 1) % 7].extend(&tomorrow);
@@ -92,7 +92,7 @@ fn spans_of(text: &Spanned<String>, field: &str, faults: &mut Faults<'_>) -> Day
                 }
             }
             _ => {
-                let problem = format!("\"{}\" is no span of a day", part.trim());
+                let problem = format!("\"{}\" is not a time range", part.trim());
                 faults.add(text.span().start, field, problem, "write 09:00-18:00, several with commas, or closed".into());
             }
         }
@@ -116,7 +116,7 @@ fn settle(spans: &mut Vec<(u16, u16)>, at: usize, whose: &str, faults: &mut Faul
             Some(last) if last.1 > from => {
                 let clock = |m: u16| format!("{:02}:{:02}", m / 60, m % 60);
                 let problem = format!("{whose}: {}-{} overlaps {}-{}", clock(from), clock(to), clock(last.0), clock(last.1));
-                faults.add(at, "hours.open", problem, "let spans of a day follow each other".into());
+                faults.add(at, "hours.open", problem, "time ranges of a day must not overlap".into());
                 last.1 = last.1.max(to);
             }
             Some(last) if last.1 == from => last.1 = to,
@@ -134,25 +134,25 @@ fn exceptions(raw: &RawHours, faults: &mut Faults<'_>) -> Vec<(i32, Vec<(u16, u1
         let (from, to) = text.split_once("..").unwrap_or((text, text));
         let range = day_number(from).zip(day_number(to)).filter(|(from, to)| from <= to);
         let Some((from, to)) = range else {
-            let problem = format!("\"{text}\" is no day");
+            let problem = format!("\"{text}\" is not a date");
             faults.add(at, "hours.except", problem, "write 2026-11-11, or a range 2027-02-06..2027-02-12".into());
             continue;
         };
         if (to - from) as usize >= DAYS_MAX || days.len() + (to - from) as usize >= DAYS_MAX {
-            let problem = format!("more than {DAYS_MAX} days that differ");
-            faults.add(at, "hours.except", problem, "leave out those that are over".into());
+            let problem = format!("more than {DAYS_MAX} exception days");
+            faults.add(at, "hours.except", problem, "remove past dates".into());
             return Vec::new();
         }
         let (mut today, tomorrow) = spans_of(spans, "hours.except", faults);
         if !tomorrow.is_empty() {
-            let problem = "a day that differs ends at 24:00".to_string();
-            faults.add(spans.span().start, "hours.except", problem, "write what is left on the next day".into());
+            let problem = "an exception day must end by 24:00".to_string();
+            faults.add(spans.span().start, "hours.except", problem, "put the rest on the next day".into());
         }
         settle(&mut today, spans.span().start, text, faults);
         for day in from..=to {
             if days.insert(day, today.clone()).is_some() {
-                let problem = format!("a day of \"{text}\" stands in another entry, too");
-                faults.add(at, "hours.except", problem, "say each day once".into());
+                let problem = format!("a date in \"{text}\" also appears in another entry");
+                faults.add(at, "hours.except", problem, "list each date once".into());
                 break;
             }
         }
@@ -167,7 +167,7 @@ fn day_number(text: &str) -> Option<i32> {
 
 fn offsets(zone: &Spanned<String>, faults: &mut Faults<'_>) -> Vec<(Timestamp, i32)> {
     let Ok(found) = TimeZoneDatabase::bundled().get(zone.get_ref()) else {
-        let problem = format!("no time zone \"{}\"", zone.get_ref());
+        let problem = format!("unknown time zone \"{}\"", zone.get_ref());
         faults.add(
             zone.span().start,
             "hours.zone",

@@ -144,7 +144,7 @@ pub fn parse(file: &str, text: &str) -> Result<Policy, FileFaults> {
 pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults> {
     let mut faults = Faults { file, text, found: Vec::new() };
     if text.len() > POLICY_TEXT_BYTES_MAX {
-        let problem = alloc::format!("{} bytes; at most {POLICY_TEXT_BYTES_MAX} are read", text.len());
+        let problem = alloc::format!("the file has {} bytes; the limit is {POLICY_TEXT_BYTES_MAX}", text.len());
         faults.add(0, "policy", problem, "split the tenant, or shorten the policy".into());
         return Err(FileFaults(faults.found));
     }

@@ -157,8 +157,8 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
 /// What a quiet contact keeps of its units: all of them, unless the policy says less.
 fn quiet_keeps(raw: &RawQueue, faults: &mut Faults<'_>) -> u8 {
     if let (None, Some(keeps)) = (&raw.quiet_after, &raw.quiet_keeps) {
-        let problem = "no contact ever is quiet".into();
-        faults.add(keeps.span().start, "queue.quiet_keeps", problem, "say when: quiet_after = \"5min\"".into());
+        let problem = "has no effect without quiet_after".into();
+        faults.add(keeps.span().start, "queue.quiet_keeps", problem, "add quiet_after = \"5min\"".into());
     }
     raw.quiet_keeps.as_ref().map_or(100, |keeps| *keeps.get_ref())
 }
@@ -186,8 +186,8 @@ fn lender(raw: &RawStep, queues: &[&str], faults: &mut Faults<'_>) -> Option<Len
     let queue = known("queue.step.lender", raw.lender.as_ref(), queues, faults);
     let waits_under = faults.optional("queue.step.lender_waits_under", raw.lender_waits_under.as_ref());
     if let (None, Some(span)) = (&queue, &raw.lender_waits_under) {
-        let problem = "no queue lends".into();
-        faults.add(span.span().start, "queue.step.lender_waits_under", problem, "name it: lender = \"support\"".into());
+        let problem = "has no effect without a lender".into();
+        faults.add(span.span().start, "queue.step.lender_waits_under", problem, "add lender = \"support\"".into());
     }
     // Nobody waits at all is the strictest reading.
     queue.map(|queue| Lender { queue, waits_under: waits_under.unwrap_or(Millis(1)) })

@@ -52,17 +52,17 @@ pub(super) fn parse(text: &str, skills: &[&str]) -> Result<Vec<Alternative>, Wro
         return Err(wrong(
             reader.at,
             format!("\"{}\" is not expected here", reader.peek()),
-            "join skills by and, or, not, brackets",
+            "combine skills with and, or, not and parentheses",
         ));
     }
     let mut found: Vec<Alternative> = alternatives(&tree, false)?.into_iter().filter(is_possible).collect();
     found.sort_by(|a, b| key(a).cmp(&key(b)));
     found.dedup();
     match found.len() {
-        0 => Err(wrong(0, "nobody can meet this", "a skill is asked for and ruled out at once: drop one of the two")),
+        0 => Err(wrong(0, "no agent can meet this requirement", "a skill is both required and excluded: remove one of the two")),
         n if n > ALTERNATIVES_MAX => {
-            let problem = format!("{n} alternatives when multiplied out; at most {ALTERNATIVES_MAX}");
-            Err(wrong(0, problem, "give agents one skill that says it, or spread the alternatives over steps"))
+            let problem = format!("the expression expands to {n} alternatives; the limit is {ALTERNATIVES_MAX}");
+            Err(wrong(0, problem, "replace it with a single skill, or spread the alternatives over several steps"))
         }
         _ => Ok(found),
     }
@@ -96,7 +96,7 @@ fn alternatives(tree: &Tree<'_>, not: bool) -> Result<Vec<Alternative>, Wrong> {
             for tree in list {
                 let next = alternatives(tree, not)?;
                 if product.len() * next.len() > PRODUCT_MAX {
-                    return Err(wrong(0, "too many alternatives when multiplied out", "give agents one skill that says it"));
+                    return Err(wrong(0, "the expression expands to too many alternatives", "replace it with a single skill"));
                 }
                 product = product.iter().flat_map(|a| next.iter().map(move |b| both(a, b))).collect();
             }
@@ -110,7 +110,7 @@ fn sum(list: &[Tree<'_>], not: bool) -> Result<Vec<Alternative>, Wrong> {
     for tree in list {
         all.extend(alternatives(tree, not)?);
         if all.len() > PRODUCT_MAX {
-            return Err(wrong(0, "too many alternatives when multiplied out", "give agents one skill that says it"));
+            return Err(wrong(0, "the expression expands to too many alternatives", "replace it with a single skill"));
         }
     }
     Ok(all)
@@ -162,7 +162,7 @@ impl<'t> Reader<'t, '_> {
 
     fn any(&mut self, depth: usize) -> Result<Tree<'t>, Wrong> {
         if depth > DEPTH_MAX {
-            return Err(wrong(self.at, format!("more than {DEPTH_MAX} brackets inside each other"), "write it flatter"));
+            return Err(wrong(self.at, format!("parentheses are nested more than {DEPTH_MAX} deep"), "simplify the expression"));
         }
         let mut list = alloc::vec![self.all(depth)?];
         while self.takes("or") {
@@ -181,7 +181,7 @@ impl<'t> Reader<'t, '_> {
 
     fn one(&mut self, depth: usize) -> Result<Tree<'t>, Wrong> {
         if depth > DEPTH_MAX {
-            return Err(wrong(self.at, format!("more than {DEPTH_MAX} negations inside each other"), "write it flatter"));
+            return Err(wrong(self.at, format!("negations are nested more than {DEPTH_MAX} deep"), "simplify the expression"));
         }
         if self.takes("not") {
             return Ok(Tree::Not(Box::new(self.one(depth + 1)?)));
@@ -189,11 +189,7 @@ impl<'t> Reader<'t, '_> {
         if self.takes("(") {
             let opened = self.at - 1;
             let inner = self.any(depth + 1)?;
-            return if self.takes(")") {
-                Ok(inner)
-            } else {
-                Err(wrong(opened, "this bracket is not closed", "write \")\" behind it"))
-            };
+            return if self.takes(")") { Ok(inner) } else { Err(wrong(opened, "unclosed parenthesis", "add \")\"")) };
         }
         self.blanks();
         let (at, skill) = (self.at, self.skill()?);
@@ -214,15 +210,15 @@ impl<'t> Reader<'t, '_> {
         let rest = &self.text[self.at..];
         if let Some(quoted) = rest.strip_prefix('\'') {
             let Some(end) = quoted.find('\'') else {
-                return Err(wrong(self.at, "this quote is not closed", "write ' behind the name"));
+                return Err(wrong(self.at, "unclosed quote", "add ' after the name"));
             };
             self.at += end + 2;
             return Ok(&quoted[..end]);
         }
         let end = rest.find(|c| !is_name(c)).unwrap_or(rest.len());
         if end == 0 {
-            let what = if rest.is_empty() { "it ends".to_string() } else { format!("\"{}\" stands", self.peek()) };
-            return Err(wrong(self.at, format!("{what} where a skill is expected"), "write a skill, or not, or a bracket"));
+            let what = if rest.is_empty() { "end of text".to_string() } else { format!("\"{}\"", self.peek()) };
+            return Err(wrong(self.at, format!("expected a skill, found {what}"), "write a skill, \"not\" or a parenthesis"));
         }
         self.at += end;
         Ok(&rest[..end])
@@ -237,7 +233,7 @@ impl<'t> Reader<'t, '_> {
                 self.at += end;
                 Ok(Level(level))
             }
-            _ => Err(wrong(self.at, format!("\"{}\" is no level", self.peek()), "write a whole number from 1 to 10")),
+            _ => Err(wrong(self.at, format!("\"{}\" is not a skill level", self.peek()), "write a whole number from 1 to 10")),
         }
     }
 }
