@@ -59,11 +59,11 @@ fn mistakes_name_file_line_and_remedy() {
     tidegate(["answers", "check", &none]).ends(3, &["none.csv", "question", "问题"]);
     let field = write("field.toml", "[[entry]]\nquestion = \"refund?\"\n");
     tidegate(["answers", "ask", &field, "refund?"]).ends(3, &["field.toml: line 2", "unknown field `question`"]);
-    tidegate(["answers", "check", "faq.docx"]).ends(3, &["neither .toml nor .csv"]);
+    tidegate(["answers", "check", "faq.docx"]).ends(3, &["use .toml or .csv"]);
     tidegate(["answers", "ask", SHOP]).ends(2, &["<QUESTION>"]);
     let rules = write("rules.toml", "\n[[rule]]\nname = \"late\"\nseverity = \"minor\"\nsilence = \"soon\"\n");
     let log = dir.path().display().to_string();
     tidegate(["review", &log, "--rules", &rules]).ends(3, &["rules.toml: line 2: rule \"late\": \"soon\" is no span; write 90s"]);
-    tidegate(["review", &log, "--rules", RULES]).ends(3, &["holds no log", "name the directory"]);
+    tidegate(["review", &log, "--rules", RULES]).ends(3, &["has no log", "give the data directory"]);
     tidegate(["review", &log, "--rules", RULES, "--check", "bad"]).ends(2, &["write notice, minor, major or critical"]);
 }

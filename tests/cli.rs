@@ -49,8 +49,8 @@ fn wrong_use_is_2() {
     mistake(&["--lang", "fr", "demo"], 2, &["possible values: en, zh"]);
     mistake(&["demo", "--week", "--day", "1999-05-23"], 2, &["cannot be used with"]);
     mistake(&["journal", "verify"], 2, &["<JOURNAL>"]);
-    mistake(&["serve", "--listen", "nonsense"], 2, &["\"nonsense\" is no address", "HOST:PORT"]);
-    mistake(&["serve", "--listen", "localhost:65536"], 2, &["is no address"]);
+    mistake(&["serve", "--listen", "nonsense"], 2, &["\"nonsense\" is not an address", "HOST:PORT"]);
+    mistake(&["serve", "--listen", "localhost:65536"], 2, &["is not an address"]);
 }
 
 /// Each limit: at it, one past it, ten times past it.
@@ -92,14 +92,14 @@ fn a_trace_that_cannot_be_read_is_named() {
 fn the_example_passes_its_own_check() {
     let (_dir, file) = example(|text| text);
     let ran = tidegate(["config", "check", &file]).ends(0, &[]);
-    assert!(ran.out.contains("good; 1 tenant(s), 3 agent(s)"), "{}", ran.out);
+    assert!(ran.out.contains("valid; 1 tenant(s), 3 agent(s)"), "{}", ran.out);
     let shown = tidegate(["config", "example"]).ends(0, &[]).out;
     assert_eq!(shown, fs::read_to_string(&file).expect("read"), "`config example` prints the example that is tested here");
 }
 
 #[test]
 fn a_missing_configuration_is_named() {
-    mistake(&["config", "check", "not-there.toml"], 3, &["not-there.toml: cannot be read", "name an existing file"]);
+    mistake(&["config", "check", "not-there.toml"], 3, &["not-there.toml: cannot be read", "check the path"]);
     mistake(&["serve", "-c", "not-there.toml"], 3, &["not-there.toml: cannot be read"]);
 }
 
@@ -132,8 +132,12 @@ fn faults_of_a_configuration_have_file_line_field_and_remedy() {
     fault(|t| swap(&t, "listen =", "lissten ="), line_of("listen = "), &["unknown field `lissten`", "did you mean \"listen\"?"]);
     fault(|t| swap(&t, "data_dir = \"data\"", "data_dir = 7"), data, &["expected", "string"]);
     fault(|t| swap(&t, "data_dir = \"data\"", "data_dir = \"data"), data, &["invalid basic string"]);
-    fault(|t| swap(&t, "127.0.0.1:8080", "localhost"), line_of("listen = "), &["listen: \"localhost\" is no address", "HOST:PORT"]);
-    fault(|t| swap(&t, "id = 1", "id = 0"), line_of("id = 1"), &["tenant.id", "a number from 1"]);
+    fault(
+        |t| swap(&t, "127.0.0.1:8080", "localhost"),
+        line_of("listen = "),
+        &["listen: \"localhost\" is not an address", "HOST:PORT"],
+    );
+    fault(|t| swap(&t, "id = 1", "id = 0"), line_of("id = 1"), &["tenant.id", "must be at least 1"]);
     fault(|t| swap(&t, "policy.toml\"\n\n", "gone.toml\"\n\n"), line_of("policy = "), &["tenant.policy", "gone.toml"]);
     fault(|t| swap(&t, "account = 1", "account = 0"), line_of("account = 1"), &["inbox \"shop\".account"]);
     fault(|t| swap(&t, "https://shop.example\"", "https://shop.example/a\""), line_of("origins = "), &["origins", "scheme://host"]);
@@ -149,8 +153,8 @@ fn an_unknown_skill_or_queue_names_the_nearest() {
         account + 1,
         &["inbox \"shop\".queue", "did you mean \"sales\"?"],
     );
-    fault(|t| swap(&t, "{ sales = 8", "{ sales = 11"), skills, &["a level is 1 to 10, found 11"]);
-    fault(|t| swap(&t, "{ sales = 8", "{ sales = 110"), skills, &["a level is 1 to 10, found 110"]);
+    fault(|t| swap(&t, "{ sales = 8", "{ sales = 11"), skills, &["the level must be 1 to 10, found 11"]);
+    fault(|t| swap(&t, "{ sales = 8", "{ sales = 110"), skills, &["the level must be 1 to 10, found 110"]);
     fault(|t| swap(&t, "seat = 2", "seat = 1"), line_of("seat = 2"), &["agent \"Chen\".seat"]);
 }
 
@@ -214,9 +218,9 @@ fn a_log_that_is_not_there_is_named_and_nothing_is_made() {
     for command in [&["journal", "verify"][..], &["journal", "inspect"], &["journal", "export"], &["replay"]] {
         let with = |path: &Path| [command, &[text(path)]].concat().iter().map(|a| (*a).to_owned()).collect::<Vec<_>>();
         let missing = with(&gone);
-        tidegate(&missing).ends(3, &["gone", "No such file", "name the directory of a stopped node's log"]);
+        tidegate(&missing).ends(3, &["gone", "No such file", "give the data directory of a stopped node"]);
         let empty = with(dir.path());
-        tidegate(&empty).ends(3, &["holds no log", "name the directory of a stopped node's log"]);
+        tidegate(&empty).ends(3, &["has no log", "give the data directory of a stopped node"]);
     }
     assert!(!gone.exists());
     assert_eq!(fs::read_dir(dir.path()).expect("read").count(), 0, "looking at a directory left something in it");

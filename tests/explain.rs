@@ -54,8 +54,8 @@ fn json_says_the_same_and_every_decision_agrees() {
 fn mistakes_are_told_with_a_remedy() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     golden::unpack(1, dir.path());
-    explain(dir.path(), &["999999"]).ends(3, &["tenant 1 has had no contact 999999", "the newest is"]);
-    explain(dir.path(), &["1", "--tenant", "7"]).ends(3, &["the log holds no tenant 7"]);
+    explain(dir.path(), &["999999"]).ends(3, &["tenant 1 has no contact 999999", "the newest is"]);
+    explain(dir.path(), &["1", "--tenant", "7"]).ends(3, &["the log has no tenant 7"]);
     explain(dir.path(), &["four"]).ends(2, &["is no contact; write its number"]);
-    explain(&dir.path().join("nowhere"), &["1"]).ends(3, &["name the directory of a stopped node's log"]);
+    explain(&dir.path().join("nowhere"), &["1"]).ends(3, &["give the data directory of a stopped node"]);
 }

@@ -29,10 +29,10 @@ fn a_page_is_verified_and_a_changed_one_refused() {
     let (content, _) = edited.rsplit_once("<!-- tidegate-page/1").expect("a seal");
     let seal = blake3::hash(content.as_bytes()).to_hex();
     fs::write(&forged, format!("{content}<!-- tidegate-page/1 blake3 {seal} -->\n")).expect("written");
-    verify(&forged).ends(1, &["shows something else"]);
+    verify(&forged).ends(1, &["does not match its replications"]);
     let other = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/scenarios/mmc.toml");
     tidegate(["simulate", other, "--verify", &page]).ends(1, &["config_sha256"]);
-    tidegate(["simulate", SCENARIO, "--report", &at("nowhere/page.html")]).ends(3, &["name a file in a directory that exists"]);
+    tidegate(["simulate", SCENARIO, "--report", &at("nowhere/page.html")]).ends(3, &["choose a file in an existing directory"]);
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_comparison_is_a_page() {
     assert!(whole(&at("zh.html")).contains("并排比较"));
     // Nothing is left beside the pages, and a place that is none is told before anything is played.
     assert_eq!(fs::read_dir(dir.path()).expect("read").count(), 3);
-    compare(&["--report", &at("nowhere/page.html")]).ends(3, &["name a file in a directory that exists"]);
+    compare(&["--report", &at("nowhere/page.html")]).ends(3, &["choose a file in an existing directory"]);
 }
 
 #[test]

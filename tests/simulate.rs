@@ -73,7 +73,7 @@ fn figures_are_data_and_mistakes_say_what_to_do() {
         tidegate(["simulate", &wrong, "--shard", shard]).ends(2, &["as 1/8"]);
     }
     tidegate(["simulate", &wrong, "--precision", "2"]).ends(2, &["below 1"]);
-    tidegate(["merge", &file]).ends(3, &["name a result of `tidegate simulate --json`"]);
+    tidegate(["merge", &file]).ends(3, &["give a result of `tidegate simulate --json`"]);
 }
 
 /// Ctrl-C after the first replication: what has begun is finished, and what is printed can be verified.

@@ -191,7 +191,7 @@ mod tests {
         assert_eq!((names(&home.path().join("a")), names(&to)), (vec!["b".into()], vec!["new".into()]));
         let refused = |to: &Path| format!("{:#}", Place::new(to, &data, false).err().expect("refused"));
         assert!(refused(&to).contains("not empty"));
-        assert!(refused(&data.join("x")).contains("in the data directory"));
+        assert!(refused(&data.join("x")).contains("inside the data directory"));
 
         let again = Place::new(&to, &data, true).expect("a place");
         again.fill(|at| create(&at.join("newer")).map(drop)).expect("replaced");

@@ -53,8 +53,8 @@ fn a_wrong_variable_is_named() {
         tidegate_in(["config", "check", &path], &[(variable, value)]).ends(3, &[&[variable], words].concat())
     };
     check("TIDEGATE__SEGMENT_MIB", "many", &["segment_mib", "many"]);
-    check("TIDEGATE__SEGMENT_MIB", "1025", &["segment_mib: is 1 to 1024 (MiB), found 1025"]);
-    check("TIDEGATE__LISTEN", "nowhere", &["listen", "is no address"]);
+    check("TIDEGATE__SEGMENT_MIB", "1025", &["segment_mib: must be 1 to 1024 (MiB), found 1025"]);
+    check("TIDEGATE__LISTEN", "nowhere", &["listen", "is not an address"]);
     check("TIDEGATE__LISEN", "127.0.0.1:1", &["unknown field `lisen`", "did you mean \"listen\"?"]);
     check("TIDEGATE__LOG__FORMAT", "xml", &["xml"]);
 }

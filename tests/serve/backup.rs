@@ -95,7 +95,7 @@ async fn a_node_goes_on_from_a_backup_that_was_made_while_it_served() {
     let before = more(&mut seen, 300).await;
     let copy = (data.clone(), backup.clone());
     let copied = tokio::task::spawn_blocking(move || run(&[&"backup", &copy.0, &copy.1, &"--json"])).await.expect("joined");
-    let copied = copied.ends(0, &["MiB that may be taken"]);
+    let copied = copied.ends(0, &["MiB available"]);
     // It serves as before, and what comes now is lost with the node.
     more(&mut seen, 50).await;
     drop(seen);
@@ -173,8 +173,8 @@ async fn damage_is_named_and_never_restored() {
     let backup = home.path().join("backup");
     run(&[&"backup", &data, &backup]).ends(0, &[]);
     run(&[&"backup", &data, &backup]).ends(3, &["is not empty"]);
-    run(&[&"backup", &data, &data.join("backup")]).ends(3, &["in the data directory"]);
-    run(&[&"backup", &home.path(), &backup]).ends(3, &["holds no node's log"]);
+    run(&[&"backup", &data, &data.join("backup")]).ends(3, &["inside the data directory"]);
+    run(&[&"backup", &home.path(), &backup]).ends(3, &["has no log"]);
     let whole = files(&backup.join("data"));
     assert!(whole.len() > 8 && !whole.iter().any(|path| path.ends_with("wrap.key")), "{whole:?}");
 
@@ -209,7 +209,7 @@ async fn damage_is_named_and_never_restored() {
     // One that was cut short in the middle is no data directory.
     std::fs::create_dir(&new).expect("made");
     std::fs::write(new.join("restore-unfinished"), "").expect("written");
-    run(&[&"serve", &"--dir", &new]).ends(3, &["did not end"]);
+    run(&[&"serve", &"--dir", &new]).ends(3, &["did not finish"]);
     std::fs::remove_dir_all(&new).expect("emptied");
     run(&[&"restore", &backup, &new]).ends(0, &[]);
     let node = Serve::on(&new).arg("-c").arg(&config).start();
@@ -235,10 +235,10 @@ fn a_disk_without_room_is_refused_before_anything_is_written() {
     let home = tempfile::tempdir().expect("a temporary directory");
     let (_, data, node) = begin(home.path());
     let (small, backup) = (mount.path().join("b"), home.path().join("b"));
-    run(&[&"backup", &data, &small]).ends(3, &["has no room", "MiB are needed"]);
+    run(&[&"backup", &data, &small]).ends(3, &["has too little space", "MiB are needed"]);
     run(&[&"backup", &data, &backup]).ends(0, &[]);
     drop(node);
-    run(&[&"restore", &backup, &small]).ends(3, &["has no room", "MiB are needed"]);
+    run(&[&"restore", &backup, &small]).ends(3, &["has too little space", "MiB are needed"]);
     assert_eq!(std::fs::read_dir(mount.path()).expect("the disk").count(), 0);
 }
 
@@ -264,7 +264,7 @@ fn who_is_erased_stays_erased_in_older_backups_when_keys_are_apart() {
     std::fs::remove_dir_all(&data).expect("thrown away");
 
     run(&[&"restore", &backup, &data]).ends(3, &["--keys"]);
-    run(&[&"restore", &keys, &data]).ends(3, &["holds keys alone"]);
+    run(&[&"restore", &keys, &data]).ends(3, &["holds only keys"]);
     run(&[&"restore", &backup, &data, &"--keys", &keys]).ends(0, &[]);
     let node = Serve::on(&data).arg("-c").arg(&config).start();
     assert_eq!(messages(&node, &wang)[0]["erased"], true, "by a backup from before");

@@ -142,7 +142,7 @@ fn a_stopped_node_erases_by_the_command_line_whoever_the_platform_names() {
     let (wang, li) = (begin("wang"), begin("li"));
     let dir_arg = [OsStr::new("--dir"), dir.path().as_os_str()];
     let erase = |whom: &str| tidegate([OsStr::new("erase"), whom.as_ref()].into_iter().chain(dir_arg).chain(["--json".as_ref()]));
-    erase("name:wang").ends(3, &["a running node erases over its API"]);
+    erase("name:wang").ends(3, &["if the node is running, use its API"]);
     assert!(node.terminate().0.success());
     erase("name:zhang").ends(3, &["there is no key"]);
     erase("wang").ends(2, &["name:"]);

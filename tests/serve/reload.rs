@@ -74,16 +74,16 @@ fn a_wrong_reload_is_refused_whole() {
     edit(&dir, "policy.toml", "wrap_up = \"15s\"", "wrap_up = \"17s\"");
     edit(&dir, "tidegate.toml", "sales = 8", "sales = 11");
     edit(&dir, "tidegate.toml", "account = 1", "account = 0");
-    let said = reload(&node, "skills.sales: a level is 1 to 10, found 11");
-    assert!(said.contains("the reload is refused, nothing has changed:"), "{said}");
-    assert!(said.contains("account: a number from 1"), "{said}");
+    let said = reload(&node, "skills.sales: the level must be 1 to 10, found 11");
+    assert!(said.contains("reload refused; nothing has changed:"), "{said}");
+    assert!(said.contains("account: must be at least 1"), "{said}");
     assert!(active(&node, OPS).contains("wrap_up = \"15s\""), "the old policy stays");
 
     edit(&dir, "tidegate.toml", "sales = 11", "sales = 8");
     edit(&dir, "tidegate.toml", "account = 0", "account = 1");
     edit(&dir, "tidegate.toml", "data_dir = \"data\"", "data_dir = \"other\"\nsegment_mib = 32");
-    let said = reload(&node, "segment_mib changed: only a restart can take it");
-    assert!(said.contains("data_dir changed: only a restart can take it"), "{said}");
+    let said = reload(&node, "segment_mib changed: this needs a restart");
+    assert!(said.contains("data_dir changed: this needs a restart"), "{said}");
     assert!(active(&node, OPS).contains("wrap_up = \"15s\""), "the old policy stays");
 
     edit(&dir, "tidegate.toml", "data_dir = \"other\"\nsegment_mib = 32", "data_dir = \"data\"");

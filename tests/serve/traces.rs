@@ -179,7 +179,7 @@ async fn headers_are_sent_and_never_said() {
     // A diagnosis names the line, and not what stands there.
     std::fs::write(dir.path().join("collector.headers"), format!("authorization {SECRET}\n")).expect("written");
     let checked =
-        tidegate(["config", "check", &path]).ends(3, &["traces.headers_file:", "line 1: is no header; write NAME: VALUE"]);
+        tidegate(["config", "check", &path]).ends(3, &["traces.headers_file:", "line 1: not a header; write NAME: VALUE"]);
     assert!(!checked.err.contains(SECRET), "{}", checked.err);
 }
 
@@ -197,6 +197,6 @@ fn a_section_can_come_from_the_environment_alone() {
         assert!(ran.out.contains(line), "{line}: {}", ran.out);
     }
     tidegate_in(["config", "check", &path], &[endpoint, ("TIDEGATE__TRACES__SAMPLE_RATIO", "1.5")])
-        .ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO: traces.sample_ratio: is 0 to 1, found 1.5"]);
+        .ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO: traces.sample_ratio: must be 0 to 1, found 1.5"]);
     tidegate_in(["config", "check", &path], &[ratio]).ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO", "\"traces.endpoint\""]);
 }

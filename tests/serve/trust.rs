@@ -75,7 +75,7 @@ async fn trust_goes_from_the_log_into_a_file_and_from_there_into_the_seat() {
     let learning = fs::read_to_string(&config).expect("there").replacen("trust = ", "learns = true\ntrust = ", 1);
     fs::write(&config, learning).expect("written");
     let node = Serve::on(&data).arg("--config").arg(&config).env("TIDEGATE_LOG", "info").start();
-    node.says("an AI agent's trust was renewed from outcomes");
+    node.says("an AI agent's trust was updated from outcomes");
     // But for the moment: the log goes on.
     let rows = |text: &str| text.lines().filter(|line| !line.starts_with("at = ")).map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(rows(&fs::read_to_string(&trust).expect("a file of trust")), rows(&written));

@@ -85,7 +85,7 @@ fn records_cannot_be_removed_inserted_moved_or_cut_off() {
     // The end cut off is a whole chain of its own; the noted head knows better.
     write(&lines[..5]);
     assert!(verify(dir.path(), &KEY, None).is_ok());
-    assert!(broken(dir.path(), Some(head)).what.contains("its end was cut off"));
+    assert!(broken(dir.path(), Some(head)).what.contains("the audit log was truncated"));
     // And a whole chain under another key is not ours.
     fs::write(&path, &good).expect("written");
     assert!(verify(dir.path(), &[8; 32], None).is_err());

@@ -272,8 +272,8 @@ mod tests {
         let moved = open(&[&[1, 2], &[]]).err().expect("refused").to_string();
         assert_eq!(
             moved,
-            "tenant 2 lives in cell 2, as this node knows, and is configured for cell 1: write `cell = 2`; \
-             `tidegate cluster move` has another cell decide for it"
+            "tenant 2 is in cell 2 according to this node, but is configured for cell 1: write `cell = 2`; \
+             use `tidegate cluster move` to move it"
         );
         assert!(matches!(open(&[&[1]]), Err(PlacementError::Fewer { had: 2, wanted: 1 })));
         std::fs::write(dir.path().join("placement"), [7; 64]).expect("damaged");

@@ -448,7 +448,7 @@ mod tests {
         };
         check(r#"{"name":"ada"}"#, "ok", "", "");
         check(r#"{"name":"12345678"}"#, "ok", "", "");
-        check(r#"{"name":"123456789"}"#, "too-long", "/name", "9 bytes; expected a text of 1 to 8");
+        check(r#"{"name":"123456789"}"#, "too-long", "/name", "9 bytes; expected a string of 1 to 8");
         check(r#"{}"#, "bad-field", "/name", "missing");
         check(r#"{"name":""}"#, "bad-field", "/name", "0 bytes");
         check(r#"{"name":7}"#, "bad-field", "/name", "found a number");
@@ -459,7 +459,7 @@ mod tests {
         check(r#"{"name":"a","units":2.0}"#, "ok", "", "");
         check(r#"{"name":"a","units":1e999}"#, "malformed", "", "out of range");
         check(r#"{"name":"a","units":99999999999999999999}"#, "bad-field", "/units", "expected an integer");
-        check(r#"{"name":"a","units":"1"}"#, "bad-field", "/units", "found a text");
+        check(r#"{"name":"a","units":"1"}"#, "bad-field", "/units", "found a string");
         check(r#"{"name":"a","units":null}"#, "bad-field", "/units", "found null");
         check(r#"{"name":"a","delivery":"pull"}"#, "bad-field", "/delivery", "\"view\" or \"push\"");
         check(r#"{"name":"a","skills":{"s":1,"t":10}}"#, "ok", "", "");
@@ -469,8 +469,8 @@ mod tests {
         check(r#"{"name":"a","skills":{"sssss":1}}"#, "bad-field", "/skills/sssss", "5 bytes");
         check(r#"{"name":"a","skills":["s"]}"#, "bad-field", "/skills", "found an array");
         check(r#"{"name":"a","unit":1}"#, "unknown-field", "/unit", "did you mean \"units\"?");
-        check(r#"{"name":"a","colour":1}"#, "unknown-field", "/colour", "fields are: name, units, delivery, skills");
-        check(r#"{"name":"a","name":"b"}"#, "malformed", "", "stands twice");
+        check(r#"{"name":"a","colour":1}"#, "unknown-field", "/colour", "valid fields: name, units, delivery, skills");
+        check(r#"{"name":"a","name":"b"}"#, "malformed", "", "duplicate key");
         check(r#"{"name":"a"} {}"#, "malformed", "", "trailing");
         check(r#"{"name":"a""#, "malformed", "", "line 1");
         check("", "malformed", "", "");

@@ -253,7 +253,7 @@ mod tests {
             assert!(matches!(check(bytes), Err(PortError::Invalid { what }) if what.starts_with("body: ")), "{bytes}");
         }
         let broken = check_inbound(&inbound(InboundAct::Message { body: b"ok\xff" }));
-        assert_eq!(broken, Err(PortError::Invalid { what: "body: no UTF-8 from byte 2".to_owned() }));
+        assert_eq!(broken, Err(PortError::Invalid { what: "body: invalid UTF-8 at byte 2".to_owned() }));
     }
 
     #[test]

@@ -172,7 +172,7 @@ fn a_journal_that_lost_what_it_had_or_is_of_another_log_says_so() {
     // Events that reach further than the log: numbers would be used twice.
     let events = Events::open_on(small(), empty, &Gauges::new()).expect("events open");
     let error = Cell::start(cell_config(&hand, &events), FaultyDisk::new(10), Box::new(NoSink)).map(drop).expect_err("refused");
-    assert!(format!("{error:?}").contains("of another log"), "{error:?}");
+    assert!(format!("{error:?}").contains("to another log"), "{error:?}");
     events.close();
 }
 

@@ -230,7 +230,7 @@ fn a_replay_that_leaves_an_entry_out_is_caught_and_nothing_is_written() {
     LEFT_OUT.store(u64::MAX, Ordering::SeqCst);
     let status = cell.status();
     assert_eq!((status.snapshot, status.snapshot_differences, status.snapshot_failures), (good, 1, 1));
-    assert!(status.snapshot_failure.as_deref().is_some_and(|why| why.contains("does not agree")), "{status:?}");
+    assert!(status.snapshot_failure.as_deref().is_some_and(|why| why.contains("does not match the live state")), "{status:?}");
     // The next replay leaves nothing out.
     assert!(snapshot(&cell), "{:?}", cell.status());
     cell.drain().unwrap();

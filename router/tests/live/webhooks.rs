@@ -580,7 +580,7 @@ async fn subscriptions_are_checked_limited_masked_and_outlive_a_restart() {
     let (node, router) = start(directory.path(), strict).await;
     assert_eq!(call(&router, Method::POST, "", good).await.1["field"], "/url");
     let (_, ping) = call(&router, Method::POST, "/3/test", Value::Null).await;
-    assert!(ping["failure"].as_str().is_some_and(|why| why.contains("inside")), "{ping}");
+    assert!(ping["failure"].as_str().is_some_and(|why| why.contains("private address")), "{ping}");
     within("a drain", node.drain()).await.expect("clean");
 }
 

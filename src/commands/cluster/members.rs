@@ -241,7 +241,7 @@ mod tests {
         for nodes in ["", "+", "++", "++-", "+?+", "++?l", "+++?", "+++-?"] {
             assert!(without_a(nodes).is_some(), "{nodes}");
         }
-        assert_eq!(without_a("++?").expect("needed"), "1 of its 3 voters would serve and 2 must: bring c back first");
+        assert_eq!(without_a("++?").expect("needed"), "only 1 of its 3 voters would remain and 2 are needed: bring c back first");
     }
 
     #[test]

@@ -211,10 +211,10 @@ fn no_node_starts_with_a_tenant_in_another_cell_or_with_other_cells() {
         std::fs::write(&file, right.replace(from, to)).expect("written");
         tidegate([OsStr::new("serve"), "-c".as_ref(), file.as_ref()]).ends(1, &[why]);
     };
-    refused("cell = 2\n", "", "tenant 2 lives in cell 2, as this node knows");
+    refused("cell = 2\n", "", "tenant 2 is in cell 2 according to this node");
     refused("cells = 2", "cells = 3", "runs with 2 cell(s) and this one is configured for 3");
     stand.empty(2);
-    refused("cell = 2\n", "", "tenant 2 lives in cell 2, as node ");
+    refused("cell = 2\n", "", "tenant 2 is in cell 2 according to node ");
     // A new tenant is on a majority before its node serves it, also where no configuration names it yet.
     let with = |cell| format!("{right}\n[[tenant]]\nid = 9\ncell = {cell}\npolicy = \"policy.toml\"\n");
     std::fs::write(&file, with(2)).expect("written");
@@ -222,7 +222,7 @@ fn no_node_starts_with_a_tenant_in_another_cell_or_with_other_cells() {
     stand.kill(2);
     stand.empty(2);
     std::fs::write(&file, with(1)).expect("written");
-    tidegate([OsStr::new("serve"), "-c".as_ref(), file.as_ref()]).ends(1, &["tenant 9 lives in cell 2, as node "]);
+    tidegate([OsStr::new("serve"), "-c".as_ref(), file.as_ref()]).ends(1, &["tenant 9 is in cell 2 according to node "]);
     std::fs::write(&file, &right).expect("written");
     stand.restart(2);
     stand.leader();

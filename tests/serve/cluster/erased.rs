@@ -49,5 +49,5 @@ async fn nothing_said_is_in_any_file_of_any_node_and_who_is_erased_is_gone_from_
     }
     let directory = stand.directory(leader);
     stand.kill(leader);
-    tidegate(["erase", &others, "--dir", directory.to_str().expect("UTF-8")]).ends(3, &["erases through any node that runs"]);
+    tidegate(["erase", &others, "--dir", directory.to_str().expect("UTF-8")]).ends(3, &["erase through any running node"]);
 }

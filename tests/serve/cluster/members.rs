@@ -31,7 +31,7 @@ async fn a_node_joins_takes_a_dead_ones_place_and_loses_nothing() {
     let listed = stand.configuration(stays);
     stand.cluster(&join, &[stays], None).ends(0, &[]);
     join[3] = "127.0.0.1:1";
-    stand.cluster(&join, &[stays], None).ends(3, &["is listed with another address or key"]);
+    stand.cluster(&join, &[stays], None).ends(3, &["is already listed with another address or key"]);
     join[1] = "twin";
     stand.cluster(&join, &[stays], None).ends(3, &["no file was changed", "another node has the same first key"]);
     assert_eq!(stand.configuration(stays), listed, "listed once, and nothing of what was refused");
@@ -47,10 +47,10 @@ async fn a_node_joins_takes_a_dead_ones_place_and_loses_nothing() {
     soon("a message over it", page.send_text("three")).await;
     let remove = |name: &str, files: &[usize]| stand.cluster(&["remove", name, "--wait", "0"], files, Some(leader));
     let name = |at: usize| format!("node{}", at + 1);
-    remove("node4", &[stays]).ends(1, &["cannot do without it"]);
-    stand.cluster(&["upgrade", "--wait", "0"], &[], Some(stays)).ends(1, &["cannot do without it"]);
-    remove("node9", &[stays]).ends(3, &["there are: node1, node2, node3, node4"]);
-    remove(&name(dies), &[stays, dies]).ends(3, &["give those of the nodes that stay"]);
+    remove("node4", &[stays]).ends(1, &["cannot serve without this node"]);
+    stand.cluster(&["upgrade", "--wait", "0"], &[], Some(stays)).ends(1, &["cannot serve without this node"]);
+    remove("node9", &[stays]).ends(3, &["listed nodes: node1, node2, node3, node4"]);
+    remove(&name(dies), &[stays, dies]).ends(3, &["give those of the remaining nodes"]);
     assert_eq!(stand.configuration(stays), listed);
     stand.cluster(&["remove", &name(dies)], &[leader, stays, fourth], Some(leader)).ends(0, &[]);
     stand.reload(&[leader, stays, fourth]);

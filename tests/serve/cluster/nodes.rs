@@ -56,7 +56,7 @@ async fn a_leader_that_drains_hands_over_and_an_emptied_node_is_given_everything
     assert_eq!(status.code(), Some(0), "{said}");
     let directory = stand.directory(leader);
     let alone = ["serve", "--listen", "127.0.0.1:0", "--dir", directory.to_str().expect("UTF-8")];
-    tidegate(alone).ends(1, &["holds the log of a node of a cluster"]);
+    tidegate(alone).ends(1, &["holds the log of a cluster node"]);
     // The node that founded the cluster is among those that lose their disks: it must not found another one.
     for at in [leader, 0] {
         if stand.nodes[at].is_some() {

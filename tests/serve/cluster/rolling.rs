@@ -30,7 +30,7 @@ async fn nothing_is_lost_while_one_node_after_the_other_is_replaced() {
     crowd.speaks().await;
     tokio::task::block_in_place(|| stand.leader());
     let told = tokio::task::block_in_place(|| stand.cluster(&["upgrade"], &[], Some(0))).ends(0, &[]).out;
-    assert_eq!(told.matches(concat!("release ", env!("CARGO_PKG_VERSION"), ", knows version")).count(), 3, "{told}");
+    assert_eq!(told.matches(concat!("release ", env!("CARGO_PKG_VERSION"), ", supports routing version")).count(), 3, "{told}");
     let (messages, _) = crowd.ends(&stand).await;
     println!("{messages} messages acknowledged, each there once and in order at every node");
 }

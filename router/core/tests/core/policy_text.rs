@@ -29,55 +29,61 @@ fn mistakes_are_named_with_line_and_remedy() {
             "p.toml:2:17: default_queue: unknown name \"salse\"",
         ),
         (GOOD.replace("\"regular\"\nskills", "\"regulr\"\nskills"), "did you mean \"regular\"?"),
-        (with("offer_timeout = \"20\"\n"), "p.toml:9:17: queue.offer_timeout: \"20\" is no span (write a whole number and a unit"),
+        (
+            with("offer_timeout = \"20\"\n"),
+            "p.toml:9:17: queue.offer_timeout: \"20\" is not a duration (write a whole number and a unit",
+        ),
         (with("offer_timeout = \"1ms\"\n"), "queue \"sales\".offer_timeout: expected 100 ms to 2147483648 ms, found 1 ms"),
         (with("weight = \"-x\"\n"), "p.toml:9:10: queue.weight"),
         (with("length_max = 0\n"), "queue \"sales\".length_max: at least 1"),
         (with("[[queue.step]]\nname = \"a\"\nrequires = { saels = 1 }\n"), "unknown name \"saels\" (valid names: sales, english)"),
         (with("[[queue.step]]\nname = \"a\"\nrequires = { english = 1, englsh = 1 }\n"), "did you mean \"english\"?"),
-        (with("[[queue.step]]\nname = \"a\"\nrequires = { sales = 11 }\n"), "level of \"sales\" is 1 to 10, found 11"),
-        (with("[[queue.step]]\nname = \"a\"\nlasts = \"5s\"\n"), "the last step lasts until the contact leaves"),
-        (with("[[queue.step]]\nname = \"a\"\n[[queue.step]]\nname = \"b\"\n"), "every step but the last needs a span"),
+        (with("[[queue.step]]\nname = \"a\"\nrequires = { sales = 11 }\n"), "level of \"sales\" must be 1 to 10, found 11"),
+        (with("[[queue.step]]\nname = \"a\"\nlasts = \"5s\"\n"), "the last step cannot have a duration"),
+        (with("[[queue.step]]\nname = \"a\"\n[[queue.step]]\nname = \"b\"\n"), "every step but the last needs a duration"),
         (with("[[queue.step]]\nname = \"a\"\nskip_if = \"noseat\"\n"), "did you mean \"no-seat\"?"),
-        (with("[[queue]]\nname = \"sales\"\n"), "the name stands twice"),
+        (with("[[queue]]\nname = \"sales\"\n"), "duplicate name"),
         (with("[[class]]\nname = \"gold\"\nslope = 300\n"), "class \"gold\".slope"),
-        (with("[[class]]\nname = \"gold\"\nslope = \"1e3\"\n"), "p.toml:11:9: class.slope: 1e3 is no slope"),
-        (with("[[class]]\nname = \"gold\"\nslope = 2\n"), "a contact may wait for ever"),
-        (with("[[class]]\nname = \"\"\n"), "a name has 1 to 64 bytes, this one has 0"),
-        (with(&format!("[[class]]\nname = \"{}\"\n", "x".repeat(65))), "this one has 65"),
+        (with("[[class]]\nname = \"gold\"\nslope = \"1e3\"\n"), "p.toml:11:9: class.slope: 1e3 is not a valid slope"),
+        (with("[[class]]\nname = \"gold\"\nslope = 2\n"), "a contact could wait forever"),
+        (with("[[class]]\nname = \"\"\n"), "a name must have 1 to 64 bytes, found 0"),
+        (with(&format!("[[class]]\nname = \"{}\"\n", "x".repeat(65))), "bytes, found 65"),
         (with("[[refuse]]\ntag = \"a\"\nreason = \"b\"\nwhy = \"c\"\n"), "unknown field `why`"),
         (format!("selection = \"longest\"\n{GOOD}"), "valid names: longest-idle, best-skilled"),
         (format!("selection = \"best-skiled\"\n{GOOD}"), "did you mean \"best-skilled\"?"),
         (format!("idle_close_after = \"1ms\"\n{GOOD}"), "idle_close_after: expected 1000 ms"),
         (GOOD.replace("[[queue]]\nname = \"sales\"\n", ""), "default_queue"),
         (with("[[queue.step]]\nname = \"a\"\nwho = \"sales and salse\"\n"), "p.toml:11:18: queue.step.who: unknown name \"salse\""),
-        (with("[[queue.step]]\nname = \"a\"\nwho = \"sales and not sales\"\n"), "nobody can meet this"),
+        (with("[[queue.step]]\nname = \"a\"\nwho = \"sales and not sales\"\n"), "no agent can meet this"),
         (with("[[queue.step]]\nname = \"a\"\nurgency = 300\n"), "step \"a\".urgency"),
-        (with("[[queue.step]]\nname = \"a\"\nlender = \"sales\"\n"), "another queue lends, and not to the first step"),
-        (with("[[queue.step]]\nname = \"a\"\nlender_waits_under = \"1s\"\n"), "no queue lends"),
+        (with("[[queue.step]]\nname = \"a\"\nlender = \"sales\"\n"), "the lender must be another queue"),
+        (with("[[queue.step]]\nname = \"a\"\nlender_waits_under = \"1s\"\n"), "has no effect without a lender"),
         (with("overflow = \"other\"\n"), "queue.overflow: unknown name \"other\""),
-        (with("overflow = \"b\"\n[[queue]]\nname = \"b\"\noverflow = \"sales\"\n"), "overflow goes in a circle: sales → b → sales"),
-        (with("overflow = \"sales\"\n"), "overflow goes in a circle"),
+        (with("overflow = \"b\"\n[[queue]]\nname = \"b\"\noverflow = \"sales\"\n"), "overflow forms a cycle: sales → b → sales"),
+        (with("overflow = \"sales\"\n"), "overflow forms a cycle"),
         (with("closed = \"overflow\"\n"), "\"overflow\" needs a queue"),
         (with("hours = \"office\"\n"), "queue.hours: unknown name \"office\""),
-        (with("replaces = [\"sales\"]\n"), "the name stands twice"),
+        (with("replaces = [\"sales\"]\n"), "duplicate name"),
         (with("[[tag]]\nname = \"a\"\nclass = \"vip\"\n"), "tag.class: unknown name \"vip\""),
-        (format!("order = \"promise\"\n{GOOD}"), "queue \"sales\".promise: with order = \"promise\" every queue needs one"),
-        (with("[[class]]\nname = \"gold\"\nhead_start = \"-1min\"\n"), "class.head_start: \"-1min\" is no span"),
+        (format!("order = \"promise\"\n{GOOD}"), "queue \"sales\".promise: required for every queue when order = \"promise\""),
+        (with("[[class]]\nname = \"gold\"\nhead_start = \"-1min\"\n"), "class.head_start: \"-1min\" is not a duration"),
         (with(HOURS_OVERLAP), "p.toml:10:8: hours.open: hours \"o\", mon: 11:00-13:00 overlaps 09:00-12:00"),
-        (with("[[hours]]\nname = \"o\"\nzone = \"Asia/Shangai\"\n"), "hours.zone: no time zone \"Asia/Shangai\""),
-        (with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { mon-fri = \"9-18\" }\n"), "\"9-18\" is no span of a day"),
+        (with("[[hours]]\nname = \"o\"\nzone = \"Asia/Shangai\"\n"), "hours.zone: unknown time zone \"Asia/Shangai\""),
+        (with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { mon-fri = \"9-18\" }\n"), "\"9-18\" is not a time range"),
         (
             with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { monday = \"09:00-18:00\" }\n"),
-            "\"monday\" is no day of the week",
+            "\"monday\" is not a day of the week",
         ),
-        (with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { mon-fri = \"closed\", fri = \"closed\" }\n"), "fri stands twice"),
-        (with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nexcept = { \"2026-02-30\" = \"closed\" }\n"), "\"2026-02-30\" is no day"),
+        (with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { mon-fri = \"closed\", fri = \"closed\" }\n"), "fri appears twice"),
+        (
+            with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nexcept = { \"2026-02-30\" = \"closed\" }\n"),
+            "\"2026-02-30\" is not a date",
+        ),
         (
             with(
                 "[[hours]]\nname = \"o\"\nzone = \"UTC\"\nexcept = { \"2026-02-01..2026-02-03\" = \"closed\", 2026-02-02 = \"closed\" }\n",
             ),
-            "stands in another entry",
+            "also appears in another entry",
         ),
         (
             with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nexcept = { \"0001-01-01..9999-12-31\" = \"closed\" }\n"),
@@ -117,7 +123,7 @@ fn limits_are_kept_at_above_and_ten_times_above() {
     let padded = |n: usize| format!("{GOOD}#{}", "x".repeat(n - GOOD.len() - 1));
     assert!(parse("p", &padded(128 * 1024)).is_ok());
     for n in [128 * 1024 + 1, 1280 * 1024] {
-        assert!(parse("p", &padded(n)).expect_err("too long").to_string().contains("at most 131072 are read"));
+        assert!(parse("p", &padded(n)).expect_err("too long").to_string().contains("the limit is 131072"));
     }
 }
 
@@ -210,7 +216,7 @@ fn faults_of_the_desk_table_name_line_field_and_remedy() {
         assert!(error.remedy.contains(remedy), "{error}");
     };
     check("name = \"sale\"\nzh", "name = \"sales\"\nzh", 15, "desk.queue.name", "did you mean \"sales\"?");
-    check("warn_after = \"3min\"", "warn_after = \"60s\"", 11, "desk.breach_after", "breach_after above it");
+    check("warn_after = \"3min\"", "warn_after = \"60s\"", 11, "desk.breach_after", "breach_after above warn_after");
     check("warn_after = \"soon\"", "warn_after = \"60s\"", 10, "desk.warn_after", "30s");
     check("warm_after = \"60s\"", "warn_after = \"60s\"", 10, "policy", "did you mean \"warn_after\"?");
     check("code = \"lunch\", en = \"Break\"", "code = \"break\", en = \"Break\"", 13, "desk.pause", "rename or remove");
@@ -218,7 +224,7 @@ fn faults_of_the_desk_table_name_line_field_and_remedy() {
     percent("answer_percent = 101");
     percent("answer_percent = 1010");
     percent("answer_percent = 0");
-    check("answer_within = \"0s\"", "answer_within = \"30s\"", 19, "desk.queue.answer_within", "above it");
+    check("answer_within = \"0s\"", "answer_within = \"30s\"", 19, "desk.queue.answer_within", "a longer duration");
     for (entries, good) in [(15, true), (16, false), (150, false)] {
         let list: Vec<String> = (0..entries).map(|i| format!("{{ code = \"c{i}\", en = \"C\" }}")).collect();
         let text = WITH_DESK.replace("wrap_up = [{ code = \"sold\", en = \"Sold\" }]", &format!("wrap_up = [{}]", list.join(", ")));

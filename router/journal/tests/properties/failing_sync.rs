@@ -19,7 +19,7 @@ fn nothing_is_acknowledged_after_a_failed_sync() {
         let late = Sent::new(seed, 30, 0, 150);
         writer.append_one(late.record()).expect("an append touches no disk");
         let Err(failed @ SyncError::Disk(_)) = writer.sync() else { panic!("it was acknowledged") };
-        assert!(failed.to_string().contains("takes nothing more"), "{failed}");
+        assert!(failed.to_string().contains("accepts no more writes"), "{failed}");
 
         // The disk works again; the journal does not believe it.
         let Err(SyncError::Poisoned { reason }) = writer.sync() else { panic!("acknowledged after all") };

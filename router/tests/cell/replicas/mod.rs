@@ -340,7 +340,7 @@ fn a_replica_of_an_older_release_says_so_and_leaves_the_deciding_to_others() {
         turn += 1;
     }
     let why = old.why_void().expect("a reason");
-    assert!(why.contains(&format!("is decided by version {}", SEM_VERSION + 1)) && why.contains("newer"), "{why}");
+    assert!(why.contains(&format!("uses routing logic version {}", SEM_VERSION + 1)) && why.contains("newer"), "{why}");
     let term = floor.truth.elect(2, usize::MAX);
     while old.term().0 < term {
         std::thread::yield_now();

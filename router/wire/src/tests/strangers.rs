@@ -126,7 +126,7 @@ fn a_key_on_no_list_is_refused_by_name() {
 
 #[test]
 fn a_node_that_its_peer_does_not_know_hears_so() {
-    refused(Cause::Distrusted, "on no allow-list", |config, one| {
+    refused(Cause::Distrusted, "not on this cluster's allow-list", |config, one| {
         config.allow = AllowList::new().allow(config.identity.key(), NodeId(2));
         assert!(config.allow.node_of(one.identity.key()).is_err());
     });
@@ -200,7 +200,7 @@ fn an_earlier_process_of_a_node_is_refused_and_both_hear_of_it() {
         until("another refusal", || old.faults().iter().any(|fault| fault.times > 2).then_some(())).await;
         assert!(peer.peers().iter().all(|view| view.incarnation == 6 && view.standing.is_up()), "{:?}", peer.peers());
     });
-    let words = "a later process of node 2 has come";
+    let words = "a newer process of node 2 connected";
     assert!(names(&log, 1, words) && names(&log, 2, words), "{log:#?}");
     let words = "two processes use the identity of node 2";
     assert!(names(&log, 1, words) && names(&log, 2, words), "{log:#?}");
@@ -327,7 +327,7 @@ fn versions_too_far_apart_are_refused_by_name() {
         in_virtual_time(async move {
             let change = |hello: &mut Hello| (hello.version_oldest, hello.version_newest) = (oldest, newest);
             let (wire, hand) = Hand::greet(&Net::new(1), change).await;
-            hand.parts_by(&wire, Cause::Version, &format!("speaks versions {oldest} to {newest}")).await;
+            hand.parts_by(&wire, Cause::Version, &format!("supports protocol versions {oldest} to {newest}")).await;
         });
     }
 }
@@ -355,8 +355,8 @@ fn what_is_no_frame_ends_the_connection_by_name() {
         bytes.to_vec()
     };
     let cases = [
-        (too_long(body + 2_000), "at most"),
-        (too_long(body * 10), "at most"),
+        (too_long(body + 2_000), "the limit is"),
+        (too_long(body * 10), "the limit is"),
         (vec![0xFF; 16], "length cannot be read"),
         (vec![3, 0xFF, 0xFF, 0xFF], "cannot be read"),
         // A frame of kind 500.
@@ -388,7 +388,7 @@ fn a_stream_that_ends_within_a_frame_is_named() {
 fn silence_instead_of_a_greeting_is_named() {
     in_virtual_time(async {
         let (wire, hand) = Hand::reach(&Net::new(1)).await;
-        hand.parts_by(&wire, Cause::NoGreeting, "no greeting in time").await;
+        hand.parts_by(&wire, Cause::NoGreeting, "the greeting timed out").await;
     });
 }
 
@@ -463,7 +463,7 @@ fn messages_that_do_not_follow_are_not_taken() {
         sleep(Duration::from_secs(1)).await;
         assert!(is_up(&wire, 2).is_some() && hand.quic.close_reason().is_none(), "{:?}", wire.faults());
     });
-    assert!(log.iter().any(|line| line.contains("peer=2") && line.contains("broke the rules of links")), "{log:#?}");
+    assert!(log.iter().any(|line| line.contains("peer=2") && line.contains("violated the link protocol")), "{log:#?}");
 }
 
 /// Counts the links that it is offered.

@@ -277,17 +277,17 @@ mod tests {
         check("english >= 3 and english >= 5 and english < 8", "english5 -english8");
         check("'card fraud' or 售后 >= 2", "card fraud1 | 售后2");
         check("sales or sales", "sales1");
-        check("sales and not sales", "0: nobody can meet this");
+        check("sales and not sales", "0: no agent can meet this requirement");
         check("sales and sales < 1 or french", "french1");
-        check("", "0: it ends where a skill is expected");
-        check("sales and", "9: it ends where a skill is expected");
+        check("", "0: expected a skill, found end of text");
+        check("sales and", "9: expected a skill, found end of text");
         check("sales english", "6: \"english\" is not expected here");
-        check("(sales", "0: this bracket is not closed");
+        check("(sales", "0: unclosed parenthesis");
         check("sales)", "5: \")\" is not expected here");
-        check("sales >= 11", "9: \"11\" is no level");
-        check("sales >= x", "9: \"x\" is no level");
+        check("sales >= 11", "9: \"11\" is not a skill level");
+        check("sales >= x", "9: \"x\" is not a skill level");
         check("salse", "0: salse");
-        check("'card", "0: this quote is not closed");
+        check("'card", "0: unclosed quote");
         check("andsales", "0: andsales");
     }
 
@@ -327,8 +327,8 @@ mod tests {
         assert!(parse(&levels(10), &SKILLS).is_err() || parse(&levels(10), &SKILLS).unwrap_or_default().len() <= ALTERNATIVES_MAX);
         for depth in [33, 34, 330, 100_000] {
             let text = format!("{}sales{}", "(".repeat(depth), ")".repeat(depth));
-            assert!(read(&text).contains("brackets inside each other"), "{depth}");
-            assert!(read(&format!("{}sales", "not ".repeat(depth))).contains("negations inside each other"), "{depth}");
+            assert!(read(&text).contains("parentheses are nested more than"), "{depth}");
+            assert!(read(&format!("{}sales", "not ".repeat(depth))).contains("negations are nested more than"), "{depth}");
         }
         assert_eq!(read(&format!("{}sales{}", "(".repeat(32), ")".repeat(32))), "sales1");
     }
