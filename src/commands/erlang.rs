@@ -27,16 +27,18 @@ const QUANTILES: [(&str, f64); 4] = [("p50_s", 0.5), ("p90_s", 0.9), ("p95_s", 0
 /// `tidegate erlang`.
 #[derive(Debug, Args)]
 pub struct Erlang {
-    /// b: nobody can wait. c: everybody waits. a: everybody waits until their patience ends.
+    /// b: no queue, so blocked contacts are lost. c: customers wait indefinitely. a: customers abandon when their patience runs
+    /// out.
     #[arg(required_unless_present = "check")]
     model: Option<Model>,
-    /// Contacts in a time, as in 4.2/min, 250/h or 100/30min; with --interval one rate for each, parted by commas.
+    /// Arrival rate, such as 4.2/min, 250/h or 100/30min. With --interval, one rate per interval, comma-separated.
     #[arg(long, value_parser = units::rate, value_delimiter = ',', required_unless_present = "check")]
     arrivals: Vec<f64>,
-    /// Length of the intervals of a day that begins empty: agents for each by SIPP, lagged SIPP and modified offered load.
+    /// Interval length, for a day that starts empty: staff each interval by SIPP, lagged SIPP and modified offered load.
     #[arg(long, value_parser = units::span, conflicts_with_all = ["agents", "slow_down"])]
     interval: Option<f64>,
-    /// Chats: how many times --aht each takes while its agent has 1, 2, … at once, as in 1,1.35,1.7; no agent has more.
+    /// For chat: multiples of --aht when an agent handles 1, 2, … chats at once, such as 1,1.35,1.7. The length of the list is the
+    /// concurrency limit.
     #[arg(
         long,
         value_name = "FACTORS",
@@ -44,40 +46,40 @@ pub struct Erlang {
         conflicts_with_all = ["of", "max_asa", "max_abandon", "max_block", "max_occupancy", "max_waiting"]
     )]
     slow_down: Vec<f64>,
-    /// Average handle time: service and wrap-up, as in 2min, 90s or 1h30m.
+    /// Average handle time (AHT) including wrap-up, such as 2min, 90s or 1h30m.
     #[arg(long, value_parser = units::span, required_unless_present = "check")]
     aht: Option<f64>,
-    /// Agents; a fraction is taken too. Without it, as many as the targets need.
+    /// Number of agents; may be fractional. Defaults to the number that the targets need.
     #[arg(long, value_parser = agents)]
     agents: Option<f64>,
-    /// Mean time that a customer waits before leaving (for a).
+    /// Mean time that a customer waits before abandoning (model a).
     #[arg(long, value_parser = units::span, required_if_eq("model", "a"))]
     patience: Option<f64>,
-    /// Acceptable wait of the service level; that of --target otherwise, or 20 s.
+    /// Service level threshold; defaults to that of --target, or 20 s.
     #[arg(long, value_parser = units::span)]
     awt: Option<f64>,
-    /// Service level to be reached, as in 80/20s: how many agents does it need?
+    /// Service level target to staff for, such as 80/20s.
     #[arg(long, value_parser = units::goal)]
     target: Option<Goal>,
-    /// What --target counts.
+    /// Service level definition for --target.
     #[arg(long, value_enum, default_value = "served-within-of-offered", requires = "target")]
     of: Kind,
-    /// Mean wait of the served (ASA) to be kept below.
+    /// Maximum average speed of answer (ASA).
     #[arg(long, value_parser = units::span)]
     max_asa: Option<f64>,
-    /// Share of contacts that leave unserved to be kept below, as in 5%.
+    /// Maximum abandonment rate, such as 5%.
     #[arg(long, value_parser = units::share)]
     max_abandon: Option<f64>,
-    /// Share of contacts that wait at all to be kept below; what the square-root rule says is shown beside.
+    /// Maximum share of contacts that have to wait; also shows the square-root staffing rule.
     #[arg(long, value_parser = units::share)]
     max_waiting: Option<f64>,
-    /// Share of blocked contacts to be kept below (for b).
+    /// Maximum share of blocked contacts (model b).
     #[arg(long, value_parser = units::share)]
     max_block: Option<f64>,
-    /// Share of their time that agents are busy to be kept below, as in 85%.
+    /// Maximum occupancy, such as 85%.
     #[arg(long, value_parser = units::share)]
     max_occupancy: Option<f64>,
-    /// Instead of all that: a table of reference values, and the worst row of each column.
+    /// Instead of calculating, check the formulas against a table of reference values and show each column's largest error.
     #[arg(
         long,
         value_name = "CSV",
@@ -85,7 +87,7 @@ pub struct Erlang {
             "max_waiting", "interval", "slow_down"]
     )]
     check: Option<PathBuf>,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     json: bool,
 }

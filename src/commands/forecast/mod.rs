@@ -37,51 +37,52 @@ const LEAST_DAYS: usize = 14;
 /// `tidegate forecast`.
 #[derive(Debug, Args)]
 pub struct Forecast {
-    /// Interval files of what came, in any dialect that `intervals convert` reads; several are one history.
+    /// Historical interval files, in any dialect that `intervals convert` reads; several files form one history.
     #[arg(required = true, value_name = "HISTORY")]
     pub history: Vec<PathBuf>,
     #[command(flatten)]
     pub read: IntervalFile,
-    /// Nobody came in an interval that has no row; otherwise nothing is known of it.
+    /// Treat intervals without a row as zero contacts instead of missing data.
     #[arg(long)]
     pub sparse: bool,
-    /// Forecast this queue alone; once for each.
+    /// Forecast only this queue; repeat for each queue.
     #[arg(long = "queue", value_name = "NAME")]
     pub queues: Vec<String>,
-    /// Days ahead; a week without it, or as many as the scenario has.
+    /// Days to forecast; defaults to a week, or to the length of the scenario.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=400))]
     pub days: Option<u16>,
-    /// The first of them, as 2026-11-09; the day after the history without it. Only what came before it counts.
+    /// First day to forecast, such as 2026-11-09; defaults to the day after the history. Only earlier data is used.
     #[arg(long, value_name = "DATE", value_parser = date)]
     pub begin: Option<DayNumber>,
-    /// The history's last day has begun: its rest is forecast by what came so far.
+    /// Intraday reforecast: treat the history's last day as partial, and forecast the rest of it.
     #[arg(long, conflicts_with = "begin")]
     pub today: bool,
-    /// Days unlike others, past and coming, as CSV: ds, event. What a name did is expected of it again.
+    /// Past and future special days, as CSV: ds, event. An event is expected to repeat its past effect.
     #[arg(long, value_name = "FILE")]
     pub events: Option<PathBuf>,
-    /// Weeks held out to judge the forecast by.
+    /// Weeks to hold out for measuring accuracy.
     #[arg(long, value_name = "WEEKS", default_value_t = 4, value_parser = clap::value_parser!(u16).range(0..=520))]
     pub judge: u16,
-    /// Another engine's answer (unique_id, ds and y, path_id with y, or q05 …): judged on days of the history, used for those ahead.
+    /// Another engine's forecast (unique_id, ds and y, path_id with y, or q05 …). It is scored on past days and used for future
+    /// ones.
     #[arg(long, value_name = "FILE")]
     pub answer: Option<PathBuf>,
-    /// A scenario whose demands come as forecast from now on, by the queues' names; it goes where --output says.
+    /// Scenario whose arrivals are replaced by the forecast, matched by queue name; needs --output.
     #[arg(long, value_name = "SCENARIO", requires = "output")]
     pub scenario: Option<PathBuf>,
-    /// Where that scenario goes, ready for `simulate` and `plan`.
+    /// Write the updated scenario, ready for `simulate` and `plan`.
     #[arg(short, long, value_name = "SCENARIO", requires = "scenario")]
     pub output: Option<PathBuf>,
-    /// Where whole sample days go, as CSV: unique_id, ds, path_id, y.
+    /// Write whole-day sample paths as CSV: unique_id, ds, path_id, y.
     #[arg(long, value_name = "FILE")]
     pub paths: Option<PathBuf>,
-    /// Sample paths.
+    /// Number of sample paths.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(20..=100_000))]
     pub samples: u32,
-    /// Seed of the sample paths.
+    /// Random seed for the sample paths.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// The forecast as JSON on stdout.
+    /// Print the forecast as JSON.
     #[arg(long)]
     pub json: bool,
 }
