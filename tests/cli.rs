@@ -60,7 +60,7 @@ fn limits_of_the_demonstration() {
         mistake(&["demo", "--speed", wrong], 2, &["--speed"]);
     }
     for wrong in ["22-20", "20-20", "20-25", "20-250", "20", "a-b", "-1-3", "20-"] {
-        mistake(&["demo", &format!("--hours={wrong}")], 2, &["write two whole hours from 0 to 24, as in 20-22"]);
+        mistake(&["demo", &format!("--hours={wrong}")], 2, &["write two whole hours from 0 to 24, such as 20-22"]);
     }
     // At their limits both are taken: the day that is asked for is then what is missing.
     mistake(&["demo", "--speed", "20000", "--hours", "0-24", "--day", "2001-01-01"], 3, &["no rows of 2001-01-01"]);
@@ -168,7 +168,7 @@ fn limits_of_a_configuration() {
         tidegate(["config", "check", &file]).ends(0, &[]);
     }
     for size in [0, 1_025, 10_240] {
-        fault(with(size), line, &["segment_mib: is 1 to 1024"]);
+        fault(with(size), line, &["segment_mib: must be 1 to 1024"]);
     }
 }
 

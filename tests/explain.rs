@@ -56,6 +56,6 @@ fn mistakes_are_told_with_a_remedy() {
     golden::unpack(1, dir.path());
     explain(dir.path(), &["999999"]).ends(3, &["tenant 1 has no contact 999999", "the newest is"]);
     explain(dir.path(), &["1", "--tenant", "7"]).ends(3, &["the log has no tenant 7"]);
-    explain(dir.path(), &["four"]).ends(2, &["is no contact; write its number"]);
+    explain(dir.path(), &["four"]).ends(2, &["is not a contact id; write a number"]);
     explain(&dir.path().join("nowhere"), &["1"]).ends(3, &["give the data directory of a stopped node"]);
 }
