@@ -1,10 +1,12 @@
-//! Arguments. Only commands that work are listed; the README's status table says what is to come.
+//! Arguments. The doc comments are the English help; the Chinese help is in `l10n/zh/help.ftl`.
 
 mod cluster;
+mod help;
 mod reading;
 mod tune;
 
 pub use cluster::{Asked, Cluster, Listed, Waits};
+pub use help::parse;
 pub use reading::{IntervalFile, TextEncoding};
 pub use tune::Tune;
 
@@ -12,11 +14,11 @@ use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 use tidegate_sim::scenario::Span;
 
-/// Tidegate (潮闸): a contact router whose simulator runs the same deciding code.
+/// Tidegate (潮闸): a contact router and contact-centre simulator that share one routing engine.
 #[derive(Debug, Parser)]
 #[command(name = "tidegate", version, about, propagate_version = true, arg_required_else_help = true)]
 pub struct Cli {
-    /// Language of what people read.
+    /// Language of help, errors and reports.
     #[arg(long, global = true, value_enum, env = "TIDEGATE_LANG", default_value = "en")]
     pub lang: crate::say::Lang,
     #[command(subcommand)]
@@ -26,77 +28,79 @@ pub struct Cli {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// The main job on real input: a call-centre day through a live node, proved against its twin.
+    /// Play a day of contact-centre traffic through a live node and verify the result.
     Demo(Demo),
-    /// A node: router, web chat, agent desk, administration. Without configuration a demonstration tenant.
+    /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
-    /// A scenario in virtual time, decided by the router's own code: figures with intervals.
+    /// Simulate a scenario: service level, waits and occupancy, with confidence intervals.
     Simulate(Simulate),
-    /// Agents by group and interval for a scenario's targets, shown to hold, beside what rules of thumb would ask for.
+    /// Find the staffing and shifts that meet a scenario's service targets.
     Plan(Plan),
-    /// Results of shards (`simulate --shard`) joined into one.
+    /// Combine the results of `simulate --shard` runs.
     Merge(Merge),
-    /// What if: several policies or scenarios before the same customers, their differences, and the best for a goal.
+    /// Compare policies or scenarios on identical traffic.
     Compare(Compare),
-    /// The numbers of a policy (weights, head starts, slopes, steps) searched for a scenario. Gives a policy file.
+    /// Optimise a routing policy's parameters for a scenario.
     Tune(Tune),
-    /// A stopped node's log through the twin: what was decided, and whether it is decided again.
+    /// Replay a stopped node's log to verify it, or to try another policy.
     Replay(Replay),
-    /// Why a contact went where it went: who could have taken it, who could not, and what would have changed the choice.
+    /// Explain how a contact was routed, and why.
     Explain(Explain),
-    /// A customer erased: what was said in his conversations is nobody's to read any more.
+    /// Permanently erase a customer's messages.
     Erase(crate::commands::erase::Erase),
-    /// A copy of a node's data directory, while it runs: everything that was acknowledged before is in it.
+    /// Back up a node's data directory, even while the node runs.
     Backup(crate::commands::backup::Backup),
-    /// A backup, checked and put into a new data directory, on which a node goes on.
+    /// Verify a backup and restore it into a new data directory.
     Restore(crate::commands::backup::Restore),
-    /// Every conversation of a stopped node against rules of quality, with the messages that show each finding.
+    /// Check a stopped node's conversations against quality rules.
     Review(Review),
-    /// What became of a stopped node's contacts: exits, waits, service level, resolution, repeats, surveys, by class of customers.
+    /// Report service level, resolution and survey results from a stopped node's log.
     Outcomes(crate::commands::outcomes::Outcomes),
-    /// A FAQ that answers by itself: its file checked, and questions tried.
+    /// Check and test the FAQ that an AI agent answers from.
     #[command(subcommand)]
     Answers(Answers),
-    /// Records of real contacts, fitted: rates, patience, handle times, presence, each with its interval.
+    /// Fit arrival rates, handle times and patience to your contact records.
     Calibrate(Calibrate),
-    /// What comes in the next days or weeks: expected contacts by interval, with quantiles, judged on weeks held out.
+    /// Forecast contact volume by interval from history.
     Forecast(crate::commands::forecast::Forecast),
-    /// Interval files of other systems: Genesys, Calabrio, NICE IEX, Amazon Connect, forecasting engines, workbooks.
+    /// Convert interval files: Genesys, Calabrio, NICE IEX, Amazon Connect and others.
     #[command(subcommand)]
     Intervals(Intervals),
-    /// A planner's workbook, which `simulate` takes like a scenario.
+    /// Create or convert an Excel planning workbook.
     #[command(subcommand)]
     Workbook(Workbook),
-    /// The log of a stopped node.
+    /// Verify, inspect or export a stopped node's log.
     #[command(subcommand)]
     Journal(Journal),
-    /// Several nodes that carry the same conversations: keys, how they stand, who leads, a node taken out.
+    /// Create a cluster, check its status, and add, remove or drain nodes.
     #[command(subcommand)]
     Cluster(Cluster),
-    /// Configuration files.
+    /// Check or explain a configuration, or print an example or the schema.
     #[command(subcommand)]
     Config(Config),
-    /// What a node serves over HTTP.
+    /// Export the HTTP API's OpenAPI document and error reference.
     #[command(subcommand)]
     Api(Api),
-    /// The audit of administrative acts, of a stopped or a running node.
+    /// Verify or print the audit log of administrative actions.
     #[command(subcommand)]
     Audit(Audit),
-    /// A stand-in of the WeChat platform: for trying out and testing without an account.
+    /// Run a WeChat platform simulator, for testing without an account.
     WechatSim(crate::commands::wechat_sim::WechatSim),
-    /// Erlang B, C and A: agents and waits of one pool by formula.
+    /// Calculate staffing and waits for one queue with Erlang B, C or A.
     Erlang(crate::commands::erlang::Erlang),
+    /// List the built-in example scenarios, or print one.
+    Example(crate::commands::example::Example),
 }
 
 /// `tidegate api`.
 #[derive(Debug, Subcommand)]
 pub enum Api {
-    /// The OpenAPI 3.1 document, on stdout.
+    /// Print the OpenAPI 3.1 document.
     Openapi,
-    /// A page of Markdown for each type of problem, into a directory.
+    /// Print the reference of all error types as Markdown.
     Problems {
-        /// The directory; made when it is not there.
-        dir: PathBuf,
+        /// Write one page for each error type into this directory instead; it is created if needed.
+        dir: Option<PathBuf>,
     },
 }
 
@@ -160,33 +164,33 @@ fn hours(text: &str) -> Result<(u64, u64), String> {
     };
     match parse() {
         Some((from, to)) if from < to && to <= 24 => Ok((from, to)),
-        _ => Err("write two whole hours from 0 to 24, as in 20-22".into()),
+        _ => Err("write two whole hours from 0 to 24, such as 20-22".into()),
     }
 }
 
 /// `tidegate serve`.
 #[derive(Debug, Args)]
 pub struct Serve {
-    /// Configuration; a demonstration tenant without it.
+    /// Configuration file. Without one, the node starts with a demo tenant.
     #[arg(short, long)]
     pub config: Option<PathBuf>,
     /// Address to listen on, as HOST:PORT; overrides the configuration.
     #[arg(long, value_parser = crate::config::address)]
     pub listen: Option<String>,
-    /// Where the node keeps its log; overrides the configuration. A temporary directory without either.
+    /// Data directory; overrides the configuration. With neither, a temporary directory is used.
     #[arg(long)]
     pub dir: Option<PathBuf>,
-    /// Failed authentications a second that one address may make, twenty times as many at once; behind a proxy everybody has
-    /// one address.
+    /// Failed authentications allowed per second from one address, with bursts of 20 times as many. Behind a proxy, all clients
+    /// share one address.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub auth_failures: u32,
-    /// Add a WeChat account whose platform is a stand-in, started beside the node, with a phone to write on.
+    /// Add a simulated WeChat account, with a web page that plays the customer's phone.
     #[arg(long, conflicts_with = "config")]
     pub wechat_sim: bool,
-    /// A demonstration tenant whose customers meet an AI agent first, that answers from a FAQ: the example shop's, or this one.
+    /// Start a demo tenant with an AI agent that answers first, from this FAQ or the built-in shop FAQ.
     #[arg(long, value_name = "FAQ", num_args = 0..=1, conflicts_with_all = ["config", "wechat_sim"])]
     pub ai: Option<Option<PathBuf>>,
-    /// What was started, as one line of JSON on stdout.
+    /// Print the startup details as one line of JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -194,39 +198,39 @@ pub struct Serve {
 /// `tidegate simulate`.
 #[derive(Debug, Args)]
 pub struct Simulate {
-    /// The scenario (TOML), or a planner's workbook (.xlsx): that gets the results as sheets.
+    /// Scenario (TOML) or planning workbook (.xlsx). Results are added to a workbook as new sheets.
     pub scenario: PathBuf,
-    /// Independent replications; as the scenario says without it. At most so many with --precision.
+    /// Number of independent replications; defaults to the scenario's. With --precision, the maximum.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub reps: Option<u32>,
-    /// Stop when mean wait and service level of all contacts are known to this relative half-width, as 0.01.
+    /// Stop when the confidence intervals of overall mean wait and service level reach this relative half-width, such as 0.01.
     #[arg(long, value_parser = share)]
     pub precision: Option<f64>,
-    /// Play the I-th of N parts, as I/N; `tidegate merge` joins them.
+    /// Run only part I of N of the replications; combine the parts with `tidegate merge`.
     #[arg(long, value_name = "I/N", value_parser = shard, conflicts_with = "precision")]
     pub shard: Option<(u64, u64)>,
-    /// The seed; as the scenario says without it.
+    /// Random seed; defaults to the scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Every second replication mirrors the draws of the one before it; intervals rest on the pairs.
+    /// Use antithetic variates: run replications in mirrored pairs to reduce variance.
     #[arg(long)]
     pub antithetic: bool,
-    /// Threads; as many as there are processors without it. The result does not depend on them.
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub threads: Option<u16>,
-    /// Play a result of --json or a page of --report again, and compare; exit code 1 if they differ.
+    /// Rerun a --json result or --report page and compare; exit code 1 if they differ.
     #[arg(long, value_name = "REPORT", conflicts_with_all = ["reps", "precision", "shard", "seed", "antithetic"])]
     pub verify: Option<PathBuf>,
-    /// Write the result as one page to read, print and send, in the language of --lang.
+    /// Write a self-contained HTML report in the language of --lang.
     #[arg(long, value_name = "FILE.html")]
     pub report: Option<PathBuf>,
-    /// Read the run as a steady state too: its warm-up by MSER-5, batch means (one replication is enough), and Erlang control variates.
+    /// Add a steady-state analysis: MSER-5 warm-up, batch means (one replication is enough) and Erlang control variates.
     #[arg(long, conflicts_with_all = ["shard", "verify"])]
     pub steady: bool,
-    /// Exit code 1 when a goal of the scenario's `fairness` table did not hold.
+    /// Exit with code 1 if a goal in the scenario's `fairness` table is missed.
     #[arg(long)]
     pub check: bool,
-    /// Figures, distributions and replications as JSON on stdout.
+    /// Print metrics, distributions and replications as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -234,52 +238,52 @@ pub struct Simulate {
 /// `tidegate plan`.
 #[derive(Debug, Args)]
 pub struct Plan {
-    /// The scenario (TOML) with a `plan` table, or a planner's workbook (.xlsx) with targets.
+    /// Scenario (TOML) with a `plan` table, or planning workbook (.xlsx) with targets.
     pub scenario: PathBuf,
-    /// The seed; as the scenario says without it.
+    /// Random seed; defaults to the scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Plans for the same promotion with its highest phase at so many times the usual rate: 3x, 5x, 8x.
+    /// Scale the scenario's promotion so that it peaks at this multiple of the usual rate, such as 3x, 5x or 8x.
     #[arg(long, value_name = "TIMES", value_parser = times, conflicts_with = "roster")]
     pub peak: Option<f64>,
-    /// Threads; as many as there are processors without it. The plan does not depend on them.
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub threads: Option<u16>,
-    /// Why so many: the plan's people by cause, of the interval at a time (10:30), of a group, or of the whole without either.
+    /// Break down the required agents by cause, for one interval (10:30), one group, or the whole plan if no value is given.
     #[arg(long, value_name = "INTERVAL|GROUP", num_args = 0..=1, default_missing_value = "")]
     pub why: Option<String>,
-    /// Causes of --why in one order instead of the mean over all orders, parted by commas: randomness, abandonment, pooling, concurrency,
-    /// variation, shrinkage; those not named come last.
+    /// Apply the causes of --why in this order instead of averaging over all orders. Comma-separated: randomness, abandonment,
+    /// pooling, concurrency, variation, shrinkage. Unlisted causes come last.
     #[arg(long, value_name = "CAUSES", value_delimiter = ',', value_parser = cause, requires = "why")]
     pub order: Vec<tidegate_plan::apart::Cause>,
-    /// Where the scenario staffed by the plan goes, ready for `simulate`: with shifts where its `plan` table has kinds of them.
+    /// Write the staffed scenario, ready for `simulate`. It includes shifts if the `plan` table defines shift types.
     #[arg(short, long, value_name = "SCENARIO")]
     pub output: Option<PathBuf>,
-    /// Plays a roster of another tool (CSV or Parquet: agent, group, activity, start, end) instead of making a plan.
+    /// Evaluate another tool's roster instead of planning (CSV or Parquet: agent, group, activity, start, end).
     #[arg(long, value_name = "FILE", conflicts_with = "need")]
     pub roster: Option<PathBuf>,
-    /// Where need.json goes: what each agent more is worth, by interval and skill set, for other rostering tools.
+    /// Write need.json for other rostering tools: the marginal value of one more agent, by interval and skill set.
     #[arg(long, value_name = "FILE")]
     pub need: Option<PathBuf>,
-    /// Where rules.json goes: kinds of shift, people and limits, for other rostering tools.
+    /// Write rules.json for other rostering tools: shift types, staff and limits.
     #[arg(long, value_name = "FILE")]
     pub rules: Option<PathBuf>,
-    /// Where the shifts go, one line a spell of each agent: as CSV, or as Parquet where the name ends so.
+    /// Write the roster with one row per agent activity, as CSV, or as Parquet if the name ends in .parquet.
     #[arg(long, value_name = "FILE")]
     pub write_roster: Option<PathBuf>,
-    /// Where the shifts go as iCalendar, one event a shift of each agent.
+    /// Write the roster as iCalendar, with one event per agent shift.
     #[arg(long, value_name = "FILE")]
     pub calendar: Option<PathBuf>,
-    /// Write the plan as one page to read, print and send, in the language of --lang; with --why it says why so many.
+    /// Write a self-contained HTML report in the language of --lang; includes the breakdown of --why.
     #[arg(long, value_name = "FILE.html", conflicts_with = "roster")]
     pub report: Option<PathBuf>,
-    /// The plan with every figure as JSON on stdout.
+    /// Print the plan and all its metrics as JSON.
     #[arg(long)]
     pub json: bool,
 }
 
 fn times(text: &str) -> Result<f64, String> {
-    text.strip_suffix(['x', 'X']).unwrap_or(text).parse().map_err(|_| "write a number, as 3x or 3".to_owned())
+    text.strip_suffix(['x', 'X']).unwrap_or(text).parse().map_err(|_| "write a number, such as 3x or 3".to_owned())
 }
 
 fn cause(text: &str) -> Result<tidegate_plan::apart::Cause, String> {
@@ -291,16 +295,16 @@ fn cause(text: &str) -> Result<tidegate_plan::apart::Cause, String> {
 /// `tidegate merge`.
 #[derive(Debug, Args)]
 pub struct Merge {
-    /// Results of `simulate --shard I/N`, as --json or --report wrote them.
+    /// Results of `simulate --shard I/N`, written by --json or --report.
     #[arg(required = true)]
     pub results: Vec<PathBuf>,
-    /// Write the whole as one page, as `simulate --report` does; needs --scenario.
+    /// Write an HTML report of the combined result; needs --scenario.
     #[arg(long, value_name = "FILE.html", requires = "scenario")]
     pub report: Option<PathBuf>,
-    /// The scenario of the results, for their page.
+    /// The scenario that produced the results, for the report.
     #[arg(long, requires = "report")]
     pub scenario: Option<PathBuf>,
-    /// The whole as JSON on stdout.
+    /// Print the combined result as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -308,62 +312,62 @@ pub struct Merge {
 /// `tidegate compare`.
 #[derive(Debug, Args)]
 pub struct Compare {
-    /// The scenario (TOML); several to compare them.
+    /// Scenario (TOML); give several to compare them.
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
-    /// A policy file to play the scenario under; once for each. The scenario's own without it.
+    /// Policy file to run the scenario with; repeat for each policy. Defaults to the scenario's own.
     #[arg(long = "policy", value_name = "FILE")]
     pub policies: Vec<PathBuf>,
-    /// By what the best is selected.
+    /// Metric by which the best is selected.
     #[arg(long, value_enum, default_value = "service-level")]
     pub goal: Goal,
-    /// A difference of the goal that does not matter, as 0.01 for a point or 2 for two seconds; half a point, a second, a
-    /// hundredth of the cost without it.
+    /// Smallest difference in the goal that matters, such as 0.01 (one percentage point) or 2 (seconds). Defaults to half a point,
+    /// one second, or 1% of the cost.
     #[arg(long, value_name = "X", value_parser = above_zero)]
     pub indifference: Option<f64>,
-    /// Replications that all of them play; as the first scenario says without it.
+    /// Replications that every candidate runs; defaults to the first scenario's.
     #[arg(long, value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub reps: Option<u32>,
-    /// Replications of one of them after which the selection ends undecided.
+    /// Maximum replications of one candidate before the selection ends undecided.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub most: u32,
-    /// The seed; as the first scenario says without it.
+    /// Random seed; defaults to the first scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Threads; as many as there are processors without it. The result does not depend on them.
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub threads: Option<u16>,
-    /// Write the comparison as one page to read, print and send, in the language of --lang.
+    /// Write a self-contained HTML report in the language of --lang.
     #[arg(long, value_name = "FILE.html")]
     pub report: Option<PathBuf>,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }
 
-/// What is wanted of a floor.
+/// Metric to optimise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Goal {
-    /// Served within their acceptable wait, of all who asked.
+    /// Share of offered contacts answered within their threshold.
     ServiceLevel,
-    /// Hung up waiting, of all who asked.
+    /// Share of offered contacts that abandoned while waiting.
     Abandonment,
-    /// Mean wait of all who asked.
+    /// Mean wait of all offered contacts.
     MeanWait,
-    /// The best demand's service level less the worst one's.
+    /// Gap between the best and the worst service level among contact types.
     Fairness,
-    /// What agents are paid for one served contact: hours at their price.
+    /// Agent cost per served contact.
     Cost,
 }
 
 fn above_zero(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok().filter(|number| number.is_finite() && *number > 0.0);
-    number.ok_or_else(|| "write a number above 0, as 0.005".into())
+    number.ok_or_else(|| "write a number above 0, such as 0.005".into())
 }
 
 fn share(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok().filter(|share| (0.000_1..1.0).contains(share));
-    number.ok_or_else(|| "write a number from 0.0001 to below 1, as 0.01".into())
+    number.ok_or_else(|| "write a number from 0.0001 to below 1, such as 0.01".into())
 }
 
 fn shard(text: &str) -> Result<(u64, u64), String> {
@@ -373,62 +377,62 @@ fn shard(text: &str) -> Result<(u64, u64), String> {
     };
     match parse() {
         Some((part, of)) if (1..=of).contains(&part) && of <= 100_000 => Ok((part, of)),
-        _ => Err("write the part and how many there are, as 1/8".into()),
+        _ => Err("write the part and the number of parts, such as 1/8".into()),
     }
 }
 
 /// `tidegate replay`.
 #[derive(Debug, Args)]
 pub struct Replay {
-    /// Directory of a stopped node's log.
+    /// Data directory of a stopped node.
     pub journal: PathBuf,
-    /// What if this policy file had been active: a forecast with intervals instead of a replay. Several for several policies.
+    /// Estimate what would have happened under this policy file, with confidence intervals; repeat for each policy.
     #[arg(long = "policy", value_name = "FILE")]
     pub policies: Vec<PathBuf>,
-    /// The tenant, where the log has several.
+    /// Tenant id; needed if there are several.
     #[arg(long, requires = "policies")]
     pub tenant: Option<u32>,
-    /// The acceptable wait of service levels, as 20s or 2min.
+    /// Service level threshold, such as 20s or 2min.
     #[arg(long, default_value = "20s", requires = "policies", value_parser = span)]
     pub within: Span,
-    /// By what the best is selected.
+    /// Metric by which the best is selected.
     #[arg(long, value_enum, default_value = "service-level", requires = "policies")]
     pub goal: Goal,
-    /// Replications of the day under each policy.
+    /// Replications for each policy.
     #[arg(long, default_value_t = 100, requires = "policies", value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub reps: u32,
-    /// Seed of what is imputed.
+    /// Random seed for values that the log does not record.
     #[arg(long, default_value_t = 1, requires = "policies")]
     pub seed: u64,
-    /// Threads; as many as there are processors without it. The result does not depend on them.
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
     #[arg(long, requires = "policies", value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub threads: Option<u16>,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }
 
 fn span(text: &str) -> Result<Span, String> {
     let span: Option<Span> = serde_json::from_value(serde_json::Value::String(text.to_owned())).ok();
-    span.filter(|span| span.whole_ms() > 0).ok_or_else(|| format!("\"{text}\" is no wait; write 20s, 2min or 1h"))
+    span.filter(|span| span.whole_ms() > 0).ok_or_else(|| format!("\"{text}\" is not a duration; write 20s, 2min or 1h"))
 }
 
 /// `tidegate explain`.
 #[derive(Debug, Args)]
 pub struct Explain {
-    /// The contact's number, as the API and the event stream write it; with 0x before it in hexadecimal, as desks' frames do.
+    /// Contact id: decimal as in the API and events, or hexadecimal with 0x as in the desk protocol.
     #[arg(value_parser = contact)]
     pub contact: tidegate_model::ContactId,
-    /// Data directory of a stopped node, or a copy of a running one's.
+    /// Data directory of a stopped node, or a copy of a running node's.
     #[arg(long, value_name = "NODE_DIR")]
     pub dir: PathBuf,
-    /// The tenant, where the log has several.
+    /// Tenant id; needed if there are several.
     #[arg(long)]
     pub tenant: Option<u32>,
-    /// Most agents, and most contacts, that a list names.
+    /// Maximum number of agents or contacts in each list.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=100_000))]
     pub rows: u32,
-    /// The explanation as JSON on stdout, as the API gives it.
+    /// Print the explanation as JSON, in the API's format.
     #[arg(long)]
     pub json: bool,
 }
@@ -439,27 +443,27 @@ fn contact(text: &str) -> Result<tidegate_model::ContactId, String> {
         None => text.parse().ok(),
     };
     let known = number.filter(|number| *number > 0).map(tidegate_model::ContactId);
-    known.ok_or_else(|| format!("\"{text}\" is no contact; write its number, as 4711 or 0x1267"))
+    known.ok_or_else(|| format!("\"{text}\" is not a contact id; write a number, such as 4711 or 0x1267"))
 }
 
 /// `tidegate review`.
 #[derive(Debug, Args)]
 pub struct Review {
-    /// Directory of a stopped node's log.
+    /// Data directory of a stopped node.
     pub dir: PathBuf,
-    /// The rules (TOML), as examples/review/rules.toml.
+    /// Quality rules (TOML); see examples/review/rules.toml.
     #[arg(long, value_name = "FILE")]
     pub rules: PathBuf,
-    /// The tenant; all of them without it.
+    /// Tenant id; defaults to all tenants.
     #[arg(long)]
     pub tenant: Option<u32>,
-    /// Findings listed, the worst first: 20 in words, all as JSON without it. All are counted.
+    /// Number of findings to list, most severe first; defaults to 20, or all with --json. All are counted.
     #[arg(long, value_name = "N")]
     pub rows: Option<usize>,
-    /// Exit code 1 when there is a finding at least this severe: notice, minor, major or critical.
+    /// Exit with code 1 if a finding is at least this severe: notice, minor, major or critical.
     #[arg(long, value_name = "SEVERITY", value_parser = severity)]
     pub check: Option<tidegate_answers::review::Severity>,
-    /// Figures and findings as JSON on stdout.
+    /// Print totals and findings as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -472,9 +476,9 @@ fn severity(text: &str) -> Result<tidegate_answers::review::Severity, String> {
 /// `tidegate answers`.
 #[derive(Debug, Subcommand)]
 pub enum Answers {
-    /// Reads a FAQ and names what is wrong with it by line; exit code 1 if anything is.
+    /// Check a FAQ and list its problems by line; exit code 1 if there are any.
     Check(Faq),
-    /// What the FAQ answers to a question; nothing where it is not sure.
+    /// Show the FAQ's answer to a question, if it has a confident one.
     Ask {
         /// The FAQ.
         #[command(flatten)]
@@ -483,19 +487,19 @@ pub enum Answers {
         #[arg(required = true)]
         question: Vec<String>,
     },
-    /// What the FAQ would have done with the customers of a stopped node: how many it would have handed over, after which message, why.
+    /// Test the FAQ on a stopped node's conversations: how many it would hand over, when and why.
     Try {
         /// The FAQ.
         #[command(flatten)]
         file: Faq,
-        /// Directory of the node's log.
+        /// Data directory of a stopped node.
         #[arg(long, value_name = "DIR")]
         log: PathBuf,
-        /// The tenant; all of them without it.
+        /// Tenant id; defaults to all tenants.
         #[arg(long)]
         tenant: Option<u32>,
     },
-    /// What agents made of drafts on a node that is stopped: question, draft, verdict and what was sent, one JSON object a line.
+    /// Export agents' verdicts on AI drafts from a stopped node as JSON Lines: question, draft, verdict and sent text.
     Judged {
         /// The node's data directory.
         dir: PathBuf,
@@ -505,9 +509,9 @@ pub enum Answers {
 /// A FAQ's file.
 #[derive(Debug, Args)]
 pub struct Faq {
-    /// The FAQ: .toml, or .csv with columns question and answer (问题, 答案).
+    /// FAQ file: .toml, or .csv with the columns question and answer (问题, 答案).
     pub faq: PathBuf,
-    /// The result as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -515,50 +519,51 @@ pub struct Faq {
 /// `tidegate calibrate`.
 #[derive(Debug, Args)]
 pub struct Calibrate {
-    /// The records, in order of time: files, or directories of stopped nodes' logs.
+    /// Contact records in time order: files, or data directories of stopped nodes.
     #[arg(required = true)]
     pub records: Vec<PathBuf>,
-    /// What the records are; a directory is a journal, a file a bank trace otherwise. A Parquet file is known by itself.
+    /// Format of the records. By default a directory is a journal, Parquet is detected, and any other file is a bank trace.
     #[arg(long, value_enum)]
     pub format: Option<RecordFormat>,
-    /// Columns of a CSV or a Parquet file as NAME=COLUMN, parted by commas: time class outcome wait_s answered handle_s ended agent customer
-    /// priority; and words as served=WORD|WORD, abandoned=, left=, high=.
+    /// Map CSV or Parquet columns as comma-separated NAME=COLUMN. Names: time class outcome wait_s answered handle_s ended agent
+    /// customer priority. Map cell values with served=VALUE|VALUE, abandoned=, left= and high=.
     #[arg(long, value_parser = mapping, default_value = "", hide_default_value = true)]
     pub map: tidegate_sim::calibrate::read::Mapping,
-    /// Encoding of a CSV; found out otherwise.
+    /// Encoding of a CSV file; detected by default.
     #[arg(long, value_enum)]
     pub encoding: Option<RecordEncoding>,
-    /// The centre's time zone, as Asia/Shanghai, Europe/Berlin or +08:00, for moments in universal time; that time without it.
+    /// The contact centre's time zone, for converting UTC timestamps, such as Asia/Shanghai, Europe/Berlin or +08:00. Defaults to
+    /// UTC.
     #[arg(long, allow_hyphen_values = true)]
     pub zone: Option<tidegate_sim::calibrate::read::Zone>,
-    /// Which of two equal hours counts, when clocks went back; the other one is left out.
+    /// Which of the two repeated hours to keep when daylight saving time ends.
     #[arg(long, value_enum, requires = "zone")]
     pub hour: Option<CountedHour>,
-    /// Minutes of an interval of the weekday profile.
+    /// Interval length of the weekday profile, in minutes.
     #[arg(long, default_value_t = 30, value_parser = divisor)]
     pub interval: u32,
-    /// Seed of the intervals' resampling.
+    /// Random seed for bootstrap confidence intervals.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Findings told in words a file; all are counted.
+    /// Maximum data problems to list per file; all are counted.
     #[arg(long, default_value_t = 20)]
     pub findings: usize,
-    /// Exit code 3 when a row was rejected.
+    /// Exit with code 3 if any row is rejected.
     #[arg(long)]
     pub strict: bool,
-    /// Where a scenario of an ordinary day goes, ready for `simulate`.
+    /// Write a scenario of a typical day, ready for `simulate`.
     #[arg(short, long, value_name = "SCENARIO")]
     pub output: Option<PathBuf>,
-    /// Which weekday the scenario is; the busiest otherwise.
+    /// Weekday of the scenario; defaults to the busiest.
     #[arg(long, requires = "output", value_parser = weekday)]
     pub weekday: Option<usize>,
-    /// A whole week from Monday on instead of a day.
+    /// Write a whole week, starting on Monday, instead of one day.
     #[arg(long, requires = "output", conflicts_with = "weekday")]
     pub week: bool,
-    /// A node's configuration, whose FAQs name the intents of AI agents in its log.
+    /// Node configuration; its FAQs supply the names of AI intents in the log.
     #[arg(long, value_name = "CONFIGURATION")]
     pub config: Option<PathBuf>,
-    /// Everything fitted as JSON on stdout.
+    /// Print all fitted values as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -566,9 +571,9 @@ pub struct Calibrate {
 /// What a record is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum RecordFormat {
-    /// The bank trace, in the owners' columns or ours.
+    /// The bank call trace, in its original columns or Tidegate's.
     Bank,
-    /// One contact a row, columns mapped.
+    /// One contact per row; see --map.
     Csv,
     /// A stopped node's log.
     Journal,
@@ -577,9 +582,9 @@ pub enum RecordFormat {
 /// Which of two equal hours counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum CountedHour {
-    /// The one before clocks went back.
+    /// The hour before the clocks went back.
     First,
-    /// The one after.
+    /// The hour after.
     Second,
 }
 
@@ -605,43 +610,43 @@ fn weekday(text: &str) -> Result<usize, String> {
 
 fn divisor(text: &str) -> Result<u32, String> {
     let minutes = text.parse().ok().filter(|minutes| (1..=1_440).contains(minutes) && 1_440 % minutes == 0);
-    minutes.ok_or_else(|| "write whole minutes that divide a day, as 15, 30 or 60".into())
+    minutes.ok_or_else(|| "write whole minutes that divide a day, such as 15, 30 or 60".into())
 }
 
 /// `tidegate intervals`.
 #[derive(Debug, Subcommand)]
 pub enum Intervals {
-    /// A file of intervals in the columns of another system.
+    /// Convert an interval file to another system's format.
     Convert(Convert),
 }
 
 /// `tidegate intervals convert`.
 #[derive(Debug, Args)]
 pub struct Convert {
-    /// The file: text in any dialect, a workbook, or Parquet.
+    /// Input: a text file in any supported dialect, a workbook, or Parquet.
     #[arg(value_name = "IN")]
     pub from_file: PathBuf,
-    /// Where it goes: .csv, .txt, .xlsx or .parquet; - is standard output.
+    /// Output: .csv, .txt, .xlsx or .parquet, or - for standard output.
     #[arg(value_name = "OUT")]
     pub to_file: PathBuf,
     #[command(flatten)]
     pub read: IntervalFile,
-    /// The dialect written; generic otherwise.
+    /// Output dialect; defaults to generic.
     #[arg(long, value_name = "DIALECT")]
     pub to: Option<tidegate_exchange::dialect::Dialect>,
-    /// The zone of the file written, where that is another.
+    /// Output time zone, if it differs from the input's.
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
     pub to_zone: Option<tidegate_exchange::moment::Zone>,
-    /// Columns of an IEX file written.
+    /// Columns of an IEX output file, comma-separated.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub to_columns: Vec<String>,
-    /// Encoding of the text written.
+    /// Encoding of text output.
     #[arg(long, value_enum, value_name = "ENCODING")]
     pub write_encoding: Option<TextEncoding>,
-    /// Round contacts to whole ones where the dialect wants that, carrying the remainder to the next interval.
+    /// Round volumes to whole contacts if the dialect requires it, carrying the remainder to the next interval.
     #[arg(long)]
     pub round: bool,
-    /// A summary as JSON on stdout.
+    /// Print a summary as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -649,12 +654,12 @@ pub struct Convert {
 /// `tidegate workbook`.
 #[derive(Debug, Subcommand)]
 pub enum Workbook {
-    /// A new workbook with an example that runs.
+    /// Create a workbook with a runnable example; `simulate` and `plan` accept it as a scenario.
     New {
-        /// The workbook (.xlsx); it must not be there yet.
+        /// Workbook to create (.xlsx); it must not exist yet.
         file: PathBuf,
     },
-    /// The scenario that a workbook means, as TOML on stdout.
+    /// Print a workbook as a TOML scenario.
     Scenario {
         /// The workbook.
         file: PathBuf,
@@ -664,20 +669,20 @@ pub enum Workbook {
 /// `tidegate journal`.
 #[derive(Debug, Subcommand)]
 pub enum Journal {
-    /// Reads everything and names what is damaged; exit code 1 if anything is.
+    /// Read the whole log and report damage; exit code 1 if there is any.
     Verify(JournalDir),
-    /// What the log holds.
+    /// Summarise the log's contents.
     Inspect(JournalDir),
-    /// Every entry as one line of JSON on stdout; bodies stay out.
+    /// Print every entry as one line of JSON, without message bodies.
     Export(JournalDir),
 }
 
 /// A directory of a log.
 #[derive(Debug, Args)]
 pub struct JournalDir {
-    /// Directory of a stopped node's log.
+    /// Data directory of a stopped node.
     pub journal: PathBuf,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -685,31 +690,31 @@ pub struct JournalDir {
 /// `tidegate config`.
 #[derive(Debug, Subcommand)]
 pub enum Config {
-    /// Reads a configuration and the policies it names, and reports every fault with file, line and field.
+    /// Check a configuration and its policies, and report every error with file, line and field.
     Check {
-        /// The configuration.
+        /// Configuration file.
         file: PathBuf,
-        /// The result as JSON on stdout.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Every setting with its value and where it comes from: a line of the file, a variable, or a default.
+    /// Show every setting with its value and source: the file, an environment variable or the default.
     Explain {
-        /// The configuration.
+        /// Configuration file.
         file: PathBuf,
-        /// The settings as JSON on stdout.
+        /// Print the settings as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// The JSON Schema of a configuration file.
+    /// Print the JSON Schema of the configuration file.
     Schema {
-        /// Of a scenario of the simulator, instead.
+        /// Print the schema of simulator scenarios instead.
         #[arg(long)]
         scenario: bool,
     },
-    /// A commented example that passes `check` beside the example policy.
+    /// Print a commented example configuration.
     Example {
-        /// The policy that it names, instead.
+        /// Print the example policy that the configuration refers to instead.
         #[arg(long)]
         policy: bool,
     },
@@ -718,25 +723,25 @@ pub enum Config {
 /// `tidegate audit`.
 #[derive(Debug, Subcommand)]
 pub enum Audit {
-    /// Checks the chain from its first record to its end, and names the first that does not hold; exit code 1 then.
+    /// Verify the hash chain and report the first invalid record; exit code 1 if there is one.
     Verify {
         /// The node's data directory.
         dir: PathBuf,
-        /// A head that was noted earlier, as NUMBER:HASH: it must be on the chain.
+        /// A previously saved head, as NUMBER:HASH, that must still be on the chain.
         #[arg(long)]
         head: Option<tidegate_router::audit::Head>,
-        /// Figures as JSON on stdout.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Every record as one line on stdout.
+    /// Print the records, one per line.
     Show {
         /// The node's data directory.
         dir: PathBuf,
-        /// Records after this number alone.
+        /// Print only records after this number.
         #[arg(long, default_value_t = 0)]
         after: u64,
-        /// Each record as it stands in the file, one JSON object a line.
+        /// Print the records as stored, one JSON object per line.
         #[arg(long)]
         json: bool,
     },

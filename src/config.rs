@@ -20,7 +20,7 @@ mod providers;
 mod traces;
 
 pub use change::{Change, change};
-pub use check::{Checked, address, read_text, read_with};
+pub use check::{Checked, address, read_text, read_with, unknown};
 pub use cluster::Membership;
 pub use demonstration::demonstration;
 pub use explain::{Origin, explain};

@@ -3,6 +3,7 @@
 //! 1: a check failed (an invariant, the ledger, parity, damage found). 2: wrong use, which clap reports.
 //! 3: bad input, with file, line, field and remedy. Causes are printed once each, innermost last.
 
+use crate::say::Lang;
 use std::process::ExitCode;
 
 /// A command's failure.
@@ -21,15 +22,13 @@ impl Failure {
     }
 
     /// Prints the failure to stderr and gives its exit code.
-    pub fn report(self) -> ExitCode {
+    pub fn report(self, lang: Lang) -> ExitCode {
         let (code, error) = match self {
             Self::Check(error) => (1, error),
             Self::Input(error) => (3, error),
         };
-        eprintln!("tidegate: {error}");
-        for cause in error.chain().skip(1) {
-            eprintln!("  because: {cause}");
-        }
+        let causes: String = error.chain().skip(1).map(|cause| format!("\n  because: {cause}")).collect();
+        eprintln!("tidegate: {}", crate::l10n::errors(&format!("{error}{causes}"), lang));
         ExitCode::from(code)
     }
 }

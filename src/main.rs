@@ -17,6 +17,7 @@ mod floor;
 mod hearing;
 mod home;
 mod keys;
+mod l10n;
 mod logs;
 mod panics;
 mod providers;
@@ -26,7 +27,6 @@ mod say;
 mod standin;
 mod supervise;
 
-use clap::Parser;
 use std::process::ExitCode;
 
 #[global_allocator]
@@ -38,9 +38,10 @@ fn main() -> ExitCode {
     // grow (`--bench burst`). Small pages cost a fifth more a decision at a million conversations (`--bench apply`). Where the
     // kernel does not know the setting nothing is lost but that.
     let _large_pages_stay = rustix::thread::disable_transparent_huge_pages(true);
-    let cli = cli::Cli::parse();
+    let cli = cli::parse();
+    let lang = cli.lang;
     match commands::run(cli, std::env::vars_os()) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => failure.report(),
+        Err(failure) => failure.report(lang),
     }
 }

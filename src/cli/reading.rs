@@ -7,28 +7,29 @@ use tidegate_exchange::moment::Hour;
 /// What an interval file does not say of itself.
 #[derive(Debug, Args)]
 pub struct IntervalFile {
-    /// The dialect read: generic, genesys, calabrio, iex, connect, connect-history or forecast; told by the first row otherwise.
+    /// Input dialect: generic, genesys, calabrio, iex, connect, connect-history or forecast; detected from the first row by
+    /// default.
     #[arg(long, value_name = "DIALECT")]
     pub from: Option<tidegate_exchange::dialect::Dialect>,
-    /// The zone of local times, as Asia/Shanghai, Europe/Berlin or +08:00.
+    /// Time zone of local times, such as Asia/Shanghai, Europe/Berlin or +08:00.
     #[arg(long, allow_hyphen_values = true)]
     pub zone: Option<tidegate_exchange::moment::Zone>,
-    /// Which of two equal hours a local time means, when clocks went back.
+    /// How to read the repeated hour when daylight saving time ends.
     #[arg(long, value_enum)]
     pub hour: Option<DoubledHour>,
-    /// Minutes of an interval, where the file does not say.
+    /// Interval length in minutes, if the file does not give it.
     #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u32).range(1..=1_440))]
     pub interval: Option<u32>,
-    /// Names of the columns read, parted by commas, where the file has none or others; - for one that means nothing.
+    /// Comma-separated column names, if the file has no header or different names; use - to skip a column.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub columns: Vec<String>,
-    /// Encoding of the text read; found out otherwise.
+    /// Encoding of text input; detected by default.
     #[arg(long, value_enum)]
     pub encoding: Option<TextEncoding>,
-    /// Leave out rows with mistakes instead of ending there.
+    /// Skip invalid rows instead of stopping.
     #[arg(long)]
     pub skip_bad: bool,
-    /// Mistakes told in words; all are counted.
+    /// Maximum errors to list; all are counted.
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub faults: usize,
 }
@@ -52,11 +53,11 @@ impl IntervalFile {
 /// Which of two equal hours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum DoubledHour {
-    /// The one before clocks went back.
+    /// The hour before the clocks went back.
     First,
-    /// The one after.
+    /// The hour after.
     Second,
-    /// The file holds both, the first one first.
+    /// The file has both hours, in order.
     Both,
 }
 
@@ -76,7 +77,7 @@ pub enum TextEncoding {
     /// UTF-8.
     #[value(name = "utf-8")]
     Utf8,
-    /// UTF-8 with a byte order mark, by which Excel knows it.
+    /// UTF-8 with a byte order mark, for Excel.
     #[value(name = "utf-8-bom")]
     Utf8Bom,
     /// GB18030, GBK or GB2312.

@@ -7,37 +7,37 @@ use std::path::PathBuf;
 /// `tidegate tune`.
 #[derive(Debug, Args)]
 pub struct Tune {
-    /// The scenario (TOML).
+    /// Scenario (TOML).
     pub scenario: PathBuf,
-    /// The policy to begin with; the scenario's own without it.
+    /// Starting policy; defaults to the scenario's own. Its weights, head starts, slopes and step durations are tuned.
     #[arg(long, value_name = "FILE")]
     pub policy: Option<PathBuf>,
-    /// Where the tuned policy goes.
+    /// File to write the tuned policy to.
     #[arg(short, long, value_name = "FILE")]
     pub output: PathBuf,
-    /// What a goal is worth, as GOAL=WEIGHT; once for each. Goals are those of `compare --goal`: shares as 0.01 for a
-    /// point, waits in seconds.
+    /// Weight of a goal, as GOAL=WEIGHT; repeat for each goal. Goals are those of `compare --goal`. Shares are fractions (0.01 is
+    /// one percentage point) and waits are in seconds.
     #[arg(long = "weigh", value_name = "GOAL=WEIGHT", value_parser = weighed, default_value = "service-level=1")]
     pub weights: Vec<(Goal, f64)>,
-    /// Replications of each policy that the search looks at.
+    /// Replications for each candidate policy.
     #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub reps: u32,
-    /// Policies that the search looks at, at most.
+    /// Maximum number of candidate policies to evaluate.
     #[arg(long, default_value_t = 400, value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub looks: u32,
-    /// Replications of the finalists, with customers that the search has not seen.
+    /// Replications for the finalists, on traffic that the search has not seen.
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u32).range(2..=1_000_000))]
     pub finals: u32,
-    /// The seed; as the scenario says without it.
+    /// Random seed; defaults to the scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Threads; as many as there are processors without it. The result does not depend on them.
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
     pub threads: Option<u16>,
-    /// Write what was found as one page to read, print and send, in the language of --lang.
+    /// Write a self-contained HTML report in the language of --lang.
     #[arg(long, value_name = "FILE.html")]
     pub report: Option<PathBuf>,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -50,6 +50,6 @@ fn weighed(text: &str) -> Result<(Goal, f64), String> {
     };
     parse().ok_or_else(|| {
         let goals = "service-level, abandonment, mean-wait, fairness, cost";
-        format!("write a goal ({goals}) and its weight from 0 on, as abandonment=2")
+        format!("write a goal ({goals}) and a weight of 0 or more, such as abandonment=2")
     })
 }

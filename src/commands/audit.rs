@@ -8,6 +8,7 @@ use super::{heard, print_json};
 use crate::cli::Audit;
 use crate::failure::Failure;
 use crate::floor::audit_key;
+use crate::say::Lang;
 use anyhow::anyhow;
 use serde_json::json;
 use std::io::Write;
@@ -17,14 +18,14 @@ use tidegate_router::audit::{self, Head, Record, VerifyError};
 /// Records that are read at once.
 const PAGE: usize = 1_000;
 
-pub fn run(command: &Audit) -> Result<(), Failure> {
+pub fn run(command: &Audit, lang: Lang) -> Result<(), Failure> {
     match command {
-        Audit::Verify { dir, head, json } => verify(dir, *head, *json),
+        Audit::Verify { dir, head, json } => verify(dir, *head, *json, lang),
         Audit::Show { dir, after, json } => show(dir, *after, *json),
     }
 }
 
-fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure> {
+fn verify(dir: &Path, noted: Option<Head>, as_json: bool, lang: Lang) -> Result<(), Failure> {
     let path = audit_of(dir)?;
     let file = dir.join("token.key");
     let secret = std::fs::read(&file).map_err(|error| {
@@ -40,11 +41,13 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure>
                 }));
             }
             let mut out = std::io::stdout().lock();
-            heard(writeln!(
-                out,
-                "intact: {} records in {} files, {} actions without an outcome\nhead {}",
-                verified.records, verified.files, verified.without_outcome, verified.head
-            ))
+            let (records, files, open, head) = (verified.records, verified.files, verified.without_outcome, verified.head);
+            heard(match lang {
+                Lang::En => {
+                    writeln!(out, "intact: {records} records in {files} files, {open} actions without an outcome\nhead {head}")
+                }
+                Lang::Zh => writeln!(out, "完好：{files} 个文件，{records} 条记录，{open} 项操作没有结果记录\n链头 {head}"),
+            })
         }
         Err(error) => {
             if as_json {

@@ -21,16 +21,16 @@ const NICE: i32 = 19;
 /// `tidegate backup`.
 #[derive(Debug, Args)]
 pub struct Backup {
-    /// Data directory of a node, which may run.
+    /// Data directory of a running or stopped node. The backup includes everything acknowledged before it starts.
     pub data_dir: PathBuf,
-    /// Where the backup goes: a directory that is not there yet, or is empty.
+    /// Destination: a new or empty directory.
     #[arg(required_unless_present = "keys")]
     pub to: Option<PathBuf>,
-    /// Keep the keys of what was said apart, in this directory, in place of those of the last time: who is erased is then erased in every
-    /// backup. Without TO the keys alone.
+    /// Store the message encryption keys separately in this directory, replacing the previous copy, so that an erasure applies to
+    /// every backup. Without TO, back up only the keys.
     #[arg(long, value_name = "KEYS_DIR")]
     pub keys: Option<PathBuf>,
-    /// What was copied as JSON on stdout.
+    /// Print a summary as JSON.
     #[arg(long)]
     pub json: bool,
 }
@@ -38,17 +38,17 @@ pub struct Backup {
 /// `tidegate restore`.
 #[derive(Debug, Args)]
 pub struct Restore {
-    /// The backup.
+    /// Backup directory.
     pub backup: PathBuf,
-    /// The new data directory: not there yet, or empty.
+    /// Data directory to restore into; it must be new or empty.
     pub data_dir: PathBuf,
-    /// Where the keys of what was said are kept, if apart.
+    /// Directory of the encryption keys, if they were backed up separately.
     #[arg(long, value_name = "KEYS_DIR")]
     pub keys: Option<PathBuf>,
-    /// Restore without keys: nobody can read what was said.
+    /// Restore without encryption keys; messages will be unreadable.
     #[arg(long, conflicts_with = "keys")]
     pub without_keys: bool,
-    /// What was restored as JSON on stdout.
+    /// Print a summary as JSON.
     #[arg(long)]
     pub json: bool,
 }

@@ -4,10 +4,11 @@ use super::{heard, print_json};
 use crate::cli::Config;
 use crate::config::{self, Environment, Origin};
 use crate::failure::Failure;
+use crate::say::Lang;
 use serde_json::json;
 use std::io::Write;
 
-pub fn run(command: &Config, environment: &Environment) -> Result<(), Failure> {
+pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     match command {
         Config::Check { file, json } => {
             let checked = config::read_with(file, environment).map_err(Failure::Input)?;
@@ -18,7 +19,11 @@ pub fn run(command: &Config, environment: &Environment) -> Result<(), Failure> {
                     "inboxes": checked.inboxes.len(), "tokens": checked.tokens.len(),
                 }));
             }
-            heard(writeln!(std::io::stdout(), "{}: valid; {} tenant(s), {agents} agent(s)", file.display(), checked.tenants.len()))
+            let (file, tenants) = (file.display(), checked.tenants.len());
+            heard(match lang {
+                Lang::En => writeln!(std::io::stdout(), "{file}: valid; {tenants} tenant(s), {agents} agent(s)"),
+                Lang::Zh => writeln!(std::io::stdout(), "{file}：配置有效；{tenants} 个租户，{agents} 名坐席"),
+            })
         }
         Config::Explain { file, json } => {
             let settings = config::explain(file, environment).map_err(Failure::Input)?;

@@ -44,25 +44,26 @@ struct Erasure {
 /// `tidegate erase`.
 #[derive(Debug, Args)]
 pub struct Erase {
-    /// The customer: 16 hexadecimal digits as the API names him, 32 for whoever speaks in that conversation, or name:ID with your own id of him.
+    /// Whom to erase: a customer id from the API (16 hexadecimal digits), a conversation id (32), or name:ID with your own customer
+    /// id.
     #[arg(value_parser = erased)]
     pub customer: Erased,
-    /// Data directory of a stopped node that is alone.
+    /// Data directory of a stopped standalone node.
     #[arg(long, value_name = "NODE_DIR", required_unless_present = "at", conflicts_with = "at")]
     pub dir: Option<PathBuf>,
-    /// A running node, as http://HOST:PORT: of a cluster any.
+    /// Address of a running node, as http://HOST:PORT; in a cluster, any node.
     #[arg(long, value_name = "URL")]
     pub at: Option<String>,
-    /// With --at: a file whose first line is a token that may erase customers.
+    /// With --at: a file whose first line is a token with permission to erase customers.
     #[arg(long, value_name = "FILE", default_value = "admin.token", requires = "at")]
     pub token_file: PathBuf,
-    /// With --at: his conversations on other channels, too, where a proof links them.
+    /// With --at: also erase conversations on other channels that are linked by a verified identity.
     #[arg(long, requires = "at")]
     pub linked: bool,
-    /// The tenant, where there are several.
+    /// Tenant id; needed if there are several.
     #[arg(long)]
     pub tenant: Option<u32>,
-    /// The conversations as JSON on stdout.
+    /// Print the erased conversations as JSON.
     #[arg(long)]
     pub json: bool,
 }

@@ -6,6 +6,7 @@ use super::log::Log;
 use super::{heard, print_json};
 use crate::cli::{Journal as Command, JournalDir};
 use crate::failure::Failure;
+use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,11 +16,11 @@ use tidegate_model::codec;
 use tidegate_model::input::{InboundAct, Input, SeatAct};
 use tidegate_router::keys;
 
-pub fn run(command: &Command) -> Result<(), Failure> {
+pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
-        Command::Verify(args) => read(args, false, true),
-        Command::Inspect(args) => read(args, false, false),
-        Command::Export(args) => read(args, true, false),
+        Command::Verify(args) => read(args, false, true, lang),
+        Command::Inspect(args) => read(args, false, false, lang),
+        Command::Export(args) => read(args, true, false, lang),
     }
 }
 
@@ -43,7 +44,7 @@ struct Contents {
     damage: Vec<String>,
 }
 
-fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
+fn read(args: &JournalDir, export: bool, verify: bool, lang: Lang) -> Result<(), Failure> {
     let log = Log::of(&args.journal)?;
     let (journal, recovery) = open(args, &log)?;
     let mut found = Contents::default();
@@ -77,7 +78,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
     drop(out);
     found.damage.extend(known);
     if !export {
-        show(args, &found, &recovery)?;
+        show(args, &found, &recovery, lang)?;
     }
     if (verify || export) && !found.damage.is_empty() {
         let parts = found.damage.len();
@@ -86,7 +87,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
     Ok(())
 }
 
-fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), Failure> {
+fn show(args: &JournalDir, found: &Contents, recovery: &Recovery, lang: Lang) -> Result<(), Failure> {
     let torn = recovery.torn.as_ref().map(ToString::to_string);
     if args.json {
         return print_json(&json!({
@@ -94,7 +95,8 @@ fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), 
             "damage": found.damage, "torn_tail": torn,
         }));
     }
-    println!("{}: {} entries, {} bytes", args.journal.display(), found.entries, found.bytes);
+    let (entries, bytes) = (lang.say("entries", "个条目"), lang.say("bytes", "字节"));
+    println!("{}: {} {entries}, {} {bytes}", args.journal.display(), found.entries, found.bytes);
     for (kind, count) in &found.kinds {
         println!("  {kind:<16} {count}");
     }
@@ -102,7 +104,7 @@ fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), 
         println!("  {note}");
     }
     for hole in &found.damage {
-        println!("  damaged: {hole}");
+        println!("  {}{hole}", lang.say("damaged: ", "已损坏："));
     }
     Ok(())
 }

@@ -12,6 +12,7 @@ mod crew;
 mod demo;
 pub mod erase;
 pub mod erlang;
+pub mod example;
 mod explain;
 pub mod forecast;
 pub mod intervals;
@@ -71,13 +72,14 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Review(args) => review::run(&args, lang),
         Command::Outcomes(args) => outcomes::run(&args, &environment, lang),
         Command::Answers(command) => answers::run(&command, lang),
-        Command::Journal(command) => journal::run(&command),
-        Command::Audit(command) => audit::run(&command),
+        Command::Journal(command) => journal::run(&command, lang),
+        Command::Audit(command) => audit::run(&command, lang),
         Command::Cluster(command) => cluster::run(&command, &environment, lang),
-        Command::Config(command) => config::run(&command, &environment),
+        Command::Config(command) => config::run(&command, &environment, lang),
         Command::Api(command) => api::run(&command),
         Command::WechatSim(args) => wechat_sim::run(&args, lang),
         Command::Erlang(args) => erlang::run(&args, lang),
+        Command::Example(args) => example::run(&args, lang),
     }
 }
 

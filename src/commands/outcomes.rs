@@ -31,21 +31,21 @@ const WITHIN_S: u64 = 20;
 /// `tidegate outcomes`.
 #[derive(Debug, Args)]
 pub struct Outcomes {
-    /// Directory of a stopped node's log.
+    /// Data directory of a stopped node.
     pub dir: PathBuf,
-    /// The tenant; all of them without it.
+    /// Tenant id; defaults to all tenants.
     #[arg(long)]
     pub tenant: Option<u32>,
-    /// The acceptable wait of the service level, in seconds.
+    /// Service level threshold, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = WITHIN_S, value_parser = clap::value_parser!(u64).range(0..=WITHIN_MAX_S))]
     pub within: u64,
-    /// A node's configuration: writes what its AI agents are trusted with into the files that it names as their `trust`. Its FAQs name the intents.
+    /// Update the `trust` files of this configuration's AI agents from the outcomes. Its FAQs supply the intent names.
     #[arg(long, value_name = "CONFIGURATION")]
     pub learn: Option<PathBuf>,
-    /// Exit code 1 when one class of customers fares worse than the others.
+    /// Exit with code 1 if one customer class is served worse than the others.
     #[arg(long)]
     pub check: bool,
-    /// Figures as JSON on stdout.
+    /// Print the result as JSON.
     #[arg(long)]
     pub json: bool,
 }

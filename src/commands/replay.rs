@@ -45,12 +45,13 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
             "entries": report.entries, "decisions": decisions, "unreadable": unreadable, "tenants": tenants,
         }))?;
     } else {
-        println!("{}: {} entries, {decisions} decisions", args.journal.display(), report.entries);
+        let units = (lang.say("entries", "个条目"), lang.say("decisions", "次分配决策"));
+        println!("{}: {} {}, {decisions} {}", args.journal.display(), report.entries, units.0, units.1);
         for tenant in &tenants {
             println!("  {tenant}");
         }
         for line in &unreadable {
-            println!("  unreadable: {line}");
+            println!("  {}{line}", lang.say("unreadable: ", "无法读取："));
         }
     }
     if report.unreadable_total > 0 {

@@ -244,7 +244,7 @@ async fn reload(reloader: &mut Reloader, is_configured: bool, floor: &Floor, log
                 ReloadError::Refused(_) => lang.say("reload refused; nothing has changed:", "重载被拒绝，未作任何更改："),
                 ReloadError::Halfway(_) => lang.say("the reload stopped half-way:", "重载中途停止："),
             };
-            eprintln!("{said}\n{error}");
+            eprintln!("{said}\n{}", crate::l10n::errors(&error.to_string(), lang));
         }
     }
     supervise::ready(&floor.base());

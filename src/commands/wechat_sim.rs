@@ -31,49 +31,49 @@ pub struct WechatSim {
     /// Address to listen on, as HOST:PORT.
     #[arg(long, default_value = "127.0.0.1:8090", value_parser = crate::config::address)]
     pub listen: String,
-    /// The node's callback, as `http://HOST:PORT/v1/callbacks/NAME`; told later by POST /sim/callback without it.
+    /// The node's callback URL, as `http://HOST:PORT/v1/callbacks/NAME`. It can also be set later with POST /sim/callback.
     #[arg(long, value_name = "URL")]
     pub callback: Option<String>,
-    /// Which kind of account it talks to.
+    /// Type of account to simulate.
     #[arg(long, value_enum, default_value = "official")]
     pub kind: Kind,
-    /// How pushes are written.
+    /// Encryption mode of pushes.
     #[arg(long, value_enum, default_value = "safe")]
     pub mode: Mode,
-    /// Pushes are JSON instead of XML.
+    /// Send pushes as JSON instead of XML.
     #[arg(long)]
     pub json_pushes: bool,
     /// The account's id: `AppID` or `CorpID`.
     #[arg(long, default_value = APP_ID)]
     pub id: String,
-    /// The account's id in WeCom's customer service.
+    /// The WeCom customer service account id.
     #[arg(long, default_value = "wkstandin")]
     pub open_kfid: String,
-    /// A file whose lines are the account's secret, and the callback's token and `EncodingAESKey` with a space between them.
+    /// File with two lines: the account's secret, then the callback token and `EncodingAESKey` separated by a space.
     #[arg(long, value_name = "FILE")]
     pub secrets: Option<PathBuf>,
-    /// Of a hundred pushes so many come twice.
+    /// Percentage of pushes to send twice.
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub duplicates: u8,
-    /// Of a hundred so many are overtaken by later ones.
+    /// Percentage of pushes to deliver out of order.
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub reorder: u8,
-    /// A push that was refused at once is tried again so long after the try before.
+    /// Delay before retrying a push that was refused immediately.
     #[arg(long, value_name = "MS", default_value_t = 200, value_parser = clap::value_parser!(u64).range(0..=60_000))]
     pub tries_apart_ms: u64,
-    /// Seed of what goes wrong.
+    /// Random seed for duplicates and reordering.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Steps to play, one JSON object a line; then it ends.
+    /// Run a script of steps, one JSON object per line, then exit.
     #[arg(long, value_name = "FILE", conflicts_with = "load")]
     pub script: Option<PathBuf>,
-    /// Customers, messages of each and messages a second, as in 100x20@500; then it ends.
+    /// Generate load, then exit: customers, messages per customer and messages per second, such as 100x20@500.
     #[arg(long, value_name = "CxM@R", value_parser = load)]
     pub load: Option<script::Load>,
-    /// Where it listens, and at the end its report, as JSON on stdout.
+    /// Print the listening address and the final report as JSON.
     #[arg(long)]
     pub json: bool,
-    /// End when standard input does: for whoever starts it as a child.
+    /// Exit when standard input closes; for use as a child process.
     #[arg(long, hide = true)]
     pub tied: bool,
 }
@@ -90,9 +90,9 @@ pub enum Kind {
 /// Ways of writing pushes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Mode {
-    /// Readable by anybody on the way.
+    /// Unencrypted.
     Plain,
-    /// Both ways at once.
+    /// Both unencrypted and encrypted.
     Compatible,
     /// Encrypted.
     Safe,

@@ -227,7 +227,8 @@ fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<Stri
     near.map(|(_, name)| format!("did you mean \"{name}\"?"))
 }
 
-pub(super) fn unknown(wrong: &str, names: &[&str]) -> String {
+/// The message for an unknown name: the nearest valid one, or all of them.
+pub fn unknown(wrong: &str, names: &[&str]) -> String {
     let remedy = nearest(wrong, names.iter().copied()).unwrap_or_else(|| format!("valid names: {}", names.join(", ")));
     format!("unknown name \"{wrong}\"; {remedy}")
 }

@@ -2,6 +2,7 @@
 
 use crate::api::client::Ask;
 use crate::api::stand::Stand;
+use crate::support::run::tidegate;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -138,23 +139,27 @@ fn sources() -> Vec<PathBuf> {
 }
 
 #[test]
-fn the_committed_pages_of_problems_are_those_of_the_table() {
-    let dir = root().join("docs/problems");
-    let mut there: BTreeSet<String> =
-        std::fs::read_dir(&dir).expect("docs/problems").filter_map(|entry| entry.ok()?.file_name().into_string().ok()).collect();
-    let index = std::fs::read_to_string(dir.join("README.md")).expect("the list of pages");
+fn the_committed_error_reference_is_current() {
+    let committed = std::fs::read_to_string(root().join("docs/reference/problems.md")).expect("the page");
+    let made = tidegate(["api", "problems"]).ends(0, &[]).out;
+    assert!(committed == made, "out of date; run: cargo run -- api problems > docs/reference/problems.md");
     for row in PROBLEMS {
-        let name = format!("{}.md", row.slug);
-        let text = std::fs::read_to_string(dir.join(&name)).unwrap_or_default();
-        assert_eq!(text, tidegate_router::http::problem_markdown(row), "renew: cargo run -- api problems docs/problems");
-        there.remove(&name);
-        assert!(
-            index.contains(&format!("| [`{}`]({name}) | {} |", row.slug, row.status)),
-            "{name} is not in the list of README.md"
-        );
+        for text in [row.title.en, row.title.zh] {
+            assert!(made.contains(&format!("| `{}` | {} | {text} |", row.slug, row.status)), "{}", row.slug);
+        }
     }
-    there.remove("README.md");
-    assert!(there.is_empty(), "pages without a row: {there:?}");
+}
+
+#[test]
+fn one_page_for_each_error_type_can_be_written_to_a_directory() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let pages = dir.path().join("pages");
+    tidegate(["api", "problems", pages.to_str().expect("UTF-8")]).ends(0, &[]);
+    assert_eq!(pages.read_dir().expect("the directory").count(), PROBLEMS.len());
+    for row in PROBLEMS {
+        let text = std::fs::read_to_string(pages.join(format!("{}.md", row.slug))).expect(row.slug);
+        assert_eq!(text, tidegate_router::http::problem_markdown(row));
+    }
 }
 
 #[test]

@@ -1,0 +1,349 @@
+### Chinese help. The English help is the doc comments of the argument structs.
+### A message is a command's path. An attribute is a flag's long name, or a positional argument's field name with hyphens.
+
+headings =
+    .usage = 用法：
+    .commands = 命令：
+    .arguments = 参数：
+    .options = 选项：
+    .run = 运行客服中心：
+    .operate = 运维与排查：
+    .plan = 人力规划：
+    .choices = 可选值：
+    .default = 默认：
+    .variable = 环境变量：
+    .more = 运行 `tidegate help 命令` 查看该命令的选项。
+
+help = 显示本帮助，或指定命令的帮助
+
+# Used when a command has no attribute of its own for the argument.
+common =
+    .help = 显示帮助
+    .version = 显示版本
+    .lang = 帮助、错误信息和报告的语言
+    .json = 以 JSON 输出结果
+    .threads = 线程数，默认为 CPU 数；不影响结果
+    .report = 生成独立的 HTML 报告，语言由 --lang 决定
+    .journal = 已停止节点的数据目录
+    .at = 运行中节点的地址，格式为 http://HOST:PORT
+    .token-file = 令牌文件，第一行为管理令牌
+    .wait = 等待不可用节点恢复的最长秒数
+    .faq = FAQ 文件：.toml，或含 question、answer（问题、答案）两列的 .csv
+    .goal = 择优指标：service-level 服务水平，abandonment 放弃率，mean-wait 平均等待，fairness 各类会话服务水平的最大差距，cost 每个已服务会话的人力成本
+    .from = 输入格式：generic、genesys、calabrio、iex、connect、connect-history 或 forecast；默认根据首行识别
+    .zone = 本地时间所在的时区，如 Asia/Shanghai、Europe/Berlin 或 +08:00
+    .hour = 夏令时结束时重复的那一小时如何解读：first 回拨前，second 回拨后，both 文件依次包含两者
+    .interval = 时段长度（分钟），用于文件未注明的情况
+    .columns = 列名，以逗号分隔，用于文件没有表头或列名不同的情况；用 - 跳过某列
+    .encoding = 输入文本的编码，默认自动识别；gb18030 兼容 GBK 和 GB2312
+    .skip-bad = 跳过无效的行，而不是中止
+    .faults = 最多列出的错误数；所有错误都会计数
+
+tidegate = Tidegate（潮闸）：会话路由器与客服中心仿真器，两者使用同一套路由引擎
+
+## Run
+
+tidegate-demo = 在真实节点上演示客服中心一天的流量，并校验结果
+    .ai = 改为运行 AI 演示：AI 坐席用中英文接待，并将部分客户转人工
+    .week = 播放记录中的所有日期（内置记录为八天）
+    .day = 要播放的日期，格式为 YYYY-MM-DD；内置记录为 1999-05-16 至 1999-05-23
+    .speed = 播放倍速 [默认：480；使用 --week 时为 2880]
+    .hours = 只播放这些小时，格式为 FROM-TO，如 20-22
+    .dir = 将日志保存到此目录，目录须为空 [默认：临时目录]
+    .picture = 图表（SVG）的输出路径
+    .trace = 播放此文件而非内置生成的一周：银行的原始月度文件或 12 列 CSV，可为 gzip 压缩
+    .strict = 记录中出现第一处缺陷时即停止
+    .seed = 随机种子，用于补全记录中缺少的耐心、处理和话后处理时长
+    .open = 在浏览器的实时大屏上观看
+    .cluster = 在本机的集群上运行，指定节点数（3 到 7），每个节点一个进程
+    .kill = 运行期间三次终止主节点，并在每次之后重启
+    .verbose = 同时显示技术细节：记录中的缺陷、各阶段延迟和完整指标表
+
+tidegate-serve = 启动节点：路由、网页聊天、坐席工作台和管理 API
+    .config = 配置文件；不指定时以演示租户启动
+    .listen = 监听地址，格式为 HOST:PORT；优先于配置文件
+    .dir = 数据目录，优先于配置文件；两者都未指定时使用临时目录
+    .auth-failures = 每个地址每秒允许的认证失败次数，突发上限为其 20 倍。经过代理时，所有客户端共用一个地址
+    .wechat-sim = 添加一个模拟的微信账号，并提供模拟客户手机的网页
+    .ai = 启动先由 AI 坐席接待的演示租户；使用指定的 FAQ，或内置的网店 FAQ
+    .json = 以一行 JSON 输出启动信息
+
+tidegate-config = 检查或解释配置，或输出示例和 Schema
+tidegate-config-check = 检查配置及其策略，列出每处错误的文件、行号和字段
+    .file = 配置文件
+tidegate-config-explain = 显示每项设置的值及其来源：文件、环境变量或默认值
+    .file = 配置文件
+tidegate-config-schema = 输出配置文件的 JSON Schema
+    .scenario = 改为输出仿真场景的 Schema
+tidegate-config-example = 输出带注释的示例配置
+    .policy = 改为输出该配置引用的示例策略
+
+tidegate-answers = 检查并测试 AI 坐席使用的 FAQ
+tidegate-answers-check = 检查 FAQ 并按行列出问题；有问题时退出码为 1
+tidegate-answers-ask = 显示 FAQ 对某个问题的回答；没有把握时不回答
+    .question = 问题
+tidegate-answers-try = 用已停止节点的历史会话测试 FAQ：多少会转人工、何时转、为什么
+    .log = 已停止节点的数据目录
+    .tenant = 租户编号；默认为所有租户
+tidegate-answers-judged = 从已停止的节点导出坐席对 AI 草稿的评判（JSON Lines）：问题、草稿、评判和实际发送的内容
+    .dir = 节点的数据目录
+
+tidegate-api = 导出 HTTP API 的 OpenAPI 文档和错误参考
+tidegate-api-openapi = 输出 OpenAPI 3.1 文档
+tidegate-api-problems = 以 Markdown 输出所有错误类型的参考
+    .dir = 改为向此目录写入文件，每种错误类型一页；目录不存在时自动创建
+
+tidegate-wechat-sim = 运行微信平台模拟器，无需账号即可测试
+    .listen = 监听地址，格式为 HOST:PORT
+    .callback = 节点的回调地址，格式为 http://HOST:PORT/v1/callbacks/NAME；也可稍后通过 POST /sim/callback 设置
+    .kind = 模拟的账号类型：official 公众号或小程序，kefu 微信客服
+    .mode = 推送的加密方式：plain 明文模式，compatible 兼容模式，safe 安全模式
+    .json-pushes = 以 JSON 而非 XML 推送
+    .id = 账号的 AppID 或 CorpID
+    .open-kfid = 微信客服账号的 ID
+    .secrets = 含两行的文件：第一行为账号密钥，第二行为以空格分隔的回调 Token 和 EncodingAESKey
+    .duplicates = 重复推送的百分比
+    .reorder = 乱序推送的百分比
+    .tries-apart-ms = 推送被立即拒绝后，重试前等待的毫秒数
+    .seed = 重复和乱序的随机种子
+    .script = 执行脚本（每行一个 JSON 对象），然后退出
+    .load = 施加负载后退出：客户数、每位客户的消息数和每秒消息数，如 100x20@500
+    .json = 以 JSON 输出监听地址和最终报告
+
+## Operate
+
+tidegate-cluster = 创建集群、查看状态，以及添加、移除或下线节点
+tidegate-cluster-init = 为本机上的集群生成密钥、令牌和各节点的配置
+    .dir = 输出目录；其中不能已有集群
+    .nodes = 节点数。三个节点可容忍一个故障，五个可容忍两个
+    .cells = 单元数。每个单元负责 `cell` 设置指向它的租户
+    .port = 起始端口。各节点在连续的 TCP 端口上服务客户端，并在相同编号的 UDP 端口上互相通信
+tidegate-cluster-keys = 生成节点的 NAME.crt 和 NAME.key，并输出需加入每份配置的内容
+    .name = 节点名称
+    .dir = 输出目录
+    .days = 证书有效天数
+tidegate-cluster-status = 显示主节点、各节点及复制进度；集群无法服务时以失败退出
+tidegate-cluster-join = 在配置文件（包括新节点自己的）的节点列表中添加节点；运行中的节点重载后生效
+    .name = 新节点的名称
+    .address = 其他节点访问它的 UDP 地址
+    .key = 其密钥指纹，即 `cluster keys` 的输出
+    .config = 要修改的配置文件；本机的每个节点各指定一次
+tidegate-cluster-remove = 等到其余节点可以独立服务后，从它们的配置中移除某个节点
+    .name = 要移除的节点名称
+    .config = 要修改的配置文件；本机的每个节点各指定一次
+tidegate-cluster-upgrade = 等到 --at 指定的节点可以安全停止，并显示各节点的版本；每次重启前运行
+tidegate-cluster-move = 让 --at 指定的节点成为某单元的主节点，或将租户迁入某单元；不丢数据，不断连接
+    .cell = 单元编号
+    .tenant = 将此租户及其进行中的会话迁入该单元，主节点不变
+tidegate-cluster-drain = 平滑下线 --at 指定的节点：先移交主节点，再关闭连接，最后退出
+
+tidegate-backup = 备份节点的数据目录，节点无需停止
+    .data-dir = 运行中或已停止节点的数据目录。备份包含开始前已确认的全部内容
+    .to = 目标目录，须不存在或为空
+    .keys = 将消息加密密钥单独保存到此目录并替换上一份，使抹除对所有备份生效。不指定 TO 时只备份密钥
+    .json = 以 JSON 输出摘要
+
+tidegate-restore = 校验备份，并将其恢复到新的数据目录
+    .backup = 备份目录
+    .data-dir = 要恢复到的数据目录，须不存在或为空
+    .keys = 加密密钥所在的目录（如果是单独备份的）
+    .without-keys = 不恢复加密密钥；消息将无法读取
+    .json = 以 JSON 输出摘要
+
+tidegate-erase = 永久抹除某位客户的消息
+    .customer = 抹除对象：API 中的客户编号（16 位十六进制）、会话编号（32 位），或 name:ID（ID 为您自己的客户编号）
+    .dir = 已停止的单机节点的数据目录
+    .at = 运行中节点的地址，格式为 http://HOST:PORT；集群中任一节点均可
+    .token-file = 配合 --at：令牌文件，第一行为有权抹除客户的令牌
+    .linked = 配合 --at：同时抹除其他渠道上通过已验证身份关联的会话
+    .tenant = 租户编号；有多个租户时必须指定
+    .json = 以 JSON 输出被抹除的会话
+
+tidegate-audit = 校验或显示管理操作的审计日志
+tidegate-audit-verify = 校验哈希链并指出第一条无效记录；存在无效记录时退出码为 1
+    .dir = 节点的数据目录
+    .head = 先前保存的链头，格式为 NUMBER:HASH；它必须仍在链上
+tidegate-audit-show = 显示审计记录，每行一条
+    .dir = 节点的数据目录
+    .after = 只显示此编号之后的记录
+    .json = 按存储的原样输出，每行一个 JSON 对象
+
+tidegate-journal = 校验、查看或导出已停止节点的日志
+tidegate-journal-verify = 读取全部日志并报告损坏之处；有损坏时退出码为 1
+tidegate-journal-inspect = 汇总日志的内容
+tidegate-journal-export = 将每个条目输出为一行 JSON，不含消息正文
+
+tidegate-replay = 重放已停止节点的日志以校验，或试算另一种策略
+    .policy = 估算使用此策略文件时的结果，附置信区间；可多次指定
+    .tenant = 租户编号；有多个租户时必须指定
+    .within = 服务水平的时间阈值，如 20s 或 2min
+    .reps = 每种策略的重复仿真次数
+    .seed = 随机种子，用于补全日志未记录的数值
+
+tidegate-explain = 解释某个会话是如何分配的，以及原因
+    .contact = 会话（contact）编号：API 和事件中的十进制形式，或坐席协议中的十六进制形式（加 0x 前缀）
+    .dir = 已停止节点的数据目录，或运行中节点数据目录的副本
+    .tenant = 租户编号；有多个租户时必须指定
+    .rows = 每个列表最多显示的坐席或会话数
+    .json = 以 JSON 输出，格式与 API 相同
+
+tidegate-review = 按质检规则检查已停止节点的全部会话
+    .dir = 已停止节点的数据目录
+    .rules = 质检规则（TOML）；参见 examples/review/rules.toml
+    .tenant = 租户编号；默认为所有租户
+    .rows = 列出的问题数，最严重的在前；默认 20 条，使用 --json 时为全部。所有问题都会计数
+    .check = 存在不低于此严重度的问题时退出码为 1：notice、minor、major 或 critical
+
+tidegate-outcomes = 根据已停止节点的日志，统计服务水平、解决率和满意度
+    .dir = 已停止节点的数据目录
+    .tenant = 租户编号；默认为所有租户
+    .within = 服务水平的时间阈值（秒）
+    .learn = 根据服务结果，更新此配置中各 AI 坐席的 `trust` 文件；意图名称取自其 FAQ
+    .check = 某类客户得到的服务明显差于其他客户时，退出码为 1
+
+## Plan
+
+tidegate-example = 列出内置的示例场景，或输出其中一个
+    .name = 要输出的示例名称；`list` 列出全部
+    .out = 改为将场景及配套的策略或班表写入此目录
+    .json = 以 JSON 输出列表
+
+tidegate-simulate = 仿真一个场景：服务水平、等待时长和占用率，附置信区间
+    .scenario = 场景（TOML）或规划工作簿（.xlsx）；对工作簿，结果会写入新的工作表
+    .reps = 独立重复仿真的次数，默认取场景中的设置；使用 --precision 时为上限
+    .precision = 总体平均等待和服务水平的置信区间达到此相对半宽时停止，如 0.01
+    .shard = 只运行 N 份中的第 I 份；用 `tidegate merge` 合并
+    .seed = 随机种子；默认取场景中的设置
+    .antithetic = 使用对偶变量法：成对运行互为镜像的仿真以减小方差
+    .verify = 重新运行 --json 的结果或 --report 的报告并比对；不一致时退出码为 1
+    .steady = 增加稳态分析：MSER-5 预热期、批均值法（一次仿真即可）和 Erlang 控制变量
+    .check = 场景 `fairness` 表中的目标未达成时，退出码为 1
+    .json = 以 JSON 输出指标、分布和各次仿真的结果
+
+tidegate-plan = 求出满足场景服务目标的人力配置和班次
+    .scenario = 含 `plan` 表的场景（TOML），或含目标的规划工作簿（.xlsx）
+    .seed = 随机种子；默认取场景中的设置
+    .peak = 缩放场景中的促销活动，使峰值为平时的指定倍数，如 3x、5x 或 8x
+    .why = 按原因分解所需人数：针对某个时段（10:30）、某个坐席组，不带值则针对整个计划
+    .order = 按此顺序计算 --why 的各项原因，而不是对所有顺序取平均。以逗号分隔：randomness、abandonment、pooling、concurrency、variation、shrinkage；未列出的排在最后
+    .output = 写出已配置人力的场景，可直接用于 `simulate`；`plan` 表定义了班次类型时包含排班
+    .roster = 不做规划，而是评估其他工具的班表（CSV 或 Parquet：agent、group、activity、start、end）
+    .need = 为其他排班工具写出 need.json：各时段、各技能组合增加一名坐席的边际价值
+    .rules = 为其他排班工具写出 rules.json：班次类型、人员和约束
+    .write-roster = 写出班表，每名坐席的每项活动一行；格式为 CSV，文件名以 .parquet 结尾时为 Parquet
+    .calendar = 以 iCalendar 格式写出班表，每名坐席的每个班次一个日程
+    .report = 生成独立的 HTML 报告，语言由 --lang 决定；包含 --why 的分解
+    .json = 以 JSON 输出计划及其全部指标
+
+tidegate-compare = 在完全相同的流量下比较多种策略或场景
+    .scenarios = 场景（TOML）；指定多个即可互相比较
+    .policy = 用于运行场景的策略文件，可多次指定；默认为场景自带的策略
+    .indifference = 择优指标上值得区分的最小差异，如 0.01（一个百分点）或 2（秒）；默认为半个百分点、1 秒或成本的 1%
+    .reps = 每个候选方案都要运行的仿真次数；默认取第一个场景中的设置
+    .most = 单个候选方案的仿真次数上限；达到后仍分不出优劣即结束
+    .seed = 随机种子；默认取第一个场景中的设置
+
+tidegate-tune = 针对某个场景优化路由策略的参数
+    .scenario = 场景（TOML）
+    .policy = 初始策略，默认为场景自带的策略；优化其权重、优先量、斜率和各步骤时长
+    .output = 优化后策略的输出文件
+    .weigh = 目标的权重，格式为 GOAL=WEIGHT，可多次指定。目标同 `compare --goal`；比例用小数表示（0.01 为一个百分点），等待以秒计
+    .reps = 每个候选策略的仿真次数
+    .looks = 最多评估的候选策略数
+    .finals = 入围策略的仿真次数，使用搜索中未出现过的流量
+    .seed = 随机种子；默认取场景中的设置
+
+tidegate-calibrate = 根据您的会话或话务记录，拟合到达率、处理时长和耐心
+    .records = 按时间排序的记录：文件，或已停止节点的数据目录
+    .format = 记录的格式：bank 银行话务记录，csv 每行一个会话，journal 节点日志。默认目录视为 journal，Parquet 自动识别，其他文件视为 bank
+    .map = 以逗号分隔的 NAME=COLUMN 映射 CSV 或 Parquet 的列。NAME 可为：time class outcome wait_s answered handle_s ended agent customer priority。用 served=VALUE|VALUE、abandoned=、left= 和 high= 映射单元格的值
+    .encoding = CSV 文件的编码，默认自动识别；gb18030 兼容 GBK 和 GB2312
+    .zone = 客服中心所在的时区，用于换算 UTC 时间戳，如 Asia/Shanghai、Europe/Berlin 或 +08:00；默认为 UTC
+    .hour = 夏令时结束时重复的两个小时保留哪一个：first 回拨前，second 回拨后
+    .interval = 每周话务曲线的时段长度（分钟）
+    .seed = 自助法置信区间的随机种子
+    .findings = 每个文件最多列出的数据问题数；所有问题都会计数
+    .strict = 有任何一行被拒绝时，退出码为 3
+    .output = 写出典型一天的场景，可直接用于 `simulate`
+    .weekday = 场景对应星期几；默认为最繁忙的一天
+    .week = 写出从星期一开始的一整周，而不是一天
+    .config = 节点配置；日志中 AI 意图的名称取自其 FAQ
+    .json = 以 JSON 输出全部拟合结果
+
+tidegate-forecast = 根据历史数据，按时段预测会话量
+    .history = 历史时段数据文件，支持 `intervals convert` 能读取的所有格式；多个文件合为一份历史
+    .sparse = 将没有数据行的时段视为零，而不是缺失
+    .queue = 只预测此技能组；可多次指定
+    .days = 预测天数；默认为一周，或场景的长度
+    .begin = 预测的第一天，如 2026-11-09；默认为历史数据的次日。只使用此前的数据
+    .today = 日内修正：将历史的最后一天视为未结束，并预测其余时段
+    .events = 过去和未来的特殊日期（CSV：ds、event）；同名事件按其以往的影响预测
+    .judge = 留作准确度检验的周数
+    .answer = 其他引擎的预测（unique_id、ds，加上 y、path_id 与 y，或 q05 等）；过去的日期用于评分，未来的日期用作预测
+    .scenario = 按技能组名称，用预测替换此场景的到达量；需同时指定 --output
+    .output = 写出更新后的场景，可直接用于 `simulate` 和 `plan`
+    .paths = 以 CSV 写出整天的样本路径：unique_id、ds、path_id、y
+    .samples = 样本路径的数量
+    .seed = 样本路径的随机种子
+
+tidegate-erlang = 用 Erlang B、C 或 A 公式计算单个技能组的人力和等待
+    .model = b：不排队，受阻的会话直接损失。c：客户一直等待。a：客户耐心耗尽后放弃
+    .arrivals = 到达率，如 4.2/min、250/h 或 100/30min。使用 --interval 时每个时段一个，以逗号分隔
+    .interval = 时段长度（假定一天开始时系统为空）：按 SIPP、滞后 SIPP 和修正负荷法计算各时段人力
+    .slow-down = 用于在线聊天：坐席同时接待 1、2、…个会话时 --aht 的倍数，如 1,1.35,1.7；列表长度即并发上限
+    .aht = 平均处理时长（AHT），含话后处理，如 2min、90s 或 1h30m
+    .agents = 坐席数，可为小数；默认为达到目标所需的人数
+    .patience = 客户放弃前的平均等待时长（模型 a）
+    .awt = 服务水平的时间阈值；默认取 --target 的阈值，否则为 20 秒
+    .target = 服务水平目标，如 80/20s；据此计算所需人数
+    .of = --target 所用的服务水平口径：依次为阈值内接通/请求量、阈值内接通/接通量、阈值内接通或放弃/请求量
+    .max-asa = 平均应答速度（ASA）上限
+    .max-abandon = 放弃率上限，如 5%
+    .max-waiting = 需要排队的会话比例上限；同时显示平方根法则的结果
+    .max-block = 阻塞率上限（模型 b）
+    .max-occupancy = 占用率上限，如 85%
+    .check = 不做计算，而是用参考值表校验公式，并显示每列的最大误差
+
+tidegate-intervals = 转换时段数据文件：Genesys、Calabrio、NICE IEX、Amazon Connect 等
+tidegate-intervals-convert = 将时段数据文件转换为另一系统的格式
+    .from-file = 输入：任一受支持格式的文本文件、工作簿或 Parquet
+    .to-file = 输出：.csv、.txt、.xlsx 或 .parquet；- 表示标准输出
+    .to = 输出格式；默认为 generic
+    .to-zone = 输出的时区（与输入不同时）
+    .to-columns = IEX 输出文件的列，以逗号分隔
+    .write-encoding = 输出文本的编码；utf-8-bom 便于 Excel 识别
+    .round = 格式要求整数时将会话量取整，余数计入下一时段
+    .json = 以 JSON 输出摘要
+
+tidegate-workbook = 创建或转换 Excel 规划工作簿
+tidegate-workbook-new = 创建含可运行示例的工作簿；`simulate` 和 `plan` 可将其用作场景
+    .file = 要创建的工作簿（.xlsx），不能已存在
+tidegate-workbook-scenario = 将工作簿输出为 TOML 场景
+    .file = 工作簿
+
+tidegate-merge = 合并 `simulate --shard` 各分片的结果
+    .results = `simulate --shard I/N` 通过 --json 或 --report 写出的结果
+    .report = 为合并后的结果生成 HTML 报告；需同时指定 --scenario
+    .scenario = 产生这些结果的场景，用于生成报告
+
+## `tidegate example list`
+
+examples =
+    .steady = 单个技能组、12 名坐席、到达率恒定；最简单的入门示例
+    .two-desks = 销售与服务两个技能组，部分坐席为多技能；可用于 `plan`
+    .shifts = 两个技能组、三种班次，含休息安排；可用于 `plan`
+    .double-11 = 双 11 零点高峰：8 倍流量、AI 优先接待、重复来访、AI 故障
+    .night = 夜班及其两次交接班
+    .overseas = 三种语言的在线客服，目标为 8 秒内响应
+    .elders = 老年客户直接转人工，其他客户先由 AI 接待
+    .three-tiers = 银行三级服务：纯 AI、AI 加人工、纯人工
+    .finance-software = 财务软件的三级技术支持
+    .hotline = 政务热线：来电生成有时限的工单
+    .postal = 邮政客服：AI 优先，其余转本地网点并可溢出
+    .bank-week = 某银行呼叫中心的一周，按其 1999 年的记录拟合
+    .bank-year = 同一银行的典型一周，按全年记录拟合
+    .mmc = 参考模型：单队列，无放弃（Erlang C）
+    .mmcab = 参考模型：单队列，有放弃（Erlang A）
+    .n-model = 参考模型：两类会话，共用一个坐席组（N 型）
+    .w-model = 参考模型：三类会话、两个坐席组（W 型）
+    .simple-msk = 参考模型：多技能路由，到达率随时间变化
