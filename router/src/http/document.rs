@@ -63,12 +63,12 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         ("queues", "Waiting contacts and available agents"),
         ("policies", "Routing policy"),
         ("accounts", "Channel accounts"),
-        ("metrics", "Figures"),
+        ("metrics", "Metrics"),
         ("events", "Event stream"),
         ("access", "API tokens, audit log and single sign-on"),
         ("webhooks", "Event delivery to your endpoints"),
         ("node", "Node health and operations"),
-        ("reference", "Documents"),
+        ("reference", "API reference"),
     ];
     let tag = |(name, says): (&str, &str)| TagBuilder::new().name(name).description(Some(says)).build();
     document.tags = Some(tags.map(tag).into());
