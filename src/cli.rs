@@ -16,7 +16,7 @@ use tidegate_sim::scenario::Span;
 
 /// Tidegate (潮闸): a contact router and contact-centre simulator that share one routing engine.
 #[derive(Debug, Parser)]
-#[command(name = "tidegate", version, about, propagate_version = true, arg_required_else_help = true)]
+#[command(name = "tidegate", version, propagate_version = true, arg_required_else_help = true)]
 pub struct Cli {
     /// Language of help, errors and reports.
     #[arg(long, global = true, value_enum, env = "TIDEGATE_LANG", default_value = "en")]
