@@ -232,7 +232,7 @@ const MISTAKES: [Mistake; 86] = [
         "[[tenant]]",
         "[traces]\nendpoint = \"collector:4318\"\n\n[[tenant]]",
         "\"collector",
-        &["traces.endpoint: write the collector's base as http://HOST:4318"],
+        &["traces.endpoint: write the collector's base URL as http://HOST:4318"],
     ),
     Mistake(NODE, "[[tenant]]", "[traces]\nsample_ratio = 0.1\n\n[[tenant]]", "[traces]", &["missing field `endpoint`"]),
     Mistake(

@@ -337,7 +337,7 @@ async fn a_receiver_that_fails_hangs_is_late_and_moves_gets_everything_in_order(
         loop {
             let (_, view) = call(&router, Method::GET, &format!("/{id}"), Value::Null).await;
             match view["last_failure"].as_str() {
-                Some(text) if text.contains("moved") => return text.to_owned(),
+                Some(text) if text.contains("redirects") => return text.to_owned(),
                 _ => tokio::task::yield_now().await,
             }
         }
