@@ -125,14 +125,14 @@ fn a_damaged_replica_says_so_and_is_repaired_by_the_others() {
         |at| Some(Plan { faults: Some(vec![Fault::Flip]), hosts: Some(3), trouble_s: 16, ..Plan::new(at + 1) }),
         |plan, outcome| {
             assert!(
-                outcome.violations.is_empty() && !outcome.trace.contains("failed to start"),
+                outcome.violations.is_empty() && !outcome.trace.contains("does not start"),
                 "seed {}: {:#?}",
                 plan.seed,
                 outcome.violations
             );
             let mut counts = counts.lock().unwrap_or_else(PoisonError::into_inner);
             counts.0 += outcome.trace.matches(" flips at ").count();
-            counts.1 += outcome.trace.matches("lost data").count();
+            counts.1 += outcome.trace.matches("forgot something").count();
             counts.0 >= cases
         },
     );
