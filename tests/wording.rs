@@ -125,7 +125,7 @@ fn usage_errors_are_chinese() {
     let zh = |line: &str, words: &[&str]| {
         assert_eq!(tidegate_in(line.split_whitespace(), &[("TIDEGATE_LANG", "zh")]).ends(2, words).out, "");
     };
-    zh("", &["用法：", "人力规划："]);
+    zh("cluster", &["错误：'tidegate cluster' 需要一个子命令", "[子命令：init, "]);
     zh("dmeo", &["错误：无法识别的命令 'dmeo'", "提示：相近的命令：'demo'", "用法：tidegate", "更多信息请使用 '--help'。"]);
     zh("serve --confg x", &["无法识别的参数 '--confg'", "相近的参数：'--config'"]);
     zh("simulate", &["缺少以下必需的参数：\n  <SCENARIO>"]);
