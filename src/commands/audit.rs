@@ -8,6 +8,7 @@ use super::{heard, print_json};
 use crate::cli::Audit;
 use crate::failure::Failure;
 use crate::floor::audit_key;
+use crate::say::Lang;
 use anyhow::anyhow;
 use serde_json::json;
 use std::io::Write;
@@ -17,18 +18,18 @@ use tidegate_router::audit::{self, Head, Record, VerifyError};
 /// Records that are read at once.
 const PAGE: usize = 1_000;
 
-pub fn run(command: &Audit) -> Result<(), Failure> {
+pub fn run(command: &Audit, lang: Lang) -> Result<(), Failure> {
     match command {
-        Audit::Verify { dir, head, json } => verify(dir, *head, *json),
+        Audit::Verify { dir, head, json } => verify(dir, *head, *json, lang),
         Audit::Show { dir, after, json } => show(dir, *after, *json),
     }
 }
 
-fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure> {
+fn verify(dir: &Path, noted: Option<Head>, as_json: bool, lang: Lang) -> Result<(), Failure> {
     let path = audit_of(dir)?;
     let file = dir.join("token.key");
     let secret = std::fs::read(&file).map_err(|error| {
-        Failure::Input(anyhow!("{}: {error}; the chain is keyed with the node's secret, so verify needs it", file.display()))
+        Failure::Input(anyhow!("{}: {error}; verification needs the node's secret, which keys the chain", file.display()))
     })?;
     match audit::verify(&path, &audit_key(&secret), noted) {
         Ok(verified) => {
@@ -40,11 +41,13 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool) -> Result<(), Failure>
                 }));
             }
             let mut out = std::io::stdout().lock();
-            heard(writeln!(
-                out,
-                "whole: {} records in {} files, {} acts without outcome\nhead {}",
-                verified.records, verified.files, verified.without_outcome, verified.head
-            ))
+            let (records, files, open, head) = (verified.records, verified.files, verified.without_outcome, verified.head);
+            heard(match lang {
+                Lang::En => {
+                    writeln!(out, "intact: {records} records in {files} files, {open} actions without an outcome\nhead {head}")
+                }
+                Lang::Zh => writeln!(out, "完好：{files} 个文件，{records} 条记录，{open} 项操作没有结果记录\n链头 {head}"),
+            })
         }
         Err(error) => {
             if as_json {
@@ -63,8 +66,9 @@ fn show(dir: &Path, after: u64, as_json: bool) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     let mut after = after;
     loop {
-        let page = audit::read(&path, after, PAGE)
-            .map_err(|error| Failure::check(format!("{}: {error}; `tidegate audit verify` says where", path.display())))?;
+        let page = audit::read(&path, after, PAGE).map_err(|error| {
+            Failure::check(format!("{}: {error}; run `tidegate audit verify` to locate the damage", path.display()))
+        })?;
         for record in &page {
             let line = if as_json { serde_json::to_string(record).map_err(anyhow::Error::from)? } else { line(record) };
             heard(writeln!(out, "{line}"))?;
@@ -90,5 +94,5 @@ fn audit_of(dir: &Path) -> Result<std::path::PathBuf, Failure> {
     if path.is_dir() {
         return Ok(path);
     }
-    Err(Failure::Input(anyhow!("{} holds no audit; name a node's data directory", dir.display())))
+    Err(Failure::Input(anyhow!("{} has no audit log; give a node's data directory", dir.display())))
 }

@@ -6,6 +6,7 @@ use super::log::Log;
 use super::{heard, print_json};
 use crate::cli::{Journal as Command, JournalDir};
 use crate::failure::Failure;
+use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,21 +16,21 @@ use tidegate_model::codec;
 use tidegate_model::input::{InboundAct, Input, SeatAct};
 use tidegate_router::keys;
 
-pub fn run(command: &Command) -> Result<(), Failure> {
+pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
-        Command::Verify(args) => read(args, false, true),
-        Command::Inspect(args) => read(args, false, false),
-        Command::Export(args) => read(args, true, false),
+        Command::Verify(args) => read(args, false, true, lang),
+        Command::Inspect(args) => read(args, false, false, lang),
+        Command::Export(args) => read(args, true, false, lang),
     }
 }
 
 fn open(args: &JournalDir, log: &Log) -> Result<(Journal<RealDisk>, Recovery), Failure> {
     let shown = args.journal.display();
     let disk = RealDisk::open(log)
-        .with_context(|| format!("{shown} cannot be opened; stop the node that runs on it first"))
+        .with_context(|| format!("{shown} cannot be opened; stop the node that uses it first"))
         .map_err(Failure::Input)?;
     let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Tail, ..Options::default() };
-    Journal::open(disk, options).with_context(|| format!("{shown} holds no log that this release reads")).map_err(Failure::Input)
+    Journal::open(disk, options).with_context(|| format!("{shown} has no log that this release can read")).map_err(Failure::Input)
 }
 
 /// What was read.
@@ -43,14 +44,14 @@ struct Contents {
     damage: Vec<String>,
 }
 
-fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
+fn read(args: &JournalDir, export: bool, verify: bool, lang: Lang) -> Result<(), Failure> {
     let log = Log::of(&args.journal)?;
     let (journal, recovery) = open(args, &log)?;
     let mut found = Contents::default();
     let known: BTreeSet<String> = recovery.holes.iter().map(ToString::to_string).collect();
     let mut out = BufWriter::new(std::io::stdout().lock());
     let mut scan = journal.scan(Position::START);
-    while let Some(step) = scan.step().context("the log cannot be read on")? {
+    while let Some(step) = scan.step().context("the rest of the log cannot be read")? {
         match step {
             ScanStep::Hole(hole) => found.damage.extend(Some(hole.to_string()).filter(|hole| !known.contains(hole))),
             ScanStep::Entry(entry) => {
@@ -68,7 +69,7 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
                             heard(writeln!(out, "{}", line(&decoded)))?;
                         }
                     }
-                    Err(error) => found.damage.push(format!("entry {} is no entry of this release: {error}", entry.index)),
+                    Err(error) => found.damage.push(format!("entry {} cannot be decoded by this release: {error}", entry.index)),
                 }
             }
         }
@@ -77,16 +78,16 @@ fn read(args: &JournalDir, export: bool, verify: bool) -> Result<(), Failure> {
     drop(out);
     found.damage.extend(known);
     if !export {
-        show(args, &found, &recovery)?;
+        show(args, &found, &recovery, lang)?;
     }
     if (verify || export) && !found.damage.is_empty() {
         let parts = found.damage.len();
-        return Err(Failure::Check(anyhow!("{parts} part(s) of the log cannot be read; restore the files from a copy")));
+        return Err(Failure::Check(anyhow!("{parts} part(s) of the log cannot be read; restore it from a backup")));
     }
     Ok(())
 }
 
-fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), Failure> {
+fn show(args: &JournalDir, found: &Contents, recovery: &Recovery, lang: Lang) -> Result<(), Failure> {
     let torn = recovery.torn.as_ref().map(ToString::to_string);
     if args.json {
         return print_json(&json!({
@@ -94,7 +95,8 @@ fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), 
             "damage": found.damage, "torn_tail": torn,
         }));
     }
-    println!("{}: {} entries, {} bytes", args.journal.display(), found.entries, found.bytes);
+    let (entries, bytes) = (lang.say("entries", "个条目"), lang.say("bytes", "字节"));
+    println!("{}: {} {entries}, {} {bytes}", args.journal.display(), found.entries, found.bytes);
     for (kind, count) in &found.kinds {
         println!("  {kind:<16} {count}");
     }
@@ -102,7 +104,7 @@ fn show(args: &JournalDir, found: &Contents, recovery: &Recovery) -> Result<(), 
         println!("  {note}");
     }
     for hole in &found.damage {
-        println!("  damaged: {hole}");
+        println!("  {}{hole}", lang.say("damaged: ", "已损坏："));
     }
     Ok(())
 }

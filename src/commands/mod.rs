@@ -12,6 +12,7 @@ mod crew;
 mod demo;
 pub mod erase;
 pub mod erlang;
+pub mod example;
 mod explain;
 pub mod forecast;
 pub mod intervals;
@@ -71,13 +72,14 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Review(args) => review::run(&args, lang),
         Command::Outcomes(args) => outcomes::run(&args, &environment, lang),
         Command::Answers(command) => answers::run(&command, lang),
-        Command::Journal(command) => journal::run(&command),
-        Command::Audit(command) => audit::run(&command),
+        Command::Journal(command) => journal::run(&command, lang),
+        Command::Audit(command) => audit::run(&command, lang),
         Command::Cluster(command) => cluster::run(&command, &environment, lang),
-        Command::Config(command) => config::run(&command, &environment),
+        Command::Config(command) => config::run(&command, &environment, lang),
         Command::Api(command) => api::run(&command),
         Command::WechatSim(args) => wechat_sim::run(&args, lang),
         Command::Erlang(args) => erlang::run(&args, lang),
+        Command::Example(args) => example::run(&args, lang),
     }
 }
 
@@ -105,11 +107,11 @@ fn heard(written: std::io::Result<()>) -> Result<(), Failure> {
 /// The directory of a stopped node's log, which must hold one already: nothing is made by looking at it.
 fn log_directory(path: &Path) -> Result<&Path, Failure> {
     let shown = path.display();
-    let bad = |what: &str| Failure::Input(anyhow::anyhow!("{shown} {what}; name the directory of a stopped node's log"));
+    let bad = |what: &str| Failure::Input(anyhow::anyhow!("{shown} {what}; give the data directory of a stopped node"));
     let is_segment = |name: &str| name.starts_with("wal-") && name.ends_with(".seg");
     let mut names = match std::fs::read_dir(path) {
         Ok(entries) => entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()),
         Err(error) => return Err(bad(&format!("cannot be read ({error})"))),
     };
-    if names.any(|name| is_segment(&name)) { Ok(path) } else { Err(bad("holds no log (no wal-*.seg)")) }
+    if names.any(|name| is_segment(&name)) { Ok(path) } else { Err(bad("has no log (no wal-*.seg)")) }
 }

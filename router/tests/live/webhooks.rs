@@ -337,7 +337,7 @@ async fn a_receiver_that_fails_hangs_is_late_and_moves_gets_everything_in_order(
         loop {
             let (_, view) = call(&router, Method::GET, &format!("/{id}"), Value::Null).await;
             match view["last_failure"].as_str() {
-                Some(text) if text.contains("moved") => return text.to_owned(),
+                Some(text) if text.contains("redirects") => return text.to_owned(),
                 _ => tokio::task::yield_now().await,
             }
         }
@@ -580,7 +580,7 @@ async fn subscriptions_are_checked_limited_masked_and_outlive_a_restart() {
     let (node, router) = start(directory.path(), strict).await;
     assert_eq!(call(&router, Method::POST, "", good).await.1["field"], "/url");
     let (_, ping) = call(&router, Method::POST, "/3/test", Value::Null).await;
-    assert!(ping["failure"].as_str().is_some_and(|why| why.contains("inside")), "{ping}");
+    assert!(ping["failure"].as_str().is_some_and(|why| why.contains("private address")), "{ping}");
     within("a drain", node.drain()).await.expect("clean");
 }
 
