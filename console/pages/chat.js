@@ -5,8 +5,8 @@
 
 import { html, render } from "./htm-preact.js";
 import { Link } from "./link.js";
-import { bytesText, composing, fitting, freshId, limited, NAME_BYTES_MAX, spoken, TEXT_BYTES_MAX, visible, visibleName, waitWords } from "./text.js";
-import { chosen, clockText, dueText, firstLanguage, known, language, speak, store, stored, t } from "./words.js";
+import { bytesText, charactersLeft, composing, fitting, freshId, limited, NAME_BYTES_MAX, spoken, visible, visibleName, waitWords } from "./text.js";
+import { chosen, clockText, dueText, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
 
 const asked = new URLSearchParams(location.search);
 const inbox = asked.get("inbox") ?? "shop";
@@ -103,9 +103,8 @@ function settle(ack) {
 function refuse(id, problem) {
   const entry = state.outbox.find((one) => one.id === id);
   if (!entry) return;
-  const kind = problem.type?.split("/").pop();
   if (entry.path === "message") {
-    entry.failed = ["busy", "too-long"].includes(kind) ? kind : "other";
+    entry.failed = problem.type ?? "other";
   } else {
     // Already open, or gone already: what was wanted is so.
     entry.done = true;
@@ -235,17 +234,17 @@ async function attach(input) {
     url.searchParams.set("name", fitting(file.name, NAME_BYTES_MAX).text);
     const answer = await fetch(url, { method: "POST", headers: bearer(file.type || "application/octet-stream"), body: file });
     const said = await answer.json();
-    if (!answer.ok) throw new Error(said.title ?? answer.status);
+    if (!answer.ok) throw said;
     note(null);
     say("message", { file: said.file, name: said.name });
   } catch (error) {
-    note(t("file-failed", { name, why: visible(error.message) }));
+    note(t("file-failed", { name, why: whyText(error.type) }));
   }
 }
 
 async function save(file) {
   const answer = await fetch(api(`files/${file.file}`), { headers: bearer() });
-  if (!answer.ok) return note(t("file-failed", { name: visibleName(file.name), why: `${answer.status}` }));
+  if (!answer.ok) return note(whyText());
   const a = document.createElement("a");
   // Octets whatever the sender called them: saved, never opened here.
   a.href = URL.createObjectURL(new Blob([await answer.arrayBuffer()], { type: "application/octet-stream" }));
@@ -313,7 +312,7 @@ function Pending({ entry }) {
     state.outbox = state.outbox.filter((one) => one !== entry);
     say(entry.path, entry.body);
   };
-  const status = entry.failed ? t("failed", { why: t(`failure-${entry.failed}`) }) : entry.sent ? t("sending") : t("pending");
+  const status = entry.failed ? t("failed", { why: whyText(entry.failed) }) : entry.sent ? t("sending") : t("pending");
   const said = { kind: "customer", text: entry.body.text ?? entry.body.name };
   return html`<${Message} said=${said} own status=${status} onRetry=${entry.failed && again} />`;
 }
@@ -330,7 +329,7 @@ function Page() {
   const later = state.items.findLast((one) => ["began", "callback_asked"].includes(one.kind))?.kind === "callback_asked";
   const items = state.items.slice(-state.shown);
   const first = state.elder || state.facts.human_first;
-  const human_button = human && html`<button class="human" onClick=${call} title=${t("human-hint")}>${t("human")}</button>`;
+  const human_button = human && html`<button class="human" onClick=${call}>${t("human")}</button>`;
   return html`<main class=${state.elder ? "elder" : ""} data-stage=${at} data-link=${link_state} data-n=${state.n}>
     ${first && human_button}
     <header>
@@ -362,7 +361,7 @@ function Page() {
       ${state.facts.file_bytes_max > 0 && html`<label class="attach" title=${t("attach")}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => attach(event.target)} /></label>`}
       <textarea id="field" ref=${bind} rows="1" placeholder=${t("placeholder")} aria-label=${t("field")} onKeyDown=${key} onInput=${input}></textarea>
       <button id="send" onClick=${submit}>${t("send")}</button>
-      ${state.left < 500 && html`<small class="left">${t("left", { bytes: state.left })}</small>`}
+      ${state.left < 200 && html`<small class="left">${t("left", { count: state.left })}</small>`}
     </form>
   </main>`;
 }
@@ -370,7 +369,7 @@ function Page() {
 function bind(field) {
   if (!field || field.bound) return;
   field.bound = true;
-  limited(field, () => note(t("cut")));
+  limited(field, (kept) => note(t("cut", kept)));
 }
 
 let typed = -TYPING_EVERY_MS;
@@ -378,7 +377,7 @@ function input(event) {
   const field = event.target;
   field.style.height = "auto";
   field.style.height = `${Math.min(field.scrollHeight, 160)}px`;
-  state.left = TEXT_BYTES_MAX - fitting(field.value).bytes;
+  state.left = charactersLeft(field.value);
   if (stage() === "serving" && field.value && performance.now() - typed > TYPING_EVERY_MS) {
     typed = performance.now();
     if (state.polling) fetch(api("typing"), { method: "POST", headers: bearer(), body: "{}" }).catch(() => {});
@@ -400,7 +399,7 @@ function submit() {
   if (!text) return;
   field.value = "";
   field.style.height = "auto";
-  state.left = TEXT_BYTES_MAX;
+  state.left = undefined;
   // Elders say so before their first words.
   if (asks().class && ["none", "ended"].includes(stage())) say("begin", asks());
   say("message", { text });

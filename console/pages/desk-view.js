@@ -7,8 +7,8 @@ import { html } from "./htm-preact.js";
 import { KEYS, act, choices, close, current, first, label, nameOf, open, queueName, seat, signIn, submit, ui, update, wrote, toast } from "./desk.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
-import { bytesText, fitting, limited, TEXT_BYTES_MAX, spoken, visible, visibleName } from "./text.js";
-import { clockText, dueText, known, language, t } from "./words.js";
+import { bytesText, charactersLeft, limited, spoken, visible, visibleName } from "./text.js";
+import { clockText, dueText, known, language, t, whyText } from "./words.js";
 
 const ITEMS_MORE = 200;
 
@@ -55,7 +55,7 @@ function Gone({ state }) {
   const back = () => signIn(seat.token);
   return html`<main class="gate" data-link=${state}><div class="card">
     <h1><span class="mark"></span>${t(`state-${state}`)}</h1>
-    <p>${state === "replaced" ? t("replaced") : t("refused", { why: visible(seat.refusal?.title ?? "") })}</p>
+    <p>${state === "replaced" ? t("replaced") : whyText(seat.refusal?.type)}</p>
     ${state === "replaced" && html`<button id="back" onClick=${back}>${t("replaced-back")}</button>`}
     ${state === "refused" && html`<form onSubmit=${(event) => (event.preventDefault(), signIn(event.target.token.value.trim()))}>
       <input name="token" type="password" autocomplete="off" aria-label=${t("token")} placeholder=${t("token")} /><button>${t("sign-in")}</button></form>`}
@@ -131,7 +131,7 @@ function Offer({ offer }) {
 function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
   const items = written(chat.items).slice(-ui.shown);
-  const left = TEXT_BYTES_MAX - fitting(chat.draft ?? "").bytes;
+  const left = charactersLeft(chat.draft ?? "");
   return html`<div class="chat" data-conversation=${chat.conversation}>
     <div class="bar"><h2><bdi>${nameOf(chat)}</bdi></h2><span class="grow"></span>
       ${!chat.wrapUntil && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
@@ -151,14 +151,15 @@ function Chat({ chat }) {
       <textarea id="field" rows="2" ref=${bind} placeholder=${t("placeholder")} aria-label=${t("field")} onInput=${(event) => wrote(event.target)}></textarea>
       ${(chat.role || chat.items.some((item) => item.kind === "joined")) && html`<button class="quiet" id="whisper" title=${t("whisper-hint")} onClick=${() => whisper(chat, document.getElementById("field"))}>${t("whisper")}</button>`}
       <button id="send" onClick=${() => submit(document.getElementById("field"))}>${t("send")} <kbd>Enter</kbd></button>
-      ${left < 500 && html`<small class="soft">${t("left", { bytes: left })}</small>`}
+      ${left < 200 && html`<small class="soft">${t("left", { count: left })}</small>`}
     </form>`}
   </div>`;
 }
 
 /** What a machine would answer, for the agent to send, change or dismiss; and what asks for care. */
 function Hint({ hint }) {
-  const care = hint.alert && (known(`alert-${hint.alert}`) ? t(`alert-${hint.alert}`) : t("alert-topic", { topic: visibleName(hint.alert) }));
+  const topic = known(`topic-${hint.alert}`) ? t(`topic-${hint.alert}`) : visibleName(hint.alert);
+  const care = hint.alert && (known(`alert-${hint.alert}`) ? t(`alert-${hint.alert}`) : t("alert-topic", { topic }));
   return html`<section class="draft" aria-label=${t("draft")} data-n=${hint.n}>
     ${care && html`<p class="tag warm" role="alert">${care}</p>`}
     ${hint.text && html`<small>${t("draft")}${hint.source && html` · <bdi>${visibleName(hint.source)}</bdi>`}</small><p><bdi>${visible(hint.text)}</bdi></p>
@@ -180,12 +181,15 @@ function whisper(chat, field) {
 function bind(field) {
   if (!field || field.bound) return;
   field.bound = true;
-  limited(field, () => toast(t("cut")));
+  limited(field, (kept) => toast(t("cut", kept)));
 }
 
 export function Item({ item }) {
   const own = item.kind === "agent" && item.seat === seat.seat?.replace(/^0+/, "");
   if (["customer", "agent", "ai", "whisper"].includes(item.kind)) {
+    // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.
+    const note = item.kind === "whisper" && item.ai ? item.text?.replace(/^.+?: [a-z]+(\n|$)/, "") : undefined;
+    if (note === "") return null;
     const who = item.kind === "whisper" ? (item.ai ? t("summary") : t("whispered")) : item.kind === "customer" ? t("customer") : item.kind === "ai" || item.ai ? t("ai") : own || !item.seat ? t("me") : t("agent-other");
     return html`<li class=${item.kind === "customer" ? "theirs" : "mine"} data-n=${item.n} data-kind=${item.kind}>
       <span class="who">${who} <time>${clockText(item.at)}</time></span>
@@ -193,7 +197,7 @@ export function Item({ item }) {
         ? html`<p class="erased">${t("erased")}</p>`
         : item.file
         ? html`<button class="file" onClick=${() => act.save(item.file)}><bdi>${visibleName(item.file.name)}</bdi> <small>${bytesText(item.file.bytes)} · ${t("save")}</small></button>`
-        : html`<p><bdi>${visible(spoken(item))}</bdi></p>`}</li>`;
+        : html`<p><bdi>${visible(note ?? spoken(item))}</bdi></p>`}</li>`;
   }
   if (item.kind === "other") return null;
   if (item.kind === "answer") {
@@ -219,12 +223,25 @@ function WrapUp({ chat }) {
   </div>`;
 }
 
+/**
+ * Who transferred the current contact, if anybody did.
+ * @param {{ kind: string, seat?: string, ai?: boolean }[]} items The transcript.
+ * @returns {string | undefined}
+ */
+function transferredFrom(items) {
+  const at = items.findLastIndex((item) => item.kind === "transferred" || item.kind === "began");
+  const from = items[at]?.kind === "transferred" && items.slice(0, at).findLast((item) => item.kind === "assigned");
+  if (!from) return undefined;
+  return from.ai ? t("context-from-ai") : t("context-from", { seat: BigInt(`0x${from.seat}`).toString() });
+}
+
 function Context({ chat }) {
   if (!chat) return html`<aside class="context"></aside>`;
   const about = seat.about(chat);
   const unknown = t("context-unknown");
   const began = chat.items.filter((item) => item.kind === "began").length;
   const due = chat.items.findLast((item) => item.kind === "order")?.due;
+  const origin = transferredFrom(chat.items) ?? (about.returned && t("offer-returned"));
   const rows = [
     ["context-due", due && dueText(due)],
     ["context-customer", about.customer && visibleName(about.customer)],
@@ -239,7 +256,7 @@ function Context({ chat }) {
   ];
   return html`<aside class="context"><h2>${t("context")}</h2>
     <dl>${rows.filter(([, value]) => value !== undefined && value !== "" && value !== null).map(([id, value]) => html`<dt>${t(id)}</dt><dd><bdi>${value ?? unknown}</bdi></dd>`)}</dl>
-    ${about.returned && html`<p class="tag warm">${t("context-returned")}</p>`}
+    ${origin && html`<p class="tag warm">${origin}</p>`}
     <h3>${t("canned")}</h3>
     <ul class="canned">${[1, 2, 3].map((n) => html`<li><button class="quiet" onClick=${() => act.insert(t(`canned-${n}`))}>${t(`canned-${n}`)}</button></li>`)}</ul>
   </aside>`;
@@ -251,7 +268,12 @@ function Sheet() {
   if (!ui.open) return null;
   const title = t(SHEETS[ui.open]);
   const search = (event) => (Object.assign(ui, { search: event.target.value, picked: 0 }), update());
-  const toSeat = (event) => (event.preventDefault(), act.transfer({ seat: Number(event.target.seat.value).toString(16) }));
+  const toSeat = (event) => {
+    event.preventDefault();
+    const number = Number(event.target.seat.value);
+    if (number) act.transfer({ seat: number.toString(16) });
+    else toast(t("transfer-nobody"));
+  };
   const invited = (event) => (event.preventDefault(), act.invite(event.target.seat.value, event.submitter?.value || "consult"));
   return html`<div class="veil" onClick=${(event) => event.target === event.currentTarget && close()}>
     <div class="sheet" role="dialog" aria-modal="true" aria-label=${title} data-open=${ui.open} lang=${language() === "zh" ? "zh-CN" : "en"}>

@@ -7,7 +7,7 @@ import { html, render } from "./htm-preact.js";
 import { Seat } from "./desk-seat.js";
 import { Desk, SignIn } from "./desk-view.js";
 import { bytesText, composing, fitting, NAME_BYTES_MAX, visible, visibleName } from "./text.js";
-import { chosen, firstLanguage, known, language, speak, store, stored, t } from "./words.js";
+import { chosen, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
 
 const TOKEN = "tidegate.desk.token";
 /** An Enter that was meant for something else must not accept an offer that has just slid under it. */
@@ -142,15 +142,15 @@ export const act = {
       const headers = { authorization: `Bearer ${seat.token}`, "content-type": file.type || "application/octet-stream" };
       const answer = await fetch(url, { method: "POST", headers, body: file });
       const said = await answer.json();
-      if (!answer.ok) throw new Error(said.title ?? answer.status);
+      if (!answer.ok) throw said;
       seat.command("send", { claim: chat.claim, file: said.file, name: said.name });
     } catch (error) {
-      toast(t("file-failed", { name, why: visible(error.message) }));
+      toast(t("file-failed", { name, why: whyText(error.type) }));
     }
   },
   async save(file) {
     const answer = await fetch(new URL(`../v1/desk/files/${file.file}`, location), { headers: { authorization: `Bearer ${seat.token}` } });
-    if (!answer.ok) return toast(t("file-failed", { name: visibleName(file.name), why: `${answer.status}` }));
+    if (!answer.ok) return toast(t("save-failed"));
     const a = document.createElement("a");
     // Octets whatever the sender called them: saved, never opened here.
     a.href = URL.createObjectURL(new Blob([await answer.arrayBuffer()], { type: "application/octet-stream" }));
@@ -457,7 +457,7 @@ export function signIn(token) {
     change: update,
     alert: alertAgent,
     rescinded: (why) => known(`rescinded-${why}`) && toast(t(`rescinded-${why}`)),
-    refused: (entry, problem) => toast(t("failed", { why: visible(problem.title ?? problem.type) })),
+    refused: (entry, problem) => toast(t("failed", { why: whyText(problem.type) })),
   });
   ui.active = null;
   seat.link.start();

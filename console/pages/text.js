@@ -3,7 +3,7 @@
 // What would reorder, hide or fake text becomes a visible symbol; joiners stay where a script or an emoji needs them.
 
 /** Most bytes of one message, in UTF-8: the node's own limit. */
-export const TEXT_BYTES_MAX = 4096;
+const TEXT_BYTES_MAX = 4096;
 /** Most bytes of a file's name; the room below holds either. */
 export const NAME_BYTES_MAX = 255;
 
@@ -42,9 +42,12 @@ export function fitting(text, limit = TEXT_BYTES_MAX) {
   return { text: text.slice(0, read), bytes: written, whole: read === text.length };
 }
 
+/** @param {string} text How many more characters like these fit. */
+export const charactersLeft = (text) => Math.floor((TEXT_BYTES_MAX / fitting(text).bytes - 1) * [...text].length);
+
 export function bytesText(bytes) {
   if (bytes < 1024) return `${bytes} B`;
-  return bytes < 1048576 ? `${(bytes / 1024).toFixed(0)} KiB` : `${(bytes / 1048576).toFixed(1)} MiB`;
+  return bytes < 1048576 ? `${(bytes / 1024).toFixed(0)} KB` : `${(bytes / 1048576).toFixed(1)} MB`;
 }
 
 /** The words for a remaining wait: an interval, rounded outwards. */
@@ -76,12 +79,12 @@ export function limited(field, cut) {
     event.preventDefault();
     field.setRangeText(part.text, field.selectionStart, field.selectionEnd, "end");
     field.dispatchEvent(new InputEvent("input", { bubbles: true }));
-    cut();
+    cut({ count: [...field.value].length });
   });
   field.addEventListener("input", () => {
     const part = fitting(field.value);
     if (part.whole) return;
     field.value = part.text;
-    cut();
+    cut({ count: [...field.value].length });
   });
 }

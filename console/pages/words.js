@@ -66,6 +66,12 @@ export function t(id, args) {
 
 export const known = (id) => bundles[spoken]?.hasMessage(id) ?? false;
 
+/** @param {string} [type] A problem's type: the node's own text is English, and not shown. */
+export function whyText(type) {
+  const id = `failure-${type?.split("/").pop()}`;
+  return t(known(id) ? id : "failure-other");
+}
+
 /** A log time in words, as the language spoken then writes it. */
 const moment = (how) => (at) => new Intl.DateTimeFormat(LOCALES[spoken], how).format(at);
 const time = { hour: "2-digit", minute: "2-digit" };

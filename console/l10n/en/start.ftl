@@ -1,12 +1,12 @@
 # The first page.
 title = Tidegate
-lead = This node is running. Where would you like to go?
-chat = Chat as a customer
-chat-lead = What your customers see: a place in the queue, an honest wait, a person.
-desk = Work as an agent
-desk-lead = Offers, several chats by risk of breach, every act by key. Sign in by the link that the node printed.
-wall = Watch the floor
-wall-lead = Queues, service level and agents, for a large screen. Needs a viewer's token.
-api = Build on it
-api-lead = The HTTP interface of this node.
+lead = Tidegate is running. Choose a page.
+chat = Customer chat
+chat-lead = What your customers see: queue position, estimated wait and the chat.
+desk = Agent desk
+desk-lead = Accept contacts, reply, transfer and wrap up. Sign in with a link printed at start-up.
+wall = Wallboard
+wall-lead = Live queues, service level and agent states. Needs a viewer token.
+api = API reference
+api-lead = The HTTP API for integrations and administration.
 language = 中文

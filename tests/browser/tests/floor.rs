@@ -64,7 +64,7 @@ async fn the_wall_counts_what_happened() {
     browser.until(&format!("{} === '50%'", figure("level"))).await;
     browser.until("document.querySelector('[data-code=sold]')?.textContent === '2'").await;
     browser.until("document.querySelectorAll('.wraps div').length === 2").await;
-    assert_eq!(browser.ask("document.querySelectorAll('.wraps div')[1].innerText.replace(/\\s+/g, ' ')").await, "other 1");
+    assert_eq!(browser.ask("document.querySelectorAll('.wraps div')[1].innerText.replace(/\\s+/g, ' ')").await, "Other 1");
     let whole = "document.documentElement.scrollHeight <= innerHeight && document.documentElement.scrollWidth <= innerWidth";
     assert_eq!(browser.ask(whole).await, true, "a wall is not scrolled");
     picture(&browser, "wall-counted-en.png").await;

@@ -5,7 +5,7 @@
 //! attributes that they carry for this purpose (`data-…`). With `TIDEGATE_PICTURES=DIR` pictures of every page are written.
 
 use serde_json::json;
-use support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, chat, desk, nightly, picture, pictures, shown, told, write};
+use support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, chat, desk, nightly, picture, pictures, says, shown, told, write};
 use tidegate_browser::{Browser, Cutter, Node, Way};
 use tidegate_channels::client::DeskClient;
 
@@ -298,9 +298,12 @@ async fn strangers_text_is_text() {
     let paste = "const field = document.getElementById('field'); const clip = new DataTransfer(); clip.setData('text/plain', '潮'.repeat(3500000));
         field.focus(); field.dispatchEvent(new ClipboardEvent('paste', { clipboardData: clip, bubbles: true, cancelable: true }));
         return new TextEncoder().encode(field.value).length";
-    let said = browser.watch("document.querySelector('.note')").await;
+    let said = browser.watch(&says(".note", "Your message was shortened to 1,365 characters.")).await;
     assert_eq!(browser.run(paste, vec![]).await, 4095);
     browser.until(said).await;
+    browser.until(&says(".left", "About 0 characters left")).await;
+    browser.keys("#field", &"\u{e003}".repeat(10)).await;
+    browser.until(&says(".left", "About 10 characters left")).await;
     browser.keys("#field", ENTER).await;
     browser.until("document.querySelectorAll('[data-n][data-kind=customer]').length === 6").await;
     browser.end().await;
@@ -352,6 +355,8 @@ async fn two_tabs_of_one_agent() {
     browser.go(&format!("{}/desk/?lang=en#token=nonsense", node.base())).await;
     browser.reload().await;
     browser.until("document.querySelector('main')?.dataset.link === 'refused'").await;
+    browser.until(&says("main", "This token is not valid.")).await;
+    pictures(&browser, "desk-signin-failed").await;
     browser.end().await;
 }
 
@@ -427,15 +432,20 @@ async fn the_elders_mode_on_a_narrow_telephone() {
     browser.end().await;
 }
 
-/// The machine has the customer; the elders' mode is one press, and the next who speaks is a person.
-#[tokio::test(flavor = "multi_thread")]
-async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_person() {
+/// A node with the example's AI agent.
+async fn with_ai() -> Node {
     let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", "");
     let faqs = [
         ("shop.en.toml", include_str!("../../../examples/faq/shop.en.toml")),
         ("shop.zh.toml", include_str!("../../../examples/faq/shop.zh.toml")),
     ];
-    let node = Node::with("127.0.0.1:0", &config, include_str!("../../../examples/ai/policy.toml"), &faqs).await;
+    Node::with("127.0.0.1:0", &config, include_str!("../../../examples/ai/policy.toml"), &faqs).await
+}
+
+/// The machine has the customer; the elders' mode is one press, and the next who speaks is a person.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_person() {
+    let node = with_ai().await;
     let browser = Browser::start(390, 844, AWAKE).await;
     chat(&browser, node.base()).await;
     write(&browser, "How do I track my order?").await;
@@ -448,6 +458,28 @@ async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_perso
     talk::takes(&mut agent).await;
     // The button that asks for a person is gone: one is there.
     browser.until("document.querySelector('main').dataset.stage === 'serving' && !document.querySelector('.human')").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_handover_from_the_ai_agent_is_shown_in_words() {
+    let node = with_ai().await;
+    let browser = Browser::start(1440, 900, AWAKE).await;
+    chat(&browser, node.base()).await;
+    write(&browser, "How do I track my order?").await;
+    browser.until(&says("ol", "Track")).await;
+    write(&browser, "My lawyer will sue you").await;
+    browser.until("document.querySelector('[data-kind=transferred]')").await;
+    pictures(&browser, "chat-ai").await;
+    browser.another(false).await;
+    desk(&browser, node.base(), node.agent(0)).await;
+    browser.press("#ready").await;
+    browser.until("document.querySelector('.offer .accept')").await;
+    browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
+    browser.until(&says(".context", "Transferred from the AI assistant")).await;
+    browser.until(&says(".log", "Handed over: sensitive topic")).await;
+    assert_eq!(browser.ask(&says(".log", "handed over: topic")).await, false, "the reason's code");
+    pictures(&browser, "desk-handover").await;
     browser.end().await;
 }
 

@@ -30,6 +30,11 @@ pub async fn desk(browser: &Browser, base: &str, token: &str) {
     browser.until(LIVE).await;
 }
 
+/// An expression that is true when the element shows this text, whatever isolates stand around its arguments.
+pub fn says(selector: &str, text: &str) -> String {
+    format!("document.querySelector({selector:?})?.textContent.replace(/[\\u2068\\u2069]/g, '').includes({text:?})")
+}
+
 /// Numbers, kinds and texts of the messages that a page shows.
 pub async fn shown(browser: &Browser) -> Vec<(u64, String, String)> {
     let rows = browser

@@ -3,7 +3,7 @@
 //! Each act is done on one page (or by a socket of its own) and read off the other one, and off the node. The provider of the
 //! sign-in is a server of somebody else's (`oidc-provider-mock` of PyPI); TIDEGATE_OIDC_PROVIDER names its program.
 
-use crate::support::{ALT, AWAKE, ENTER, ESCAPE, LIVE, chat, desk, picture, pictures, write};
+use crate::support::{ALT, AWAKE, ENTER, ESCAPE, LIVE, chat, desk, picture, pictures, says, write};
 use serde_json::{Value, json};
 use std::process::Stdio;
 use tidegate_browser::{Browser, CONFIG, Cutter, Node, PATIENCE, Way, patient};
@@ -72,7 +72,7 @@ async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_kno
     browser.press(".human").await;
     browser.until(&format!("{STANDING}.startsWith('You are number 12 of 12 in the queue')")).await;
     let said = browser.ask(STANDING).await;
-    assert!(said.as_str().is_some_and(|said| said.contains("We cannot say yet how long it takes.")), "{said}");
+    assert!(said.as_str().is_some_and(|said| said.contains("We cannot estimate the wait yet.")), "{said}");
     picture(&browser, "chat-standing-unknown-en.png").await;
     // Nine leave the queue, so that a pace is known; each is one place.
     let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
@@ -88,7 +88,7 @@ async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_kno
     while socket.standing().is_none_or(|standing| standing.position != 2 || standing.wait_ms.is_none()) {
         socket.next_event().await.expect("an event");
     }
-    browser.until(&format!("{STANDING}.includes('Most likely within a minute.')")).await;
+    browser.until(&format!("{STANDING}.includes('Estimated wait: under a minute.')")).await;
     pictures(&browser, "chat-standing").await;
     // Whoever leaves before gives way, and whoever closes the page and comes back keeps the place.
     assert_eq!(post(&node, &ahead, "leave", &json!({"client_msg_id": "l"})).await.0, 200);
@@ -217,6 +217,25 @@ async fn a_colleague_who_is_invited_joins_the_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_desk_names_who_transferred_the_contact() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 860, AWAKE).await;
+    served(&browser, &node, node.base()).await;
+    assert_eq!(browser.ask(&says(".context", "Transferred")).await, false);
+    browser.keys("body", &format!("{ALT}t")).await;
+    browser.keys(".sheet input", &format!("2{ENTER}")).await;
+    browser.until("document.querySelector('main').dataset.chats === '0'").await;
+    browser.another(false).await;
+    desk(&browser, node.base(), node.agent(1)).await;
+    browser.press("#ready").await;
+    browser.until(&says(".offer", "Requeued")).await;
+    browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
+    browser.until(&says(".context", "Transferred from agent 1")).await;
+    pictures(&browser, "desk-transferred").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_desk_offers_the_choices_of_its_policy() {
     let node = Node::start().await;
     let browser = Browser::start(1280, 860, AWAKE).await;
@@ -242,7 +261,14 @@ async fn a_desk_offers_the_choices_of_its_policy() {
     browser.until("document.querySelector('.sheet[data-open=transfer]')").await;
     assert_eq!(browser.ask(choices).await, json!(["销售", "售后"]));
     picture(&browser, "desk-transfer-zh.png").await;
-    browser.keys("body", ESCAPE).await;
+    // Mistakes are told in the page's language: one that the page sees, one that the node refuses.
+    let said = browser.watch(&says(".toasts", "请填写要转接的坐席号。")).await;
+    browser.press(".sheet .inline button").await;
+    browser.until(said).await;
+    let said = browser.watch(&says(".toasts", "操作失败：该坐席号不存在。")).await;
+    browser.keys(".sheet input", &format!("99{ENTER}")).await;
+    browser.until(said).await;
+    picture(&browser, "desk-refused-zh.png").await;
     // Codes of the queue that the contact came from; the node hears the code.
     browser.keys("body", &format!("{ALT}e")).await;
     browser.until("document.querySelector('.wrapup')").await;
@@ -309,18 +335,20 @@ async fn files_go_both_ways_byte_for_byte() {
         browser.keys(".attach input", file).await;
         browser.until(said).await;
     };
-    refuses(&html, "document.querySelector('.note')?.textContent.includes('page.html')").await;
+    refuses(&html, &says(".note", "page.html was not sent. This file type is not supported.")).await;
+    browser.press("#language").await;
+    browser.until("document.documentElement.lang === 'zh-CN'").await;
+    refuses(&html, &says(".note", "page.html 发送失败：不支持此文件类型。")).await;
+    picture(&browser, "chat-file-refused-zh.png").await;
+    browser.press("#language").await;
+    browser.until("document.documentElement.lang === 'en'").await;
     let lie = node.file("lie.png", b"<html><script>window.hacked = 1</script></html>");
     refuses(&lie, "document.querySelector('.note')?.textContent.includes('lie.png')").await;
     let big = node.file("big.txt", &vec![b'a'; (10 << 20) + 1]);
-    refuses(
-        &big,
-        "document.querySelector('.note')?.textContent.replace(/[\\u2068\\u2069]/g, '') === 'big.txt is too big: at most 10.0 MiB.'",
-    )
-    .await;
+    refuses(&big, &says(".note", "big.txt is too large. The limit is 10.0 MB.")).await;
     assert_eq!(browser.ask("document.querySelectorAll('li .file').length").await, 2);
     browser.switch(&agent).await;
-    refuses(&big, "document.querySelector('.toasts').textContent.includes('too big')").await;
+    refuses(&big, "document.querySelector('.toasts').textContent.includes('too large')").await;
     refuses(&lie, "document.querySelector('.toasts').textContent.includes('lie.png')").await;
     for window in [&agent, &customer] {
         browser.switch(window).await;
