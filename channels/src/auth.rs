@@ -52,7 +52,7 @@ pub enum KeyError {
         bytes: usize,
     },
     /// A key id is empty, longer than 64 bytes, or stands twice.
-    #[error("key id `{kid}` is empty, longer than 64 bytes, or stands twice")]
+    #[error("key id `{kid}` is empty, longer than 64 bytes, or used twice")]
     Kid {
         /// Which.
         kid: String,

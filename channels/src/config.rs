@@ -226,13 +226,13 @@ pub struct Config {
 #[non_exhaustive]
 pub enum ConfigError {
     /// A name is out of its limit or stands twice.
-    #[error("inbox `{name}`: the name must have 1 to {SHORT_BYTES_MAX} bytes and stand once")]
+    #[error("inbox `{name}`: the name must have 1 to {SHORT_BYTES_MAX} bytes and be unique")]
     Name {
         /// The inbox.
         name: String,
     },
     /// Two inboxes speak for one account.
-    #[error("inbox `{name}`: account {account} of tenant {tenant} has an inbox already")]
+    #[error("inbox `{name}`: account {account} of tenant {tenant} already has an inbox")]
     Account {
         /// The inbox.
         name: String,

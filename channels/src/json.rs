@@ -70,7 +70,7 @@ impl<'de> Visitor<'de> for Fields {
                 return Err(serde::de::Error::custom(format_args!("more than {FIELDS_MAX} fields")));
             }
             if fields.iter().any(|(known, _)| *known == name) {
-                return Err(serde::de::Error::custom(format_args!("field `{}` twice", clip(&name))));
+                return Err(serde::de::Error::custom(format_args!("duplicate field `{}`", clip(&name))));
             }
             fields.push((name, map.next_value()?));
         }
@@ -150,7 +150,7 @@ impl<'de> Visitor<'de> for Pairs {
         let mut count = 0;
         while let Some(Text(name)) = map.next_key::<Text<'de>>()? {
             let Whole(value) = map.next_value()?;
-            let value = u32::try_from(value).map_err(|_| serde::de::Error::custom("not a small number"))?;
+            let value = u32::try_from(value).map_err(|_| serde::de::Error::custom("number out of range"))?;
             count += 1;
             if count <= self.0 {
                 out.push((name, value));
@@ -269,7 +269,7 @@ impl<'a> Object<'a> {
                 return Err(Problem::field(field, format!("{field}.{} must be 1 to {top}", clip(name))));
             }
             if pairs[..at].iter().any(|(other, _)| other == name) {
-                return Err(Problem::field(field, format!("{field}.{} stands twice", clip(name))));
+                return Err(Problem::field(field, format!("{field}.{} appears twice", clip(name))));
             }
         }
         Ok(pairs)
@@ -314,7 +314,7 @@ impl<'a> Object<'a> {
         let shown = clip(name);
         let detail = match near {
             Some(near) => format!("unknown field `{shown}`; did you mean `{near}`?"),
-            None => format!("unknown field `{shown}`; known here: {}", self.known.join(", ")),
+            None => format!("unknown field `{shown}`; expected one of: {}", self.known.join(", ")),
         };
         Err(Problem::of("unknown-field", detail).at(shown))
     }
@@ -336,8 +336,8 @@ fn clip_error(error: &serde_json::Error) -> String {
             let text = error.to_string();
             format!("{} ({place})", clip(text.split(" at line").next().unwrap_or_default()))
         }
-        serde_json::error::Category::Eof => format!("the text ends early ({place})"),
-        _ => format!("not JSON ({place})"),
+        serde_json::error::Category::Eof => format!("invalid JSON: unexpected end of input ({place})"),
+        _ => format!("invalid JSON ({place})"),
     }
 }
 
@@ -380,7 +380,7 @@ mod tests {
         let problem = refused(r#"{"text":5}"#, |object| object.text("text", 4).map(drop));
         assert_eq!(problem.field.as_deref(), Some("text"));
         let problem = refused(r#"{"a":1,"a":2}"#, |_| Ok(()));
-        assert!(problem.detail.contains("`a` twice"), "{}", problem.detail);
+        assert!(problem.detail.contains("duplicate field `a`"), "{}", problem.detail);
     }
 
     #[test]

@@ -123,13 +123,13 @@ fn act(
         tag: "web",
         id,
         summary,
-        says: "The act counts once: `client_msg_id` is the client's own id of it, unique within the conversation.",
+        says: "Idempotent: choose a `client_msg_id` that is unique within the conversation, and reuse it when you retry.",
         token: Some(SESSION),
         body: Some((name, object(&all, false))),
         query: Vec::new(),
         answer: (
             200,
-            "It was taken, durably, now or before.",
+            "Stored durably, by this request or an earlier one.",
             Some(("application/json", RefOr::Ref(Ref::from_schema_name("Ack")))),
         ),
         problems: [
@@ -166,7 +166,7 @@ fn message() -> Route {
     let named = or_null(text(1, FILE_NAME_BYTES_MAX));
     let file = [id(), ("file", true, hash), ("name", false, named), ("media_type", false, or_null(text(1, MEDIA_TYPE_BYTES_MAX)))];
     let one = OneOfBuilder::new().item(words).item(object(&file, false)).build();
-    let mut route = act("/v1/web/messages", "webMessage", "The customer writes, or sends a file", "WebMessage", Vec::new());
+    let mut route = act("/v1/web/messages", "webMessage", "Send a customer message or file", "WebMessage", Vec::new());
     route.body = Some(("WebMessage", RefOr::T(Schema::OneOf(one))));
     route.problems.extend(["unknown-file", "no-files", "files-failed", "damaged-file"]);
     route
@@ -184,8 +184,7 @@ fn answer() -> Route {
         ];
         one.item(object(&fields, false))
     });
-    let mut route =
-        act("/v1/web/answer", "webAnswer", "The customer answers a question about an ended contact", "WebAnswer", Vec::new());
+    let mut route = act("/v1/web/answer", "webAnswer", "Answer a survey question", "WebAnswer", Vec::new());
     route.body = Some(("WebAnswer", RefOr::T(Schema::OneOf(one.build()))));
     route
 }
@@ -222,11 +221,11 @@ fn upload(path: &'static str, tag: &'static str, id: &'static str, summary: &'st
         tag,
         id,
         summary,
-        says: "The body is the file, its Content-Type the kind (text/plain here stands for all): which are taken, and how large, is configured. Send the answer's `file` as an act.",
+        says: "Send the file as the body with its own Content-Type (text/plain is only an example). Allowed types and sizes are configurable. Then put the returned `file` in a message.",
         token: Some(token),
         body: None,
         query,
-        answer: (201, "It is kept.", Some(("application/json", object(&[("file", true, any_text())], true)))),
+        answer: (201, "The file is stored.", Some(("application/json", object(&[("file", true, any_text())], true)))),
         problems,
     }
 }
@@ -238,11 +237,11 @@ fn download(path: &'static str, tag: &'static str, id: &'static str, summary: &'
         tag,
         id,
         summary,
-        says: "An attachment of an inert type, never sniffed. A file that may not be read is answered like one that does not exist.",
+        says: "Always served as an attachment with `nosniff`. A file that the caller may not read gives the same 404 as a missing one.",
         token: Some(token),
         body: None,
         query: Vec::new(),
-        answer: (200, "The bytes, of the kind that was uploaded.", Some(("*/*", any_text()))),
+        answer: (200, "The file's content.", Some(("*/*", any_text()))),
         problems: vec![
             "unknown-file",
             "no-files",
@@ -263,15 +262,15 @@ fn history() -> Route {
         path: "/v1/desk/history",
         tag: "desk",
         id: "deskHistory",
-        summary: "The past of a customer whom the agent serves",
-        says: "His other conversations, as far as he proved that they are his, in `others`; with `of` the items of one of them. It is read as long \
-               as the seat serves him and the link stands.",
+        summary: "Read the history of the customer being served",
+        says: "Lists the customer's linked conversations in `others`; with `of`, returns the items of one of them. Available only \
+               while the agent is serving the customer and the link exists.",
         token: Some(DESK),
         body: None,
         query: vec![
-            ("conversation", Required::True, id(), "The conversation that the seat serves."),
-            ("of", Required::False, id(), "One of the others."),
-            ("after", Required::False, integer(0, u32::MAX.into()), "With `of`: the newest item that the desk has."),
+            ("conversation", Required::True, id(), "The conversation that the agent is serving."),
+            ("of", Required::False, id(), "A linked conversation."),
+            ("after", Required::False, integer(0, u32::MAX.into()), "With `of`: return items after this number."),
         ],
         answer: (
             200,
@@ -330,7 +329,7 @@ fn routes() -> Vec<Route> {
     let call_back = vec![("after_ms", false, or_null(integer(0, crate::web::frame::CALL_BACK_MAX_MS as i64)))];
     let mut begin = vec![("with", false, or_null(word(&["queue", "bot"])))];
     begin.extend(request());
-    let after = || ("after", Required::False, integer(0, u32::MAX.into()), "Newest item that the client has.");
+    let after = || ("after", Required::False, integer(0, u32::MAX.into()), "Return items after this number.");
     let socket = |path, tag, id, summary| Route {
         method: HttpMethod::Get,
         path,
@@ -350,7 +349,7 @@ fn routes() -> Vec<Route> {
             path: "/v1/web/sessions",
             tag: "web",
             id: "openSession",
-            summary: "Opens a customer's session",
+            summary: "Open a customer session",
             says: "Anonymous, or verified by the site's signed identity. Keep `visitor`: it gives the same conversation next time.",
             token: None,
             body: Some(("OpenSession", session)),
@@ -368,18 +367,18 @@ fn routes() -> Vec<Route> {
             ]
             .to_vec(),
         },
-        act("/v1/web/begin", "webBegin", "The customer begins a contact", "WebBegin", begin),
-        act("/v1/web/request_agent", "webRequestAgent", "The customer asks for an agent", "WebRequestAgent", request()),
+        act("/v1/web/begin", "webBegin", "Start a contact", "WebBegin", begin),
+        act("/v1/web/request_agent", "webRequestAgent", "Request an agent", "WebRequestAgent", request()),
         message(),
-        act("/v1/web/leave", "webLeave", "The customer leaves", "WebLeave", Vec::new()),
-        act("/v1/web/call_back", "webCallBack", "The waiting customer wants to be called back", "WebCallBack", call_back),
+        act("/v1/web/leave", "webLeave", "Leave the chat", "WebLeave", Vec::new()),
+        act("/v1/web/call_back", "webCallBack", "Request a callback while waiting", "WebCallBack", call_back),
         answer(),
         Route {
             method: HttpMethod::Get,
             path: "/v1/web/transcript",
             tag: "web",
             id: "webTranscript",
-            summary: "The customer's transcript, by long poll",
+            summary: "Long-poll the transcript",
             says: "",
             token: Some(SESSION),
             body: None,
@@ -400,7 +399,7 @@ fn routes() -> Vec<Route> {
             path: "/v1/web/events",
             tag: "web",
             id: "webEvents",
-            summary: "The customer's transcript, as server-sent events",
+            summary: "Stream the transcript as server-sent events",
             says: "`item` events have the item's number as `id`; `Last-Event-ID` resumes. The token may come as `token=` for `EventSource`.",
             token: Some(SESSION),
             body: None,
@@ -413,12 +412,12 @@ fn routes() -> Vec<Route> {
             path: "/v1/web/typing",
             tag: "web",
             id: "webTyping",
-            summary: "The customer is writing",
-            says: "A signal: not logged, and may be lost.",
+            summary: "Send a typing indicator",
+            says: "Not logged, and may be dropped.",
             token: Some(SESSION),
             body: Some(("WebTyping", object(&[], false))),
             query: Vec::new(),
-            answer: (204, "It was heard.", None),
+            answer: (204, "Accepted.", None),
             problems: vec!["malformed", "unknown-field", "too-large", "rate-limited"],
         },
         Route {
@@ -426,21 +425,21 @@ fn routes() -> Vec<Route> {
             path: "/v1/web/inbox",
             tag: "web",
             id: "webInbox",
-            summary: "What a page needs before it opens a conversation",
+            summary: "Get an inbox's public settings",
             says: "",
             token: None,
             body: None,
             query: vec![("inbox", Required::True, text(1, SHORT_BYTES_MAX), "The inbox's name.")],
-            answer: (200, "The inbox's face.", Some(("application/json", object(&[("inbox", true, any_text())], true)))),
+            answer: (200, "The inbox's public settings.", Some(("application/json", object(&[("inbox", true, any_text())], true)))),
             problems: vec!["bad-parameter", "unknown-inbox"],
         },
-        upload("/v1/web/files", "web", "webUpload", "The customer uploads a file", SESSION),
-        download("/v1/web/files/{file}", "web", "webDownload", "The customer fetches a file", SESSION),
+        upload("/v1/web/files", "web", "webUpload", "Upload a file as a customer", SESSION),
+        download("/v1/web/files/{file}", "web", "webDownload", "Download a file as a customer", SESSION),
         history(),
-        upload("/v1/desk/files", "desk", "deskUpload", "An agent uploads a file for a claim's conversation", DESK),
-        download("/v1/desk/files/{file}", "desk", "deskDownload", "An agent fetches a file of an own claim's conversation", DESK),
-        socket("/v1/web/ws", "web", "webSocket", "The customer's WebSocket"),
-        socket("/v1/desk/ws", "desk", "deskSocket", "The agent's desk"),
+        upload("/v1/desk/files", "desk", "deskUpload", "Upload a file as an agent", DESK),
+        download("/v1/desk/files/{file}", "desk", "deskDownload", "Download a file as an agent", DESK),
+        socket("/v1/web/ws", "web", "webSocket", "Open the customer WebSocket"),
+        socket("/v1/desk/ws", "desk", "deskSocket", "Open the agent desk WebSocket"),
     ]
 }
 
@@ -469,7 +468,8 @@ pub fn openapi() -> OpenApi {
         let path = route.path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
         for name in path {
             let parameter = ParameterBuilder::new().name(name).parameter_in(ParameterIn::Path).required(Required::True);
-            op = op.parameter(parameter.schema(Some(any_text())).description(Some("The file: its content's hash.")).build());
+            op = op
+                .parameter(parameter.schema(Some(any_text())).description(Some("The file's id: the hash of its content.")).build());
         }
         if let Some(scheme) = route.token {
             op = op.security(SecurityRequirement::new(scheme, Vec::<String>::new()));
@@ -512,7 +512,7 @@ pub fn openapi() -> OpenApi {
     }
     document.components = Some(components);
     let tag = |name: &str, says: &str| TagBuilder::new().name(name).description(Some(says)).build();
-    document.tags = Some(vec![tag("web", "Customers' web chat"), tag("desk", "Agents' desks")]);
+    document.tags = Some(vec![tag("web", "Customer web chat"), tag("desk", "Agent desk")]);
     document
 }
 

@@ -60,7 +60,7 @@ impl Problem {
     /// A problem of the table, without field. A slug without a row (a test looks for them) is a fault of ours: 500.
     pub fn of(slug: &'static str, detail: impl Into<Cow<'static, str>>) -> Self {
         let row = table::find(slug);
-        let (title, status) = row.map_or(("A fault of ours", 500), |row| (row.title.en, row.status));
+        let (title, status) = row.map_or(("Internal error", 500), |row| (row.title.en, row.status));
         Self { slug, title, status, detail: detail.into(), field: None, retry_after: None }
     }
 
@@ -96,14 +96,14 @@ impl Problem {
 
     /// Pressure: the client should wait.
     pub fn busy(retry_after: Millis) -> Self {
-        let mut problem = Self::of("busy", "nothing was taken; send the same frame again after retry_after_ms");
+        let mut problem = Self::of("busy", "nothing was processed; retry after retry_after_ms");
         problem.retry_after = Some(retry_after);
         problem
     }
 
     /// This client is too fast.
     pub fn rate(retry_after: Millis) -> Self {
-        let mut problem = Self::of("rate-limited", "nothing was taken; slow down");
+        let mut problem = Self::of("rate-limited", "nothing was processed; slow down");
         problem.retry_after = Some(retry_after);
         problem
     }
@@ -115,34 +115,36 @@ impl Problem {
 
     /// The same client id was used before with another content.
     pub fn conflict(field: &'static str) -> Self {
-        Self::of("conflict", "use a new id for a new content").at(field)
+        Self::of("conflict", "this id was used with different content; use a new id").at(field)
     }
 
     /// A token was refused. The client never learns which secret was wrong.
     pub fn auth(error: AuthError) -> Self {
         match error {
-            AuthError::Expired => Self::of("token-expired", "get a new one"),
-            AuthError::Audience => Self::of("foreign-token", "get one for this place"),
-            _ => Self::of("unauthorised", "the token is not valid: get a new one"),
+            AuthError::Expired => Self::of("token-expired", "request a new token"),
+            AuthError::Audience => {
+                Self::of("foreign-token", "the token was issued for another purpose; request one for this endpoint")
+            }
+            _ => Self::of("unauthorised", "the token is not valid; request a new one"),
         }
     }
 
     /// An input was refused by the machine.
     pub fn refused(refusal: Refusal, reason: Option<&str>) -> Self {
         let detail: Cow<'static, str> = match refusal {
-            Refusal::UnknownSeat | Refusal::UnknownAccount => "not known here".into(),
+            Refusal::UnknownSeat | Refusal::UnknownAccount => "no such agent or channel account in this tenant".into(),
             Refusal::UnknownQueue => "no such queue in the active policy".into(),
             Refusal::UnknownClass => "no such class in the active policy".into(),
-            Refusal::NotOpen => "nothing is open in this conversation".into(),
-            Refusal::OfferGone => "the offer was taken, expired or withdrawn".into(),
-            Refusal::ClaimGone => "the claim is not this seat's, or has ended".into(),
-            Refusal::NotSignedIn => "the seat is not signed in".into(),
-            Refusal::AlreadyOpen => "a contact is open already".into(),
+            Refusal::NotOpen => "this conversation has no open contact".into(),
+            Refusal::OfferGone => "the offer has expired, or was accepted or withdrawn".into(),
+            Refusal::ClaimGone => "the claim has ended or belongs to another agent".into(),
+            Refusal::NotSignedIn => "the agent is not signed in".into(),
+            Refusal::AlreadyOpen => "this conversation already has an open contact".into(),
             Refusal::NoPolicy => "no policy is active yet".into(),
             Refusal::Limit(kind) => format!("the tenant's limit of {kind:?} is reached").into(),
             Refusal::Malformed => "the request contradicts itself".into(),
             Refusal::Rule(_) => format!("refused by rule: {}", reason.unwrap_or("unnamed")).into(),
-            _ => "the request could not be decided; it is recorded for people to look at".into(),
+            _ => "the request could not be processed".into(),
         };
         Self::of(table::of_refusal(refusal), detail)
     }
@@ -152,10 +154,10 @@ impl Problem {
         match error {
             PortError::Busy { retry_after } => Self::busy(*retry_after),
             PortError::AskAgain { .. } => Self::busy(Millis(250)),
-            PortError::Closed => Self::of("closed", "connect again, to any node"),
-            PortError::LogFailed => Self::of("log-failed", "nothing more is acknowledged by this node"),
+            PortError::Closed => Self::of("closed", "reconnect to any node"),
+            PortError::LogFailed => Self::of("log-failed", "this node cannot write its log; try another node"),
             PortError::Invalid { what } => Self::of("bad-field", what.clone()),
-            PortError::Unknown => Self::of("unknown", "no such tenant, conversation or seat"),
+            PortError::Unknown => Self::of("unknown", "no such tenant, conversation or agent"),
             PortError::UnknownFile => crate::files::unknown_file(),
             PortError::Files(error) => crate::files::problem(error),
             _ => Self::of("internal", "try again later"),

@@ -161,7 +161,7 @@ fn origin_of(headers: &HeaderMap) -> Result<Option<String>, Problem> {
 }
 
 fn foreign_origin() -> Problem {
-    Problem::of("foreign-origin", "add the page's origin to the list of the inbox")
+    Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`")
 }
 
 /// A look inside, and the way to go down gracefully.

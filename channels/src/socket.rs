@@ -141,7 +141,7 @@ fn classify(message: Option<Result<Message, Error>>) -> Heard {
         Some(Err(Error::Utf8(_))) => Heard::Fault { code: close::NOT_UTF8, reason: "not UTF-8" },
         Some(Err(Error::Capacity(_))) => Heard::Fault { code: close::TOO_BIG, reason: "message too big" },
         Some(Err(Error::Protocol(ProtocolError::ResetWithoutClosingHandshake))) => Heard::Closed,
-        Some(Err(Error::Protocol(_))) => Heard::Fault { code: 1002, reason: "not WebSocket as in RFC 6455" },
+        Some(Err(Error::Protocol(_))) => Heard::Fault { code: 1002, reason: "WebSocket protocol error" },
         Some(Ok(Message::Close(_)) | Err(_)) | None => Heard::Closed,
     }
 }

@@ -194,7 +194,7 @@ impl Dialogue {
             dialogue.hand_over(Reason::Marked)
         } else {
             let text = dialogue.words(
-                "Hello, I am the automatic assistant. Ask me, or write \"agent\" for a person at any time.",
+                "Hello, I am the AI assistant. Ask me a question, or type \"agent\" at any time to talk to a person.",
                 "您好，我是智能助手。请直接提问；随时输入“人工”即可转人工。",
             );
             Turn::Say { text, entry: None }
@@ -233,7 +233,7 @@ impl Dialogue {
         (self.over, self.misses, self.turns) = (false, 0, 0);
         self.returns += 1;
         let text = self.words(
-            "I am the automatic assistant again. Ask me, or write \"agent\" for a person at any time.",
+            "You are back with the AI assistant. Ask me a question, or type \"agent\" at any time to talk to a person.",
             "智能助手继续为您服务。请直接提问；随时输入“人工”即可转人工。",
         );
         Turn::Say { text, entry: None }
@@ -324,7 +324,7 @@ impl Dialogue {
             return self.hand_over(Reason::Misses);
         }
         let text = self.words(
-            "I have no sure answer to that. Could you say it in other words? Or write \"agent\" for a person.",
+            "I am not sure about that. Could you rephrase it? Or type \"agent\" to talk to a person.",
             "这个问题我没有把握。您可以换个说法，或输入“人工”转人工。",
         );
         self.unless_long(text, None)
@@ -356,7 +356,7 @@ impl Dialogue {
             _ => self.about = None,
         }
         let text = self.words(
-            "A person takes over. You keep your place and need not repeat anything.",
+            "I am transferring you to a person. You keep your place and do not need to repeat anything.",
             "正在为您转接人工，您的排队位置保留，无需重复说明。",
         );
         let skill = match reason {

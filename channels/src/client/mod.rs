@@ -62,10 +62,10 @@ pub enum ClientError {
         retry_after: Duration,
     },
     /// Another desk signed in on the seat.
-    #[error("another desk signed in on this seat")]
+    #[error("this agent signed in from another desk")]
     Replaced,
     /// The server said something that this client does not understand.
-    #[error("not understood: {what}")]
+    #[error("unexpected response: {what}")]
     Protocol {
         /// What.
         what: String,

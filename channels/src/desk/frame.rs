@@ -219,7 +219,7 @@ fn decode_plain(kind: &str, object: &mut Object<'_>) -> Option<Result<DeskFrame,
         other => Err(Problem::field(
             "type",
             format!(
-                "unknown type `{}`; known here: sign_in, presence, accept, decline, send, end, wrap_up, transfer, invite, whisper, \
+                "unknown type `{}`; expected one of: sign_in, presence, accept, decline, send, end, wrap_up, transfer, invite, whisper, \
                  order, sign_out, follow, typing, dismiss, ping",
                 clip(other)
             ),
@@ -234,7 +234,9 @@ fn claim_of(object: &mut Object<'_>) -> Result<ClaimId, Problem> {
 
 fn dismiss(object: &mut Object<'_>) -> Result<DeskFrame, Problem> {
     let claim = claim_of(object)?;
-    let n = object.opt_number("n", u64::from(u32::MAX))?.ok_or_else(|| Problem::field("n", "n is missing: a message's number"))?;
+    let n = object
+        .opt_number("n", u64::from(u32::MAX))?
+        .ok_or_else(|| Problem::field("n", "n is missing: a message number expected"))?;
     Ok(DeskFrame::Dismiss { claim, n: n as u32 })
 }
 
@@ -257,7 +259,7 @@ fn follow(object: &mut Object<'_>) -> Result<DeskFrame, Problem> {
 fn conversation(text: &str, field: &'static str) -> Result<ConversationId, Problem> {
     match u128::from_str_radix(text, 16) {
         Ok(id) if text.len() == 32 && !text.starts_with('+') => Ok(ConversationId(id)),
-        _ => Err(Problem::field(field, format!("{field} must name conversations by 32 hexadecimal digits"))),
+        _ => Err(Problem::field(field, format!("{field} must have conversation ids of 32 hexadecimal digits as keys"))),
     }
 }
 
@@ -279,7 +281,7 @@ fn command(kind: &str, object: &mut Object<'_>, names: &NameTable) -> Result<Des
             let reason = reason(object, "reason")?;
             match &*state {
                 "ready" if reason.is_none() => DeskAct::Ready,
-                "ready" => return Err(Problem::field("reason", "reason goes with state \"paused\"")),
+                "ready" => return Err(Problem::field("reason", "reason is allowed only with state \"paused\"")),
                 "paused" => DeskAct::Pause { reason },
                 _ => return Err(Problem::field("state", "state must be \"ready\" or \"paused\"")),
             }
@@ -759,6 +761,6 @@ pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result
         Outcome::Duplicate { n } => Ok(ServerFrame::Ack { command_id: id, outcome: "duplicate", contact: None, n }),
         Outcome::Conflict => Err(Problem::conflict("command_id")),
         Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
-        _ => Err(Problem::of("internal", "an outcome that this version does not know")),
+        _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
     }
 }

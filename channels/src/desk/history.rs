@@ -61,7 +61,7 @@ async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result
     let AgentGrant { tenant, seat } = agent(shared, headers)?;
     let Asked { conversation, of, after } = asked(raw)?;
     let foreign = |error| match error {
-        PortError::Unknown => Problem::of("foreign-conversation", "only the past of customers whom this seat serves now is read"),
+        PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),
         error => Problem::port(&error),
     };
     let Some(of) = of else {
@@ -105,12 +105,17 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
             },
             other => {
                 let shown = clip(other);
-                let detail = format!("unknown parameter `{shown}`; known here: conversation, of, after");
+                let detail = format!("unknown parameter `{shown}`; expected one of: conversation, of, after");
                 return Err(Problem::of("unknown-parameter", detail).at(shown));
             }
         }
     }
-    let missing = || Problem::parameter("conversation", "conversation is missing: the one that is served, 32 hexadecimal digits");
+    let missing = || {
+        Problem::parameter(
+            "conversation",
+            "conversation is missing: the id of the conversation being served, 32 hexadecimal digits",
+        )
+    };
     Ok(Asked { conversation: conversation.ok_or_else(missing)?, of, after })
 }
 

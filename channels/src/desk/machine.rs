@@ -287,7 +287,7 @@ impl Machine {
                 self.out.push_back(Act::Bind { token, resume });
                 true
             }
-            (DeskFrame::SignIn { .. }, _) => self.refuse(None, &Problem::order("signed in already")),
+            (DeskFrame::SignIn { .. }, _) => self.refuse(None, &Problem::order("already signed in")),
             (_, Phase::SignIn) => {
                 self.refuse(None, &Problem::order("sign in first"));
                 self.close(close::POLICY, "sign_in expected");
@@ -302,7 +302,9 @@ impl Machine {
                 self.submit_next();
                 true
             }
-            (DeskFrame::Command(command), _) => self.refuse(Some(&command.command_id), &Problem::order("wait for the welcome")),
+            (DeskFrame::Command(command), _) => {
+                self.refuse(Some(&command.command_id), &Problem::order("wait for the welcome frame"))
+            }
             (DeskFrame::Follow { conversation, after }, _) => match self.cursors.get_mut(&conversation) {
                 Some(cursor) if !cursor.leaving && after <= cursor.sent => {
                     if self.page.as_ref().is_some_and(|(of, _)| *of == conversation) {
@@ -322,7 +324,7 @@ impl Machine {
                     self.refuse(None, &Problem::field("after", format!("after is {after}, but {newest} is the newest item sent")))
                 }
                 _ => {
-                    let problem = Problem::of("foreign-conversation", "only conversations of own claims are read");
+                    let problem = Problem::of("foreign-conversation", "an agent can read only conversations assigned to them");
                     self.refuse(None, &problem.at("conversation"))
                 }
             },
@@ -478,7 +480,7 @@ impl Machine {
             Ok(seat) => seat,
             Err(error) => {
                 self.refuse(None, &Problem::port(&error));
-                return self.close(close::TRY_LATER, "the seat cannot be read");
+                return self.close(close::TRY_LATER, "agent state unavailable");
             }
         };
         self.told = true;
@@ -512,10 +514,8 @@ impl Machine {
         }
         let mut sent = self.named.get(&conversation).copied().unwrap_or(0);
         if sent > newest {
-            let detail = format!(
-                "item {sent} is not in conversation {}: everything is sent again from 1",
-                item::conversation_text(conversation)
-            );
+            let detail =
+                format!("item {sent} is not in conversation {}: resending from item 1", item::conversation_text(conversation));
             self.refuse(None, &Problem::of("resume-ahead", detail).at("after"));
             sent = 0;
         }
@@ -581,7 +581,7 @@ impl Machine {
     pub fn on_replaced(&mut self) {
         if !self.is_closed() {
             self.out.push_back(Act::Send(ServerFrame::Replaced.text()));
-            self.close(REPLACED, "another desk signed in on this seat");
+            self.close(REPLACED, "this agent signed in from another desk");
         }
     }
 
@@ -615,7 +615,7 @@ impl Machine {
             Err(error @ (PortError::Closed | PortError::LogFailed)) => {
                 self.refuse(Some(&id), &Problem::port(&error));
                 self.give_back(Millis(1_000));
-                self.close(close::RESTART, "this node takes nothing more");
+                self.close(close::RESTART, "this node is not accepting requests");
             }
             Err(error) => drop(self.refuse(Some(&id), &Problem::port(&error))),
         }
@@ -648,7 +648,7 @@ impl Machine {
             Err(PortError::Busy { retry_after }) => cursor.again_at = Some(now + retry_after),
             Err(error) => {
                 self.refuse(None, &Problem::port(&error));
-                self.close(close::TRY_LATER, "a transcript cannot be read");
+                self.close(close::TRY_LATER, "transcript unavailable");
             }
         }
     }
@@ -663,10 +663,8 @@ impl Machine {
         }
         match self.phase {
             Phase::Closed => {}
-            Phase::SignIn if now >= self.started + self.limits.hello => self.close(close::POLICY, "no sign_in in time"),
-            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => {
-                self.close(close::POLICY, "silent for too long")
-            }
+            Phase::SignIn if now >= self.started + self.limits.hello => self.close(close::POLICY, "timed out waiting for sign_in"),
+            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => self.close(close::POLICY, "idle timeout"),
             _ if !self.pinged && now >= self.heard + self.limits.ping => {
                 self.pinged = true;
                 self.out.push_back(Act::Ping);
@@ -701,7 +699,7 @@ impl Machine {
             && !self.is_closed()
         {
             self.out.push_back(Act::Send(ServerFrame::Bye { retry_after_ms: retry_after.0 }.text()));
-            self.close(close::RESTART, "this node is going down");
+            self.close(close::RESTART, "this node is shutting down");
         }
     }
 

@@ -326,7 +326,7 @@ async fn tell_surely(shared: &Shared, tenant: TenantId, seat: SeatId, link: &mut
                 pause = (pause * 2).min(PAUSE_MAX);
             }
             Err(error) => {
-                tracing::warn!(tenant = tenant.0, %seat, ?error, "the router did not take news of a seat's link");
+                tracing::warn!(tenant = tenant.0, %seat, ?error, "could not report an agent's connection state to the router");
                 return;
             }
             Ok(_) => return,

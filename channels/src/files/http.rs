@@ -47,7 +47,7 @@ pub(crate) async fn web_upload(State(shared): State<Arc<Shared>>, RawQuery(raw):
         let held = place(&shared, &shared.uploads)?;
         shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
         if !may_write {
-            return Err(Problem::of("verified-only", "this inbox takes verified visitors only"));
+            return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
         }
         let query = query(raw.as_deref(), false)?;
         let inbox = shared.inbox_of(grant.tenant, grant.account).map(|inbox| inbox.name.as_str()).unwrap_or_default();
@@ -134,7 +134,7 @@ fn place(shared: &Shared, level: &Arc<Level>) -> Result<Slot, Problem> {
 }
 
 fn blobs(shared: &Shared) -> Result<&Arc<dyn Blobs>, Problem> {
-    let none = || Problem::of("no-files", "this node takes no files");
+    let none = || Problem::of("no-files", "file uploads are disabled on this node");
     shared.config.blobs.as_ref().ok_or_else(none)
 }
 
@@ -161,7 +161,7 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
             },
             other => {
                 let (shown, known) = (clip(other), if of_desk { "claim, name" } else { "name" });
-                let detail = format!("unknown parameter `{shown}`; known here: {known}");
+                let detail = format!("unknown parameter `{shown}`; expected one of: {known}");
                 return Err(Problem::of("unknown-parameter", detail).at(shown));
             }
         }
@@ -186,7 +186,7 @@ async fn upload(
     let said = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let kind = MediaType::parse(said).filter(|kind| kinds.contains(kind)).ok_or_else(|| {
         let allowed: Vec<&str> = kinds.iter().map(|kind| kind.as_str()).collect();
-        let detail = format!("`{}` is not taken here; taken are: {}", clip(said), allowed.join(", "));
+        let detail = format!("file type `{}` is not supported; allowed types: {}", clip(said), allowed.join(", "));
         Problem::of("media-type", detail).at("Content-Type")
     })?;
     let announced = match headers.get(header::CONTENT_LENGTH).map(|value| value.to_str().ok().and_then(|text| text.parse().ok())) {

@@ -110,7 +110,7 @@ pub(crate) fn named(object: &mut Object<'_>) -> Result<Option<Named>, Problem> {
     let name = object.opt_text("name", FILE_NAME_BYTES_MAX)?.map(|name| clean_name(&name));
     let media_type = object.opt_text("media_type", MEDIA_TYPE_BYTES_MAX)?.map(std::borrow::Cow::into_owned);
     if object.opt_text("text", crate::config::TEXT_BYTES_MAX)?.is_some() {
-        return Err(Problem::field("text", "text and file exclude each other"));
+        return Err(Problem::field("text", "send either text or file, not both"));
     }
     Ok(Some(Named { hash, name, media_type }))
 }
@@ -138,7 +138,7 @@ async fn resolve(blobs: Option<Arc<dyn Blobs>>, owner: FileOwner, named: &Named)
         error => PortError::Files(error),
     })?;
     if let Some(media_type) = named.media_type.as_ref().filter(|given| **given != facts.media_type) {
-        let what = format!("media_type: {} was said, {} was uploaded", crate::json::clip(media_type), facts.media_type);
+        let what = format!("media_type is {}, but the upload is {}", crate::json::clip(media_type), facts.media_type);
         return Err(PortError::Invalid { what });
     }
     if let Some(name) = &named.name {
@@ -193,15 +193,15 @@ pub(crate) fn problem(error: &BlobError) -> Problem {
     match error {
         BlobError::TooBig { limit } => too_big(*limit),
         BlobError::Invalid { what } => Problem::of("bad-file", what.clone()),
-        BlobError::TenantFull { limit } => Problem::of("no-room", format!("the tenant's files take all of its {limit} bytes")),
+        BlobError::TenantFull { limit } => Problem::of("no-room", format!("the tenant's file quota of {limit} bytes is used up")),
         BlobError::TooMuch { limit, retry_after } => {
             let mut problem = Problem::rate(*retry_after);
-            problem.detail = format!("one conversation may bring {limit} bytes of files in an hour").into();
+            problem.detail = format!("a conversation may upload {limit} bytes per hour").into();
             problem
         }
-        BlobError::DiskFull => Problem::of("no-room", "the node's disk is full; nothing was kept"),
-        BlobError::Failed => Problem::of("files-failed", "the node's disk failed; nothing was kept or acknowledged"),
-        BlobError::Damaged => Problem::of("damaged-file", "its bytes are not those that were stored; it is not given out"),
+        BlobError::DiskFull => Problem::of("no-room", "the node's disk is full; the file was not stored"),
+        BlobError::Failed => Problem::of("files-failed", "the node's disk failed; the file was not stored"),
+        BlobError::Damaged => Problem::of("damaged-file", "the stored file is corrupt and cannot be downloaded"),
         BlobError::Unknown => unknown_file(),
         BlobError::Busy { retry_after } => Problem::busy(*retry_after),
         BlobError::Closed => Problem::port(&PortError::Closed),
@@ -211,7 +211,7 @@ pub(crate) fn problem(error: &BlobError) -> Problem {
 
 /// Nobody learns whether the file is elsewhere.
 pub(crate) fn unknown_file() -> Problem {
-    Problem::of("unknown-file", "upload it for this conversation first").at("file")
+    Problem::of("unknown-file", "upload the file to this conversation first").at("file")
 }
 
 pub(crate) fn too_big(limit: u64) -> Problem {

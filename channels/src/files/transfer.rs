@@ -31,11 +31,11 @@ pub(super) struct Incoming {
 }
 
 fn slow() -> Problem {
-    Problem::of("too-slow", "nothing was kept; send it again")
+    Problem::of("too-slow", "the upload timed out; send the file again")
 }
 
 fn other_kind(kind: MediaType) -> Problem {
-    Problem::of("media-type", format!("the bytes are not {kind}")).at("Content-Type")
+    Problem::of("media-type", format!("the file's content does not match its type {kind}")).at("Content-Type")
 }
 
 fn unfit(unfit: Unfit) -> Problem {
@@ -97,7 +97,7 @@ async fn take_within(
     loop {
         let next = timeout_at(until.min(Instant::now() + stall), body.frame()).await.map_err(|_| slow())?;
         let Some(frame) = next else { break };
-        let broken = |_| Problem::of("bad-file", "fewer bytes came than were announced");
+        let broken = |_| Problem::of("bad-file", "the upload is incomplete; send the file again");
         let Ok(mut data) = frame.map_err(broken)?.into_data() else { continue };
         while !data.is_empty() {
             let room = PART - part.len();
@@ -137,7 +137,7 @@ pub(super) fn give(shared: &Arc<Shared>, reader: Box<dyn BlobReader>, slot: Slot
                     Ok(Bytes::from(part.bytes))
                 }
                 Err(error) => {
-                    tracing::error!(?error, "a file broke off on its way out");
+                    tracing::error!(?error, "a file download failed partway");
                     Err(io::Error::other("the file is damaged"))
                 }
             };

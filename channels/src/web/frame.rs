@@ -186,7 +186,7 @@ fn decode_plain(kind: &str, mut object: Object<'_>) -> Result<ClientFrame, Probl
             return Err(Problem::field(
                 "type",
                 format!(
-                    "unknown type `{}`; known here: hello, begin, request_agent, message, leave, call_back, answer, ack, typing, ping",
+                    "unknown type `{}`; expected one of: hello, begin, request_agent, message, leave, call_back, answer, ack, typing, ping",
                     clip(other)
                 ),
             ));
@@ -376,7 +376,7 @@ pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result
         Outcome::Duplicate { n } => Ok(ServerFrame::Ack { client_msg_id: id, outcome: "duplicate", contact: None, n }),
         Outcome::Conflict => Err(Problem::conflict("client_msg_id")),
         Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
-        _ => Err(Problem::of("internal", "an outcome that this version does not know")),
+        _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
     }
 }
 

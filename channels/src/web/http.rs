@@ -101,7 +101,7 @@ pub(crate) fn admit(shared: &Shared, headers: &HeaderMap, query: Option<&str>) -
 
 async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
     to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
-        Problem::of("too-large", format!("the body is too large or broke off: at most {FRAME_BYTES_MAX} bytes of JSON"))
+        Problem::of("too-large", format!("the body is too large or incomplete: at most {FRAME_BYTES_MAX} bytes of JSON"))
     })
 }
 
@@ -141,14 +141,14 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
     let inbox = shared.inbox(&name).ok_or_else(unknown)?;
     if origin.is_some_and(|origin| !crate::config::origin_allowed(&inbox.origins, &origin)) {
         bump(&shared.counters.origins_refused);
-        return Err(Problem::of("foreign-origin", "not an origin of this inbox"));
+        return Err(Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`"));
     }
     let (visitor, customer, verified) = match identity {
         Some(token) => {
-            let no_keys = || Problem::field("identity", "this inbox takes no signed identities");
+            let no_keys = || Problem::field("identity", "this inbox does not accept signed identities");
             let keys = inbox.site_keys.as_ref().ok_or_else(no_keys)?;
             if visitor.is_some() {
-                return Err(Problem::field("visitor", "visitor and identity exclude each other"));
+                return Err(Problem::field("visitor", "send either visitor or identity, not both"));
             }
             let now_s = (shared.config.clock)();
             let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s).map_err(|error| {
@@ -158,7 +158,7 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
             (subject, customer, true)
         }
         None if inbox.verified_only => {
-            return Err(Problem::of("verified-only", "this inbox takes verified visitors only").at("identity"));
+            return Err(Problem::of("verified-only", "this inbox requires a signed identity").at("identity"));
         }
         None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
     };
@@ -191,7 +191,7 @@ async fn prove(shared: &Shared, grant: &CustomerGrant, subject: &str) {
     let act = InboundAct::Prove { identity, by: Evidence::Token, witness: Witness::Channel };
     let proof = Inbound { account, conversation, event, customer, known_n: 0, act };
     if let Err(error) = shared.ingress.commit(tenant, proof).await {
-        tracing::info!(tenant = tenant.0, ?error, "who a customer is was not logged");
+        tracing::info!(tenant = tenant.0, ?error, "could not log a customer's identity");
     }
 }
 
@@ -256,7 +256,7 @@ async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Re
     let decoded = Object::parse(&bytes).and_then(|object| submission(kind, object).map_err(|bad| *bad.problem));
     let submission = decoded.inspect_err(|_| bump(&shared.counters.frames_refused))?;
     if !admission.may_write {
-        return Err(Problem::of("verified-only", "this inbox takes verified visitors only"));
+        return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
     let result = decide(shared, &admission.grant, submission).await;
     drop((slot, drain));
@@ -318,7 +318,7 @@ struct InboxMade<'a> {
 
 fn inbox_face(shared: &Shared, headers: &HeaderMap, raw: Option<&str>) -> Result<Response, Problem> {
     let origin = shared.any_inbox_allows(headers)?;
-    let missing = || Problem::parameter("inbox", "inbox is missing: ?inbox= and the name of one");
+    let missing = || Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME");
     let (field, name) = raw.and_then(|raw| raw.split_once('=')).ok_or_else(missing)?;
     if field != "inbox" {
         return Err(missing());
@@ -328,7 +328,7 @@ fn inbox_face(shared: &Shared, headers: &HeaderMap, raw: Option<&str>) -> Result
     let inbox = shared.inbox(&name).ok_or_else(unknown)?;
     if origin.is_some_and(|origin| !crate::config::origin_allowed(&inbox.origins, &origin)) {
         bump(&shared.counters.origins_refused);
-        return Err(Problem::of("foreign-origin", "not an origin of this inbox"));
+        return Err(Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`"));
     }
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
     let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max };
@@ -378,7 +378,7 @@ fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Quer
             other => {
                 let shown = crate::json::clip(other);
                 let known = if with_token { "after, token" } else { "after, wait_s" };
-                let detail = format!("unknown parameter `{shown}`; known here: {known}");
+                let detail = format!("unknown parameter `{shown}`; expected one of: {known}");
                 return Err(Problem::of("unknown-parameter", detail).at(shown));
             }
         }
@@ -405,7 +405,7 @@ async fn poll(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> R
     let until = shared.instant(shared.now() + query.wait);
     let mut items = page(shared, &grant, query.after, shared.config.web.page).await?;
     if items.is_empty() && query.after > 0 && page(shared, &grant, query.after - 1, 1).await?.is_empty() {
-        let detail = format!("item {} is not in this conversation: ask again with after=0", query.after);
+        let detail = format!("item {} is not in this conversation: retry with after=0", query.after);
         return Err(Problem::of("resume-ahead", detail).at("after"));
     }
     let before = shared.ingress.standing(grant.tenant, grant.conversation);

@@ -270,15 +270,15 @@ impl Machine {
                 self.out.push_back(Act::Check { token });
                 true
             }
-            (ClientFrame::Hello { .. }, _) => self.refuse(None, &Problem::order("hello was said already")),
+            (ClientFrame::Hello { .. }, _) => self.refuse(None, &Problem::order("hello was already sent")),
             (_, Phase::Hello) => {
-                self.refuse(None, &Problem::order("say hello first"));
+                self.refuse(None, &Problem::order("send hello first"));
                 self.close(close::POLICY, "hello expected");
                 false
             }
             (ClientFrame::Submit(submission), Phase::Open { admission }) => {
                 if !admission.may_write {
-                    let problem = Problem::of("verified-only", "this inbox takes verified visitors only");
+                    let problem = Problem::of("verified-only", "this inbox requires a signed identity");
                     return self.refuse(Some(&submission.client_msg_id), &problem);
                 }
                 if self.pending.len() >= self.limits.pending || self.draining.is_some() {
@@ -290,7 +290,7 @@ impl Machine {
                 true
             }
             (ClientFrame::Submit(submission), _) => {
-                self.refuse(Some(&submission.client_msg_id), &Problem::order("wait for the welcome"))
+                self.refuse(Some(&submission.client_msg_id), &Problem::order("wait for the welcome frame"))
             }
             (ClientFrame::Ack { n }, _) => {
                 if n > self.sent_n {
@@ -358,7 +358,7 @@ impl Machine {
             }
             Err(problem) => {
                 self.refuse(None, &problem);
-                self.close(close::POLICY, "not admitted");
+                self.close(close::POLICY, "session rejected");
             }
         }
     }
@@ -398,7 +398,7 @@ impl Machine {
             Err(error @ (PortError::Closed | PortError::LogFailed)) => {
                 self.refuse(Some(&id), &Problem::port(&error));
                 self.give_back(Millis(1_000));
-                self.close(close::RESTART, "this node takes nothing more");
+                self.close(close::RESTART, "this node is not accepting requests");
             }
             Err(error) => drop(self.refuse(Some(&id), &Problem::port(&error))),
         }
@@ -427,7 +427,7 @@ impl Machine {
             }
             Err(error) => {
                 self.refuse(None, &Problem::port(&error));
-                self.close(close::TRY_LATER, "the transcript cannot be read");
+                self.close(close::TRY_LATER, "transcript unavailable");
                 return;
             }
         };
@@ -438,7 +438,7 @@ impl Machine {
                 self.open(admission, after);
                 // A full page may have more behind it; the open phase asks again by itself.
             } else {
-                let detail = format!("item {after} is not in this conversation: everything is sent again from 1");
+                let detail = format!("item {after} is not in this conversation: resending from item 1");
                 self.refuse(None, &Problem::of("resume-ahead", detail).at("after"));
                 self.open(admission, 0);
                 return;
@@ -523,10 +523,8 @@ impl Machine {
         }
         match self.phase {
             Phase::Closed => {}
-            Phase::Hello if now >= self.started + self.limits.hello => self.close(close::POLICY, "no hello in time"),
-            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => {
-                self.close(close::POLICY, "silent for too long")
-            }
+            Phase::Hello if now >= self.started + self.limits.hello => self.close(close::POLICY, "timed out waiting for hello"),
+            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => self.close(close::POLICY, "idle timeout"),
             _ if !self.pinged && now >= self.heard + self.limits.ping => {
                 self.pinged = true;
                 self.out.push_back(Act::Ping);
@@ -561,7 +559,7 @@ impl Machine {
             && !self.is_closed()
         {
             self.out.push_back(Act::Send(ServerFrame::Bye { retry_after_ms: retry_after.0 }.text()));
-            self.close(close::RESTART, "this node is going down");
+            self.close(close::RESTART, "this node is shutting down");
         }
     }
 

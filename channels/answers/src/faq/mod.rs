@@ -74,7 +74,7 @@ pub struct Entry {
 #[non_exhaustive]
 pub enum Finding {
     /// The same question and answer twice.
-    #[error("line {line}: \"{question}\" stands in line {first} already; one of them is enough")]
+    #[error("line {line}: \"{question}\" duplicates line {first}; remove one of them")]
     Duplicate {
         /// The question.
         question: String,
@@ -84,7 +84,7 @@ pub enum Finding {
         first: usize,
     },
     /// The same question with two answers.
-    #[error("lines {first} and {line} answer \"{question}\" differently; neither is used for it until one is right")]
+    #[error("lines {first} and {line} answer \"{question}\" differently; neither answer is used until you correct one")]
     Contradiction {
         /// The question.
         question: String,
@@ -94,19 +94,19 @@ pub enum Finding {
         first: usize,
     },
     /// No question, or one without a letter.
-    #[error("line {line}: no question; write at least one way to ask for the answer")]
+    #[error("line {line}: no question; add at least one")]
     NoQuestion {
         /// The line.
         line: usize,
     },
     /// No answer.
-    #[error("line {line}: no answer; the question stays with people until there is one")]
+    #[error("line {line}: no answer; the question goes to an agent until you add one")]
     NoAnswer {
         /// The line.
         line: usize,
     },
     /// An answer that no channel carries.
-    #[error("line {line}: the answer has {bytes} bytes, more than {ANSWER_BYTES_MAX}; say it shorter and link to the rest")]
+    #[error("line {line}: the answer has {bytes} bytes, more than {ANSWER_BYTES_MAX}; shorten it and link to the rest")]
     LongAnswer {
         /// The line.
         line: usize,
@@ -122,7 +122,7 @@ pub enum Finding {
         encoding: &'static str,
     },
     /// One name for two entries.
-    #[error("line {line}: \"{id}\" is the name of line {first} already; here it is \"{now}\"")]
+    #[error("line {line}: the id \"{id}\" is already used on line {first}; this entry is renamed \"{now}\"")]
     Name {
         /// The name.
         id: String,
@@ -155,7 +155,7 @@ pub enum FaqError {
     #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
     /// Bytes that are no text in the encoding of the rest.
-    #[error("line {line}: no text in the encoding of the other lines; save the whole file as UTF-8")]
+    #[error("line {line}: the encoding differs from the other lines; save the whole file as UTF-8")]
     Encoding {
         /// The first such line.
         line: usize,
@@ -169,7 +169,7 @@ pub enum FaqError {
         reason: String,
     },
     /// Columns that say nothing.
-    #[error("the first line has no columns \"question\" and \"answer\" (问题, 答案), found {found}")]
+    #[error("the header needs the columns \"question\" and \"answer\" (问题, 答案); found {found}")]
     Columns {
         /// What stands there.
         found: String,

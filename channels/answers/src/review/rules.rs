@@ -217,7 +217,7 @@ pub(super) fn read(text: &str) -> Result<Reviewer, RuleError> {
         let row = row.into_inner();
         let wrong = |reason: String| RuleError::Rule { line, rule: row.name.clone(), reason };
         if row.name.trim().is_empty() || rules.iter().any(|rule| rule.name == row.name) {
-            return Err(wrong("a rule needs a name of its own".to_owned()));
+            return Err(wrong("every rule needs a unique name".to_owned()));
         }
         let kind = compiler.kind(&row).map_err(wrong)?;
         rules.push(Rule { name: row.name, about: row.about, severity: row.severity, kind });
@@ -239,12 +239,12 @@ impl Compiler<'_> {
         let within_ms = row.within.as_deref().map(span_ms).transpose()?;
         let messages = row.messages;
         if messages == Some(0) {
-            return Err("messages = 0 can never be kept; write 1 or more".to_owned());
+            return Err("messages = 0 can never be met; use 1 or more".to_owned());
         }
         let timed = messages.is_some() || within_ms.is_some();
-        let misplaced = |what: &str| Err(format!("{what} says nothing here; leave it out"));
+        let misplaced = |what: &str| Err(format!("{what} has no effect in this rule; remove it"));
         if row.by.is_some() && row.silence.is_none() {
-            return misplaced("\"by\" beside the patterns");
+            return misplaced("\"by\" outside a pattern");
         }
         match (&row.after, &row.before, &row.require, &row.forbid, &row.silence) {
             (None, None, None, Some(_), None) | (Some(_), None, None, Some(_), None) if timed => {
@@ -254,7 +254,7 @@ impl Compiler<'_> {
             (None, None, None, None, Some(_)) if timed => misplaced("\"within\" or \"messages\""),
             (None, None, None, Some(what), None) => {
                 if what.phrases.is_none() && what.signals.is_none() {
-                    return Err("forbid without phrases or signals forbids everything".to_owned());
+                    return Err("forbid without phrases or signals forbids everything; add some".to_owned());
                 }
                 Ok(Kind::Forbid { what: self.pattern(what)? })
             }
@@ -291,10 +291,12 @@ impl Compiler<'_> {
         }
         for name in said.signals.iter().flatten() {
             let known = || format!("wants_person, unhappy, angry, {}", Topic::ALL.map(Topic::name).join(", "));
-            pattern.signals.push(Signal::named(name).ok_or_else(|| format!("no signal \"{name}\"; there are {}", known()))?);
+            pattern
+                .signals
+                .push(Signal::named(name).ok_or_else(|| format!("unknown signal \"{name}\"; expected one of {}", known()))?);
         }
         if !pattern.any && pattern.signals.is_empty() && !self.phrases.iter().any(|(of, _)| *of == number as u32) {
-            return Err("an empty list of phrases is never said".to_owned());
+            return Err("the list of phrases is empty; add one or remove the list".to_owned());
         }
         self.patterns.push(pattern);
         Ok(number)
@@ -312,5 +314,5 @@ fn span_ms(text: &str) -> Result<u64, String> {
         _ => 0,
     };
     let span = digits.trim().parse::<u32>().ok().map(|count| u64::from(count) * unit_ms).filter(|span| *span > 0);
-    span.ok_or_else(|| format!("\"{text}\" is no span; write 90s, 2min, 1h or 3d"))
+    span.ok_or_else(|| format!("\"{text}\" is not a duration; write 90s, 2min, 1h or 3d"))
 }

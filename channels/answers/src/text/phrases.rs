@@ -21,19 +21,19 @@ pub const PHRASE_CHARS_MAX: usize = 200;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum PhraseError {
     /// Nothing is left of it once it is plain.
-    #[error("the phrase \"{phrase}\" has an empty part; write words beside each *")]
+    #[error("the phrase \"{phrase}\" has an empty part; put words on both sides of each *")]
     Empty {
         /// The phrase.
         phrase: String,
     },
     /// A very long one.
-    #[error("the phrase \"{start}…\" is longer than {PHRASE_CHARS_MAX} characters; look for a part of it")]
+    #[error("the phrase \"{start}…\" is longer than {PHRASE_CHARS_MAX} characters; shorten it")]
     Long {
         /// How it begins.
         start: String,
     },
     /// Too many.
-    #[error("more than {PHRASES_MAX} phrases; leave out those that others contain")]
+    #[error("more than {PHRASES_MAX} phrases; remove those that contain a shorter phrase")]
     Many,
 }
 

@@ -35,7 +35,7 @@ fn rows_that_say_nothing_cost_themselves() {
     let (entries, findings) = read(csv, Format::Csv);
     assert_eq!(entries, ["r:怎么退款|退钱|我要退款|钱退我", "r-line-7:另一个"]);
     assert!(findings[0].contains("line 5: no answer") && findings[1].contains("line 6: no question"), "{findings:?}");
-    assert!(findings[2].contains("\"r\" is the name of line 2"), "{findings:?}");
+    assert!(findings[2].contains("\"r\" is already used on line 2"), "{findings:?}");
     for (bytes, found) in [(ANSWER_BYTES_MAX, 0), (ANSWER_BYTES_MAX + 1, 1), (ANSWER_BYTES_MAX * 10, 1)] {
         let long = format!("question,answer\na,b\nlong,{}\n", "x".repeat(bytes));
         assert_eq!(read(&long, Format::Csv).1.len(), found, "{bytes}");
@@ -72,7 +72,7 @@ fn every_entry_has_a_name_of_its_own() {
     let row = |n: u32| format!("{{ questions = [\"q{n}\"], answer = \"a\" }}");
     let (entries, findings) = read(&format!("entry = [{}, {}, {}]", row(1), row(2), row(3)), Format::Toml);
     assert_eq!(entries, ["line-1:q1", "line-1-line-1:q2", "line-1-line-1-2:q3"]);
-    assert!(findings[1].ends_with("here it is \"line-1-line-1-2\""), "{findings:?}");
+    assert!(findings[1].ends_with("this entry is renamed \"line-1-line-1-2\""), "{findings:?}");
     let (entries, _) = read("id,question,answer\nr,a,1\nr-line-4,b,2\nr,c,3\n", Format::Csv);
     assert_eq!(entries, ["r:a", "r-line-4:b", "r-line-4-2:c"]);
     assert_eq!(read("question,answer\ra,1\rb,2\rc,3\r", Format::Csv).0, ["line-2:a", "line-3:b", "line-4:c"]);
@@ -102,7 +102,7 @@ fn what_is_no_faq_is_refused() {
     let refused = |text: &str, format| Faq::read(text.as_bytes(), format).expect_err(text).to_string();
     assert!(refused("", Format::Toml).contains("no usable entry"));
     assert!(refused("", Format::Csv).contains("no usable entry"));
-    assert!(refused("a,b\n1,2\n", Format::Csv).contains("no columns"));
+    assert!(refused("a,b\n1,2\n", Format::Csv).contains("needs the columns"));
     assert!(refused("question,answer\n,\n", Format::Csv).contains("no usable entry"));
     assert!(refused("[[entry]]\nquestion = \"a\"\n", Format::Toml).contains("line 2"));
     assert!(refused("x = [", Format::Toml).contains("line 1"));
