@@ -63,7 +63,8 @@ fn mistakes_name_file_line_and_remedy() {
     tidegate(["answers", "ask", SHOP]).ends(2, &["<QUESTION>"]);
     let rules = write("rules.toml", "\n[[rule]]\nname = \"late\"\nseverity = \"minor\"\nsilence = \"soon\"\n");
     let log = dir.path().display().to_string();
-    tidegate(["review", &log, "--rules", &rules]).ends(3, &["rules.toml: line 2: rule \"late\": \"soon\" is no span; write 90s"]);
+    tidegate(["review", &log, "--rules", &rules])
+        .ends(3, &["rules.toml: line 2: rule \"late\": \"soon\" is not a duration; write 90s"]);
     tidegate(["review", &log, "--rules", RULES]).ends(3, &["holds no log", "name the directory"]);
     tidegate(["review", &log, "--rules", RULES, "--check", "bad"]).ends(2, &["write notice, minor, major or critical"]);
 }

@@ -226,7 +226,7 @@ async fn a_customer_is_given_back_once() {
         soon("a transfer", desk.transfer_to_queue(&claim.claim, "assistant")).await;
         if round == 0 {
             let again = heard(&mut page).await;
-            assert!(again.ai && again.text.contains("again"), "{again:?}");
+            assert!(again.ai && again.text.contains("back with the AI assistant"), "{again:?}");
             soon("a question", page.send_text("Do you ship abroad?")).await;
             assert!(heard(&mut page).await.text.contains("European Union"));
         }
@@ -262,7 +262,7 @@ async fn a_model_answers_from_what_the_faq_says_or_not_at_all() {
     model.play([Play::saying("Sunday deliveries cost 99 pounds.", Duration::ZERO)]);
     soon("a question", page.send_text("Are you certain about the courier on Sunday?")).await;
     let said = heard(&mut page).await;
-    assert!(said.text.contains("no sure answer") && !said.text.contains("99"), "a guess is not told: {said:?}");
+    assert!(said.text.contains("not sure about that") && !said.text.contains("99"), "a guess is not told: {said:?}");
 }
 
 const QUEUES: &str = "    [tenant.ai.queues]";

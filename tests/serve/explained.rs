@@ -86,7 +86,7 @@ async fn a_machine_says_that_it_is_one_and_answers_the_next_question() {
     soon("a question", page.send_text("Do you ship abroad?")).await;
     assert!(told(&mut page).await.text.contains("European Union"), "answered once");
     soon("a wish", page.send_text("agent")).await;
-    assert!(told(&mut page).await.text.contains("A person takes over"));
+    assert!(told(&mut page).await.text.contains("transferring you to a person"));
     soon("a question", page.send_text("why was I transferred?")).await;
     let said = told(&mut page).await;
     assert!(said.text.contains("because you asked for one. You are number 1 of 1"), "{said:?}");
