@@ -138,7 +138,7 @@ fn rules_that_say_nothing_are_refused() {
     refused("forbid = { by = \"agent\" }", "forbids everything");
     refused("forbid = { phrases = [] }", "phrases is empty");
     refused("forbid = { phrases = [\"@none\"] }", "no list \"none\"");
-    refused("forbid = { signals = [\"rain\"] }", "no signal \"rain\"");
+    refused("forbid = { signals = [\"rain\"] }", "unknown signal \"rain\"");
     refused("forbid = { phrases = [\"a\"] }\nwithin = \"1min\"", "has no effect");
     refused("require = { phrases = [\"a\"] }\nmessages = 0", "never be met");
     refused("require = { phrases = [\"a\"] }\nforbid = { phrases = [\"a\"] }", "write one of");
