@@ -128,7 +128,7 @@ impl Story {
                             self.said.push(format!("{who}: queue full"))
                         }
                         Exit::Refused(_) => self.said.push(format!("{who}: refused")),
-                        Exit::TimedOut => self.said.push(format!("{who}: gave up")),
+                        Exit::TimedOut => self.said.push(format!("{who}: timed out")),
                         _ => {}
                     }
                 }
