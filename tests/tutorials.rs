@@ -1,106 +1,160 @@
-//! Every tutorial, run as a newcomer would: its blocks one after another in an empty directory; and the same in both languages.
+//! The commands of the tutorials and the README, run as a newcomer would: in an empty directory, with `tidegate` on the PATH.
 //!
-//! The blocks of a page are one script under `bash -euo pipefail`, with `tidegate` on the PATH. A page that hangs is ended by
-//! `timeout`; whatever it started is ended with its session.
+//! A tutorial's `sh` blocks are one script under `bash -euo pipefail`. In a `console` block each `$` line is run, and the lines
+//! below it must be printed in that order; `[…]` stands for lines that the page leaves out.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
+use tempfile::TempDir;
 
-const PAGES: [&str; 3] = ["operator", "planner", "platform"];
+const TUTORIALS: [&str; 3] = ["operator", "planner", "platform"];
+const READMES: [&str; 2] = ["README.md", "README.zh.md"];
+/// One of the bank's original files, which the repository does not hold.
+const BANK_FILE: &str = "may.txt.gz";
 
-fn page(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/start").join(name)
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// The `sh` blocks of a page, in order.
-fn blocks(name: &str) -> Vec<String> {
-    blocks_of(name, "sh")
+/// The fenced blocks of one kind in `docs/start/{name}.md`, in order.
+fn blocks(name: &str, kind: &str) -> Vec<String> {
+    let text = read(&format!("docs/start/{name}.md"));
+    text.split(&format!("```{kind}\n")).skip(1).map(|part| part.split("```").next().unwrap_or("").to_owned()).collect()
 }
 
-fn blocks_of(name: &str, kind: &str) -> Vec<String> {
-    let text = fs::read_to_string(page(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
-    let begin = format!("```{kind}\n");
-    let mut parts = text.split(begin.as_str());
-    parts.next();
-    parts.map(|part| part.split("```").next().unwrap_or("").to_owned()).collect()
+fn empty_directory() -> TempDir {
+    tempfile::tempdir().expect("an empty directory")
 }
 
+/// Runs a script that must succeed, and returns its stderr followed by its stdout. Whatever it started ends with it.
 #[track_caller]
-fn run(name: &str) {
-    let dir = tempfile::tempdir().expect("an empty directory");
-    let (work, path) = (dir.path().join("work"), dir.path().join("bin"));
-    fs::create_dir(&work).expect("made");
-    fs::create_dir(&path).expect("made");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_tidegate"), path.join("tidegate")).expect("linked");
-    let script = format!("trap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n{}", blocks(&format!("{name}.md")).join("\n"));
-    let paths = format!("{}:{}", path.display(), std::env::var("PATH").expect("a PATH"));
+fn shell(dir: &TempDir, script: &str) -> String {
+    let binaries = Path::new(env!("CARGO_BIN_EXE_tidegate")).parent().expect("the binary's directory");
     let output = Command::new("timeout")
-        .args(["--kill-after=5", "240", "bash", "-euo", "pipefail", "-c", &script])
-        .current_dir(&work)
-        .env("PATH", paths)
+        .args(["--kill-after=5", "240", "bash", "-euo", "pipefail", "-c"])
+        .arg(format!("trap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n{script}"))
+        .current_dir(dir)
+        .env("PATH", format!("{}:{}", binaries.display(), std::env::var("PATH").expect("a PATH")))
+        .env("TIDEGATE__LISTEN", "127.0.0.1:0")
         .env_remove("TIDEGATE_LANG")
         .env_remove("TIDEGATE_LOG")
         .output()
         .expect("a shell");
-    let said = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    let log = fs::read_to_string(work.join("node.log")).unwrap_or_default();
-    let (out, err) = (said(&output.stdout), said(&output.stderr));
-    assert!(output.status.success(), "{name}: {}\n{out}\n{err}\nnode.log:\n{log}", output.status);
+    let printed = format!("{}{}", String::from_utf8_lossy(&output.stderr), String::from_utf8_lossy(&output.stdout));
+    assert!(output.status.success(), "{script}\n{}\n{printed}", output.status);
+    printed
+}
+
+#[track_caller]
+fn follow(tutorial: &str) -> (TempDir, String) {
+    let dir = empty_directory();
+    let printed = shell(&dir, &blocks(tutorial, "sh").join("\n"));
+    (dir, printed)
 }
 
 #[test]
-fn operators_page_runs() {
-    run("operator");
+fn the_operator_tutorial_runs() {
+    let (dir, printed) = follow("operator");
+    for wanted in ["/chat/?inbox=shop", "/desk/#token=", "/wall/#token=", "requires = { returns = 1 }", "config.reload"] {
+        assert!(printed.contains(wanted), "no {wanted} in\n{printed}");
+    }
+    assert!(dir.path().join("backup/manifest.json").exists());
 }
 
 #[test]
-fn planners_page_runs() {
-    run("planner");
+fn the_platform_tutorial_runs() {
+    let (_, printed) = follow("platform");
+    assert_eq!(printed.matches("It arrives tomorrow.").count(), 1, "sent twice, stored once:\n{printed}");
+    assert!(printed.contains(r#""exit":"served""#), "{printed}");
 }
 
-/// From the recorded trace to a plan: each `$` line is run, and what the page shows below it must be printed, line by line and figure by figure;
-/// `[…]` stands for lines that it leaves out.
 #[test]
-fn the_bank_s_day_gives_the_figures_that_the_page_shows() {
-    let dir = tempfile::tempdir().expect("an empty directory");
-    std::os::unix::fs::symlink(Path::new(env!("CARGO_MANIFEST_DIR")).join("examples"), dir.path().join("examples"))
-        .expect("linked");
-    let binary = Path::new(env!("CARGO_BIN_EXE_tidegate")).parent().expect("its directory");
-    let paths = format!("{}:{}", binary.display(), std::env::var("PATH").expect("a PATH"));
-    let (mut runs, mut figures) = (0, 0);
-    for block in blocks_of("planner.md", "console") {
+fn the_planner_tutorial_runs_and_prints_what_it_shows() {
+    let (dir, _) = follow("planner");
+    let (mut commands, mut lines) = (0, 0);
+    for block in blocks("planner", "console") {
         for part in format!("\n{block}").split("\n$ ").skip(1) {
-            let (line, shown) = part.split_once('\n').unwrap_or((part, ""));
-            let mut shell = Command::new("bash");
-            shell.args(["-euo", "pipefail", "-c", line]).current_dir(dir.path()).env("PATH", &paths);
-            let output = shell.env_remove("TIDEGATE_LANG").env_remove("TIDEGATE_LOG").output().expect("a shell");
-            let printed = format!("{}{}", String::from_utf8_lossy(&output.stderr), String::from_utf8_lossy(&output.stdout));
-            assert!(output.status.success(), "{line}: {}\n{printed}", output.status);
+            let (command, shown) = part.split_once('\n').unwrap_or((part, ""));
+            let printed = shell(&dir, command);
             let mut rest = printed.lines();
             for wanted in shown.lines().filter(|line| *line != "[…]") {
-                assert!(rest.any(|line| line == wanted), "{line}\n{printed}\nlacks, in its place,\n{wanted}");
-                figures += 1;
+                assert!(rest.any(|line| line == wanted), "{command}\n{printed}\nlacks, in its place,\n{wanted}");
+                lines += 1;
             }
-            runs += 1;
+            commands += 1;
         }
     }
-    assert!(runs >= 6 && figures >= 20, "{runs} commands, {figures} lines");
+    assert!(commands >= 6 && lines >= 20, "{commands} commands, {lines} lines");
 }
 
+/// One run then covers both languages.
 #[test]
-fn platform_teams_page_runs() {
-    run("platform");
-}
-
-/// The Chinese page has the same blocks, so that one run proves both.
-#[test]
-fn both_languages_have_the_same_blocks() {
-    for name in PAGES {
-        let (english, chinese) = (blocks(&format!("{name}.md")), blocks(&format!("{name}.zh.md")));
-        assert!(english.len() >= 3, "{name}");
-        assert_eq!(english, chinese, "{name}");
-        let shown = |page: String| blocks_of(&page, "console");
-        assert_eq!(shown(format!("{name}.md")), shown(format!("{name}.zh.md")), "{name}");
+fn both_languages_have_the_same_commands() {
+    for name in TUTORIALS {
+        assert!(blocks(name, "sh").len() >= 3, "{name}");
+        for kind in ["sh", "console"] {
+            assert_eq!(blocks(name, kind), blocks(&format!("{name}.zh"), kind), "{name}");
+        }
     }
+}
+
+/// The arguments of each fenced `tidegate` command, and of each inline one that starts a node or plays the bank's file.
+fn readme_commands(readme: &str) -> Vec<String> {
+    let text = read(readme);
+    let arguments = |line: &str| {
+        let line = line.split(" #").next().unwrap_or(line).trim();
+        ["tidegate ", "cargo run --release -- "].iter().find_map(|program| line.strip_prefix(program)).map(str::to_owned)
+    };
+    let mut commands = Vec::new();
+    for (at, part) in text.split("```").enumerate() {
+        if at % 2 == 1 {
+            commands.extend(part.lines().filter_map(arguments));
+        } else {
+            let inline = part.split('`').skip(1).step_by(2).filter_map(arguments);
+            commands.extend(inline.filter(|command| command.starts_with("serve") || command.contains(BANK_FILE)));
+        }
+    }
+    commands
+}
+
+/// Runs one command of a README. A demo plays only its two busiest hours, and a node stops once it has printed its links.
+#[track_caller]
+fn run_readme_command(dir: &TempDir, arguments: &str) {
+    let script = match arguments.split(' ').next() {
+        Some("demo") if !arguments.contains("--ai") => format!("tidegate {arguments} --hours 20-22 --speed 600"),
+        Some("serve") => format!(
+            "rm -f node.out; tidegate {arguments} --listen 127.0.0.1:0 > node.out &
+             until grep -s /desk/#token node.out; do kill -0 $!; sleep 0.2; done
+             kill $!; wait $!"
+        ),
+        _ => format!("tidegate {arguments}"),
+    };
+    assert!(!shell(dir, &script).is_empty(), "{arguments} printed nothing");
+}
+
+#[test]
+fn the_readme_commands_run() {
+    for readme in READMES {
+        let (dir, mut commands) = (empty_directory(), readme_commands(readme));
+        commands.retain(|command| !command.contains(BANK_FILE));
+        assert!(commands.len() >= 3, "{readme}: {commands:?}");
+        commands.iter().for_each(|command| run_readme_command(&dir, command));
+    }
+}
+
+#[test]
+fn the_readme_plays_the_banks_own_file() {
+    let file = std::env::var_os("TIDEGATE_DATA").map(|data| Path::new(&data).join("anonymous-bank").join(BANK_FILE));
+    let Some(file) = file.filter(|file| file.exists()) else {
+        println!("SKIPPED: TIDEGATE_DATA holds no anonymous-bank/{BANK_FILE}");
+        return;
+    };
+    let dir = empty_directory();
+    fs::copy(file, dir.path().join(BANK_FILE)).expect("a copy of the bank's file");
+    let mut commands: Vec<_> =
+        READMES.into_iter().flat_map(readme_commands).filter(|command| command.contains(BANK_FILE)).collect();
+    commands.dedup();
+    assert!(!commands.is_empty(), "no README command names {BANK_FILE}");
+    commands.iter().for_each(|command| run_readme_command(&dir, command));
 }
