@@ -18,7 +18,7 @@ fn explain(dir: &Path, more: &[&str]) -> run::Ran {
 fn the_page_is_what_the_command_prints() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     golden::unpack(1, dir.path());
-    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/operating/explain.md")).expect("read");
+    let page = concat!(include_str!("../docs/operating/explain.md"), include_str!("../docs/operating/explain.zh.md"));
     let mut runs = 0;
     for part in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next()) {
         for (arguments, expected) in part.split("$ tidegate ").skip(1).filter_map(|part| part.split_once('\n')) {
