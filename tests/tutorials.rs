@@ -1,7 +1,7 @@
 //! The commands of the tutorials and the README, run as a newcomer would: in an empty directory, with `tidegate` on the PATH.
 //!
-//! A tutorial's `sh` blocks are one script under `bash -euo pipefail`. In a `console` block each `$` line is run, and the lines
-//! below it must be printed in that order; `[…]` stands for lines that the page leaves out.
+//! A tutorial's `sh` blocks are one script under `bash -euo pipefail`, and its `text` blocks are excerpts of what that prints. In a
+//! `console` block each `$` line is run, and must print the lines below it. `[…]` stands for lines that the page leaves out.
 
 use std::fs;
 use std::path::Path;
@@ -46,10 +46,23 @@ fn shell(dir: &TempDir, script: &str) -> String {
     printed
 }
 
+/// Checks that the lines shown were printed in that order, and returns their number.
+#[track_caller]
+fn assert_printed(shown: &str, printed: &str) -> usize {
+    let (wanted, mut rest): (Vec<_>, _) = (shown.lines().filter(|line| *line != "[…]").collect(), printed.lines());
+    for wanted in &wanted {
+        assert!(rest.any(|line| line == *wanted), "{printed}\nlacks, in its place,\n{wanted}");
+    }
+    wanted.len()
+}
+
 #[track_caller]
 fn follow(tutorial: &str) -> (TempDir, String) {
     let dir = empty_directory();
     let printed = shell(&dir, &blocks(tutorial, "sh").join("\n"));
+    for shown in blocks(tutorial, "text") {
+        assert_printed(&shown, &printed);
+    }
     (dir, printed)
 }
 
@@ -76,12 +89,7 @@ fn the_planner_tutorial_runs_and_prints_what_it_shows() {
     for block in blocks("planner", "console") {
         for part in format!("\n{block}").split("\n$ ").skip(1) {
             let (command, shown) = part.split_once('\n').unwrap_or((part, ""));
-            let printed = shell(&dir, command);
-            let mut rest = printed.lines();
-            for wanted in shown.lines().filter(|line| *line != "[…]") {
-                assert!(rest.any(|line| line == wanted), "{command}\n{printed}\nlacks, in its place,\n{wanted}");
-                lines += 1;
-            }
+            lines += assert_printed(shown, &shell(&dir, command));
             commands += 1;
         }
     }
