@@ -64,7 +64,7 @@ fn a_target_gives_its_agents_whole_and_fractional() {
 fn people_read_it_in_two_languages() {
     let arguments = "erlang c --arrivals 48/min --aht 1min --target 80/20s";
     let english = tidegate(arguments.split(' ')).ends(0, &[]).out;
-    assert!(english.contains("agents that the targets need") && english.contains("served_within_of_offered"), "{english}");
+    assert!(english.contains("agents required") && english.contains("served_within_of_offered"), "{english}");
     let chinese = tidegate(["--lang", "zh"].into_iter().chain(arguments.split(' '))).ends(0, &[]).out;
     assert!(chinese.contains("达标所需坐席") && chinese.lines().count() == english.lines().count(), "{chinese}");
 }
@@ -73,19 +73,23 @@ fn people_read_it_in_two_languages() {
 fn mistakes_say_what_to_do() {
     mistake("erlang", 2, &["--arrivals <ARRIVALS>", "<MODEL>"]);
     mistake("erlang d --arrivals 1/s --aht 1s", 2, &["possible values: b, c, a"]);
-    mistake("erlang c --arrivals 4.2 --aht 2min --agents 12", 2, &["4.2 of what? expected a unit", "4.2/min"]);
-    mistake("erlang c --arrivals 4.2/min --aht 2 --agents 12", 2, &["2 of what?", "20s, 2min or 1h30m"]);
-    mistake("erlang c --arrivals 4/min --aht 2min --target 80", 2, &["80 of what?", "80/20s"]);
+    mistake("erlang c --arrivals 4.2 --aht 2min --agents 12", 2, &["4.2 has no unit; add one", "4.2/min"]);
+    mistake("erlang c --arrivals 4.2/min --aht 2 --agents 12", 2, &["2 has no unit", "20s, 2min or 1h30m"]);
+    mistake("erlang c --arrivals 4/min --aht 2min --target 80", 2, &["80 has no unit", "80/20s"]);
     mistake("erlang a --arrivals 4/min --aht 2min --agents 12", 2, &["--patience"]);
     mistake("erlang c --arrivals 4/min --aht 2min --agents 50001", 2, &["expected 0 to 50000"]);
     mistake("erlang c --arrivals 4/min --aht 2min --agents twelve", 2, &["as in 12 or 11.4"]);
     mistake("erlang c --arrivals 4/min --aht 2min --agents 12 --check x", 2, &["cannot be used with"]);
-    mistake("erlang c --arrivals 4/min --aht 2min", 3, &["--agents: nothing is given", "--target 80/20s"]);
-    mistake("erlang c --arrivals 4/min --aht 2min --agents 8", 3, &["the queue grows for ever", "or a patience"]);
-    mistake("erlang c --arrivals 4/min --aht 2min --agents 9 --patience 1min", 3, &["--patience: formulas b and c know none"]);
-    mistake("erlang c --arrivals 4/min --aht 2min --max-abandon 5%", 3, &["--max-abandon", "ask formula a"]);
+    mistake("erlang c --arrivals 4/min --aht 2min", 3, &["give --agents", "--target 80/20s"]);
+    mistake("erlang c --arrivals 4/min --aht 2min --agents 8", 3, &["the queue grows without limit", "with a patience"]);
+    mistake(
+        "erlang c --arrivals 4/min --aht 2min --agents 9 --patience 1min",
+        3,
+        &["--patience: models b and c have no abandonment"],
+    );
+    mistake("erlang c --arrivals 4/min --aht 2min --max-abandon 5%", 3, &["--max-abandon", "use model a"]);
     mistake("erlang c --arrivals 0/min --aht 2min --agents 8", 3, &["arrivals is 0, expected a finite number above 0"]);
-    mistake("erlang c --arrivals 500/s --aht 2min --target 80/20s", 3, &["not reached with 50000 agents", "ask for less"]);
+    mistake("erlang c --arrivals 500/s --aht 2min --target 80/20s", 3, &["not reached with 50000 agents", "lower the target"]);
 }
 
 #[test]
@@ -108,7 +112,8 @@ fn a_table_that_is_off_in_its_twelfth_digit_fails_and_names_the_line() {
     let path = dir.path().join("off.csv");
     let line = 1 + text.lines().position(|line| line.starts_with("B,10,5,")).expect("a row");
     std::fs::write(&path, text.replace("0.0183845703366", "0.0183845703367")).expect("written");
-    let ran = tidegate(["erlang".as_ref(), "--check".as_ref(), path.as_os_str()]).ends(1, &["off.csv", "further off than 1e-12"]);
+    let ran =
+        tidegate(["erlang".as_ref(), "--check".as_ref(), path.as_os_str()]).ends(1, &["off.csv", "differs by more than 1e-12"]);
     assert!(
         ran.out.lines().any(|row| row.starts_with('B') && row.contains(&format!(" {line} ")) && row.contains("OFF")),
         "{}",
@@ -125,7 +130,7 @@ fn a_table_that_is_off_in_its_twelfth_digit_fails_and_names_the_line() {
         std::fs::write(&path, broken).expect("written");
         mistake(&format!("erlang --check {}", path.display()), 3, &["off.csv", words]);
     }
-    mistake("erlang --check not-there.csv", 3, &["not-there.csv: cannot be read", "name a CSV file"]);
+    mistake("erlang --check not-there.csv", 3, &["not-there.csv: cannot be read", "give a CSV file"]);
 }
 
 /// The page's transcripts: each `$` line is run, and what follows is what it printed.

@@ -62,18 +62,18 @@ fn a_file_is_whole_or_not_there() {
     assert!(ran.err.contains("内容为“-3”，应为不小于 0 的数字"), "{}", ran.err);
     assert_eq!(fs::read_dir(dir.path()).expect("listed").count(), 3, "nothing unfinished is left");
     for (arguments, code, words) in [
-        ("intervals convert nowhere.csv out.csv", 3, "nowhere.csv cannot be read; name a file of intervals"),
-        ("intervals convert night.csv out.csv --to fax", 2, "is no dialect, expected one of generic"),
-        ("intervals convert night.csv out.csv --zone Berlin", 2, "is no time zone, expected a name as Asia/Shanghai"),
-        ("intervals convert night.csv out.csv --to calabrio", 3, "out.csv: found “calabrio”, expected an offset"),
-        ("intervals convert night.csv out.xlsx --to genesys", 3, "a workbook holds generic rows"),
+        ("intervals convert nowhere.csv out.csv", 3, "nowhere.csv cannot be read; check the path of the interval file"),
+        ("intervals convert night.csv out.csv --to fax", 2, "unknown format “fax”; use one of generic"),
+        ("intervals convert night.csv out.csv --zone Berlin", 2, "unknown time zone “Berlin”; use a name such as Asia/Shanghai"),
+        ("intervals convert night.csv out.csv --to calabrio", 3, "out.csv: found “calabrio”, expected a UTC offset"),
+        ("intervals convert night.csv out.xlsx --to genesys", 3, "a workbook can only use the generic format"),
         (
             "intervals convert night.csv out.parquet --to genesys",
             3,
-            "found “genesys”, expected generic or forecast rows in such a file; name a .csv",
+            "found “genesys”, expected the generic or forecast format for this file type; write a .csv",
         ),
-        ("workbook scenario night.csv", 3, "night.csv is no workbook that can be read"),
-        ("simulate nowhere.xlsx", 3, "`tidegate workbook new nowhere.xlsx` makes one"),
+        ("workbook scenario night.csv", 3, "night.csv is not a readable workbook"),
+        ("simulate nowhere.xlsx", 3, "`tidegate workbook new nowhere.xlsx` creates one"),
     ] {
         let ran = tidegate(&dir, arguments);
         assert_eq!((ran.code, ran.out.as_str()), (Some(code), ""), "{arguments}: {}", ran.err);
@@ -104,14 +104,16 @@ fn a_parquet_file_is_the_csv_that_it_would_be() {
     let fitted = |file: &str| {
         let ran = tidegate(&dir, &format!("calibrate {file} --map time=came,class=queue"));
         assert_eq!(ran.code, Some(0), "{file}: {}", ran.err);
-        assert!(ran.out.contains("2000 contacts asked"), "{}", ran.out);
+        assert!(ran.out.contains("2000 contacts offered"), "{}", ran.out);
         ran.out
     };
     assert_eq!(fitted("contacts.parquet"), fitted("contacts.csv --format csv"));
+    let chinese = tidegate(&dir, "calibrate contacts.parquet --map time=came,class=queue --lang zh").out;
+    assert!(chinese.contains("2000 个人工请求") && chinese.contains("放弃率"), "{chinese}");
     fs::write(dir.path().join("half.parquet"), &table[..table.len() / 2]).expect("written");
     for command in ["calibrate half.parquet", "intervals convert half.parquet out.csv"] {
         let ran = tidegate(&dir, command);
-        let told = "tidegate: half.parquet: nothing found, expected a whole Parquet file that is not encrypted";
+        let told = "tidegate: half.parquet: nothing found, expected a complete, unencrypted Parquet file";
         assert!(ran.code == Some(3) && ran.err.contains(told), "{command}: {}", ran.err);
     }
 }
@@ -139,7 +141,7 @@ fn a_year_is_calibrated_on_the_centre_s_clock() {
     let ran = tidegate(&dir, "calibrate year.csv --format csv --zone Europe/Berlin --hour first");
     assert!(ran.code == Some(0) && !ran.err.contains("clocks went back"), "{}", ran.err);
     let ran = tidegate(&dir, "calibrate year.csv --format csv --zone Berlin");
-    assert!(ran.code == Some(2) && ran.err.contains("is no time zone, expected a name as Asia/Shanghai"), "{}", ran.err);
+    assert!(ran.code == Some(2) && ran.err.contains("unknown time zone “Berlin”; use a name such as Asia/Shanghai"), "{}", ran.err);
 }
 
 /// `plan` takes a workbook as it takes the scenario that this means, mistakes included.
@@ -148,7 +150,7 @@ fn a_workbook_is_planned() {
     let dir = tempdir().expect("a directory");
     fs::write(dir.path().join("plan.xlsx"), "no workbook").expect("written");
     let ran = tidegate(&dir, "plan plan.xlsx");
-    assert!(ran.code == Some(3) && ran.err.contains("plan.xlsx is no workbook that can be read"), "{}", ran.err);
+    assert!(ran.code == Some(3) && ran.err.contains("plan.xlsx is not a readable workbook"), "{}", ran.err);
 }
 
 #[test]
@@ -156,7 +158,7 @@ fn a_workbook_goes_all_the_way() {
     let dir = tempdir().expect("a directory");
     assert_eq!(tidegate(&dir, "workbook new plan.xlsx --lang zh").code, Some(0));
     let again = tidegate(&dir, "workbook new plan.xlsx");
-    assert!(again.code == Some(3) && again.err.contains("name a file that is not there yet"), "{}", again.err);
+    assert!(again.code == Some(3) && again.err.contains("choose a file name that does not exist yet"), "{}", again.err);
     let before = fs::read(dir.path().join("plan.xlsx")).expect("read");
     let ran = tidegate(&dir, "simulate plan.xlsx --reps 4 --json --lang zh");
     assert!(ran.code == Some(0) && ran.err.contains("结果已写入工作表 结果, 结果（时段）, 结果（坐席）"), "{}", ran.err);

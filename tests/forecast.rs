@@ -161,7 +161,7 @@ fn another_engine_is_judged_on_what_came() {
     fs::write(dir.path().join("half.csv"), "unique_id,ds,y\nservice,2026-11-02 09:00:00,100\n").expect("written");
     let ran = tidegate(&dir, "forecast desks.csv --queue service --answer half.csv");
     assert!(
-        ran.code == Some(3) && ran.err.contains("half.csv: service: no row of 2026-11-02 10:00:00; let the engine"),
+        ran.code == Some(3) && ran.err.contains("half.csv: service: no row for 2026-11-02 10:00:00; the external forecast must"),
         "{}",
         ran.err
     );
@@ -184,12 +184,12 @@ fn mistakes_have_their_line_and_a_remedy() {
     put("other.csv", "unique_id,ds,y\ncalls,2026-11-02 09:00:00,100\n");
     put("wrong.csv", "unique_id,ds,y\nsales,2026-11-02 09:00:00,many\n");
     for (arguments, code, words) in [
-        ("forecast bad.csv", 3, "bad.csv:2: offered: found “-3”, expected a number from 0"),
+        ("forecast bad.csv", 3, "bad.csv:2: offered: found “-3”, expected a number of 0 or more"),
         ("forecast bad.csv", 3, "bad.csv:4: offered: nothing found, expected a value"),
         (
             "forecast odd.csv",
             3,
-            "odd.csv:3: interval_s: found “1800 s from 2026-09-07T10:00:00+08:00”, expected intervals as long as",
+            "odd.csv:3: interval_s: found “1800 s from 2026-09-07T10:00:00+08:00”, expected intervals of one length",
         ),
         ("forecast odd.csv --lang zh", 3, "应为与该队列首个时段等长"),
         (
@@ -197,12 +197,16 @@ fn mistakes_have_their_line_and_a_remedy() {
             3,
             "desks.csv:2: interval_start: found “sales 2026-09-07T09:00:00+08:00”, expected one row",
         ),
-        ("forecast short.csv", 3, "short.csv: sales: the history has fewer than eight whole days with contacts before 2026-09-08"),
+        (
+            "forecast short.csv",
+            3,
+            "short.csv: sales: the history has fewer than eight complete days with contacts before 2026-09-08",
+        ),
         ("forecast nowhere.csv", 3, "nowhere.csv cannot be read"),
-        ("forecast desks.csv --queue refunds", 3, "“refunds” is no queue of the history, which has sales, service"),
+        ("forecast desks.csv --queue refunds", 3, "“refunds” is not a queue in the history, which has sales, service"),
         ("forecast desks.csv --events events2.csv", 3, "events2.csv:3: ds: found “soon”, expected a date"),
-        ("forecast desks.csv --answer other.csv", 3, "other.csv: unique_id: calls: none of the history's queues"),
-        ("forecast desks.csv --answer wrong.csv", 3, "wrong.csv:2: y: found “many”, expected a number from 0"),
+        ("forecast desks.csv --answer other.csv", 3, "other.csv: unique_id: calls: not in the history"),
+        ("forecast desks.csv --answer wrong.csv", 3, "wrong.csv:2: y: found “many”, expected a number of 0 or more"),
         ("forecast desks.csv --begin soon", 2, "write a date as 2026-11-09"),
         ("forecast desks.csv --scenario two-desks.toml", 2, "--output"),
     ] {

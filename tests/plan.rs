@@ -86,18 +86,18 @@ fn mistakes_say_where_and_what_to_do() {
     assert!(text.contains(served) && text.contains("[plan]"), "the example has changed");
     let without = text.split("[plan]").next().unwrap_or_default().to_owned();
     for (changed, words) in [
-        (without, ["desk.toml:1:1: plan: nothing is asked for", "write [[plan.target]]"]),
-        (text.replace(served, "served_within = 80"), ["plan.target[0].served_within: 80 is no share", "0.8 for four in five"]),
-        (text.replace(served, "served_within = 0.8\nabandoned = 0.1"), ["plan.target[0]: a target is exactly one", "keep one"]),
+        (without, ["desk.toml:1:1: plan: the scenario has no target", "write [[plan.target]]"]),
+        (text.replace(served, "served_within = 80"), ["plan.target[0].served_within: 80 is not a valid target", "0.8 for 80 %"]),
+        (text.replace(served, "served_within = 0.8\nabandoned = 0.1"), ["plan.target[0]: a target needs exactly one", "keep one"]),
         (
             text.replace(served, "served_within = 0.8\ndemand = \"sails\""),
             ["unknown name \"sails\"", "valid names: sales, service"],
         ),
-        (text.replace("[plan]", "[plan]\nconfidence = 95"), ["plan.confidence: 95 is not from 0.5", "0.95"]),
+        (text.replace("[plan]", "[plan]\nconfidence = 95"), ["plan.confidence: 95 must be at least 0.5", "0.95"]),
         (text.replace("[plan]", "[plan]\nmost = { sellers = 1 }"), ["unknown name \"sellers\"", "valid names"]),
         (
             text.replace("[plan]", "[plan]\nmost = { service = 3, both = 2 }"),
-            ["plan.target[0]: no number of agents reaches it; at best", "ask for less than the best"],
+            ["plan.target[0]: no number of agents reaches it; at best", "lower the target"],
         ),
     ] {
         std::fs::write(&path, changed).expect("written");

@@ -35,6 +35,22 @@ fn a_page_is_verified_and_a_changed_one_refused() {
     tidegate(["simulate", SCENARIO, "--report", &at("nowhere/page.html")]).ends(3, &["name a file in a directory that exists"]);
 }
 
+/// Pages of 0.1.0 have other wording. Their results still verify, and they are not called forged.
+#[test]
+fn a_page_with_earlier_wording_is_not_called_forged() {
+    use tidegate_report::page::{PAGE_VERSION, Page, data_of};
+    use tidegate_report::{Language, html::Html, words::Words};
+
+    let dir = tempdir().expect("a temporary directory");
+    let file = dir.path().join("page.html").to_str().expect("UTF-8").to_owned();
+    tidegate(["simulate", SCENARIO, "--reps", "2", "--report", &file]).ends(0, &[]);
+    let data = data_of(&fs::read_to_string(&file).expect("written")).expect("a page").replacen(PAGE_VERSION, "0.1.0", 1);
+    let main = Html::text("hung up while they waited");
+    let earlier = Page { title: "MMCAb", header: Html::new(), main, footer: Html::new(), data: Some(&data) };
+    fs::write(&file, earlier.to_html(&Words::new(Language::English))).expect("written");
+    tidegate(["simulate", SCENARIO, "--verify", &file]).ends(0, &["2 replications", "version 0.1.0"]);
+}
+
 #[test]
 fn shards_make_the_page_of_the_whole() {
     let dir = tempdir().expect("a temporary directory");
@@ -49,7 +65,7 @@ fn shards_make_the_page_of_the_whole() {
     let read = |name| fs::read_to_string(at(name)).expect("written");
     assert!(read("merged.html") == read("whole.html"), "the page of two shards is another");
     merge(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/scenarios/mmc.toml"))
-        .ends(1, &["--scenario is not the one of the results"]);
+        .ends(1, &["--scenario or its policy does not match the results"]);
     tidegate(["merge", &at("a.html"), "--report", &at("c.html")]).ends(2, &["--scenario"]);
 }
 
@@ -76,7 +92,7 @@ fn a_comparison_is_a_page() {
     let page = whole(&at("en.html"));
     let digests: Vec<&str> = ran.out.lines().filter_map(|line| line.strip_prefix("digest ")?.split(' ').next()).collect();
     assert!(digests.len() == 2 && digests.iter().all(|digest| page.contains(digest)), "{}", ran.out);
-    assert!(page.contains("Side by side") && page.contains("Which is best") && page.contains("<bdi>mmc</bdi>"));
+    assert!(page.contains("Side by side") && page.contains("Ranking") && page.contains("<bdi>mmc</bdi>"));
     compare(&["--threads", "2", "--json", "--report", &at("again.html")]).ends(0, &[]);
     assert!(fs::read(at("again.html")).expect("written") == fs::read(at("en.html")).expect("written"));
     compare(&["--lang", "zh", "--report", &at("zh.html")]).ends(0, &[]);
@@ -95,7 +111,7 @@ fn a_tuned_policy_is_a_page() {
     let quick = ["--reps", "2", "--looks", "12", "--finals", "6"];
     tidegate([&["tune", scenario, "-o", &tuned, "--report", &page], &quick[..]].concat()).ends(0, &["report: "]);
     let page = whole(&page);
-    assert!(page.contains("What the search changed") && page.contains("<bdi>as given</bdi>"));
+    assert!(page.contains("Policy changes") && page.contains("<bdi>as given</bdi>"));
 }
 
 /// A plan with its reasons: the people on the page are those of `--json`.
@@ -107,7 +123,7 @@ fn a_plan_is_a_page() {
     let ran = tidegate(["--lang", "zh", "plan", scenario, "--why", "--json", "--report", &file]).ends(0, &["report: "]);
     let plan: serde_json::Value = serde_json::from_str(&ran.out).expect("JSON");
     let page = whole(&file);
-    for words in ["lang=\"zh-CN\"", "目标成立", "为什么需要这么多", "随机余量", "经验法"] {
+    for words in ["lang=\"zh-CN\"", "可达成目标", "人数构成", "随机余量", "经验法"] {
         assert!(page.contains(words), "{words}");
     }
     for group in plan["groups"].as_array().expect("groups") {

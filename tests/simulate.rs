@@ -40,7 +40,7 @@ fn threads_shards_and_verification_agree() {
     let merged = tidegate(["merge", &shards[2], &shards[0], &shards[1], "--json"]).ends(0, &[]).out;
     assert!(merged == alone, "three shards");
     tidegate(["merge", &shards[0], &shards[0]]).ends(3, &["replication 0 is in two of the files"]);
-    tidegate(["merge", &shards[0], &shards[2]]).ends(0, &["are in none of the files"]);
+    tidegate(["merge", &shards[0], &shards[2]]).ends(0, &["replications are missing"]);
 
     let report = put(&dir, "report.json", &alone);
     tidegate(["simulate", &file, "--verify", &report]).ends(0, &["verified: 16 replications"]);
@@ -55,9 +55,12 @@ fn figures_are_data_and_mistakes_say_what_to_do() {
     let dir = tempdir().expect("a temporary directory");
     let file = scenario(&dir, short);
     let shown = tidegate(["simulate", &file, "--reps", "5"]).ends(0, &[]).out;
-    for word in ["5 replications, seed 1", "served within 20 s of offered", "occupancy", "config_sha256", "digest"] {
+    for word in ["5 replications, seed 1", "service level (20 s)", "occupancy", "config_sha256", "digest"] {
         assert!(shown.contains(word), "{word} is missing in:\n{shown}");
     }
+    let chinese = tidegate(["--lang", "zh", "simulate", &file, "--reps", "5"]).ends(0, &["重复 5 次"]).out;
+    assert!(["服务水平 (20 s)", "放弃率", "占用率"].iter().all(|word| chinese.contains(word)), "{chinese}");
+    assert_eq!(chinese.lines().count(), shown.lines().count());
     let precise = tidegate(["simulate", &file, "--precision", "0.2", "--json"]).ends(0, &[]).out;
     let rows = precise.matches("\"number\":").count();
     assert!(rows % 20 == 0 && (20..1_000).contains(&rows), "{rows} replications for a wide interval");
@@ -66,7 +69,7 @@ fn figures_are_data_and_mistakes_say_what_to_do() {
     assert!(schema.contains("\"demand\"") && schema.contains("\"slow_down\""), "{schema}");
 
     let wrong = scenario(&dir, |text| text.replace("rate = \"4.2/min\"", "rate = \"often\""));
-    let ran = tidegate(["simulate", &wrong]).ends(3, &["scenario.toml:", "\"often\" is no rate", "4.2/min"]);
+    let ran = tidegate(["simulate", &wrong]).ends(3, &["scenario.toml:", "\"often\" is not a valid rate", "4.2/min"]);
     assert_eq!(ran.out, "");
     tidegate(["simulate", "nowhere.toml"]).ends(3, &["nowhere.toml cannot be read", "name a scenario file"]);
     for shard in ["0/3", "4/3", "1", "a/b"] {

@@ -90,7 +90,7 @@ fn a_comparison_is_the_same_on_any_threads_and_says_what_is_wrong() {
     tidegate(["compare", scenario, "--policy", &strict, "--policy", &other]).ends(3, &["unknown name \"left\""]);
     tidegate(["compare", scenario, "--goal", "profit"]).ends(2, &["service-level, abandonment"]);
     let chinese = tidegate(["--lang", "zh", "compare", scenario, scenario, "--reps", "2", "--most", "2"]).ends(0, &[]).out;
-    assert!(chinese.contains("时限内接起") && chinese.contains("未分高下"), "{chinese}");
+    assert!(chinese.contains("服务水平") && chinese.contains("未分高下"), "{chinese}");
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn a_recorded_day_needs_a_policy_that_knows_its_queues() {
     let log = text(dir.path());
     let policy = |name: &str| text(&root().join(name));
     tidegate(["replay", &log, "--policy", &policy("examples/policies/double-11.toml")])
-        .ends(3, &["double-11.toml does not serve what was recorded", "unknown name"]);
+        .ends(3, &["double-11.toml does not fit the log", "unknown name"]);
     tidegate(["replay", &log, "--policy", &policy("examples/bank-1999/policy.toml"), "--tenant", "77"])
         .ends(3, &["--tenant: the log holds tenants 1"]);
     tidegate(["replay", &log, "--reps", "10"]).ends(2, &["--policy"]);

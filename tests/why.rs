@@ -42,7 +42,7 @@ fn parts_of_an_interval_sum_to_its_people() {
 #[test]
 fn a_wrong_question_is_told_before_the_search() {
     for asked in ["08:59", "15:00", "sales desk", "3/10:00"] {
-        let words = ["is neither a time of the scenario nor a group", "within 6 h from 09:00 on", "service, both"];
+        let words = ["is neither a time in the scenario nor a group", "within 6 h of 09:00", "service, both"];
         let ran = tidegate(["plan".as_ref(), at(SCENARIO).as_os_str(), "--why".as_ref(), asked.as_ref()]).ends(3, &words);
         assert_eq!(ran.out, "");
     }
@@ -59,5 +59,5 @@ fn causes_come_in_the_order_that_is_asked_for() {
     let sum: f64 = why["parts"].as_object().expect("parts").values().filter_map(|part| part["mean"].as_f64()).sum();
     assert!((sum - why["planned"].as_f64().expect("people")).abs() < 1e-6, "{why:#}");
     plan("chance").ends(2, &["write one of randomness, abandonment, pooling"]);
-    plan("pooling,pooling").ends(3, &["--order: pooling stands twice; name each cause once"]);
+    plan("pooling,pooling").ends(3, &["--order: pooling is listed twice; name each cause once"]);
 }

@@ -138,7 +138,7 @@ fn files_that_are_no_record_are_refused() {
         Err(ReadError::Empty { .. })
     ));
     for (header, expected) in [
-        ("when,what", "a column for time, when a contact asked"),
+        ("when,what", "a column for time (when the contact was queued)"),
         ("time,class", "a column for at least one of wait_s, answered, handle_s, ended, outcome"),
         ("time,time,wait_s", "one column “time”, not two"),
     ] {

@@ -33,7 +33,7 @@ fn one_correction_factor_cannot_fix_a_shortcut() {
         assert!((found - level).abs() < 0.000_51, "{per_chat} {a_minute}: {found}");
     }
     let unstable = chats(119, 0.5, &slowdown(0.5), Patience::Endless).expect_err("119 are too few");
-    assert!(unstable.to_string().contains("expected more agents than the load, or a patience"), "{unstable}");
+    assert!(unstable.to_string().contains("add agents, or use model a with a patience"), "{unstable}");
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn a_curve_that_slows_more_than_it_gives_is_refused() {
     let refused = Slowdown::new(ALONE_S, vec![1.0, 2.1]).expect_err("two chats take longer than one after the other");
     assert!(refused.to_string().contains("lower the cap"), "{refused}");
     Slowdown::new(ALONE_S, vec![1.0, 2.0]).expect("just as fast");
-    assert!(Slowdown::new(ALONE_S, vec![]).expect_err("no level").to_string().contains("chats at once"));
+    assert!(Slowdown::new(ALONE_S, vec![]).expect_err("no level").to_string().contains("concurrent chats"));
     Slowdown::linear(ALONE_S, 0.0, 50).expect("at the limit");
     for past in [51, 500] {
         assert!(Slowdown::linear(ALONE_S, 0.0, past).expect_err("past it").to_string().contains("expected 1 to 50"));

@@ -249,7 +249,7 @@ fn limits_and_nonsense_are_refused_in_words() {
         assert!(with(past).expect_err("past it").to_string().contains("check its unit"), "{past}");
     }
     let unstable = Waiting::new(Agents::new(10.0).expect("agents"), demand(10.0, 1.0), Patience::Endless).expect_err("unstable");
-    assert!(unstable.to_string().contains("the queue grows for ever"), "{unstable}");
+    assert!(unstable.to_string().contains("the queue grows without limit"), "{unstable}");
     let target = Target::Occupancy(0.5);
     let unreachable = agents_for(Formula::Loss, demand(4e4, 1.0), &[target]).expect_err("too few agents in the world");
     assert!(matches!(unreachable, ErlangError::Unreachable { best, .. } if (best - 0.8).abs() < 1e-3), "{unreachable}");

@@ -57,23 +57,23 @@ fn refusals() {
             assert!(text.contains(word), "{text:?} lacks {word:?}");
         }
     };
-    says(span(""), &["nothing is written", "20s"]);
-    says(span("2"), &["2 of what", "a unit", "2min"]);
-    says(span("2 fortnights"), &["\"fortnights\" is no unit", "s, min, h or d"]);
-    says(span("-2min"), &["\"-2min\" is no number"]);
-    says(span("1.2.3s"), &["is no number"]);
-    says(span("infs"), &["is no number"]);
-    says(span("nans"), &["is no number"]);
-    says(span("1:30"), &["\":\" is no unit"]);
-    says(rate("4.2"), &["4.2 of what", "4.2/min"]);
-    says(rate("4.2/"), &["4.2 of what"]);
-    says(rate("4.2 min"), &["\"min\" is no unit", "4.2/min"]);
-    says(rate("4/0s"), &["past the largest, a million a second"]);
-    says(share("5"), &["5 is no share", "5%", "0 to 1"].map(|word| if word == "5%" { "100%" } else { word }));
-    says(share("101%"), &["no share"]);
-    says(goal("80").map(|goal| goal.share), &["80 of what", "80/20s"]);
-    says(goal("120/20s").map(|goal| goal.share), &["120 is no share"]);
-    says(goal("80/20").map(|goal| goal.share), &["20 of what"]);
+    says(span(""), &["the value is empty", "20s"]);
+    says(span("2"), &["2 has no unit", "add one", "2min"]);
+    says(span("2 fortnights"), &["unknown unit \"fortnights\"", "s, min, h or d"]);
+    says(span("-2min"), &["\"-2min\" is not a number"]);
+    says(span("1.2.3s"), &["is not a number"]);
+    says(span("infs"), &["is not a number"]);
+    says(span("nans"), &["is not a number"]);
+    says(span("1:30"), &["unknown unit \":\""]);
+    says(rate("4.2"), &["4.2 has no unit", "4.2/min"]);
+    says(rate("4.2/"), &["4.2 has no unit"]);
+    says(rate("4.2 min"), &["unknown unit \"min\"", "4.2/min"]);
+    says(rate("4/0s"), &["exceeds the limit of a million a second"]);
+    says(share("5"), &["5 is not a share", "5%", "0 to 1"].map(|word| if word == "5%" { "100%" } else { word }));
+    says(share("101%"), &["not a share"]);
+    says(goal("80").map(|goal| goal.share), &["80 has no unit", "80/20s"]);
+    says(goal("120/20s").map(|goal| goal.share), &["120 is not a share"]);
+    says(goal("80/20").map(|goal| goal.share), &["20 has no unit"]);
 }
 
 /// Each limit: at it, one above, ten times above.

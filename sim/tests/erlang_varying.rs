@@ -85,9 +85,9 @@ fn the_three_approaches_differ_where_they_should() {
 fn profiles_that_make_no_sense_are_refused() {
     for (interval, rates, before, words) in [
         (0.0, vec![1.0], 0.0, "interval is 0"),
-        (60.0, vec![], 0.0, "one rate an interval"),
-        (60.0, vec![-1.0], 0.0, "a rate is 0 or more"),
-        (60.0, vec![1.0], f64::NAN, "a rate is 0 or more"),
+        (60.0, vec![], 0.0, "one rate per interval"),
+        (60.0, vec![-1.0], 0.0, "a rate cannot be negative"),
+        (60.0, vec![1.0], f64::NAN, "a rate cannot be negative"),
     ] {
         let text = Profile::new(interval, rates, before).expect_err(words).to_string();
         assert!(text.contains(words), "{text}");
@@ -95,6 +95,6 @@ fn profiles_that_make_no_sense_are_refused() {
     let most = tidegate_sim::erlang::varying::INTERVALS_MAX;
     Profile::new(60.0, vec![1.0; most], 0.0).expect("at the limit");
     for past in [most + 1, most * 10] {
-        assert!(Profile::new(60.0, vec![1.0; past], 0.0).expect_err("past it").to_string().contains("plan a shorter time"));
+        assert!(Profile::new(60.0, vec![1.0; past], 0.0).expect_err("past it").to_string().contains("plan a shorter period"));
     }
 }

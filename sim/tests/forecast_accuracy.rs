@@ -193,10 +193,13 @@ fn files_go_round_and_bad_ones_are_named() {
     for (text, expected) in [
         ("unique_id,ds,y\n", "f.csv:1: line: found no rows, expected a header and at least one; check that this is the right file"),
         ("id,ds,y\na,2026-01-05,1\n", "f.csv:1: line: found no column “unique_id”, expected unique_id, ds, y; rename the columns"),
-        ("unique_id,ds,y\na,2026-01-05,-1\n", "f.csv:2: y: found “-1”, expected a number from 0; correct the row or delete it"),
+        (
+            "unique_id,ds,y\na,2026-01-05,-1\n",
+            "f.csv:2: y: found “-1”, expected a number of 0 or more; correct the row or delete it",
+        ),
         (
             "unique_id,ds,y\na,soon,1\n",
-            "f.csv:2: ds: found “soon”, expected a date or a moment, as 2026-11-11 09:30:00; correct the row or delete it",
+            "f.csv:2: ds: found “soon”, expected a date or a timestamp, such as 2026-11-11 09:30:00; correct the row or delete it",
         ),
         (
             "unique_id,ds,y\na,2026-01-05,1\na,2026-01-05,2\n",

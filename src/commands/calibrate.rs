@@ -2,6 +2,7 @@
 //!
 //! Several files are one record, in the order given. Findings go to stderr, figures to stdout: a text by default, `--json` whole.
 
+use super::columns::{left, right};
 use super::readers::Readers;
 use super::{intervals, print_json};
 use crate::ai::{AiConfig, trust};
@@ -19,7 +20,7 @@ use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, Estimate, FittedClass, Tally, calibrate};
 use tidegate_sim::kernel::Streams;
 
-pub fn run(args: &Calibrate, environment: &Environment) -> Result<(), Failure> {
+pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     let configured = args.config.as_ref().map(|path| config::read_with(path, environment)).transpose().map_err(Failure::Input)?;
     let names = configured.as_ref().map(|checked| trust::by_symbol(&checked.ai)).unwrap_or_default();
     let allowed = configured.map_or(0, |checked| requests_per_minute(&checked.ai));
@@ -36,12 +37,15 @@ pub fn run(args: &Calibrate, environment: &Environment) -> Result<(), Failure> {
         let told = one.findings.len() as u64;
         let all: u64 = one.problems.values().sum();
         if all > told {
-            readers.says(&format!("{}: {} more findings", path.display(), all - told));
+            readers.says(&format!("{}: {} {}", path.display(), all - told, lang.say("more problems", "个其他问题")));
         }
         report.merge(one, Limits { findings: args.findings, ..Limits::default() });
     }
     if args.strict && report.rejected > 0 {
-        return Err(Failure::Input(anyhow!("{} row(s) rejected, and --strict was asked for; correct them", report.rejected)));
+        return Err(Failure::Input(anyhow!(
+            "{} row(s) rejected with --strict; correct them, or omit --strict to skip them",
+            report.rejected
+        )));
     }
     readers.fits();
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
@@ -54,7 +58,8 @@ pub fn run(args: &Calibrate, environment: &Environment) -> Result<(), Failure> {
         let scenario = scenario.map_err(|error| Failure::Input(error.into()))?;
         let text = scenario.to_toml().context("the scenario cannot be written")?;
         std::fs::write(path, text).with_context(|| format!("{} cannot be written", path.display()))?;
-        eprintln!("{}: {}, for tidegate simulate", path.display(), scenario.name);
+        let ready = lang.say("ready for `tidegate simulate`", "可用 `tidegate simulate` 运行");
+        eprintln!("{}: {}, {ready}", path.display(), scenario.name);
     }
     let machines = watch.fit(|intent| trust::named(&names, intent)).map(|machines| machines.allowed(allowed));
     if args.json {
@@ -62,9 +67,9 @@ pub fn run(args: &Calibrate, environment: &Environment) -> Result<(), Failure> {
         value["ai"] = serde_json::to_value(&machines).map_err(|error| Failure::Check(error.into()))?;
         return print_json(&value);
     }
-    print!("{}", text(&fitted));
+    print!("{}", text(&fitted, lang));
     if let Some(machines) = machines {
-        print!("{}", machines_text(&machines).context("an AI agent's figures cannot be written")?);
+        print!("{}", machines_text(&machines, lang).context("the AI agent metrics cannot be written")?);
     }
     Ok(())
 }
@@ -123,28 +128,56 @@ fn read_one(path: &Path, args: &Calibrate, readers: &Readers, tally: &mut Tally,
     read.map_err(input)
 }
 
+/// `format!` with one template for each language.
+macro_rules! localized {
+    ($lang:expr, $en:literal, $zh:literal $(, $argument:expr)* $(,)?) => {
+        match $lang {
+            Lang::En => format!($en $(, $argument)*),
+            Lang::Zh => format!($zh $(, $argument)*),
+        }
+    };
+}
+
 /// The figures for people. Writing to a string cannot fail.
-fn text(of: &Calibration) -> String {
+fn text(of: &Calibration, lang: Lang) -> String {
     let mut page = String::new();
     let mut line = |text: String| {
         page.push_str(text.trim_end());
         page.push('\n');
     };
-    line(format!(
-        "{} to {}: {} days, {} contacts asked, {} left before asking; {} rows read, {} rejected, {} ignored",
-        of.from, of.until, of.days, of.asked, of.left_early, of.read.rows, of.read.rejected, of.read.ignored
+    line(localized!(
+        lang,
+        "{} to {}: {} days, {} contacts offered, {} left before the queue; {} rows read, {} rejected, {} ignored",
+        "{} 至 {}：{} 天，{} 个人工请求，{} 个在排队前离开；读取 {} 行，拒绝 {} 行，忽略 {} 行",
+        of.from,
+        of.until,
+        of.days,
+        of.asked,
+        of.left_early,
+        of.read.rows,
+        of.read.rejected,
+        of.read.ignored
     ));
-    line(format!("every interval in brackets is 95 %; profile by weekday in steps of {} min", of.arrivals.interval_s / 60));
+    line(localized!(
+        lang,
+        "95 % confidence intervals in brackets; arrivals by weekday and {}-minute interval",
+        "方括号内为 95 % 置信区间；来量按星期和 {} 分钟时段统计",
+        of.arrivals.interval_s / 60
+    ));
     line(String::new());
-    line(format!(
-        "arrivals     {} an ordinary day; {} special days left out{}",
+    line(localized!(
+        lang,
+        "arrivals     {} on a typical day; {} outlier days excluded{}",
+        "来量         平常日 {}；已排除 {} 个异常日{}",
         shown(&of.arrivals.per_day, 1.0, 0),
         of.arrivals.special.len(),
-        specials(of)
+        specials(of, lang)
     ));
     if let Some(busyness) = &of.arrivals.busyness {
-        line(format!(
-            "busyness     day factor's variance {}, interval's {} (correlation {}); counts vary {:.2} times as much as Poisson",
+        line(localized!(
+            lang,
+            "busyness     variance {} per day, {} per interval (correlation {}); counts vary {:.2} times as much as Poisson",
+            "繁忙因子     每日方差 {}，每时段方差 {}（相关系数 {}）；来量波动是泊松分布的 {:.2} 倍",
             shown(&busyness.day_variance, 1.0, 4),
             shown(&busyness.interval_variance, 1.0, 4),
             shown(&busyness.interval_correlation, 1.0, 2),
@@ -152,16 +185,20 @@ fn text(of: &Calibration) -> String {
         ));
     }
     if let Some(presence) = &of.presence {
-        line(format!(
-            "agents       {} seen, {} h a day from first to last service, {:.1} % of it breaks, {:.1} % of presence serving",
+        line(localized!(
+            lang,
+            "agents       {} seen, {} h per day from first to last contact, {:.1} % of it on breaks, occupancy {:.1} %",
+            "坐席         {} 人，每天从首个到末个会话 {} 小时，其中小休 {:.1} %，占用率 {:.1} %",
             presence.agents,
             shown(&presence.span_h, 1.0, 2),
             presence.break_share * 100.0,
             presence.serving_share * 100.0
         ));
         if let Some(idle) = &presence.hidden_idle {
-            line(format!(
-                "hidden idle  {} s after a service although somebody waits; median {:.0} s, {:.1} % over two minutes",
+            line(localized!(
+                lang,
+                "hidden idle  {} s after a contact while customers wait; median {:.0} s, {:.1} % over two minutes",
+                "隐性空闲     有人排队时，会话结束后空闲 {} 秒；中位数 {:.0} 秒，{:.1} % 超过两分钟",
                 shown(&idle.mean_s, 1.0, 1),
                 idle.median_s,
                 idle.over_2_min * 100.0
@@ -169,30 +206,39 @@ fn text(of: &Calibration) -> String {
         }
     }
     if let Some(away) = of.presence.as_ref().and_then(|presence| presence.steps_away.as_ref()) {
-        line(format!(
-            "steps away   {} % of agents with nothing to do leave their desk; back {} s after somebody waits",
+        line(localized!(
+            lang,
+            "steps away   {} % of idle agents leave their desk, and return {} s after a contact is queued",
+            "离席         {} % 的空闲坐席会离席，有人排队 {} 秒后返回",
             shown(&away.share, 100.0, 1),
             shown(&away.back_s, 1.0, 0)
         ));
     }
     if let Some(agents) = &of.agents {
-        line(format!(
-            "agents vary  handle times by {} on the logarithm, of {} agents",
+        line(localized!(
+            lang,
+            "agent speed  log AHT has a standard deviation of {} across {} agents",
+            "坐席差异     平均处理时长对数的标准差为 {}，共 {} 名坐席",
             shown(&agents.factors.log_deviation, 1.0, 3),
             agents.names.len()
         ));
     }
     if let Some(redial) = &of.redial {
-        line(format!(
-            "redial       {} % come again within an hour of giving up, {} % after service{}",
+        let time_constant = |time| localized!(lang, "; time constant {} s", "；时间常数 {} 秒", shown(time, 1.0, 0));
+        line(localized!(
+            lang,
+            "redial       {} % within an hour of abandoning, {} % after being answered{}",
+            "重拨         放弃后一小时内 {} %，接通后 {} %{}",
             shown(&redial.after_abandoning, 100.0, 1),
             shown(&redial.after_service, 100.0, 1),
-            redial.time_constant_s.as_ref().map_or(String::new(), |time| format!("; time constant {} s", shown(time, 1.0, 0)))
+            redial.time_constant_s.as_ref().map_or(String::new(), time_constant)
         ));
     }
     if let Some(head) = &of.head_start {
-        line(format!(
-            "head start   {} s, best from {} to {} [{:.0}, {:.0}]; {} of {} pairs stay inverted, {} without it",
+        line(localized!(
+            lang,
+            "head start   {} s, best from {} to {} [{:.0}, {:.0}]; {} of {} pairs were answered out of that order, {} without it",
+            "优先提前量   {} 秒，最优范围 {} 至 {} [{:.0}, {:.0}]；{} 对接通顺序不符（共 {} 对），不设提前量时为 {} 对",
             head.seconds,
             head.best_s[0],
             head.best_s[1],
@@ -204,23 +250,24 @@ fn text(of: &Calibration) -> String {
         ));
     }
     if let Some(curve) = &of.slow_down {
-        let levels = curve.levels.iter().map(|level| format!("{} at once ×{}", level.level, shown(&level.slower, 1.0, 3)));
-        line(format!("slow-down    {}", levels.collect::<Vec<_>>().join(", ")));
+        let levels = curve.levels.iter();
+        let levels = levels.map(|of| localized!(lang, "{} at once ×{}", "同时 {} 个 ×{}", of.level, shown(&of.slower, 1.0, 3)));
+        line(localized!(lang, "slow-down    {}", "并发减速     {}", levels.collect::<Vec<_>>().join(", ")));
     }
     line(String::new());
-    line(format!(
-        "{:<12} {:>8} {:>22} {:>18} {:>9} {:>24} {:>8} {:>6}  {:<18} {}",
-        "class",
-        "asked",
-        "abandoned %",
-        "patience median s",
-        "if exp. s",
-        "handle mean s",
-        "p95 s",
-        "scv",
-        "used",
-        "KS / A² on held-out days"
-    ));
+    let heads = [
+        left(lang.say("class", "业务"), 12),
+        right(lang.say("offered", "请求量"), 8),
+        right(lang.say("abandonment %", "放弃率 %"), 22),
+        right(lang.say("median patience s", "耐心中位数 秒"), 18),
+        right(lang.say("if exp. s", "指数均值"), 9),
+        right(lang.say("AHT s", "平均处理时长 秒"), 24),
+        right("p95 s", 8),
+        right("scv", 6),
+        left(lang.say(" distribution", " 所用分布"), 19),
+        lang.say("KS / A² on held-out days", "留出日的 KS / A²").to_owned(),
+    ];
+    line(heads.join(" "));
     for class in &of.classes {
         line(row(class));
     }
@@ -233,10 +280,11 @@ fn text(of: &Calibration) -> String {
         })
         .collect();
     if !starts.is_empty() {
-        line(format!("head start over ordinary callers of the largest class: {}", starts.join(", ")));
+        let over = lang.say("head start over regular customers of the largest class", "相对最大业务普通客户的提前量");
+        line(format!("{over}: {}", starts.join(", ")));
         line(String::new());
     }
-    line("could not be identified".to_owned());
+    line(lang.say("not estimated from this data", "无法由这些数据估计").to_owned());
     for unknown in &of.unidentified {
         line(format!("- {}: {}", unknown.what, unknown.why));
     }
@@ -244,12 +292,18 @@ fn text(of: &Calibration) -> String {
 }
 
 /// What AI agents did, and the same as a part of a scenario.
-fn machines_text(of: &FittedMachines) -> anyhow::Result<String> {
+fn machines_text(of: &FittedMachines, lang: Lang) -> anyhow::Result<String> {
     let or_dash = |of: &Option<Estimate>, scale, digits| of.as_ref().map_or("-".to_owned(), |of| shown(of, scale, digits));
-    let mut page = format!(
-        "\n{:<24} {:>8} {:>20} {:>20} {:>20} {:>24} {:>24}\n",
-        "AI agents, by intent", "contacts", "contained %", "not sure %", "again in 7 d %", "latency s", "handed over after s"
-    );
+    let heads = [
+        left(lang.say("AI agents, by intent", "AI 坐席（按意图）"), 24),
+        right(lang.say("contacts", "会话数"), 8),
+        right(lang.say("contained %", "独立解决 %"), 20),
+        right(lang.say("unsure %", "置信度低 %"), 20),
+        right(lang.say("repeat in 7 d %", "7 天内再来 %"), 20),
+        right(lang.say("latency s", "时长 秒"), 24),
+        right(lang.say("handoff after s", "转人工前 秒"), 24),
+    ];
+    let mut page = format!("\n{}\n", heads.join(" "));
     let row = |intent: &FittedIntent| {
         format!(
             "{:<24} {:>8} {:>20} {:>20} {:>20} {:>24} {:>24}\n",
@@ -264,11 +318,20 @@ fn machines_text(of: &FittedMachines) -> anyhow::Result<String> {
     };
     page.extend(std::iter::once(&of.all).chain(&of.intents).map(row));
     if of.all.over_budget.value > 0.0 {
-        page +=
-            &format!("{} % were handed over because no more might be asked at that time\n", shown(&of.all.over_budget, 100.0, 1));
+        page += &localized!(
+            lang,
+            "{} % were handed off because of the rate limit\n",
+            "{} % 因限流而转人工\n",
+            shown(&of.all.over_budget, 100.0, 1)
+        );
     }
     if let Some(factor) = &of.residual_handle {
-        page += &format!("what it hands over takes people {} times as long as what no machine had\n", shown(factor, 1.0, 2));
+        page += &localized!(
+            lang,
+            "handed-off contacts take agents {} times as long as contacts that never met an AI agent\n",
+            "转人工会话的处理时长是未经 AI 坐席会话的 {} 倍\n",
+            shown(factor, 1.0, 2)
+        );
     }
     page.extend(of.unidentified.iter().map(|unknown| format!("- {}: {}\n", unknown.what, unknown.why)));
     let part = of.to_toml()?;
@@ -283,7 +346,7 @@ fn row(class: &FittedClass) -> String {
     let patience = class.patience.as_ref();
     let abandoned = patience.map_or("-".to_owned(), |patience| shown(&patience.abandoned, 100.0, 1));
     let median = patience.map_or("-".to_owned(), |patience| {
-        patience.median_s.map_or(format!("over {:.0}", patience.known_until_s), |median| format!("{median:.0}"))
+        patience.median_s.map_or(format!("> {:.0}", patience.known_until_s), |median| format!("{median:.0}"))
     });
     let exponential = patience.map_or("-".to_owned(), |patience| format!("{:.0}", patience.mean_if_exponential_s));
     let _written = write!(row, " {abandoned:>22} {median:>18} {exponential:>9}");
@@ -311,14 +374,18 @@ fn family(family: tidegate_sim::calibrate::handle::Family) -> &'static str {
     }
 }
 
-fn specials(of: &Calibration) -> String {
+fn specials(of: &Calibration, lang: Lang) -> String {
     const SHOWN: usize = 6;
     let special = &of.arrivals.special;
     if special.is_empty() {
         return String::new();
     }
     let dates: Vec<String> = special.iter().take(SHOWN).map(|day| format!("{} ×{:.2}", day.date, day.of_median)).collect();
-    let more = if special.len() > SHOWN { format!(" and {} more", special.len() - SHOWN) } else { String::new() };
+    let more = if special.len() > SHOWN {
+        localized!(lang, " and {} more", "，另有 {} 天", special.len() - SHOWN)
+    } else {
+        String::new()
+    };
     format!(" ({}{more})", dates.join(", "))
 }
 

@@ -33,7 +33,7 @@ pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     let title = first.name.clone();
     let expected = question.replications * contenders.len() as u64;
     let crew = Threads::new(args.threads, expected, None);
-    crew.announce(expected);
+    crew.announce(expected, lang);
     let compared = compare(&contenders, &question, &crew);
     crew.done();
     let comparison = compared.map_err(|error| Failure::Input(error.into()))?;
@@ -95,10 +95,14 @@ pub fn table(title: &str, comparison: &Comparison, lang: Lang, out: &mut impl Wr
     let Comparison { policies, replications, seed, .. } = comparison;
     let (n, first) = (policies.len(), &policies[0].name);
     match lang {
-        Lang::En => writeln!(out, "{title}: {n} compared, {replications} replications of the same customers, seed {seed}")?,
-        Lang::Zh => writeln!(out, "{title}：比较 {n} 个方案，同一批客户重复 {replications} 次，种子 {seed}")?,
+        Lang::En => writeln!(out, "{title}: {n} alternatives on identical traffic, {replications} replications, seed {seed}")?,
+        Lang::Zh => writeln!(out, "{title}：在相同话务下比较 {n} 个方案，重复 {replications} 次，种子 {seed}")?,
     }
-    writeln!(out, "{} {first}", lang.say("mean (95 % interval), and the difference to", "均值（95 % 区间），以及与基准的差："))?;
+    writeln!(
+        out,
+        "{} {first}",
+        lang.say("mean (95 % confidence interval), and the difference from", "均值（95 % 置信区间），以及与基准的差：")
+    )?;
     for goal in Goal::ALL {
         let rows = policies.iter().map(|of| (of.name.as_str(), &of.all, of.less_first.as_ref()));
         part(words(goal, lang), goal, rows, out)?;
@@ -114,7 +118,7 @@ pub fn table(title: &str, comparison: &Comparison, lang: Lang, out: &mut impl Wr
     }
     match &comparison.selection {
         Some(selection) => ranking(&comparison.by, selection, lang, out)?,
-        None => writeln!(out, "\n{}", lang.say("stopped: nothing was selected", "已中止：未作选择"))?,
+        None => writeln!(out, "\n{}", lang.say("stopped before the ranking", "已中止：未完成排名"))?,
     }
     writeln!(out)?;
     policies.iter().try_for_each(|of| writeln!(out, "digest {}  {}", of.digest, of.name))
@@ -162,22 +166,27 @@ fn unit(goal: Goal) -> (f64, usize, &'static str) {
 /// What a goal's figure is, with its unit.
 pub fn words(goal: Goal, lang: Lang) -> &'static str {
     match goal {
-        Goal::ServiceLevel => lang.say("served within their wait, % of offered", "时限内接起占请求数 %"),
-        Goal::Abandonment => lang.say("abandoned, % of offered", "放弃占请求数 %"),
+        Goal::ServiceLevel => lang.say("service level, %", "服务水平，%"),
+        Goal::Abandonment => lang.say("abandonment rate, %", "放弃率，%"),
         Goal::MeanWait => lang.say("mean wait, s", "平均等待，秒"),
-        Goal::Fairness => lang.say("best demand less worst, points of service level", "各类客户服务水平之差，百分点"),
-        Goal::Cost => lang.say("agents' pay for one served contact", "每个已服务联络的人力成本"),
+        Goal::Fairness => lang.say("service level gap between best and worst demand, points", "各业务服务水平的最大差距，百分点"),
+        Goal::Cost => lang.say("agent cost per answered contact", "每个已接通会话的人力成本"),
     }
 }
 
 fn ranking(by: &Objective, selection: &Selection, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     let (scale, digits, unit) = by.goal().map_or((100.0, 2, ""), unit);
     let (sure, indifference) = (selection.confidence * 100.0, selection.indifference * scale);
-    let what = by.goal().map_or(lang.say("weighted goals, in points", "加权目标，百分点"), |goal| words(goal, lang));
+    let what = by.goal().map_or(lang.say("weighted score, points", "加权得分，百分点"), |goal| words(goal, lang));
     match (lang, selection.decided) {
-        (Lang::En, true) => writeln!(out, "\nbest by \"{what}\": {sure:.0} % sure, or within {indifference:.digits$} of the best")?,
-        (Lang::En, false) => writeln!(out, "\nundecided by \"{what}\": those marked ? are not told apart")?,
-        (Lang::Zh, true) => writeln!(out, "\n按“{what}”排名：{sure:.0} % 把握为最佳，或与最佳相差不到 {indifference:.digits$}")?,
+        (Lang::En, true) => writeln!(
+            out,
+            "\nranking by \"{what}\": with {sure:.0} % confidence, the first is the best or within {indifference:.digits$} of it"
+        )?,
+        (Lang::En, false) => writeln!(out, "\nranking by \"{what}\" is undecided: those marked ? are too close to separate")?,
+        (Lang::Zh, true) => {
+            writeln!(out, "\n按“{what}”排名：在 {sure:.0} % 置信度下，第一名为最佳或与最佳相差不到 {indifference:.digits$}")?
+        }
         (Lang::Zh, false) => writeln!(out, "\n按“{what}”未分高下：标 ? 者无法区分")?,
     }
     for (place, of) in selection.places.iter().enumerate() {

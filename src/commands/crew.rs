@@ -3,6 +3,7 @@
 //! What is played and what is made of it is the caller's. Numbers are taken in order and what is taken is played, so what is done is always
 //! the first so many, whatever the number of threads.
 
+use crate::say::Lang;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::fmt::Display;
 use std::num::NonZeroU16;
@@ -16,7 +17,7 @@ const COUNTED: &str = "{msg}{pos}/{len} replications, {eta} left {wide_bar}";
 /// Towards one that follows from what was played.
 const RECKONED: &str = "{msg}{pos} of about {len} replications, {eta} left {wide_bar}";
 /// Before anything follows.
-const UNKNOWN: &str = "{msg}{pos} replications; how many it takes is not known yet";
+const UNKNOWN: &str = "{msg}{pos} replications; total not known yet";
 
 fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
@@ -40,7 +41,7 @@ impl Threads {
         progress.set_style(style(COUNTED));
         let stop = Arc::new(AtomicBool::new(false));
         if let Err(error) = listen(&stop) {
-            eprintln!("Ctrl-C ends the program without a result: {error}");
+            eprintln!("cannot handle Ctrl-C, so it will exit without a result: {error}");
         }
         Self { threads, stop, progress, numbers }
     }
@@ -51,8 +52,14 @@ impl Threads {
     }
 
     /// Says how much is to come, and how to end it.
-    pub fn announce(&self, replications: impl Display) {
-        eprintln!("{replications} replications, {} threads; Ctrl-C ends with those that have begun", self.threads);
+    pub fn announce(&self, replications: impl Display, lang: Lang) {
+        let threads = self.threads;
+        match lang {
+            Lang::En => {
+                eprintln!("{replications} replications, {threads} threads; Ctrl-C stops early and keeps the results so far")
+            }
+            Lang::Zh => eprintln!("重复 {replications} 次，{threads} 个线程；按 Ctrl-C 可提前结束并保留已有结果"),
+        }
     }
 
     /// Says what is being done, and how many replications it may still take at most.

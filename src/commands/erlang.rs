@@ -144,7 +144,7 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
     }
     // clap has seen to it that these are there.
     let (Some(model), Some(aht)) = (args.model, args.aht) else {
-        return Err(input(anyhow!("a formula, --arrivals and --aht are needed; or --check with a table")));
+        return Err(input(anyhow!("give a model (a, b or c) with --arrivals and --aht, or use --check with a table")));
     };
     let formula = formula(model, args.patience)?;
     let targets = targets(args, model)?;
@@ -152,14 +152,14 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
         (Some(interval), _) => return day(args, interval, aht, formula, &targets, lang),
         (None, [arrivals]) => *arrivals,
         (None, _) => {
-            return Err(input(anyhow!("--arrivals: several rates are a day; say how long each holds, as in --interval 30min")));
+            return Err(input(anyhow!("--arrivals: several rates need an interval length, such as --interval 30min")));
         }
     };
     let demand = Demand::new(arrivals, aht).map_err(refused)?;
     let chat = match formula {
         _ if args.slow_down.is_empty() => None,
         Formula::Queue(patience) => Some((Slowdown::new(aht, args.slow_down.clone()).map_err(refused)?, patience)),
-        Formula::Loss => return Err(input(anyhow!("--slow-down: chats wait; ask formula c or a"))),
+        Formula::Loss => return Err(input(anyhow!("--slow-down needs a model with a queue; use model c or a"))),
     };
     let need = match (&chat, args.target) {
         _ if targets.is_empty() => None,
@@ -173,13 +173,13 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
         (Some(agents), _) => agents,
         (None, Some(need)) => f64::from(need.agents),
         (None, None) => {
-            return Err(input(anyhow!("--agents: nothing is given; name their number, or a target such as --target 80/20s")));
+            return Err(input(anyhow!("give --agents, or a target such as --target 80/20s")));
         }
     };
     let awt_s = args.awt.or(args.target.map(|goal| goal.within_s)).unwrap_or(20.0);
     let mut figures = match &chat {
         Some(_) if agents.fract() > 0.0 => {
-            return Err(input(anyhow!("--agents: chats are shared among whole agents, found {agents}")));
+            return Err(input(anyhow!("--agents: --slow-down needs whole agents, found {agents}")));
         }
         Some((slowdown, patience)) => {
             chats(agents as u32, arrivals, slowdown, *patience).and_then(|solved| of_queue(&solved, agents, demand.load(), awt_s))
@@ -196,7 +196,7 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
 /// Agents for each interval of a day, by three approaches; handle times are exponential.
 fn day(args: &Erlang, interval_s: f64, aht: f64, formula: Formula, targets: &[Target], lang: Lang) -> Result<(), Failure> {
     if targets.is_empty() {
-        return Err(input(anyhow!("--interval: no target is given; name one, as in --target 80/20s")));
+        return Err(input(anyhow!("--interval needs a target, such as --target 80/20s")));
     }
     let profile = Profile::new(interval_s, args.arrivals.clone(), 0.0).map_err(refused)?;
     let by = |approach| staff(approach, &profile, &Handling::Exponential { mean: aht }, formula, targets).map_err(refused);
@@ -212,7 +212,7 @@ fn day(args: &Erlang, interval_s: f64, aht: f64, formula: Formula, targets: &[Ta
     heard(writeln!(
         out,
         "{}",
-        lang.say("from min  contacts    SIPP  lagged     MOL", "起始分钟    接触量    SIPP    滞后     MOL")
+        lang.say("from min  contacts    SIPP  lagged     MOL", "起始分钟    呼入量    SIPP    滞后     MOL")
     ))?;
     for (from_s, contacts, [sipp, lagged, mol]) in rows {
         heard(writeln!(out, "{:>8} {contacts:>9.1} {sipp:>7} {lagged:>7} {mol:>7}", from_s / 60.0))?;
@@ -233,9 +233,9 @@ fn formula(model: Model, patience: Option<f64>) -> Result<Formula, Failure> {
         (Model::A, Some(mean)) => Ok(Formula::Queue(Patience::Exponential { mean })),
         (Model::C, None) => Ok(Formula::Queue(Patience::Endless)),
         (Model::B, None) => Ok(Formula::Loss),
-        (Model::A, None) => Err(input(anyhow!("--patience: nothing is given; formula a needs it, as in --patience 1min"))),
+        (Model::A, None) => Err(input(anyhow!("model a needs the mean time to abandon, such as --patience 1min"))),
         (Model::B | Model::C, Some(_)) => {
-            Err(input(anyhow!("--patience: formulas b and c know none; leave it out, or ask formula a")))
+            Err(input(anyhow!("--patience: models b and c have no abandonment; omit it, or use model a")))
         }
     }
 }
@@ -248,7 +248,7 @@ fn targets(args: &Erlang, model: Model) -> Result<Vec<Target>, Failure> {
         ("--max-waiting", args.max_waiting.map(Target::Wait)),
     ];
     let misplaced = |flag: &str, wants: &str| {
-        input(anyhow!("{flag}: formula {model:?} has no such figure; leave it out, or ask formula {wants}"))
+        input(anyhow!("{flag}: model {model:?} does not have this metric; omit it, or use model {wants}"))
     };
     match model {
         Model::B => {
@@ -350,33 +350,33 @@ fn print(model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Res
     let say = |en, zh| lang.say(en, zh);
     let percent = |share: f64| format!("{:.2} %", share * 100.0);
     let seconds = |seconds: f64| format!("{seconds:.2} s");
-    let mut rows = vec![(say("load (Erlang)", "话务量（爱尔兰）").to_owned(), format!("{:.4}", figures.load))];
+    let mut rows = vec![(say("offered load (Erlang)", "话务量（爱尔兰）").to_owned(), format!("{:.4}", figures.load))];
     if let Some(need) = need {
         let value = format!("{} ({:.2})", need.agents, need.fractional);
-        rows.push((say("agents that the targets need", "达标所需坐席").to_owned(), value));
+        rows.push((say("agents required", "达标所需坐席").to_owned(), value));
     }
     if let Some(agents) = figures.square_root {
-        rows.push((say("by the square-root rule", "按平方根法则").to_owned(), format!("{agents:.2}")));
+        rows.push((say("square-root staffing rule", "按平方根法则").to_owned(), format!("{agents:.2}")));
     }
     rows.push((say("agents", "坐席数").to_owned(), figures.agents.to_string()));
-    rows.push((say("occupancy", "工时利用率").to_owned(), percent(figures.occupancy)));
+    rows.push((say("occupancy", "占用率").to_owned(), percent(figures.occupancy)));
     if model == Model::B {
-        rows.push((say("blocked", "呼损").to_owned(), percent(figures.p_block)));
+        rows.push((say("blocking rate", "呼损率").to_owned(), percent(figures.p_block)));
     } else {
-        rows.push((say("waits", "需排队").to_owned(), percent(figures.p_wait)));
+        rows.push((say("probability of waiting", "排队概率").to_owned(), percent(figures.p_wait)));
         if model == Model::A {
-            rows.push((say("leaves unserved", "放弃").to_owned(), percent(figures.p_abandon)));
+            rows.push((say("abandonment rate", "放弃率").to_owned(), percent(figures.p_abandon)));
         }
-        rows.push((say("mean wait, of all", "平均等待（全部）").to_owned(), seconds(figures.mean_wait_s)));
-        rows.push((say("mean wait, of the served (ASA)", "平均应答时长").to_owned(), seconds(figures.mean_wait_served_s)));
+        rows.push((say("mean wait, all offered", "平均等待（全部）").to_owned(), seconds(figures.mean_wait_s)));
+        rows.push((say("average speed of answer (ASA)", "平均应答速度（ASA）").to_owned(), seconds(figures.mean_wait_served_s)));
         if let Some(wait) = figures.mean_wait_abandoned_s {
-            rows.push((say("mean wait, of who left", "平均等待（放弃者）").to_owned(), seconds(wait)));
+            rows.push((say("mean time to abandon", "平均放弃时长").to_owned(), seconds(wait)));
         }
         for (name, wait) in figures.wait_quantiles {
             let name = name.trim_end_matches("_s").to_uppercase();
-            rows.push((format!("{} {name}", say("wait, of all,", "等待（全部）")), seconds(wait)));
+            rows.push((format!("{} {name}", say("wait, all offered,", "等待（全部）")), seconds(wait)));
         }
-        rows.push((say("mean number waiting", "平均排队人数").to_owned(), format!("{:.4}", figures.mean_queue)));
+        rows.push((say("mean queue length", "平均排队人数").to_owned(), format!("{:.4}", figures.mean_queue)));
     }
     for (kind, share) in figures.service_level {
         let name = format!("{} {}", say("service level", "服务水平"), kind.slug());
@@ -393,7 +393,7 @@ fn print(model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Res
 
 fn check(path: &Path, as_json: bool, lang: Lang) -> Result<(), Failure> {
     let shown = path.display();
-    let unread = |what: String| input(anyhow!("{shown}: {what}; name a CSV file of reference values"));
+    let unread = |what: String| input(anyhow!("{shown}: {what}; give a CSV file of reference values"));
     let size = std::fs::metadata(path).map_err(|error| unread(format!("cannot be read ({error})")))?.len();
     if size > TABLE_BYTES_MAX {
         return Err(unread(format!("{size} bytes, expected at most {TABLE_BYTES_MAX}")));
@@ -404,7 +404,7 @@ fn check(path: &Path, as_json: bool, lang: Lang) -> Result<(), Failure> {
     if checked.holds() {
         return Ok(());
     }
-    Err(Failure::check(format!("{shown}: a value is further off than {TOLERANCE:e}; the lines above name it")))
+    Err(Failure::check(format!("{shown}: a value differs by more than {TOLERANCE:e}; see the lines marked OFF")))
 }
 
 fn report(checked: &Checked, as_json: bool, lang: Lang) -> Result<(), Failure> {

@@ -37,18 +37,18 @@ pub fn run(command: &Intervals, lang: Lang) -> Result<(), Failure> {
     }
     let (total, noticed) = (account.faults.total(), &account.noticed);
     if total > account.faults.first.len() as u64 {
-        eprintln!("{} {}", lang.say("mistakes in all:", "错误总数："), total);
+        eprintln!("{} {}", lang.say("total errors:", "错误总数："), total);
     }
     if let Some((queue, from, until)) = &noticed.first_hole {
-        eprintln!("{}: {}, {queue} {from} – {until}", lang.say("holes, the first of them", "缺口数及首个缺口"), noticed.holes);
+        eprintln!("{}: {}, {queue} {from} – {until}", lang.say("gaps (count, first gap)", "缺口数及首个缺口"), noticed.holes);
     }
     if noticed.mixed > 0 {
-        eprintln!("{}: {}", lang.say("queues with intervals of different lengths", "时段长度不一的队列数"), noticed.mixed);
+        eprintln!("{}: {}", lang.say("queues with mixed interval lengths", "时段长度不一的队列数"), noticed.mixed);
     }
     for (field, rows) in &left_out {
         eprintln!(
             "{} {field}: {rows}",
-            lang.say("rows that lost what the dialect has no place for,", "目标格式无法保存的字段及行数，")
+            lang.say("rows with a field that the output format drops,", "目标格式无法保存的字段及行数，")
         );
     }
     if args.json {
@@ -65,11 +65,11 @@ pub fn run(command: &Intervals, lang: Lang) -> Result<(), Failure> {
             "left_out": left_out,
         }))?;
     } else {
-        eprintln!("{}: {} / {}", lang.say("good rows, of those read", "有效行数 / 读取行数"), account.taken, account.rows);
+        eprintln!("{}: {} / {}", lang.say("valid rows / rows read", "有效行数 / 读取行数"), account.taken, account.rows);
     }
     if total > 0 && !args.read.skip_bad {
         let words = lang.say(
-            "mistakes, so nothing was written; correct them, or leave these rows out with --skip-bad",
+            "errors, so nothing was written; correct them, or skip these rows with --skip-bad",
             "处错误，因此未写出文件；请更正，或用 --skip-bad 跳过这些行",
         );
         return Err(Failure::Input(anyhow!("{}: {total} {}", args.from_file.display(), words)));
@@ -108,7 +108,9 @@ fn convert(args: &Convert, lang: Lang) -> Result<(Account, LeftOut), Failure> {
     let failed = || format!("{shown} cannot be written");
     let (account, left_out) = if has_end("xlsx") {
         if dialect != Dialect::Generic {
-            return Err(Failure::Input(anyhow!("{shown}: a workbook holds generic rows; name a .csv for --to {dialect}")));
+            return Err(Failure::Input(anyhow!(
+                "{shown}: a workbook can only use the generic format; write a .csv file for --to {dialect}"
+            )));
         }
         let mut writer = SheetWriter::new().with_context(failed)?;
         let account = read(&args.from_file, &reading, &mut writer, lang)?;
@@ -137,11 +139,11 @@ fn convert(args: &Convert, lang: Lang) -> Result<(Account, LeftOut), Failure> {
 /// Reads a file of any kind, told by its first bytes.
 pub fn read(path: &Path, reading: &Reading, sink: &mut dyn Sink, lang: Lang) -> Result<Account, Failure> {
     let file = path.display().to_string();
-    let opened = File::open(path).with_context(|| format!("{file} cannot be read; name a file of intervals"));
+    let opened = File::open(path).with_context(|| format!("{file} cannot be read; check the path of the interval file"));
     let mut bytes = BufReader::new(opened.map_err(Failure::Input)?);
     let mut magic = Vec::new();
     bytes.by_ref().take(4).read_to_end(&mut magic).with_context(|| format!("{file} cannot be read"))?;
-    bytes.rewind().with_context(|| format!("{file} cannot be read from its beginning; name a file, not a pipe"))?;
+    bytes.rewind().with_context(|| format!("{file} cannot be read twice; give a file, not a pipe"))?;
     let read = match magic.as_slice() {
         b"PK\x03\x04" => Book::open(bytes, &file).and_then(|mut book| {
             let sheet = book.intervals_sheet().unwrap_or_default();
@@ -178,7 +180,7 @@ pub struct Beside {
 
 impl Beside {
     pub fn new(place: &Path) -> Result<Self, Failure> {
-        let name = place.file_name().ok_or_else(|| Failure::Input(anyhow!("{} is no name of a file", place.display())))?;
+        let name = place.file_name().ok_or_else(|| Failure::Input(anyhow!("{} is not a file name", place.display())))?;
         let mut part = std::ffi::OsString::from(".");
         part.push(name);
         part.push(format!(".{}.part", std::process::id()));
@@ -187,7 +189,7 @@ impl Beside {
 
     pub fn create(&self) -> Result<File, Failure> {
         let file = File::create(&self.part);
-        Ok(file.with_context(|| format!("{} cannot be written; is its directory there?", self.place.display()))?)
+        Ok(file.with_context(|| format!("{} cannot be written; check that its directory exists", self.place.display()))?)
     }
 
     /// Where it is written until then.
@@ -197,7 +199,7 @@ impl Beside {
 
     pub fn take_place(&self) -> Result<(), Failure> {
         let moved = std::fs::rename(&self.part, &self.place);
-        Ok(moved.with_context(|| format!("{} cannot be replaced; is it open elsewhere?", self.place.display()))?)
+        Ok(moved.with_context(|| format!("{} cannot be replaced; close it in other programs", self.place.display()))?)
     }
 }
 

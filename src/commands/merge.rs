@@ -16,19 +16,22 @@ pub fn run(args: &Merge, lang: Lang) -> Result<(), Failure> {
         .filter(|number| whole.replications.binary_search_by_key(number, |row| row.number).is_err())
         .collect();
     if let Some(first) = missing.first() {
-        eprintln!(
-            "{} replications are in none of the files, the first is number {first}: the result is of the others",
-            missing.len()
-        );
+        let count = missing.len();
+        match lang {
+            Lang::En => eprintln!("{count} replications are missing, starting with number {first}; the result covers the rest"),
+            Lang::Zh => eprintln!("缺少 {count} 次重复（从第 {first} 号起）；结果只包含其余各次"),
+        }
     }
-    let Some((page, scenario)) = args.report.as_deref().zip(args.scenario.as_deref()) else { return print(&whole, args.json) };
+    let Some((page, scenario)) = args.report.as_deref().zip(args.scenario.as_deref()) else {
+        return print(&whole, args.json, lang);
+    };
     let (setup, config_sha256) = read(scenario).map_err(Failure::Input)?;
     if whole.config_sha256 != config_sha256 {
-        let what = "--scenario is not the one of the results, or its policy is not: config_sha256 is";
+        let what = "--scenario or its policy does not match the results: config_sha256 is";
         return Err(Failure::check(format!("{what} {config_sha256}, in the results {}", whole.config_sha256)));
     }
     let written = results::write_page(page, &whole, setup.scenario(), scenario, lang);
-    print(&whole, args.json)?;
+    print(&whole, args.json, lang)?;
     written?;
     Ok(())
 }

@@ -26,7 +26,7 @@ use tidegate_sim::twin::{Keep, Recorded, Recorder};
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     let shown = args.journal.display();
     let day =
-        Day::new(recorded(args)?, args.within).map_err(|error| Failure::Input(anyhow!("{shown} gives no forecast: {error}")))?;
+        Day::new(recorded(args)?, args.within).map_err(|error| Failure::Input(anyhow!("{shown} cannot be simulated: {error}")))?;
     let name = lang.say("as recorded", "按记录").to_owned();
     let mut contenders = vec![contender(&day, name, &shown.to_string(), day.policy(), &encode(day.policy()))?];
     for path in &args.policies {
@@ -43,7 +43,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     };
     let expected = question.replications * contenders.len() as u64;
     let crew = Threads::new(args.threads, expected, None);
-    crew.announce(expected);
+    crew.announce(expected, lang);
     let compared = compare(&contenders, &question, &crew);
     crew.done();
     let comparison = compared.map_err(|error| Failure::Input(error.into()))?;
@@ -68,7 +68,7 @@ fn recorded(args: &Replay) -> Result<Recorded, Failure> {
         .map_err(Failure::Input)?;
     if report.unreadable_total > 0 {
         let count = report.unreadable_total;
-        return Err(Failure::check(format!("{count} part(s) of the log cannot be read; `tidegate journal verify` names them")));
+        return Err(Failure::check(format!("{count} part(s) of the log cannot be read; `tidegate journal verify` lists them")));
     }
     let mut tenants = recorder.finish(&report);
     let known: Vec<String> = tenants.keys().map(ToString::to_string).collect();
@@ -86,9 +86,7 @@ fn contender(day: &Day, name: String, file: &str, policy: &Policy, text: &[u8]) 
     let written = scenario.to_toml().context("the day cannot be written as a scenario")?;
     let config_sha256 = config_sha256(written.as_bytes(), text);
     let setup = Setup::with_policy(scenario, file, &written, policy.clone()).map_err(|error| {
-        Failure::Input(anyhow!(
-            "{file} does not serve what was recorded; it needs the record's queues, classes and skills\n{error}"
-        ))
+        Failure::Input(anyhow!("{file} does not fit the log; it needs the recorded queues, classes and skills\n{error}"))
     })?;
     Ok(Contender { name, setup, config_sha256 })
 }
@@ -98,16 +96,15 @@ fn says(facts: &Facts, lang: Lang, out: &mut impl Write) -> std::io::Result<()> 
     let lines = match lang {
         Lang::En => [
             format!(
-                "observed  {} contacts that asked for an agent; {} agents in {} spells of readiness; {} acceptances, {} wrap-ups",
+                "observed  {} contacts offered; {} agents in {} ready periods; {} accepted offers, {} wrap-ups",
                 observed.arrivals, observed.agents, observed.ready_spells, observed.acceptances, observed.wrap_ups
             ),
             format!(
-                "imputed   patience of {} who were answered (from {} who hung up); every handle time (from {} seen)",
+                "imputed   patience of {} answered contacts (from {} abandoned); all handle times (from {} observed)",
                 imputed.patience_of_answered, imputed.hang_ups, imputed.handle_times
             ),
             format!(
-                "left out  {} contacts still open, {} refused by a rule; {} offers declined or missed, {} transfers, \
-                 {} wishes for an agent, {} changes of policy",
+                "excluded  {} contacts still open, {} refused by a rule; {} offers declined or missed, {} transfers, {} preferred-agent requests, {} policy changes",
                 left_out.open,
                 left_out.refused,
                 left_out.offers_refused,
@@ -126,7 +123,7 @@ fn says(facts: &Facts, lang: Lang, out: &mut impl Write) -> std::io::Result<()> 
                 imputed.patience_of_answered, imputed.hang_ups, imputed.handle_times
             ),
             format!(
-                "未计入  {} 个未结束、{} 个被规则拒绝的联络；{} 次拒接或漏接，{} 次转接，{} 次指定坐席，{} 次策略变更",
+                "未计入  {} 个未结束、{} 个被规则拒绝的会话；{} 次拒接或漏接，{} 次转接，{} 次指定坐席，{} 次策略变更",
                 left_out.open,
                 left_out.refused,
                 left_out.offers_refused,
@@ -141,8 +138,8 @@ fn says(facts: &Facts, lang: Lang, out: &mut impl Write) -> std::io::Result<()> 
 
 fn held(envelope: &[Held], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     let head = lang.say(
-        "\nthe recorded policy: as recorded, simulated, and where one simulated day lies (95 %)",
-        "\n记录所用策略：实际值、模拟均值，以及单个模拟日的 95 % 范围",
+        "\nrecorded policy: actual, simulated mean, and the 95 % range of one simulated day",
+        "\n记录所用策略：实际值、仿真均值，以及单个仿真日的 95 % 范围",
     );
     writeln!(out, "{head}")?;
     for held in envelope {
@@ -155,7 +152,7 @@ fn held(envelope: &[Held], lang: Lang, out: &mut impl Write) -> std::io::Result<
     let outside = envelope.iter().filter(|held| !held.inside).count();
     if outside > 0 {
         let what = lang.say(
-            "where the record lies outside, the forecasts below are off by as much: trust their differences, not their levels",
+            "an actual value is outside the simulated range, so the results below are biased too: rely on their differences, not their levels",
             "实际值超出范围时，下列预测有同样偏差：可参考差值，不宜直接采用数值",
         );
         writeln!(out, "{what}")?;

@@ -57,7 +57,7 @@ impl Missed {
     pub fn whole(&self) -> Result<(), Failure> {
         match self.unreadable_total {
             0 => Ok(()),
-            parts => Err(Failure::check(format!("{parts} part(s) of the log cannot be read, and were left out"))),
+            parts => Err(Failure::check(format!("{parts} part(s) of the log cannot be read and were skipped"))),
         }
     }
 }

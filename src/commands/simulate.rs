@@ -4,6 +4,7 @@
 //! replications that have begun, with a valid result of fewer of them; a second one ends the program. `--verify` plays a result
 //! again and compares; `--report` writes it as a page. Figures go to stdout, progress and hints to stderr.
 
+use super::columns::left;
 use super::crew::Threads;
 use super::{heard, workbook};
 use crate::cli::Simulate;
@@ -34,7 +35,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     };
     if let Some(known) = known.as_ref().map(|known| &known.outcome) {
         if known.config_sha256 != config_sha256 {
-            let what = "the scenario or its policy is not the one of the report: config_sha256 is";
+            let what = "the scenario or its policy does not match the report: config_sha256 is";
             return Err(Failure::check(format!("{what} {config_sha256}, in the report {}", known.config_sha256)));
         }
         let replications = known.replications.last().map_or(0, |row| row.number + 1);
@@ -45,7 +46,8 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     // The first of each pair stands for both.
     let numbers = rows.map(|rows| observations(rows, config.antithetic).map(|rows| rows[0].number).collect());
     let crew = Threads::new(args.threads, length, numbers);
-    crew.announce(if config.precision.is_some() { format!("at most {length}") } else { length.to_string() });
+    let at_most = if config.precision.is_some() { lang.say("at most ", "至多 ") } else { "" };
+    crew.announce(format!("{at_most}{length}"), lang);
     let part = simulate(&setup, &config, &crew);
     crew.done();
     if part.rows().is_empty() {
@@ -53,7 +55,8 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     }
     let outcome = Outcome::new(&setup, config_sha256, config.seed, config.antithetic, part);
     if crew.stopped() {
-        eprintln!("stopped: a valid result of {} replications", outcome.replications.len());
+        let stopped = lang.say("stopped: a valid result of", "已中止，结果有效：共");
+        eprintln!("{stopped} {} {}", outcome.replications.len(), lang.say("replications", "次重复"));
     }
     let steady = args.steady.then(|| {
         let same = RunConfig { replications: outcome.replications.len() as u64, precision: None, ..config };
@@ -67,12 +70,12 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     let in_book = if into_book { workbook::put(&args.scenario, &outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
     let written = page.map(|page| results::write_page(page, &outcome, setup.scenario(), &args.scenario, lang)).transpose();
-    print_with(&outcome, steady.as_ref(), args.json)?;
+    print_with(&outcome, steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
     if args.check && missed > 0 {
-        return Err(Failure::check(format!("{missed} goal(s) of fairness did not hold")));
+        return Err(Failure::check(format!("{missed} {}", lang.say("fairness goal(s) missed", "项公平性目标未达成"))));
     }
     Ok(())
 }
@@ -143,7 +146,7 @@ fn of_text(path: &Path, text: String, policy: Option<&Path>) -> anyhow::Result<T
         (Some(other), _) => policy_text(other)?,
         (None, Some(name)) => {
             let beside = path.parent().unwrap_or(Path::new("")).join(name);
-            policy_text(&beside).with_context(|| format!("{file}: policy: name the policy file beside the scenario"))?
+            policy_text(&beside).with_context(|| format!("{file}: policy: the path is relative to the scenario file"))?
         }
         (None, None) => (format!("{file} (policy_text)"), scenario.policy_text.clone().unwrap_or_default()),
     };
@@ -168,11 +171,11 @@ pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
 }
 
 /// Prints an outcome, for programs or for people.
-pub fn print(outcome: &Outcome, json: bool) -> Result<(), Failure> {
-    print_with(outcome, None, json)
+pub fn print(outcome: &Outcome, json: bool, lang: Lang) -> Result<(), Failure> {
+    print_with(outcome, None, json, lang)
 }
 
-fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool) -> Result<(), Failure> {
+fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Both<'a> {
         #[serde(flatten)]
@@ -185,109 +188,119 @@ fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool) -> Result<
         let written = serde_json::to_writer_pretty(&mut out, &Both { outcome, steady }).map_err(std::io::Error::from);
         return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
     }
-    heard(table(outcome, steady, &mut out).and_then(|()| out.flush()))
+    heard(table(outcome, steady, lang, &mut out).and_then(|()| out.flush()))
 }
 
-fn table(outcome: &Outcome, steady: Option<&Steady>, out: &mut impl Write) -> std::io::Result<()> {
+fn table(outcome: &Outcome, steady: Option<&Steady>, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     let report = &outcome.report;
-    writeln!(out, "{}: {} replications, seed {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
+    let run = lang.say("replications, seed", "次重复，种子");
+    writeln!(out, "{}: {} {run} {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
     let alone = report.demands.len() == 1;
+    let intervals = match outcome.replications.len() {
+        1 => lang.say("one replication, so no confidence intervals", "只重复一次，没有置信区间"),
+        _ => lang.say("mean and 95 % confidence interval", "均值与 95 % 置信区间"),
+    };
     for demand in report.demands.iter().chain((!alone).then_some(&report.all)) {
-        writeln!(out, "\n{} (95 % intervals over replications)", demand.name)?;
-        figures(demand, alone || demand.name != "all", out)?;
+        writeln!(out, "\n{} ({intervals})", demand.name)?;
+        figures(demand, alone || demand.name != "all", lang, out)?;
     }
     for group in &report.groups {
         writeln!(out, "\n{}", group.name)?;
-        line(out, "agents at work", &group.staffed, 1.0, "")?;
-        line(out, "occupancy", &group.occupancy, 100.0, "%")?;
+        line(out, lang.say("agents staffed", "在岗坐席"), &group.staffed, 1.0, "")?;
+        line(out, lang.say("occupancy", "占用率"), &group.occupancy, 100.0, "%")?;
         if group.fairness.jain.mean.is_some() {
-            line(out, "evenness (Jain's index)", &group.fairness.jain, 1.0, "")?;
-            line(out, "longest idle gap", &group.fairness.idle_gap_s, 1.0, "s")?;
+            line(out, lang.say("workload balance (Jain's index)", "负荷均衡度（Jain 指数）"), &group.fairness.jain, 1.0, "")?;
+            line(out, lang.say("longest idle gap", "最长空闲间隔"), &group.fairness.idle_gap_s, 1.0, "s")?;
         }
     }
     if report.classes.len() > 1 {
-        writeln!(out, "\nwait by customer class")?;
+        writeln!(out, "\n{}", lang.say("wait by customer class", "各客户等级的等待时长"))?;
         for class in &report.classes {
             percentiles(out, &class.name, &class.wait_s)?;
         }
     }
     if !outcome.goals.is_empty() {
-        writeln!(out, "\nfairness")?;
-        outcome.goals.iter().try_for_each(|goal| held(goal, out))?;
+        writeln!(out, "\n{}", lang.say("fairness", "公平性"))?;
+        outcome.goals.iter().try_for_each(|goal| held(goal, lang, out))?;
     }
-    steady.into_iter().try_for_each(|steady| steady_state(steady, out))?;
+    steady.into_iter().try_for_each(|steady| steady_state(steady, lang, out))?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", outcome.config_sha256, outcome.digest)
 }
 
-fn steady_state(steady: &Steady, out: &mut impl Write) -> std::io::Result<()> {
-    writeln!(out, "\nsteady state")?;
+fn steady_state(steady: &Steady, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+    writeln!(out, "\n{}", lang.say("steady state", "稳态"))?;
     match &steady.settled {
         Ok(settled) => {
-            writeln!(out, "  {:36} {:>12} min", "settled after (MSER-5)", settled.warm_up_s / 60.0)?;
-            line(out, "waiting from then on (batch means)", &settled.waiting, 1.0, "")?;
+            let name = left(lang.say("warm-up (MSER-5)", "预热时长（MSER-5）"), 36);
+            writeln!(out, "  {name} {:>12} min", settled.warm_up_s / 60.0)?;
+            line(out, lang.say("queue length (batch means)", "排队人数（批均值）"), &settled.waiting, 1.0, "")?;
         }
-        Err(why) => writeln!(out, "  no warm-up found: {why}")?,
+        Err(why) => writeln!(out, "  {}: {why}", lang.say("no warm-up found", "无法确定预热时长"))?,
     }
     match &steady.controlled {
         Ok(all) => {
-            writeln!(out, "\nwith Erlang's controls, which explain {:.0} % of the mean wait's variance", all.explained * 100.0)?;
-            line(out, "abandoned", &all.abandoned_share, 100.0, "%")?;
-            line(out, "served in time of offered", &all.served_within_of_offered, 100.0, "%")?;
-            line(out, "mean wait", &all.wait_s, 1.0, "s")
+            let explained = all.explained * 100.0;
+            match lang {
+                Lang::En => writeln!(out, "\nwith Erlang control variates ({explained:.0} % of the mean wait's variance removed)")?,
+                Lang::Zh => writeln!(out, "\n使用 Erlang 控制变量（消除平均等待 {explained:.0} % 的方差）")?,
+            }
+            line(out, lang.say("abandonment rate", "放弃率"), &all.abandoned_share, 100.0, "%")?;
+            line(out, lang.say("service level", "服务水平"), &all.served_within_of_offered, 100.0, "%")?;
+            line(out, lang.say("mean wait", "平均等待"), &all.wait_s, 1.0, "s")
         }
-        Err(why) => writeln!(out, "  no Erlang controls: {why}"),
+        Err(why) => writeln!(out, "  {}: {why}", lang.say("no Erlang control variates", "无法使用 Erlang 控制变量")),
     }
 }
 
-fn held(goal: &GoalReport, out: &mut impl Write) -> std::io::Result<()> {
+fn held(goal: &GoalReport, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+    let (at_least, at_most) = (lang.say("at least", "不低于"), lang.say("at most", "不超过"));
     let (what, bound, unit) = match goal.goal {
-        FairnessGoal::Jain => ("evenness", "at least", ""),
-        FairnessGoal::IdleGap => ("longest idle gap", "at most", " s"),
-        FairnessGoal::WaitP95 => ("wait, 95th percentile", "at most", " s"),
+        FairnessGoal::Jain => (lang.say("workload balance", "负荷均衡度"), at_least, ""),
+        FairnessGoal::IdleGap => (lang.say("longest idle gap", "最长空闲间隔"), at_most, " s"),
+        FairnessGoal::WaitP95 => (lang.say("wait, 95th percentile", "等待时长 P95"), at_most, " s"),
     };
-    let name = format!("{}: {what}", goal.of);
+    let name = left(&format!("{}: {what}", goal.of), 36);
     let held = match goal.held {
-        Some(true) => "held",
-        Some(false) => "did not hold",
-        None => "nobody to compare",
+        Some(true) => lang.say("met", "达标"),
+        Some(false) => lang.say("missed", "未达标"),
+        None => lang.say("no data", "无数据"),
     };
     let found = goal.found.map_or_else(|| "-".to_owned(), |found| format!("{found:.4}"));
-    writeln!(out, "  {name:36} {found:>12}{unit}, {bound} {}{unit}: {held}", goal.asked)
+    writeln!(out, "  {name} {found:>12}{unit}, {bound} {}{unit}: {held}", goal.asked)
 }
 
-fn figures(demand: &DemandReport, one: bool, out: &mut impl Write) -> std::io::Result<()> {
-    line(out, "offered", &demand.offered, 1.0, "")?;
-    line(out, "served", &demand.served, 1.0, "")?;
-    line(out, "abandoned", &demand.abandoned_share, 100.0, "%")?;
-    if demand.contained.mean.is_some_and(|mean| mean > 0.0) {
-        line(out, "contained by AI", &demand.contained, 1.0, "")?;
-    }
-    let beside = [
-        ("AI not sure, to people", &demand.abstained),
-        ("AI at its limit, waited", &demand.stood_in_line),
-        ("AI at its limit, to people", &demand.over_budget),
-        ("took a callback", &demand.callbacks),
+fn figures(demand: &DemandReport, one: bool, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+    line(out, lang.say("offered", "人工请求量"), &demand.offered, 1.0, "")?;
+    line(out, lang.say("answered", "接通量"), &demand.served, 1.0, "")?;
+    line(out, lang.say("abandonment rate", "放弃率"), &demand.abandoned_share, 100.0, "%")?;
+    let optional = [
+        (lang.say("contained by AI", "AI 独立解决"), &demand.contained),
+        (lang.say("AI handoffs: low confidence", "AI 置信度低转人工"), &demand.abstained),
+        (lang.say("delayed by the AI rate limit", "因 AI 限流而等待"), &demand.stood_in_line),
+        (lang.say("AI handoffs: rate limit", "AI 限流转人工"), &demand.over_budget),
+        (lang.say("callbacks accepted", "接受回呼"), &demand.callbacks),
     ];
-    for (name, figure) in beside.into_iter().filter(|(_, figure)| figure.mean.is_some_and(|mean| mean > 0.0)) {
+    for (name, figure) in optional.into_iter().filter(|(_, figure)| figure.mean.is_some_and(|mean| mean > 0.0)) {
         line(out, name, figure, 1.0, "")?;
     }
     if demand.late_share.mean.is_some_and(|mean| mean > 0.0) {
-        line(out, "waited past the deadline", &demand.late_share, 100.0, "%")?;
+        line(out, lang.say("waited past the deadline", "等待超过期限"), &demand.late_share, 100.0, "%")?;
     }
     let levels = &demand.service_level;
-    let within = if one { format!("{} s", levels.within_s) } else { "its wait".into() };
-    line(out, &format!("served within {within} of offered"), &levels.served_within_of_offered, 100.0, "%")?;
-    line(out, &format!("served within {within} of served"), &levels.served_within_of_served, 100.0, "%")?;
-    line(out, &format!("left within {within} of offered"), &levels.left_within_of_offered, 100.0, "%")?;
-    line(out, "mean wait", &demand.wait_s.mean, 1.0, "s")?;
-    percentiles(out, "wait", &demand.wait_s)?;
-    line(out, "speed of answer", &demand.answer_s.mean, 1.0, "s")?;
+    // The total mixes demands, each with its own threshold.
+    let within = if one { format!(" ({} s)", levels.within_s) } else { String::new() };
+    line(out, &format!("{}{within}", lang.say("service level", "服务水平")), &levels.served_within_of_offered, 100.0, "%")?;
+    line(out, lang.say("  of answered contacts only", "  仅计已接通"), &levels.served_within_of_served, 100.0, "%")?;
+    line(out, lang.say("  counting early abandons as met", "  时限内放弃也算达标"), &levels.left_within_of_offered, 100.0, "%")?;
+    line(out, lang.say("mean wait", "平均等待"), &demand.wait_s.mean, 1.0, "s")?;
+    percentiles(out, lang.say("wait percentiles", "等待时长百分位"), &demand.wait_s)?;
+    line(out, lang.say("average speed of answer (ASA)", "平均应答速度（ASA）"), &demand.answer_s.mean, 1.0, "s")?;
     if demand.wait_again_s.mean.is_some() {
-        line(out, "handed on", &demand.transfers, 1.0, "")?;
-        line(out, "mean wait after that", &demand.wait_again_s, 1.0, "s")?;
-        line(out, "hung up in that wait", &demand.left_again_share, 100.0, "%")?;
+        line(out, lang.say("transfers", "转接量"), &demand.transfers, 1.0, "")?;
+        line(out, lang.say("mean wait after a transfer", "转接后平均等待"), &demand.wait_again_s, 1.0, "s")?;
+        line(out, lang.say("abandonment after a transfer", "转接后放弃率"), &demand.left_again_share, 100.0, "%")?;
     }
-    line(out, "waiting", &demand.waiting, 1.0, "")
+    line(out, lang.say("mean queue length", "平均排队人数"), &demand.waiting, 1.0, "")
 }
 
 fn percentiles(out: &mut impl Write, name: &str, wait: &WaitReport) -> std::io::Result<()> {
@@ -297,15 +310,16 @@ fn percentiles(out: &mut impl Write, name: &str, wait: &WaitReport) -> std::io::
         Some([low, high]) => format!("{name} {at} s ({low}, {high})"),
         None => format!("{name} {at} s"),
     });
-    writeln!(out, "  {name:36} {}, n {}", each.join(", "), wait.n)
+    writeln!(out, "  {} {}, n {}", left(name, 36), each.join(", "), wait.n)
 }
 
 fn line(out: &mut impl Write, name: &str, figure: &Figure, scale: f64, unit: &str) -> std::io::Result<()> {
+    let name = left(name, 36);
     match (figure.mean, figure.ci95) {
         (Some(mean), Some([low, high])) => {
-            writeln!(out, "  {name:36} {:>12.4} {unit:2} ({:.4}, {:.4})", mean * scale, low * scale, high * scale)
+            writeln!(out, "  {name} {:>12.4} {unit:2} ({:.4}, {:.4})", mean * scale, low * scale, high * scale)
         }
-        (Some(mean), None) => writeln!(out, "  {name:36} {:>12.4} {unit:2} (no interval from one replication)", mean * scale),
-        _ => writeln!(out, "  {name:36} {:>12}", "-"),
+        (Some(mean), None) => writeln!(out, "  {name} {:>12.4} {unit}", mean * scale),
+        _ => writeln!(out, "  {name} {:>12}", "-"),
     }
 }

@@ -28,7 +28,8 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     Setup::with_policy(scenario.clone(), &args.scenario.display().to_string(), &text, given.clone())
         .map_err(|error| bad(error.to_string()))?;
     let weights = args.weights.iter().map(|(named, weight)| (goal(*named), *weight));
-    let by = Objective::weighted(weights).ok_or_else(|| bad("--weigh: every weight is 0; weigh one goal at least".into()))?;
+    let by =
+        Objective::weighted(weights).ok_or_else(|| bad("--weigh: every weight is 0; give at least one goal a weight".into()))?;
     let tuning = Tuning {
         by,
         seed: args.seed.unwrap_or(scenario.seed),
@@ -39,7 +40,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     };
     let expected = u64::from(args.reps) * u64::from(args.looks);
     let crew = Threads::new(args.threads, expected, None);
-    crew.announce(expected);
+    crew.announce(expected, lang);
     let tuned = tune(&scenario, &given, &tuning, &crew);
     crew.done();
     let tuned = tuned.map_err(|error| bad(error.to_string()))?;
@@ -84,12 +85,16 @@ fn says(title: &str, tuned: &Tuned, changes: &[Change], lang: Lang, out: &mut im
         tuned.simple.selection.as_ref().and_then(|selection| selection.places.first()).map_or("-", |place| place.name.as_str());
     let (looks, simple) = (tuned.looks, tuned.simple.policies.len());
     match lang {
-        Lang::En => writeln!(out, "{looks} policies looked at; the best of {simple} simple ones is \"{best}\"\n")?,
+        Lang::En => writeln!(out, "{looks} policies evaluated; the best of {simple} simple policies is \"{best}\"\n")?,
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
     table(title, &tuned.finals, lang, out)?;
     if changes.is_empty() {
-        return writeln!(out, "\n{}", lang.say("nothing surely better was found: the policy stays", "未找到确定更优者：策略不变"));
+        return writeln!(
+            out,
+            "\n{}",
+            lang.say("no significantly better policy was found; the policy is unchanged", "未找到显著更优的策略：策略不变")
+        );
     }
     writeln!(out, "\n{}", lang.say("changed", "改动"))?;
     let or_none = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };

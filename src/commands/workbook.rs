@@ -25,13 +25,13 @@ pub fn run(command: &Workbook, lang: Lang) -> Result<(), Failure> {
     match command {
         Workbook::New { file } => {
             let shown = file.display();
-            let bytes = template(lang.language()).context("the workbook cannot be made")?;
+            let bytes = template(lang.language()).context("the workbook cannot be created")?;
             let made = File::create_new(file).and_then(|mut file| file.write_all(&bytes));
-            let made = made.with_context(|| format!("{shown} cannot be made; name a file that is not there yet"));
+            let made = made.with_context(|| format!("{shown} cannot be created; choose a file name that does not exist yet"));
             made.map_err(Failure::Input)?;
             eprintln!(
                 "{shown}: {}",
-                lang.say("made; it runs as it is: tidegate simulate", "已生成，可直接运行：tidegate simulate")
+                lang.say("created with example data; run it with `tidegate simulate`", "已生成，可直接运行：tidegate simulate")
             );
             Ok(())
         }
@@ -46,7 +46,7 @@ pub fn is_one(path: &Path) -> bool {
 
 fn planned(path: &Path, lang: Lang) -> Result<Planned, Failure> {
     let file = path.display().to_string();
-    let opened = File::open(path).with_context(|| format!("{file} cannot be read; `tidegate workbook new {file}` makes one"));
+    let opened = File::open(path).with_context(|| format!("{file} cannot be read; `tidegate workbook new {file}` creates one"));
     let mut book = Book::open(BufReader::new(opened.map_err(Failure::Input)?), &file).map_err(|error| told(error, lang))?;
     let name = path.file_stem().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let reading = Reading { faults: FAULTS, ..Reading::default() };
@@ -54,7 +54,7 @@ fn planned(path: &Path, lang: Lang) -> Result<Planned, Failure> {
         PlanError::Read(error) => told(error, lang),
         PlanError::Faults(faults) => {
             let lines: Vec<String> = faults.first.iter().map(|fault| fault.told(lang.language())).collect();
-            let all = format!("{} {}", lang.say("mistakes in all:", "错误总数："), faults.total());
+            let all = format!("{} {}", lang.say("total errors:", "错误总数："), faults.total());
             Failure::Input(anyhow!("{}\n{all}", lines.join("\n")))
         }
         error => Failure::Input(error.into()),
@@ -78,6 +78,6 @@ pub fn put(path: &Path, outcome: &Outcome, lang: Lang) -> Result<(), Failure> {
     to.flush().with_context(|| format!("{} cannot be written", path.display()))?;
     beside.take_place()?;
     let names: Vec<&str> = tables.iter().map(|table| table.name.as_str()).collect();
-    eprintln!("{}: {} {}", path.display(), lang.say("results in the sheets", "结果已写入工作表"), names.join(", "));
+    eprintln!("{}: {} {}", path.display(), lang.say("results written to the sheets", "结果已写入工作表"), names.join(", "));
     Ok(())
 }

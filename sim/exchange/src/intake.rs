@@ -67,7 +67,7 @@ pub struct Account {
 #[non_exhaustive]
 pub enum ReadError {
     /// It cannot be read.
-    #[error("{file} cannot be read; is it there, and whole?")]
+    #[error("{file} cannot be read; check that it exists and is complete")]
     File {
         /// The file.
         file: String,
@@ -78,7 +78,7 @@ pub enum ReadError {
     #[error("{0}")]
     Fault(Fault),
     /// It is no workbook.
-    #[error("{file} is no workbook that can be read ({cause}); save it as .xlsx again")]
+    #[error("{file} is not a readable workbook ({cause}); save it as .xlsx again")]
     Workbook {
         /// The file.
         file: String,
@@ -86,7 +86,7 @@ pub enum ReadError {
         cause: String,
     },
     /// Nobody could take the rows.
-    #[error("what was read cannot be written")]
+    #[error("the output cannot be written")]
     Taken(#[source] std::io::Error),
 }
 

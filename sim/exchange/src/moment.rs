@@ -75,7 +75,7 @@ pub struct Zone {
 
 /// Not a zone.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("“{found}” is no time zone, expected a name as Asia/Shanghai or Europe/Berlin, or an offset as +08:00")]
+#[error("unknown time zone “{found}”; use a name such as Asia/Shanghai or Europe/Berlin, or an offset such as +08:00")]
 pub struct ZoneError {
     found: String,
 }

@@ -51,104 +51,104 @@ problems! {
     /// A field that must be there is empty.
     Missing: "missing", "a value", "fill it in, or delete the row", "非空的内容", "请填写，或删除该行";
     /// Text where a number belongs.
-    Number: "not_a_number", "a number with a decimal point and no thousands separators, as 1234.5", "write it so; is it text?",
+    Number: "not_a_number", "a number such as 1234.5, with a decimal point and no thousands separators", "correct it, and check that the cell is not formatted as text",
         "不带千位分隔符的数字，如 1234.5", "请改写；单元格是否为文本格式？";
     /// Below zero.
-    Negative: "negative", "a number from 0", "correct it: nothing here can be below zero", "不小于 0 的数字", "请更正：此处不能为负";
+    Negative: "negative", "a number of 0 or more", "correct the negative value", "不小于 0 的数字", "请更正：此处不能为负";
     /// Too large to be true.
-    Large: "too_large", "at most a million million, an average of at most three years", "correct it; are the units right?",
+    Large: "too_large", "a total of at most one trillion, or an average of at most three years", "check the units",
         "不超过一万亿，平均值不超过三年", "请更正；单位是否正确？";
     /// No whole number where contacts are counted whole.
-    Fraction: "not_whole", "whole contacts", "round the volumes with --round, which carries the remainder to the next interval",
-        "整数的联络量", "请用 --round 取整，余数会带入下一时段";
+    Fraction: "not_whole", "a whole number of contacts", "round the volumes with --round, which carries the remainder to the next interval",
+        "整数的呼入量", "请用 --round 取整，余数会带入下一时段";
     /// Not a moment.
-    Moment: "not_a_moment", "a moment with the year first, as 2026-11-11 09:30", "write it so, or as a spreadsheet's date",
+    Moment: "not_a_moment", "a timestamp with the year first, such as 2026-11-11 09:30", "use that form or a spreadsheet date cell",
         "年份在前的时间，如 2026-11-11 09:30", "请改写，或使用表格的日期格式";
     /// An interval that begins between two minutes.
-    Minute: "between_minutes", "a whole minute", "let intervals begin on whole minutes", "整分钟", "时段须从整分钟开始";
+    Minute: "between_minutes", "a whole minute", "start every interval on a whole minute", "整分钟", "时段须从整分钟开始";
     /// A local time without a zone.
-    Zone: "no_zone", "an offset, as 2026-11-11T09:30+08:00, or the name of the zone", "name the zone, as --zone Asia/Shanghai",
+    Zone: "no_zone", "a UTC offset (2026-11-11T09:30+08:00) or a time zone", "add the offset, or an option such as --zone Asia/Shanghai",
         "带时差的时间（如 2026-11-11T09:30+08:00）或时区名称", "请指明时区，如 --zone Asia/Shanghai";
     /// The clock showed it twice.
-    Ambiguous: "ambiguous_hour", "a time that the clock showed once; clocks went back that night",
-        "say which: --hour first, --hour second, or --hour both when the file holds the two in order",
-        "时钟只显示过一次的时间；当晚时钟拨回，该时间出现了两次", "请指明：--hour first（第一次）、second（第二次），或 both（文件依次包含两次）";
+    Ambiguous: "ambiguous_hour", "an unambiguous local time (this one occurs twice when daylight saving time ends)",
+        "add --hour first or --hour second, or --hour both if the file has both hours in order",
+        "无歧义的本地时间（夏令时结束时该时间出现两次）", "请指明：--hour first（第一次）、second（第二次），或 both（文件依次包含两次）";
     /// It came once in a file that was said to hold both.
-    Once: "hour_came_once", "each time of a doubled hour twice, as --hour both promises", "add the missing row, or say --hour first or second",
+    Once: "hour_came_once", "two rows for each time in the repeated hour, because of --hour both", "add the missing row, or use --hour first or --hour second",
         "重复的一小时中每个时间应各出现两次（--hour both）", "请补上缺少的行，或改用 --hour first 或 second";
     /// The clock never showed it.
-    Skipped: "missing_hour", "a time that the clock showed; clocks went forward over this one",
-        "correct the time, or the zone", "时钟显示过的时间；时钟拨快时跳过了它", "请更正时间或时区";
+    Skipped: "missing_hour", "a local time that exists (this one is skipped when daylight saving time starts)",
+        "correct the time or the time zone", "实际存在的本地时间（夏令时开始时跳过了该时间）", "请更正时间或时区";
     /// How long an interval is.
-    Length: "no_length", "an interval's length from 1 minute to a day", "name it, as --interval 15", "1 分钟到 1 天的时段长度", "请指明，如 --interval 15";
+    Length: "no_length", "an interval length from 1 minute to 1 day", "set it, for example with --interval 15", "1 分钟到 1 天的时段长度", "请指明，如 --interval 15";
     /// An end that is not after its beginning.
-    End: "end_not_after_start", "an end after the beginning, a day later at most", "correct one of the two", "晚于开始时间且不超过一天的结束时间", "请更正其中之一";
+    End: "end_not_after_start", "an end that is after the start, by at most a day", "correct the start or the end", "晚于开始时间且不超过一天的结束时间", "请更正其中之一";
     /// Two rows for one time of one queue.
-    Overlap: "overlap", "one row for each time of a queue", "delete one of the two; does the file hold an export twice?",
-        "每个队列每个时间仅有的一行", "请删除其中一行；文件是否重复导出？";
+    Overlap: "overlap", "one row per queue and interval", "delete the duplicate, and check whether the export was appended twice",
+        "每个队列每个时段只有一行", "请删除其中一行；文件是否重复导出？";
     /// More queues, or more pieces of a queue's time, than are kept apart.
-    Pieces: "too_many_pieces", "a file whose queues and holes can be counted", "split the file by queue or by year",
-        "队列与缺口数量有限的文件", "请按队列或年份拆分文件";
+    Pieces: "too_many_pieces", "fewer queues and gaps in one file", "split the file by queue or by year",
+        "更少的队列和数据缺口", "请按队列或年份拆分文件";
     /// Bytes that are no text.
-    Encoding: "encoding", "text in the file's encoding", "name it with --encoding utf-8 or gb18030, or save the file as UTF-8",
+    Encoding: "encoding", "text in the file's encoding", "add --encoding utf-8 or --encoding gb18030, or save the file as UTF-8",
         "与文件编码一致的文字", "请用 --encoding utf-8 或 gb18030 指明，或将文件另存为 UTF-8";
     /// A row of another width than the header.
-    Columns: "columns", "as many fields as there are columns", "check for a separator inside a text", "与列数一致的字段数", "请检查文字中是否含有分隔符";
+    Columns: "columns", "as many fields as there are columns", "check for an unquoted separator inside a field", "与列数一致的字段数", "请检查文字中是否含有分隔符";
     /// A column that is not there.
-    Header: "no_column", "a column for it", "add the column, or name the dialect with --from", "此内容对应的列", "请补上该列，或用 --from 指明格式";
+    Header: "no_column", "a column with this name", "add the column, or set the file format with --from", "此内容对应的列", "请补上该列，或用 --from 指明格式";
     /// Two columns for one thing.
-    Twice: "column_twice", "one column for it", "delete one of the two", "仅有的一列", "请删除其中一列";
+    Twice: "column_twice", "only one such column", "delete the duplicate", "仅有的一列", "请删除其中一列";
     /// Nothing in the file.
-    Empty: "empty", "at least one row", "is this the right file?", "至少一行数据", "文件是否正确？";
+    Empty: "empty", "at least one row", "check that this is the right file", "至少一行数据", "文件是否正确？";
     /// A word that the dialect has no place for.
-    Word: "unknown_word", "one of the words that this column may hold", "see the page on files for them", "该列允许的词", "允许的词见文件格式说明";
+    Word: "unknown_word", "one of the values allowed in this column", "see docs/guides/planning/files.md", "该列允许的取值", "允许的取值见 docs/guides/planning/files.md";
     /// An interval that the other dialect cannot hold.
-    NotHeld: "not_held", "an interval that the dialect written can hold",
-        "write another dialect; it holds fixed lengths only, or a local time that is read back as another", "目标格式能表示的时段",
+    NotHeld: "not_held", "an interval that the output format can represent",
+        "choose another format with --to; this one has fixed interval lengths or ambiguous local times", "目标格式能表示的时段",
         "请改用其他格式：该格式只支持固定长度，或本地时间无法还原";
     /// A formula that was never computed.
-    Formula: "formula", "a value; this formula has none stored", "open the workbook, let it compute, and save it",
+    Formula: "formula", "a value, but this formula has no saved result", "open the workbook, recalculate it and save it",
         "数值；该公式没有已保存的结果", "请打开工作簿，重新计算后保存";
     /// A cell that holds an error.
     CellError: "cell_error", "a value, not an error", "correct the formula", "数值，而不是错误值", "请更正公式";
     /// A Parquet file, or a part of it, that cannot be what it says.
-    Damaged: "damaged", "a whole Parquet file that is not encrypted", "write it again, or copy it again",
+    Damaged: "damaged", "a complete, unencrypted Parquet file", "export or copy the file again",
         "完整且未加密的 Parquet 文件", "请重新写出或重新复制";
     /// A column whose values are no fields.
-    Nested: "not_flat", "one text, number or moment a row", "write the column flat, or leave it out", "每行一个文本、数字或时间", "请改写为普通列，或去掉该列";
+    Nested: "not_flat", "one string, number or timestamp per row", "flatten the column, or leave it out", "每行一个文本、数字或时间", "请改写为普通列，或去掉该列";
     /// Pages in a form that is not read.
-    Packing: "packing", "pages packed by Snappy, gzip or zstd, with the usual encodings",
-        "write the file again, as compression=\"snappy\" does", "以 Snappy、gzip 或 zstd 压缩、采用常用编码的数据页", "请重新写出，例如 compression=\"snappy\"";
+    Packing: "packing", "Snappy, gzip or zstd compression and standard encodings",
+        "export the file again, for example with compression=\"snappy\"", "以 Snappy、gzip 或 zstd 压缩、采用常用编码的数据页", "请重新写出，例如 compression=\"snappy\"";
     /// A dialect whose system reads text only.
-    TextOnly: "text_only", "generic or forecast rows in such a file", "name a .csv", "此类文件仅支持 generic 或 forecast", "请使用 .csv";
+    TextOnly: "text_only", "the generic or forecast format for this file type", "write a .csv file instead", "此类文件仅支持 generic 或 forecast", "请使用 .csv";
     /// Merged cells in a table.
     Merged: "merged", "a value in each cell", "unmerge the cells and fill each", "逐格填写的内容", "请取消合并并逐一填写";
     /// A sheet that is not there.
-    Sheet: "no_sheet", "a sheet of this name", "add it; `tidegate workbook new` shows how it looks", "此名称的工作表", "请添加；可用 tidegate workbook new 查看样例";
+    Sheet: "no_sheet", "a sheet with this name", "add it; `tidegate workbook new` creates an example", "此名称的工作表", "请添加；可用 tidegate workbook new 查看样例";
     /// A name that another sheet does not know.
-    Unknown: "unknown_name", "a queue of the sheet with the intervals", "correct the name; is there a space too many?",
+    Unknown: "unknown_name", "a queue from the Intervals sheet", "correct the name, and check for extra spaces",
         "时段表中存在的队列", "请更正名称；是否多了空格？";
     /// A hole in what must be without.
-    Hole: "hole", "an interval after the other, as long as the first", "add the missing row, with 0 if nobody comes",
-        "首尾相接且长度一致的时段", "请补上缺少的行，无人来则填 0";
+    Hole: "hole", "consecutive intervals of equal length", "add the missing row, with 0 if there are no contacts",
+        "首尾相接且长度一致的时段", "请补上缺少的行，没有呼入则填 0";
     /// A row of a forecast where history is asked for.
-    Path: "sample_path", "what came, not a sample path of a forecast", "name a file of history", "实际发生的数据，而不是预测的样本路径", "请指明历史数据文件";
+    Path: "sample_path", "actual volumes, not a sample path of a forecast", "use a history file", "实际发生的数据，而不是预测的样本路径", "请指明历史数据文件";
     /// An interval of another length, or one that days are not made of.
-    Uneven: "uneven", "intervals as long as the queue's first, which divide the day from midnight on", "bring the file to one length, as 15 or 30 minutes",
+    Uneven: "uneven", "intervals of one length per queue, aligned to midnight", "convert the file to one interval length, such as 15 or 30 minutes",
         "与该队列首个时段等长、从零点起均分一天的时段", "请将文件统一为同一时段长度，如 15 或 30 分钟";
     /// A name that is too long.
-    Name: "name_too_long", "a name of at most 64 bytes, 21 Chinese characters", "shorten it in every sheet", "不超过 64 字节（21 个汉字）的名称", "请在所有工作表中缩短该名称";
+    Name: "name_too_long", "a name of at most 64 bytes (21 Chinese characters)", "shorten it in every sheet", "不超过 64 字节（21 个汉字）的名称", "请在所有工作表中缩短该名称";
     /// Nothing where something must be.
-    Zero: "zero", "a number above 0", "correct it; an empty cell means that nobody hangs up", "大于 0 的数字", "请更正；留空表示无人放弃";
+    Zero: "zero", "a number above 0", "correct it, or leave the cell empty for no abandonment", "大于 0 的数字", "请更正；留空表示无人放弃";
     /// Not a time of the day.
-    Time: "not_a_time", "a time of the day from 00:00 to 24:00", "write it as 08:30", "00:00 到 24:00 之间的时间", "请写成 08:30 的形式";
+    Time: "not_a_time", "a time of day from 00:00 to 24:00", "write it as 08:30", "00:00 到 24:00 之间的时间", "请写成 08:30 的形式";
     /// Not a number of people.
-    People: "not_people", "a whole number of agents up to a million", "round it", "不超过一百万的整数人数", "请取整";
+    People: "not_people", "a whole number of agents, at most one million", "round it", "不超过一百万的整数人数", "请取整";
     /// One group with different queues.
-    Skills: "queues_differ", "the same queues in each row of a group", "give those who answer others a name of their own",
+    Skills: "queues_differ", "the same queues in each row of a group", "use another group name for agents who serve other queues",
         "与该组其他行相同的队列", "请为负责其他队列的人员另立一组";
     /// A share that is none.
-    Share: "not_a_share", "a share from 0 to 1, as 0.8 or 80 %", "correct it", "0 到 1 之间的比例，如 0.8 或 80%", "请更正";
+    Share: "not_a_share", "a share from 0 to 1, such as 0.8 or 80 %", "correct it", "0 到 1 之间的比例，如 0.8 或 80%", "请更正";
 }
 
 /// Where in a file.

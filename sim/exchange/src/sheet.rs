@@ -253,7 +253,7 @@ impl SheetWriter {
     pub fn new() -> std::io::Result<Self> {
         let mut book = new_book().map_err(std::io::Error::other)?;
         let mut sheet = book.new_worksheet_with_constant_memory().map_err(std::io::Error::other)?;
-        let encoder = Encoder::new(Dialect::Generic, &[], None, false).map_err(|_| std::io::Error::other("no zone"))?;
+        let encoder = Encoder::new(Dialect::Generic, &[], None, false).map_err(|_| std::io::Error::other("no time zone"))?;
         let bold = Format::new().set_bold();
         let mut head = || {
             sheet.set_name(INTERVALS[0])?.set_freeze_panes(1, 0)?.set_column_width(2, 26)?;
@@ -287,7 +287,9 @@ impl Sink for SheetWriter {
                 None => self.sheet.write_string(self.next, column, field),
             };
             // A sheet ends after 1,048,576 rows.
-            written.map_err(|error| Refusal::Stop(std::io::Error::other(format!("{error}; write .csv, which has no end"))))?;
+            written.map_err(|error| {
+                Refusal::Stop(std::io::Error::other(format!("{error}; write a .csv file, which has no row limit")))
+            })?;
         }
         self.next += 1;
         Ok(())

@@ -69,7 +69,7 @@ pub fn read_text(bytes: impl Read, file: &str, reading: &Reading, sink: &mut dyn
         (false, _) => reading.columns.clone(),
         (true, true) => top,
         (true, false) if dialect == Dialect::Iex => {
-            return Err(refused(Problem::Header, "no names; --columns tells them"));
+            return Err(refused(Problem::Header, "no header; name the columns with --columns"));
         }
         (true, false) => dialect.layout().columns.iter().map(|column| column.name.to_owned()).collect(),
     };
@@ -208,7 +208,10 @@ impl<W: Write> Sink for TextWriter<W> {
                     self.kept.push((row.label(Label::Queue).to_owned(), row.start.utc_s, fields.clone()));
                     Ok(())
                 } else {
-                    let remedy = format!("{} wants rows sorted, and sorts at most {ROWS_SORTED_MAX}; split the file", self.dialect);
+                    let remedy = format!(
+                        "the {} format needs sorted rows, and at most {ROWS_SORTED_MAX} can be sorted; split the file",
+                        self.dialect
+                    );
                     Err(Refusal::Stop(std::io::Error::other(remedy)))
                 }
             }

@@ -32,19 +32,22 @@ fn faults(text: &[u8], reading: &Reading) -> Vec<String> {
 #[test]
 fn each_mistake_has_its_place_and_remedy() {
     let rows = [
-        ("a,2026-11-11 09:30,900,-3,,", "f.csv:2: offered: found “-3”, expected a number from 0"),
-        ("a,2026-11-11 09:30,900,\"1,234\",,", "offered: found “1,234”, expected a number with a decimal point"),
-        ("a,2026-11-11 09:30,900,9999999999999999,,", "offered: found “9999999999999999”, expected at most a million million"),
+        ("a,2026-11-11 09:30,900,-3,,", "f.csv:2: offered: found “-3”, expected a number of 0 or more"),
+        ("a,2026-11-11 09:30,900,\"1,234\",,", "offered: found “1,234”, expected a number such as 1234.5, with a decimal point"),
+        (
+            "a,2026-11-11 09:30,900,9999999999999999,,",
+            "offered: found “9999999999999999”, expected a total of at most one trillion",
+        ),
         (",2026-11-11 09:30,900,1,,", "f.csv:2: queue: nothing found, expected a value; fill it in"),
-        ("a,11/11/2026,900,1,,", "interval_start: found “11/11/2026”, expected a moment with the year first"),
+        ("a,11/11/2026,900,1,,", "interval_start: found “11/11/2026”, expected a timestamp with the year first"),
         ("a,2026-11-11 09:30:30,900,1,,", "expected a whole minute"),
         (
             "a,2026-03-29 02:30,900,1,,",
-            "interval_start: found “2026-03-29T02:30:00”, expected a time that the clock showed; clocks went forward",
+            "interval_start: found “2026-03-29T02:30:00”, expected a local time that exists (this one is skipped",
         ),
-        ("a,2026-10-25 02:30,900,1,,", "clocks went back that night; say which: --hour first"),
-        ("a,2026-11-11 09:30,90,1,,", "interval_s: found “90 s”, expected an interval's length from 1 minute"),
-        ("a,2026-11-11 09:30,,1,,", "name it, as --interval 15"),
+        ("a,2026-10-25 02:30,900,1,,", "occurs twice when daylight saving time ends); add --hour first"),
+        ("a,2026-11-11 09:30,90,1,,", "interval_s: found “90 s”, expected an interval length from 1 minute"),
+        ("a,2026-11-11 09:30,,1,,", "set it, for example with --interval 15"),
         ("a,2026-11-11 09:30,900,1", "found “4 fields, 21 bytes”, expected as many fields as there are columns"),
         ("a,2026-11-11 09:30,900,1,,,,", "found “8 for 6 columns”, expected as many fields"),
         ("a,2026-11-11 09:30,900,,,60", "offered: nothing found, expected a value"),
@@ -55,10 +58,11 @@ fn each_mistake_has_its_place_and_remedy() {
     }
     let zoneless = Reading { zone: None, ..reading() };
     let found = faults(format!("{HEAD}a,2026-11-11 09:30,900,1,,\n").as_bytes(), &zoneless);
-    assert!(found[0].contains("name the zone, as --zone Asia/Shanghai"), "{found:?}");
+    assert!(found[0].contains("add the offset, or an option such as --zone Asia/Shanghai"), "{found:?}");
     let found = faults(format!("{HEAD}a,2026-11-11 09:30,900,1,,\na,2026-11-11 09:40,900,1,,\n").as_bytes(), &reading());
     assert!(
-        found[0].starts_with("f.csv:3: interval_start: found “a 2026-11-11T09:40:00+01:00”, expected one row for each time"),
+        found[0]
+            .starts_with("f.csv:3: interval_start: found “a 2026-11-11T09:40:00+01:00”, expected one row per queue and interval"),
         "{found:?}"
     );
 }
@@ -70,10 +74,18 @@ fn whole_files_are_refused_with_a_remedy() {
         (&b""[..], reading(), "nothing found, expected at least one row"),
         (HEAD.as_bytes(), reading(), "f.csv: nothing found, expected at least one row"),
         (b"\xff\xfea\x00", reading(), "found “UTF-16”, expected text in the file's encoding"),
-        (b"a,b\n1,2\n", reading(), "found “a,b”, expected a column for it; add the column, or name the dialect with --from"),
-        (b"interval_start,offered\n2026-11-11,1\n", reading(), "queue: found “interval_start,offered”, expected a column for it"),
-        (b"queue,Queue,interval_start\n", reading(), "Queue: found “Queue”, expected one column for it"),
-        (b"11112026|09:30|x|1\n", Reading { dialect: Some(Dialect::Iex), ..reading() }, "--columns tells them"),
+        (
+            b"a,b\n1,2\n",
+            reading(),
+            "found “a,b”, expected a column with this name; add the column, or set the file format with --from",
+        ),
+        (
+            b"interval_start,offered\n2026-11-11,1\n",
+            reading(),
+            "queue: found “interval_start,offered”, expected a column with this name",
+        ),
+        (b"queue,Queue,interval_start\n", reading(), "Queue: found “Queue”, expected only one such column"),
+        (b"11112026|09:30|x|1\n", Reading { dialect: Some(Dialect::Iex), ..reading() }, "name the columns with --columns"),
         (b"queue,interval_start,interval_s\n\xcd\xcb,2026-11-11,900\n", gb, "f.csv:2: queue: found"),
     ] {
         let found = faults(text, &reading);

@@ -149,8 +149,7 @@ fn damage_is_named() {
         Ok((account, _)) => account.faults.first.first().map_or_else(String::new, ToString::to_string),
         Err(error) => error.to_string(),
     };
-    let damaged =
-        "file.parquet: nothing found, expected a whole Parquet file that is not encrypted; write it again, or copy it again";
+    let damaged = "file.parquet: nothing found, expected a complete, unencrypted Parquet file; export or copy the file again";
     for cut in [4, 100, whole.len() / 2, whole.len() - 1] {
         assert_eq!(told(whole[..cut].to_vec()), damaged, "{cut}");
     }
@@ -159,7 +158,8 @@ fn damage_is_named() {
     bytes[40..60].fill(0xff);
     let found = told(bytes);
     assert!(
-        found.starts_with("file.parquet: row group 1: queue: found “") && found.contains("expected a whole Parquet file"),
+        found.starts_with("file.parquet: row group 1: queue: found “")
+            && found.contains("expected a complete, unencrypted Parquet file"),
         "{found}"
     );
     let mut named = 0;
@@ -178,7 +178,7 @@ fn what_is_no_field_is_refused_by_name() {
         opened.err().map(|error| error.to_string())
     };
     assert_eq!(open("nested.parquet", "queue"), None);
-    let told = "nested.parquet: notes: found “lists or groups”, expected one text, number or moment a row; write the column flat, or leave it out";
+    let told = "nested.parquet: notes: found “lists or groups”, expected one string, number or timestamp per row; flatten the column, or leave it out";
     assert_eq!(open("nested.parquet", "notes").as_deref(), Some(told));
     let Err(ReadError::Fault(fault)) = Columns::open(Cursor::new(file("nested.parquet")), "n", &|_| true).map(|_| ()) else {
         panic!("it has a column of lists");
@@ -186,7 +186,7 @@ fn what_is_no_field_is_refused_by_name() {
     assert!(fault.told(Language::Chinese).contains("请改写为普通列"), "{fault}");
     let error =
         read(write_table(Vec::new(), "queue,offered\na,1\n", &[]).expect("a table"), &Reading::default()).expect_err("no time");
-    assert!(error.to_string().contains("found “queue,offered”, expected a column for it"), "{error}");
+    assert!(error.to_string().contains("found “queue,offered”, expected a column with this name"), "{error}");
 }
 
 /// Runs the script with pyarrow; nothing where that is not installed.

@@ -221,13 +221,13 @@ fn mistakes_are_named_by_sheet_and_cell_in_both_languages() {
     assert_eq!(contacts, Some(vec![20.0, 21.0]), "a formula counts as its value, a date as text too");
     let (intervals, agents, targets) = ("Intervals", "Agents", "Targets");
     let cases = [
-        (intervals, 1, 3, Number(-3.0), "Intervals!D2: offered: found “-3”, expected a number from 0", "应为不小于 0 的数字"),
+        (intervals, 1, 3, Number(-3.0), "Intervals!D2: offered: found “-3”, expected a number of 0 or more", "应为不小于 0 的数字"),
         (
             intervals,
             2,
             3,
             Cell::Formula("=D2+1", "none"),
-            "Intervals!D3: offered: nothing found, expected a value; this formula has none",
+            "Intervals!D3: offered: nothing found, expected a value, but this formula has no saved result",
             "重新计算",
         ),
         (
@@ -248,15 +248,15 @@ fn mistakes_are_named_by_sheet_and_cell_in_both_languages() {
             1,
             Date(DAY),
             "Intervals!A3: interval_start: found “a 2026-11-11T09:00:00Z”, expected one row",
-            "仅有的一行",
+            "每个时段只有一行",
         ),
         (intervals, 1, 2, Number(45.0), "Intervals!A3: interval_start:", "长度一致"),
-        (intervals, 1, 2, Number(0.0), "expected an interval's length", "时段长度"),
+        (intervals, 1, 2, Number(0.0), "expected an interval length", "时段长度"),
         (intervals, 1, 0, Merged(1), "Intervals!A2: found “2 rows, 1 columns”, expected a value in each cell", "取消合并"),
-        (intervals, 0, 1, Text("when"), "Intervals: interval_start: nothing found, expected a column for it", "对应的列"),
-        (agents, 1, 1, Text("a, c"), "Agents!B2: queues: found “a, c”, expected a queue of the sheet", "存在的队列"),
-        (agents, 1, 2, Text("9 Uhr"), "Agents!C2: from: found “9 Uhr”, expected a time of the day", "00:00 到 24:00"),
-        (agents, 1, 3, Number(17.0), "Agents!D2: until: found “17”, expected a time of the day", "00:00 到 24:00"),
+        (intervals, 0, 1, Text("when"), "Intervals: interval_start: nothing found, expected a column with this name", "对应的列"),
+        (agents, 1, 1, Text("a, c"), "Agents!B2: queues: found “a, c”, expected a queue from the Intervals sheet", "存在的队列"),
+        (agents, 1, 2, Text("9 Uhr"), "Agents!C2: from: found “9 Uhr”, expected a time of day", "00:00 到 24:00"),
+        (agents, 1, 3, Number(17.0), "Agents!D2: until: found “17”, expected a time of day", "00:00 到 24:00"),
         (agents, 1, 4, Number(2.5), "Agents!E2: agents: found “2.5”, expected a whole number of agents", "整数人数"),
         (agents, 1, 4, Text(""), "Agents!E2: agents: nothing found", "非空的内容"),
         (agents, 0, 0, Text("who"), "Agents: group, queues, from, until, agents: nothing found", "对应的列"),
@@ -280,7 +280,7 @@ fn what_is_no_workbook_is_refused() {
     book.add_worksheet().write_string(0, 0, "alone").expect("written");
     let other = book.save_to_buffer().expect("a workbook");
     let told = mistakes(&other).first[0].to_string();
-    assert!(told.contains("Intervals / 时段: nothing found, expected a sheet of this name"), "{told}");
+    assert!(told.contains("Intervals / 时段: nothing found, expected a sheet with this name"), "{told}");
     let whole = template(Language::English).expect("a workbook");
     for bytes in [&b""[..], b"PK\x03\x04", &whole[..whole.len() / 2]] {
         assert!(matches!(read(bytes), Err(PlanError::Read(ReadError::Workbook { .. }))));

@@ -49,16 +49,16 @@ pub enum CompareError {
     #[error("{0} to compare; name at least two policies, or two scenarios")]
     Few(usize),
     /// Too few replications for an interval.
-    #[error("{0} replications; an interval needs at least 2, a selection 10 or more")]
+    #[error("{0} replications; a confidence interval needs at least 2, and a ranking at least 10")]
     FewReplications(u64),
     /// Ended before everybody had played the same.
-    #[error("stopped before every policy had met the same customers twice")]
+    #[error("stopped before every policy had two replications")]
     Stopped,
     /// Nobody asked for an agent, or nobody was served.
-    #[error("\"{0}\" has no figure for this goal: nobody asked for an agent, or nobody was served")]
+    #[error("\"{0}\" has no value for this goal: no contact was offered, or none was answered")]
     Nothing(String),
     /// A setting of the selection.
-    #[error("the selection: {0}")]
+    #[error("ranking failed: {0}")]
     Selection(#[from] KnError<Infallible>),
 }
 

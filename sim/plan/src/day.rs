@@ -42,19 +42,19 @@ const HOUR_MS: u64 = 3_600_000;
 #[non_exhaustive]
 pub enum DayError {
     /// No policy was ever active.
-    #[error("the record names no policy; name a log from its first entry on")]
+    #[error("the log contains no policy; use a log that starts at its first entry")]
     NoPolicy,
     /// Nobody asked.
-    #[error("nobody asked for an agent in it; name the log of a node that had customers")]
+    #[error("no contact in the log asked for an agent; use the log of a node that had traffic")]
     Nobody,
     /// Nobody was ready.
-    #[error("no agent was ready in it, so there is nobody to forecast")]
+    #[error("no agent in the log was ever ready, so there is no staffing to simulate")]
     NoAgents,
     /// Too long for a scenario.
-    #[error("it spans {0:.0} days; at most 24 are simulated")]
+    #[error("the log covers {0:.0} days; at most 24 can be simulated")]
     Long(f64),
     /// Nothing to draw handle times from.
-    #[error("no contact was served to its end, so nothing is known of handle times")]
+    #[error("no contact in the log was completed, so handle times cannot be estimated")]
     NoHandleTimes,
     /// What the fit says.
     #[error(transparent)]

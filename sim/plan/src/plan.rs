@@ -35,16 +35,14 @@ const JUDGEMENT_ERROR: f64 = 0.003;
 pub enum PlanError {
     /// Nothing is asked for.
     #[error(
-        "plan.target: nothing is asked for (write [[plan.target]] with served_within = 0.8, abandoned = 0.05 or wait = \"20s\")"
+        "plan.target: the scenario has no target (write [[plan.target]] with served_within = 0.8, abandoned = 0.05 or wait = \"20s\")"
     )]
     NoTarget,
     /// Nobody can be planned.
     #[error("group: the scenario has no group of agents to plan (add a [[group]] with its skills)")]
     NoGroup,
     /// Too fine.
-    #[error(
-        "grid: {found} demands times intervals, at most {CELLS_MAX} are planned (write a longer grid, or plan a part of the time)"
-    )]
+    #[error("grid: demands times intervals is {found}; the limit is {CELLS_MAX} (use a longer grid, or plan a shorter period)")]
     TooFine {
         /// How many there are.
         found: usize,

@@ -43,7 +43,7 @@ impl Staffing<u32> {
     /// # Panics
     /// When the number of groups differs.
     pub fn on(&self, scenario: &Scenario) -> Scenario {
-        assert_eq!(self.agents.len(), scenario.group.len(), "agents are given for another scenario");
+        assert_eq!(self.agents.len(), scenario.group.len(), "the staffing belongs to another scenario");
         let mut staffed = scenario.clone();
         for (group, agents) in staffed.group.iter_mut().zip(&self.agents) {
             group.staffing = Rostered { by_interval: Some(agents.clone()), grid: Some(self.interval), ..Rostered::default() };

@@ -19,6 +19,11 @@ use thiserror::Error;
 
 /// The version that writes these pages.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The version that a simulation's page records in its data: [`VERSION`] and a revision of the wording.
+///
+/// `--verify` compares a page byte for byte only if it has this version. Raise the revision whenever the same result gives other
+/// bytes, so that older pages are not reported as forged.
+pub const PAGE_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+2");
 /// Longest page that is read, in bytes.
 pub const PAGE_BYTES_MAX: usize = 64 << 20;
 /// Most bytes that a page's data may unpack to: the longest result that is read.
@@ -37,13 +42,13 @@ const LINE_CHARS: usize = 120;
 #[non_exhaustive]
 pub enum PageError {
     /// Too long.
-    #[error("{0} bytes; at most {PAGE_BYTES_MAX} are read")]
+    #[error("{0} bytes; the limit is {PAGE_BYTES_MAX}")]
     TooLong(usize),
     /// No seal at its end.
-    #[error("it does not end with a page's seal: name the whole file that --report wrote, as it was written")]
+    #[error("the checksum at its end is missing; use the complete, unedited file that --report wrote")]
     NoSeal,
     /// Changed.
-    #[error("its content has digest {expected}, its seal says {found}: the page was changed after it was written")]
+    #[error("its content has digest {expected} but its checksum is {found}: the page was changed after it was written")]
     Changed {
         /// In the seal.
         found: String,
@@ -51,13 +56,13 @@ pub enum PageError {
         expected: String,
     },
     /// No data, or more than one.
-    #[error("it holds no data to read again")]
+    #[error("it contains no simulation data")]
     NoData,
     /// Data that do not unpack.
-    #[error("its data cannot be unpacked: {0}")]
+    #[error("its data cannot be decompressed: {0}")]
     Packed(String),
     /// More data than is read.
-    #[error("its data unpack to more than {0} bytes")]
+    #[error("its data decompress to more than {0} bytes")]
     TooMuch(u64),
 }
 

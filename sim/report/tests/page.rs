@@ -176,7 +176,7 @@ fn a_comparison_says_who_is_best_and_what_is_more_than_chance() {
             && decided.contains("2min")
     );
     // Nobody has a figure for cost, so it has no row.
-    assert!(!decided.contains("pay for one served contact"));
+    assert!(!decided.contains("cost per answered contact"));
     if let Some(selection) = &mut comparison.selection {
         (selection.decided, selection.places[1].left) = (false, true);
     }
@@ -184,7 +184,7 @@ fn a_comparison_says_who_is_best_and_what_is_more_than_chance() {
     assert!(undecided.contains("以下方案无法区分") && undecided.contains("策略保持不变"));
     comparison.selection = None;
     let stopped = page(&comparison, None, Language::English);
-    assert!(stopped.contains("Stopped before anything was selected") && !stopped.contains("id=\"changes\""));
+    assert!(stopped.contains("Stopped before the ranking") && !stopped.contains("id=\"changes\""));
 }
 
 #[test]
@@ -227,13 +227,13 @@ fn a_plan_says_how_many_and_why_and_whether_it_holds() {
     }
     assert!(shown.contains("+3.20") && shown.contains("−0.400") && !shown.contains("<script"));
     assert!(
-        shown.contains("The targets hold") && shown.contains("worst at 23:00") && shown.contains("31.5") && shown.contains(">41<")
+        shown.contains("meets the targets") && shown.contains("worst at 23:00") && shown.contains("31.5") && shown.contains(">41<")
     );
     // The total is as long as the sum of its steps, which is the longest here.
     assert!(shown.contains("width=\"720.0\" height=\"11.0\""), "the longest bar fills the width");
     // A plan that was not shown to hold says so before anything else.
     (plan.standing, plan.targets) = (Standing::NotShown, vec![held(false)]);
     let missed = page(&plan, &[], Language::English);
-    assert!(missed.contains("NOT SHOWN to hold") && missed.contains("not shown") && !outline(&missed).contains("section why"));
+    assert!(missed.contains("NOT CONFIRMED") && missed.contains("not confirmed") && !outline(&missed).contains("section why"));
     assert!(page(&plan, &[], Language::Chinese).contains("未能以"));
 }

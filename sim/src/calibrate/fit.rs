@@ -127,9 +127,7 @@ pub struct Unidentified {
 #[non_exhaustive]
 pub enum CalibrateError {
     /// Nobody asked for an agent.
-    #[error(
-        "no contact that asked for an agent was read ({rows} rows, {rejected} rejected); is this the right file, and are the columns mapped?"
-    )]
+    #[error("the file has no contact that asked for an agent ({rows} rows, {rejected} rejected); check the file and --map")]
     Nobody {
         /// Rows read.
         rows: u64,

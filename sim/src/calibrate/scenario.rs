@@ -41,19 +41,19 @@ const EXCEPTION: f64 = 0.2;
 #[non_exhaustive]
 pub enum ScenarioError {
     /// Nobody asked on that day.
-    #[error("nobody asked for an agent on {day}")]
+    #[error("no contact asked for an agent on {day}")]
     Nobody {
         /// The date.
         day: String,
     },
     /// Nobody served.
-    #[error("no agent is named on {day}, so nobody would serve")]
+    #[error("no row names an agent on {day}, so staffing cannot be estimated; add or map an agent column")]
     NoAgents {
         /// The date.
         day: String,
     },
     /// No ordinary day of that weekday.
-    #[error("the record has no ordinary {weekday}; choose one of {known}")]
+    #[error("the data has no typical {weekday}; choose one of {known}")]
     NoSuchWeekday {
         /// The weekday asked for.
         weekday: &'static str,
@@ -61,7 +61,7 @@ pub enum ScenarioError {
         known: String,
     },
     /// Nothing to draw handle times from.
-    #[error("the calibration has no handle times at all")]
+    #[error("the data has no handle times; add or map a handle_s or ended column")]
     NoHandleTimes,
 }
 

@@ -35,11 +35,11 @@ impl Slowdown {
         if factors.is_empty() || factors.len() > CAP_MAX {
             let (found, most) = (factors.len() as f64, CAP_MAX as f64);
             return Err(ErlangError::OutOfRange {
-                field: "chats at once",
+                field: "concurrent chats",
                 found,
                 least: 1.0,
                 most,
-                remedy: "give one factor a level",
+                remedy: "give one factor for each level of concurrency",
             });
         }
         for (at, factor) in factors.iter().enumerate() {

@@ -41,7 +41,7 @@ pub const COLUMNS: [&str; 15] = [
 #[non_exhaustive]
 pub enum TableError {
     /// The CSV itself.
-    #[error("line {line}: {what}; write one row a line, as many fields as the header has")]
+    #[error("line {line}: {what}; write one row per line, with as many fields as the header")]
     Csv {
         /// The line, from 1.
         line: u64,

@@ -40,7 +40,7 @@ pub enum ErlangError {
     },
     /// Without abandonment a queue grows for ever when agents are at most as many as the load.
     #[error(
-        "{agents} agents against a load of {load}: without abandonment the queue grows for ever; expected more agents than the load, or a patience"
+        "{agents} agents cannot handle a load of {load}: without abandonment the queue grows without limit; add agents, or use model a with a patience"
     )]
     Unstable {
         /// Agents given.
@@ -49,7 +49,7 @@ pub enum ErlangError {
         load: f64,
     },
     /// No number of agents reaches the target.
-    #[error("{target} is not reached with {agents} agents, where it is {best}; ask for less")]
+    #[error("{target} is not reached with {agents} agents, where it is {best}; lower the target")]
     Unreachable {
         /// Which target.
         target: &'static str,
@@ -59,7 +59,7 @@ pub enum ErlangError {
         best: f64,
     },
     /// Something is missing.
-    #[error("{field}: nothing is given, expected {expected}")]
+    #[error("{field}: missing, expected {expected}")]
     Missing {
         /// The field.
         field: &'static str,
@@ -75,7 +75,7 @@ pub(crate) fn positive(field: &'static str, found: f64) -> Result<f64, ErlangErr
 
 /// Checks that a value is a share: strictly between 0 and 1.
 pub(crate) fn share(field: &'static str, found: f64) -> Result<f64, ErlangError> {
-    let remedy = "write a share of 1, or a percentage with its sign";
+    let remedy = "write a share from 0 to 1, or a percentage with %";
     if found > 0.0 && found < 1.0 {
         Ok(found)
     } else {
@@ -95,7 +95,7 @@ impl Agents {
     pub fn new(agents: f64) -> Result<Self, ErlangError> {
         positive("agents", agents)?;
         if agents > AGENTS_MAX {
-            let remedy = "larger pools are simulated, or split";
+            let remedy = "simulate a larger pool, or split it";
             return Err(ErlangError::OutOfRange { field: "agents", found: agents, least: 0.0, most: AGENTS_MAX, remedy });
         }
         Ok(Self(agents))

@@ -134,10 +134,10 @@ impl Target {
     const fn name(self) -> &'static str {
         match self {
             Self::ServiceLevel { .. } => "the service level",
-            Self::MeanWaitOfServed(_) => "the mean wait of the served",
+            Self::MeanWaitOfServed(_) => "the ASA",
             Self::Wait(_) => "the probability of waiting",
-            Self::Abandonment(_) => "the abandonment",
-            Self::Blocking(_) => "the blocking",
+            Self::Abandonment(_) => "the abandonment rate",
+            Self::Blocking(_) => "the blocking rate",
             Self::Occupancy(_) => "the occupancy",
         }
     }

@@ -18,7 +18,7 @@ pub const LENGTH_MAX: usize = 64;
 #[non_exhaustive]
 pub enum UnitError {
     /// Nothing there.
-    #[error("nothing is written; expected {expected}")]
+    #[error("the value is empty; expected {expected}")]
     Empty {
         /// An example.
         expected: &'static str,
@@ -30,7 +30,7 @@ pub enum UnitError {
         expected: &'static str,
     },
     /// No number where one should be.
-    #[error("{found:?} is no number; expected {expected}")]
+    #[error("{found:?} is not a number; expected {expected}")]
     NoNumber {
         /// What stands there.
         found: String,
@@ -38,7 +38,7 @@ pub enum UnitError {
         expected: &'static str,
     },
     /// A number without a unit.
-    #[error("{found} of what? expected a unit, {expected}")]
+    #[error("{found} has no unit; add one, {expected}")]
     NoUnit {
         /// The number.
         found: String,
@@ -46,7 +46,7 @@ pub enum UnitError {
         expected: &'static str,
     },
     /// A unit that is none.
-    #[error("{found:?} is no unit; use s, min, h or d, {expected}")]
+    #[error("unknown unit {found:?}; use s, min, h or d, {expected}")]
     UnknownUnit {
         /// What stands there.
         found: String,
@@ -54,7 +54,7 @@ pub enum UnitError {
         expected: &'static str,
     },
     /// Too large.
-    #[error("{what} is past the largest, {most}; check the unit")]
+    #[error("{what} exceeds the limit of {most}; check the unit")]
     TooLarge {
         /// Of which kind.
         what: &'static str,
@@ -62,7 +62,7 @@ pub enum UnitError {
         most: &'static str,
     },
     /// A share that is none.
-    #[error("{found} is no share; expected 0 to 1, or 0% to 100% with the sign")]
+    #[error("{found} is not a share; expected 0 to 1, or 0% to 100%")]
     NoShare {
         /// What stands there.
         found: String,
@@ -104,7 +104,7 @@ fn span_of(text: &str, expected: &'static str) -> Result<f64, UnitError> {
         rest = after[end..].trim();
     }
     if seconds > SECONDS_MAX {
-        return Err(UnitError::TooLarge { what: "this time", most: "ten years" });
+        return Err(UnitError::TooLarge { what: "this duration", most: "ten years" });
     }
     Ok(seconds)
 }

@@ -34,15 +34,15 @@ impl Profile {
     pub fn new(interval: f64, rates: Vec<f64>, before: f64) -> Result<Self, ErlangError> {
         positive("interval", interval)?;
         if rates.is_empty() {
-            return Err(ErlangError::Missing { field: "rates", expected: "one rate an interval" });
+            return Err(ErlangError::Missing { field: "rates", expected: "one rate per interval" });
         }
         let (found, most) = (rates.len() as f64, INTERVALS_MAX as f64);
         if rates.len() > INTERVALS_MAX {
-            return Err(ErlangError::OutOfRange { field: "intervals", found, least: 1.0, most, remedy: "plan a shorter time" });
+            return Err(ErlangError::OutOfRange { field: "intervals", found, least: 1.0, most, remedy: "plan a shorter period" });
         }
         for &rate in rates.iter().chain([&before]) {
             if !(rate.is_finite() && rate >= 0.0) {
-                let remedy = "a rate is 0 or more";
+                let remedy = "a rate cannot be negative";
                 return Err(ErlangError::OutOfRange { field: "rate", found: rate, least: 0.0, most: f64::MAX, remedy });
             }
         }

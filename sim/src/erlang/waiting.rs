@@ -181,7 +181,7 @@ pub(crate) fn abandonment_rate(patience: Patience, handle_time: f64) -> Result<f
     super::demand::positive("patience", mean)?;
     let rate = handle_time / mean;
     if !(1.0 / SPAN_MAX..=SPAN_MAX).contains(&rate) {
-        let remedy = "leave patience out when nobody leaves; check its unit";
+        let remedy = "omit the patience if nobody abandons, or check its unit";
         let (least, most) = (1.0 / SPAN_MAX, SPAN_MAX);
         return Err(ErlangError::OutOfRange { field: "patience in handle times", found: mean / handle_time, least, most, remedy });
     }

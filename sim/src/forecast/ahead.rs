@@ -58,10 +58,10 @@ pub struct Ahead {
 #[non_exhaustive]
 pub enum AheadError {
     /// Too short a history.
-    #[error("fewer than eight days on which somebody came")]
+    #[error("fewer than eight days with contacts")]
     Short,
     /// An answer with a hole.
-    #[error("the answer has no row for an interval")]
+    #[error("the external forecast has no row for an interval")]
     Hole(At),
 }
 

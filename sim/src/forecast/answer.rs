@@ -83,9 +83,9 @@ pub fn read_answer(bytes: impl Read, file: &str) -> Result<BTreeMap<String, Mome
         };
         let number = |place: usize, name| {
             let value = field(place).parse().ok().filter(|y: &f64| y.is_finite() && *y >= 0.0);
-            value.ok_or_else(|| bad(name, field(place), "a number from 0"))
+            value.ok_or_else(|| bad(name, field(place), "a number of 0 or more"))
         };
-        let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a moment, as 2026-11-11 09:30:00"))?;
+        let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a timestamp, such as 2026-11-11 09:30:00"))?;
         let said = answer.entry(field(id).to_owned()).or_default().entry(at).or_default();
         if let Some(y) = y {
             said.values.push(number(y, "y")?);

@@ -31,12 +31,12 @@ pub fn read_events(bytes: impl Read, file: &str) -> Result<Events, SeriesError> 
             found: found.chars().take(40).collect(),
             expected,
         };
-        let day = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date, as 2026-11-11"))?.day();
+        let day = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date, such as 2026-11-11"))?.day();
         if field(event).is_empty() {
             return Err(bad("event", "", "a name"));
         }
         if events.insert(day, field(event).to_owned()).is_some() {
-            return Err(bad("ds", field(ds), "one event a day"));
+            return Err(bad("ds", field(ds), "one event per day"));
         }
     }
     Ok(events)

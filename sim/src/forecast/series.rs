@@ -186,9 +186,9 @@ pub fn read_long(bytes: impl Read, file: &str) -> Result<Vec<Series>, SeriesErro
             found: found.chars().take(40).collect(),
             expected,
         };
-        let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a moment, as 2026-11-11 09:30:00"))?;
+        let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a timestamp, such as 2026-11-11 09:30:00"))?;
         let count = field(y).parse().ok().filter(|y: &f64| y.is_finite() && *y >= 0.0);
-        let y = count.ok_or_else(|| bad("y", field(y), "a number from 0"))?;
+        let y = count.ok_or_else(|| bad("y", field(y), "a number of 0 or more"))?;
         rows.entry(field(id).to_owned()).or_default().push(Row { at, y });
     }
     if rows.is_empty() {

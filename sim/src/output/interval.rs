@@ -45,7 +45,7 @@ pub enum OutputError {
         found: f64,
     },
     /// Lists that belong together differ in length.
-    #[error("{found} observations beside {expected}; each replication gives one of each")]
+    #[error("{found} observations paired with {expected}; each replication must give one of each")]
     Unequal {
         /// Length of one.
         found: usize,
@@ -53,10 +53,10 @@ pub enum OutputError {
         expected: usize,
     },
     /// The denominator of a ratio is zero on average.
-    #[error("the denominator's mean is 0; nothing was counted that the ratio could be of")]
+    #[error("the ratio is undefined: the mean of its denominator is 0")]
     NoDenominator,
     /// Controls that depend on one another, or do not vary.
-    #[error("control {index} does not vary beside the others; leave it out")]
+    #[error("control variate {index} is constant or depends on the others; leave it out")]
     Collinear {
         /// Which, from 0.
         index: usize,

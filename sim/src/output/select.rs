@@ -82,7 +82,7 @@ pub fn select_kn<E: std::error::Error + 'static>(
         return setting("indifference", kn.indifference, "a finite number above 0");
     }
     if kn.first < 2 || kn.most < kn.first {
-        return setting("first", kn.first as f64, "at least 2, and at most the most");
+        return setting("first", kn.first as f64, "at least 2, and no more than the maximum");
     }
     let mut figures: Vec<Vec<f64>> = vec![Vec::new(); policies];
     for (policy, figures) in figures.iter_mut().enumerate() {

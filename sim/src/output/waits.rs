@@ -14,7 +14,7 @@ const SIGNIFICANT_DIGITS: u8 = 3;
 
 /// Why a histogram of waits cannot be made.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("a histogram of waits cannot be made: {why}")]
+#[error("cannot build a histogram of waits: {why}")]
 pub struct WaitsError {
     why: String,
 }

@@ -38,12 +38,10 @@ struct Panel {
 }
 
 const PANELS: [Panel; 4] = [
-    Panel {
-        english: "Contacts asking for an agent, per", chinese: "请求坐席的接触数，每", value: |bin| bin.arrivals as f64
-    },
-    Panel { english: "Waiting, average over", chinese: "平均排队人数，每", value: |bin| bin.waiting },
-    Panel { english: "Hung up waiting, per", chinese: "排队放弃数，每", value: |bin| bin.abandonments as f64 },
-    Panel { english: "Agents on, average over", chinese: "平均在线坐席数，每", value: |bin| bin.agents_on },
+    Panel { english: "Contacts offered, per", chinese: "人工请求量，每", value: |bin| bin.arrivals as f64 },
+    Panel { english: "Queue length, average over", chinese: "平均排队人数，每", value: |bin| bin.waiting },
+    Panel { english: "Abandoned, per", chinese: "排队放弃数，每", value: |bin| bin.abandonments as f64 },
+    Panel { english: "Agents staffed, average over", chinese: "平均在线坐席数，每", value: |bin| bin.agents_on },
 ];
 
 const WIDTH: f64 = 1200.0;
@@ -160,7 +158,7 @@ impl DayPicture {
         let columns: Vec<(Origin, &Summary)> = self.columns.iter().map(|c| (c.origin, &c.summary)).collect();
         let edge = |index: usize| WIDTH - RIGHT - (columns.len() - 1 - index) as f64 * 180.0;
         let mut y = top + 6.0;
-        canvas.write((LEFT, y), Anchor::Start, HEADING, "Figures · 指标");
+        canvas.write((LEFT, y), Anchor::Start, HEADING, "Metrics · 指标");
         for (index, (origin, _)) in columns.iter().enumerate() {
             let words = format!("{} · {}", origin.english(), origin.chinese());
             canvas.write((edge(index), y), Anchor::End, HEADING, &words);

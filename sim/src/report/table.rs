@@ -42,28 +42,28 @@ pub(super) fn rows(columns: &[(Origin, &Summary)]) -> Vec<Row> {
     };
     let within_s = columns.first().map_or(0, |(_, summary)| summary.service_level.within_ms / 1_000);
     vec![
-        row("contacts in all", "接触总数", &|s| s.contacts.to_string()),
-        row("asked for an agent (base of all rates)", "请求坐席（各比率的分母）", &|s| s.offered.to_string()),
-        row("served", "已服务", &|s| with_share(s.wait_of_served.n, s.offered)),
-        row("hung up waiting", "排队放弃", &|s| with_share(s.wait_of_abandoned.n, s.offered)),
-        row("left with the bot", "在机器人处离开", &|s| s.exits_of("abandoned_with_bot").to_string()),
-        row("refused (phantom records)", "拒绝（幽灵记录）", &|s| s.exits_of("refused").to_string()),
-        row("other exits", "其他出口", &|s| other_exits(s).to_string()),
-        row("wait of all: mean / p50", "全部等待：均值 / p50", &|s| pair(s.wait, |w| (w.mean_ms, w.p50_ms as f64))),
-        row("wait of all: p95 / p99", "全部等待：p95 / p99", &|s| pair(s.wait, |w| (w.p95_ms as f64, w.p99_ms as f64))),
-        row("wait of the served: mean / p50", "已服务等待：均值 / p50", &|s| {
+        row("total contacts", "会话总数", &|s| s.contacts.to_string()),
+        row("offered (base of all rates)", "人工请求量（各比率的分母）", &|s| s.offered.to_string()),
+        row("served", "已接通", &|s| with_share(s.wait_of_served.n, s.offered)),
+        row("abandoned in queue", "排队放弃", &|s| with_share(s.wait_of_abandoned.n, s.offered)),
+        row("abandoned with the bot", "在机器人处离开", &|s| s.exits_of("abandoned_with_bot").to_string()),
+        row("refused (phantom records)", "拒绝（无效记录）", &|s| s.exits_of("refused").to_string()),
+        row("other exits", "其他结束方式", &|s| other_exits(s).to_string()),
+        row("wait, all offered: mean / p50", "全部等待：均值 / p50", &|s| pair(s.wait, |w| (w.mean_ms, w.p50_ms as f64))),
+        row("wait, all offered: p95 / p99", "全部等待：p95 / p99", &|s| pair(s.wait, |w| (w.p95_ms as f64, w.p99_ms as f64))),
+        row("wait, answered: mean (ASA) / p50", "已接通等待：均值（ASA）/ p50", &|s| {
             pair(s.wait_of_served, |w| (w.mean_ms, w.p50_ms as f64))
         }),
-        row("wait of the served: p95 / p99", "已服务等待：p95 / p99", &|s| {
+        row("wait, answered: p95 / p99", "已接通等待：p95 / p99", &|s| {
             pair(s.wait_of_served, |w| (w.p95_ms as f64, w.p99_ms as f64))
         }),
-        row(&format!("served within {within_s} s, of the offered"), &format!("{within_s} 秒接通 / 请求"), &|s| {
+        row(&format!("service level ({within_s} s), of offered"), &format!("服务水平（{within_s} 秒）/ 请求"), &|s| {
             with_share(s.service_level.served_within, s.service_level.offered)
         }),
-        row(&format!("served within {within_s} s, of the served"), &format!("{within_s} 秒接通 / 已服务"), &|s| {
+        row(&format!("service level ({within_s} s), of answered"), &format!("服务水平（{within_s} 秒）/ 已接通"), &|s| {
             with_share(s.service_level.served_within, s.service_level.served)
         }),
-        row(&format!("left the queue within {within_s} s, of the offered"), &format!("{within_s} 秒离队 / 请求"), &|s| {
+        row(&format!("left the queue within {within_s} s, of offered"), &format!("{within_s} 秒离队 / 请求"), &|s| {
             with_share(s.service_level.left_within, s.service_level.offered)
         }),
     ]

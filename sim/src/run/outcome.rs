@@ -29,7 +29,7 @@ const NUMBER_MAX: u64 = 1 << 53;
 #[non_exhaustive]
 pub enum ReadError {
     /// Not the JSON of an outcome.
-    #[error("line {line}, column {column}: no outcome of `simulate --json` ({cause})")]
+    #[error("line {line}, column {column}: not a result of `simulate --json` ({cause})")]
     Json {
         /// Line, from 1.
         line: usize,
@@ -42,7 +42,7 @@ pub enum ReadError {
     #[error("format is \"{0}\", expected \"{FORMAT}\"")]
     Format(String),
     /// The digest is not that of the replications.
-    #[error("the digest {found} is not that of its replications, {expected}: the file was changed")]
+    #[error("the digest {found} does not match its replications ({expected}): the file was changed")]
     Digest {
         /// In the file.
         found: String,
@@ -50,10 +50,10 @@ pub enum ReadError {
         expected: String,
     },
     /// Parts that do not belong to one run, or numbers that no run gives.
-    #[error("{0}: no run gives such a file")]
+    #[error("invalid result: {0}")]
     Unsound(&'static str),
     /// Too long.
-    #[error("{0} bytes; at most {BYTES_MAX} are read")]
+    #[error("{0} bytes; the limit is {BYTES_MAX}")]
     TooLong(usize),
 }
 
@@ -62,10 +62,10 @@ pub enum ReadError {
 #[non_exhaustive]
 pub enum MergeError {
     /// Nothing to merge.
-    #[error("no outcome was named")]
+    #[error("no result file was given")]
     Nothing,
     /// Two runs of different things.
-    #[error("{field} differs ({left}, {right}): only shards of one run merge")]
+    #[error("{field} differs ({left}, {right}): only shards of one run can be merged")]
     Differs {
         /// The field.
         field: &'static str,
@@ -78,7 +78,7 @@ pub enum MergeError {
     #[error("replication {0} is in two of the files")]
     Twice(u64),
     /// Two replications that mirror each other came apart.
-    #[error("replication {0} and the one that mirrors it are not in one file: play the shards again, all with the same --reps")]
+    #[error("replication {0} and its antithetic pair are not in one file: run the shards again, all with the same --reps")]
     Apart(u64),
 }
 
@@ -176,17 +176,17 @@ impl Outcome {
     fn sound(&self) -> Result<(), &'static str> {
         let (demands, groups) = (self.within_ms.len(), self.report.groups.len());
         if self.tallies.len() != demands || self.report.demands.len() != demands || demands > ROWS_MAX {
-            return Err("demands, tallies and acceptable waits are not of one number");
+            return Err("the numbers of demands, tallies and service level thresholds differ");
         }
         let rows = &self.replications;
         if rows.iter().any(|row| row.demands.len() != demands || row.groups.len() != groups || !row.series.is_empty()) {
-            return Err("a replication has other demands or groups");
+            return Err("a replication has different demands or groups");
         }
         if rows.windows(2).any(|pair| pair[0].number >= pair[1].number) {
             return Err("the replications are not in order");
         }
         if self.half().is_some() {
-            return Err("a replication is without the one that mirrors it");
+            return Err("a replication lacks its antithetic pair");
         }
         let fits = |numbers: &[u64]| numbers.iter().all(|n| *n < NUMBER_MAX);
         let counts = |c: &Counts| {
@@ -202,23 +202,23 @@ impl Outcome {
         };
         let group = |g: &GroupOutcome| fits(&[g.staffed_ms, g.busy_ms, g.engaged_ms]);
         if !rows.iter().all(|r| fits(&[r.counted_ms, r.events]) && r.demands.iter().all(demand) && r.groups.iter().all(group)) {
-            return Err("a number is past 2^53");
+            return Err("a number exceeds 2^53");
         }
         let buckets = |t: &TallyRecord| t.buckets.iter().flatten().all(|(waited, n)| fits(&[*waited, *n]));
         if !self.tallies.iter().all(|t| counts(&t.counts) && buckets(t)) || !fits(&self.within_ms) {
-            return Err("a number of a distribution is past 2^53");
+            return Err("a number of a distribution exceeds 2^53");
         }
         if self.fairness.len() > groups || !self.fairness.iter().all(FairnessSums::fits) {
-            return Err("fairness is of more groups, or past 2^53");
+            return Err("the fairness data has too many groups, or exceeds 2^53");
         }
         if self.waits.len() > 2 * demands + 1 || !self.waits.iter().all(WaitSums::fits) {
-            return Err("waits are of more demands, or a sum of them is past 2^110");
+            return Err("the wait data has too many demands, or a sum exceeds 2^110");
         }
         if !self.series.shares.iter().all(IntervalShares::fits) {
-            return Err("a share of an interval is past 1, or counted past 2^53");
+            return Err("an interval has a share above 1, or a count above 2^53");
         }
         if !self.series.intervals.iter().all(IntervalSums::fits) {
-            return Err("a sum of an interval is past 2^110");
+            return Err("a sum of an interval exceeds 2^110");
         }
         Ok(())
     }

@@ -44,8 +44,8 @@ pub fn fault_at(file: &str, text: &str, field: &str, problem: impl Into<String>,
 pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
     let mut faults = Faults::new(file, text);
     if text.len() > TEXT_BYTES_MAX {
-        let problem = format!("{} bytes; at most {TEXT_BYTES_MAX} are read", text.len());
-        faults.add("scenario", problem, "keep recorded arrivals coarser, or split the scenario");
+        let problem = format!("{} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
+        faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
         return Err(FileFaults(faults.found));
     }
     let scenario: Scenario = match toml::from_str(text) {
@@ -58,7 +58,7 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
                 column,
                 field: "scenario".into(),
                 problem: error.message().into(),
-                remedy: "`tidegate config schema --scenario` names every field".into(),
+                remedy: "`tidegate config schema --scenario` lists every field".into(),
             };
             return Err(FileFaults(vec![found]));
         }
@@ -163,7 +163,7 @@ impl<'a> Faults<'a> {
 
     pub(super) fn share(&mut self, field: &str, share: f64) {
         if !(0.0..=1.0).contains(&share) {
-            self.add(field, format!("{share} is no share"), "write a number from 0 to 1");
+            self.add(field, format!("{share} is not a share"), "write a number from 0 to 1");
         }
     }
 
@@ -175,13 +175,13 @@ impl<'a> Faults<'a> {
 
     pub(super) fn not_negative(&mut self, field: &str, number: f64) {
         if !(number.is_finite() && number >= 0.0) {
-            self.add(field, format!("{number} is negative, or not finite"), "write a finite number from 0 on");
+            self.add(field, format!("{number} is negative, or not finite"), "write a finite number of 0 or more");
         }
     }
 
     pub(super) fn span_above_zero(&mut self, field: &str, span: Span) {
         if span.whole_ms() == 0 {
-            self.add(field, "the span is less than a millisecond", "write a span of at least 1ms");
+            self.add(field, "the duration is less than a millisecond", "write a duration of at least 1ms");
         }
     }
 
@@ -197,9 +197,9 @@ impl<'a> Faults<'a> {
             let field = format!("{table}[{i}].name");
             if name.is_empty() || name.len() > tidegate_model::limits::NAME_BYTES_MAX {
                 let most = tidegate_model::limits::NAME_BYTES_MAX;
-                self.add(&field, format!("a name has 1 to {most} bytes, this one has {}", name.len()), "");
+                self.add(&field, format!("a name must have 1 to {most} bytes; this one has {}", name.len()), "");
             } else if !seen.insert(name) {
-                self.add(&field, format!("\"{name}\" stands twice"), "rename one of them");
+                self.add(&field, format!("duplicate name \"{name}\""), "rename one of them");
             }
         }
     }
@@ -216,13 +216,15 @@ impl<'a> Faults<'a> {
 fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
     faults.span_above_zero("length", scenario.length);
     if scenario.warm_up.ms() + scenario.cool_down.ms() >= scenario.length.ms() && scenario.length.whole_ms() > 0 {
-        faults.add("warm_up", "warm-up and cool-down leave nothing to count", "shorten them, or lengthen length");
+        faults.add("warm_up", "warm-up and cool-down leave nothing to count", "shorten them, or increase length");
     }
     faults.count("replications", scenario.replications.into(), 1, REPLICATIONS_MAX.into());
     grid("grid", scenario.grid, scenario.length, faults);
     match (&scenario.policy, &scenario.policy_text) {
-        (None, None) => faults.add("policy", "no policy", "name a file by policy = \"…\", or write it as policy_text = '''…'''"),
-        (Some(_), Some(_)) => faults.add("policy_text", "policy and policy_text are both there", "remove one of them"),
+        (None, None) => {
+            faults.add("policy", "no policy", "name a file with policy = \"…\", or include the policy as policy_text = '''…'''")
+        }
+        (Some(_), Some(_)) => faults.add("policy_text", "both policy and policy_text are set", "remove one of them"),
         _ => {}
     }
     faults.count("demand", scenario.demand.len() as u64, 1, ROWS_MAX as u64);
@@ -238,7 +240,7 @@ fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
         faults.count(&field, channel.slow_down.len() as u64, 1, UNITS_MAX.into());
         channel.slow_down.iter().for_each(|factor| faults.positive(&field, *factor));
         if channel.slow_down.first().is_some_and(|first| (first - 1.0).abs() > 1e-9) {
-            faults.add(&field, "the first factor, with nobody beside, is not 1", "divide all of them by the first");
+            faults.add(&field, "the first factor, for a single contact, must be 1", "divide all of them by the first");
         }
     }
     for (i, demand) in scenario.demand.iter().enumerate() {
@@ -261,7 +263,7 @@ fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
     }
     let comes = |demand: &Demand| demand.arrivals.is_some();
     if !scenario.demand.iter().any(comes) {
-        faults.add("demand", "nobody ever comes: no demand has arrivals", "give one of them an arrivals table");
+        faults.add("demand", "no demand has arrivals", "add an arrivals table to a demand");
     }
 }
 
@@ -321,10 +323,10 @@ fn arrivals_alone(at: &str, arrivals: &Arrivals, length: Span, faults: &mut Faul
     let path = |field: &str| format!("{at}.{field}");
     let named = [arrivals.rate.is_some(), arrivals.contacts.is_some(), arrivals.recorded.is_some()];
     if named.iter().filter(|there| **there).count() != 1 {
-        faults.add(at, "exactly one of rate, contacts and recorded says how contacts come", "keep one of them");
+        faults.add(at, "arrivals need exactly one of rate, contacts and recorded", "keep one of them");
     }
     if arrivals.rate.is_some_and(|rate| rate.in_a_second() > RATE_MAX) {
-        faults.add(&path("rate"), format!("more than {RATE_MAX} a second"), "");
+        faults.add(&path("rate"), format!("more than {RATE_MAX} per second"), "");
     }
     if let Some(contacts) = &arrivals.contacts {
         let ms = arrivals.grid.map_or(0, Span::whole_ms);
@@ -332,28 +334,32 @@ fn arrivals_alone(at: &str, arrivals: &Arrivals, length: Span, faults: &mut Faul
             faults.add(&path("grid"), "contacts needs a grid of at least 1min", "write grid = \"15min\"");
         } else if contacts.len() as u64 * ms != length.whole_ms() {
             let (n, fits) = (contacts.len(), length.whole_ms().div_ceil(ms));
-            let problem = format!("{n} intervals of {} s leave a hole or overlap the end; {fits} fit the length", ms / 1_000);
-            faults.add(&path("contacts"), problem, "write one number for each interval of the length, 0 where nobody comes");
+            let problem = format!("{n} intervals of {} s do not match the scenario's length, which needs {fits}", ms / 1_000);
+            faults.add(&path("contacts"), problem, "write one number for each interval, with 0 where there are no contacts");
         }
         for contacts in contacts {
             faults.not_negative(&path("contacts"), *contacts);
             if ms > 0 && *contacts > RATE_MAX * ms as f64 / 1_000.0 {
-                faults.add(&path("contacts"), format!("more than {RATE_MAX} a second"), "");
+                faults.add(&path("contacts"), format!("more than {RATE_MAX} per second"), "");
             }
         }
     } else if arrivals.grid.is_some() {
-        faults.add(&path("grid"), "a grid without contacts", "remove it");
+        faults.add(&path("grid"), "grid is set without contacts", "remove it");
     }
     if let Some(recorded) = &arrivals.recorded {
         if let Some(i) = recorded.windows(2).position(|pair| pair[1] < pair[0]) {
-            let problem = format!("moment {} is before moment {i}", i + 1);
-            faults.add(&path("recorded"), problem, "sort the moments");
+            let problem = format!("arrival {} is earlier than arrival {i}", i + 1);
+            faults.add(&path("recorded"), problem, "sort the arrival times");
         }
         if recorded.last().is_some_and(|last| *last > length) {
-            faults.add(&path("recorded"), "a moment lies behind the scenario's length", "lengthen length, or cut the list");
+            faults.add(&path("recorded"), "an arrival is after the end of the scenario", "increase length, or shorten the list");
         }
         if arrivals.busyness.is_some() || !arrivals.phase.is_empty() {
-            faults.add(&path("recorded"), "busyness and phases change rates, and recorded moments have none", "remove one of them");
+            faults.add(
+                &path("recorded"),
+                "busyness and phases apply to rates, so they cannot be used with recorded arrivals",
+                "remove one of them",
+            );
         }
     }
     if let Some(Busyness { shape, every, correlation, day_shape, .. }) = &arrivals.busyness {
@@ -361,17 +367,21 @@ fn arrivals_alone(at: &str, arrivals: &Arrivals, length: Span, faults: &mut Faul
         if let Some(day_shape) = day_shape {
             faults.positive(&path("busyness.day_shape"), *day_shape);
             if every.is_none() {
-                let problem = "a factor a day beside another one that has no span";
-                faults.add(&path("busyness.day_shape"), problem, "say every how long a new factor comes, or write shape alone");
+                let problem = "day_shape is set without every";
+                faults.add(&path("busyness.day_shape"), problem, "set every to how often the factor changes, or use shape alone");
             }
         }
         if let Some(every) = every {
             grid(&path("busyness.every"), *every, length, faults);
         } else if *correlation > 0.0 {
-            faults.add(&path("busyness.correlation"), "a correlation without every", "say every how long a new factor comes");
+            faults.add(
+                &path("busyness.correlation"),
+                "correlation is set without every",
+                "set every to how often the factor changes",
+            );
         }
         if !(0.0..1.0).contains(correlation) {
-            faults.add(&path("busyness.correlation"), format!("{correlation} is not from 0 to below 1"), "");
+            faults.add(&path("busyness.correlation"), format!("{correlation} must be at least 0 and below 1"), "");
         }
     }
     for (i, phase) in arrivals.phase.iter().enumerate() {
@@ -405,15 +415,23 @@ pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Fa
         Spread::Empirical { values } => faults.count(&path("values"), values.len() as u64, 1, 10_000_000),
         Spread::Table { at: moments, survival, rest } => {
             if moments.len() != survival.len() || moments.is_empty() {
-                faults.add(&path("survival"), "at and survival are not of one length, at least 1", "write a share for each moment");
+                faults.add(
+                    &path("survival"),
+                    "at and survival must have the same length, at least 1",
+                    "write one share for each time",
+                );
             }
             if moments.windows(2).any(|pair| pair[1] <= pair[0]) || survival.windows(2).any(|pair| pair[1] > pair[0]) {
-                faults.add(&path("survival"), "the curve is not one: moments rise, shares fall", "sort the table");
+                faults.add(&path("survival"), "not a survival curve: times must rise and shares must fall", "sort the table");
             }
             survival.iter().for_each(|share| faults.share(&path("survival"), *share));
             let left = survival.last().is_some_and(|last| *last > 0.0);
             if left && rest.is_none() && !for_ever {
-                faults.add(&path("rest"), "a share is left after the last step, and only patience may be for ever", "write rest");
+                faults.add(
+                    &path("rest"),
+                    "the curve does not reach 0, and only patience may be unlimited",
+                    "set rest to the mean remaining time",
+                );
             }
             if let Some(rest) = rest {
                 faults.span_above_zero(&path("rest"), *rest);
@@ -427,7 +445,7 @@ pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Fa
             for (i, one) in part.iter().enumerate() {
                 faults.share(&path(&format!("part[{i}].share")), one.share);
                 if matches!(one.spread, Spread::Mixture { .. }) {
-                    faults.add(&path(&format!("part[{i}].spread")), "a mixture inside a mixture", "write all parts in one");
+                    faults.add(&path(&format!("part[{i}].spread")), "mixtures cannot be nested", "list all parts in one mixture");
                 } else {
                     spread(&path(&format!("part[{i}].spread")), &one.spread, for_ever, faults);
                 }
@@ -455,7 +473,7 @@ fn group_alone(at: &str, group: &Group, scenario: &Scenario, faults: &mut Faults
     group.handle_factors.iter().for_each(|factor| faults.positive(&path("handle_factors"), *factor));
     faults.count(&path("handle_factors"), group.handle_factors.len() as u64, 0, AGENTS_MAX);
     if group.handle_cv > 0.0 && !group.handle_factors.is_empty() {
-        faults.add(&path("handle_factors"), "handle_cv and handle_factors are both there", "remove one of them");
+        faults.add(&path("handle_factors"), "both handle_cv and handle_factors are set", "remove one of them");
     }
     for (field, one) in [("accept", &group.accept), ("hidden_idle", &group.hidden_idle)] {
         if let Some(one) = one {
@@ -479,7 +497,11 @@ fn group_alone(at: &str, group: &Group, scenario: &Scenario, faults: &mut Faults
         }
     }
     if absent >= 1.0 {
-        faults.add(&path("shrinkage"), format!("the shares sum to {absent}: nobody is ever there"), "shares are of paid time");
+        faults.add(
+            &path("shrinkage"),
+            format!("shrinkage sums to {absent}, which leaves no working time"),
+            "write shares of paid time that sum to less than 1",
+        );
     }
     staffing(&path("staffing"), &group.staffing, scenario, faults)
 }
@@ -488,7 +510,7 @@ fn staffing(at: &str, staffing: &Staffing, scenario: &Scenario, faults: &mut Fau
     let path = |field: &str| format!("{at}.{field}");
     let named = [staffing.agents.is_some(), staffing.by_interval.is_some(), !staffing.shift.is_empty()];
     if named.iter().filter(|there| **there).count() != 1 {
-        faults.add(at, "exactly one of agents, by_interval and shift says who is there", "keep one of them");
+        faults.add(at, "staffing needs exactly one of agents, by_interval and shift", "keep one of them");
     }
     if let Some(counts) = &staffing.by_interval {
         faults.count(&path("by_interval"), counts.len() as u64, 1, INTERVALS_MAX);
@@ -506,7 +528,7 @@ fn staffing(at: &str, staffing: &Staffing, scenario: &Scenario, faults: &mut Fau
             let end = pause.after.ms() + pause.lasts.ms() + pause.stagger.ms();
             if end > shift.lasts.ms() {
                 let field = path(&format!("shift[{i}].break[{j}]"));
-                faults.add(&field, "the break, with its stagger, ends after the shift", "move it forward");
+                faults.add(&field, "the break, with its stagger, ends after the shift", "move the break earlier");
             }
         }
     }

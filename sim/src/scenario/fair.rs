@@ -15,17 +15,17 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tidegate_model::policy::Policy;
 
-/// Bounds of fairness; `simulate` tells whether they held.
+/// Fairness goals; `simulate` reports whether they were met.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FairnessGoals {
-    /// Jain's index of occupancy among the agents of each group is at least this, over windows of an hour.
+    /// Minimum Jain's index of occupancy among the agents of each group, over one-hour windows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jain: Option<f64>,
-    /// The longest time that an agent stands free without a contact is at most this, by group.
+    /// Maximum time that an agent is idle between contacts, by group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub idle_gap: Option<Span>,
-    /// The 95th percentile of the wait is at most this, by customer class.
+    /// Maximum 95th percentile of the wait, by customer class.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub wait: BTreeMap<String, Span>,
 }
@@ -33,7 +33,11 @@ pub struct FairnessGoals {
 impl FairnessGoals {
     pub(super) fn check(&self, faults: &mut Faults<'_>) {
         if let Some(jain) = self.jain.filter(|jain| !(*jain > 0.0 && *jain <= 1.0)) {
-            faults.add("fairness.jain", format!("{jain} is no index"), "write a number above 0 and at most 1, as 0.98");
+            faults.add(
+                "fairness.jain",
+                format!("{jain} is not a valid Jain's index"),
+                "write a number above 0 and at most 1, such as 0.98",
+            );
         }
         if let Some(gap) = self.idle_gap {
             faults.span_above_zero("fairness.idle_gap", gap);

@@ -32,253 +32,252 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// Its name, on everything made from it.
+    /// The scenario's name, shown in every report.
     pub name: String,
-    /// What it is and where its numbers come from.
+    /// A description, including where the numbers come from.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
-    /// The policy file, relative to the scenario; or `policy_text`.
+    /// Path of the routing policy, relative to the scenario. Use either this or `policy_text`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<String>,
-    /// The policy itself, instead of a file.
+    /// The routing policy as inline text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_text: Option<String>,
-    /// How long contacts come.
+    /// How long contacts keep arriving.
     pub length: Span,
-    /// What the clock shows at the start; 00:00 by default.
+    /// Time of day at the start. Default: 00:00.
     #[serde(default, skip_serializing_if = "is_default")]
     pub start: ClockTime,
-    /// Contacts that come before this are simulated and not counted.
+    /// Contacts that arrive during this first period are simulated but not counted.
     #[serde(default, skip_serializing_if = "is_default")]
     pub warm_up: Span,
-    /// Contacts that come in this last part are simulated and not counted.
+    /// Contacts that arrive during this last period are simulated but not counted.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cool_down: Span,
-    /// What becomes of contacts that are still there at the end.
+    /// What happens to contacts that are still open at the end.
     #[serde(default, skip_serializing_if = "is_default")]
     pub at_end: AtEnd,
-    /// Intervals of the report; 15min by default.
+    /// Length of a reporting interval. Default: 15min.
     #[serde(default = "quarter_hour")]
     pub grid: Span,
-    /// The acceptable wait of service levels, where a demand names none; 20s by default.
+    /// Service level threshold for demands that set none. Default: 20s.
     #[serde(default = "twenty_seconds")]
     pub within: Span,
-    /// Independent replications, unless the command says otherwise.
+    /// Number of independent replications; `--reps` overrides it.
     #[serde(default = "thirty")]
     pub replications: u32,
-    /// The seed, unless the command says otherwise.
+    /// Random seed; `--seed` overrides it.
     #[serde(default = "one")]
     pub seed: u64,
-    /// What comes.
+    /// The contact types.
     pub demand: Vec<Demand>,
-    /// Who answers.
+    /// The agent groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub group: Vec<Group>,
-    /// AI agents, as pools.
+    /// Pools of AI agents.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ai: Vec<AiPool>,
-    /// Channels that several contacts a seat share.
+    /// Channels on which an agent handles several contacts at once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub channel: Vec<Channel>,
-    /// What a plan must hold; `simulate` ignores it.
+    /// Targets and costs for `tidegate plan`; `simulate` ignores them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<Plan>,
-    /// Bounds of fairness; `simulate` tells whether they held.
+    /// Fairness goals; `simulate` reports whether they were met.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fairness: Option<FairnessGoals>,
 }
 
-/// What becomes of contacts that wait or are served when the scenario's length is over.
+/// What happens to contacts that are queued or being handled when the scenario ends.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AtEnd {
-    /// Nobody comes any more, those who are there are followed to their end, and the last staffing stays until then.
+    /// Arrivals stop, and the last staffing stays until the remaining contacts are finished.
     #[default]
     Finish,
-    /// Time stops: what is open is counted as open.
+    /// The simulation stops, and the remaining contacts count as open.
     Stop,
 }
 
-/// A kind of contact: its queue, how it comes, how long it takes.
+/// A contact type: its queue, arrivals and handle time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Demand {
-    /// Its name.
+    /// The demand's name.
     pub name: String,
-    /// The policy's queue; its own name by default.
+    /// A queue of the policy. Default: the demand's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queue: Option<String>,
-    /// The policy's class of customers; the policy's default otherwise.
+    /// A customer class of the policy. Default: the policy's default class.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
-    /// Skills it needs on top of its queue's, with levels: a language, say. At most four.
+    /// Up to four skills, with levels, needed in addition to the queue's; for example a language.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub needs: BTreeMap<String, u8>,
-    /// Units it takes of a seat; 1 by default.
+    /// Units of an agent's capacity that one contact takes. Default: 1.
     #[serde(default = "one_unit")]
     pub weight: u16,
     /// A `[[channel]]` with a slow-down curve.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// The acceptable wait of its service levels.
+    /// Service level threshold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub within: Option<Span>,
-    /// A promise: those who wait longer are counted as late. They wait on; the policy says what else happens.
+    /// Contacts that wait longer count as late. They keep waiting unless the policy says otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Span>,
-    /// How it comes; without it, it comes only by redials, repeats, transfers and AI hand-overs of others.
+    /// The arrival process. Without it, contacts come only from redials, repeats, transfers and AI handoffs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub arrivals: Option<Arrivals>,
-    /// How long a customer waits for an agent before hanging up; for ever without it.
+    /// How long a customer waits before abandoning. Default: no abandonment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patience: Option<Spread>,
-    /// Patience by the interval of arrival: factors on what is drawn.
+    /// Multipliers on patience, by interval of arrival.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patience_profile: Option<Profile>,
-    /// How long an agent is engaged, of a usual agent with nothing else to do.
+    /// Handle time of an average agent with no other contact.
     pub handle: Spread,
-    /// Handle times by the interval of arrival: factors on what is drawn.
+    /// Multipliers on handle time, by interval of arrival.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handle_profile: Option<Profile>,
-    /// Wrap-up after it; none by default.
+    /// Wrap-up (ACW) time. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wrap_up: Option<Spread>,
-    /// Those who hung up try again.
+    /// Redials by customers who abandoned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redial: Option<Repeat>,
-    /// Those who were served come again, their matter unresolved.
+    /// Repeat contacts by customers whose issue was not resolved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repeat: Option<Repeat>,
-    /// Some are handed on when their service ends.
+    /// Transfers at the end of handling.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transfer: Option<Transfer>,
-    /// Some take the offer to be called back.
+    /// A callback offer for waiting customers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub callback: Option<Callback>,
 }
 
-/// How contacts come. Exactly one of `rate`, `contacts` and `recorded`; the rest changes it.
+/// An arrival process. Set exactly one of `rate`, `contacts` and `recorded`; the other fields modify it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Arrivals {
-    /// Poisson at a constant rate.
+    /// Poisson arrivals at a constant rate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate: Option<Rate>,
-    /// Poisson with these expected contacts in each interval of `grid`; they must fill the scenario's length exactly.
+    /// Poisson arrivals with this expected volume in each interval of `grid`. The intervals must cover `length` exactly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contacts: Option<Vec<f64>>,
-    /// Length of an interval of `contacts`, from 1min.
+    /// Interval length for `contacts`, at least 1min.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grid: Option<Span>,
-    /// These very moments, in every replication; not falling.
+    /// Exact arrival times in ascending order, the same in every replication.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recorded: Option<Vec<Span>>,
-    /// How busy the day is.
+    /// Random variation of the volume between days or intervals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub busyness: Option<Busyness>,
-    /// Phases of a promotion: factors and bursts on top.
+    /// Phases of a promotion, which multiply the rate or add a burst.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phase: Vec<Phase>,
-    /// Waiting already at the start: a backlog.
+    /// Contacts already waiting at the start.
     #[serde(default, skip_serializing_if = "is_default")]
     pub backlog: u32,
 }
 
-/// A random factor of mean 1 on all rates: gamma.
+/// A gamma-distributed multiplier with mean 1 on the arrival rate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Busyness {
     /// Shape of the gamma distribution; its variance is 1 / shape.
     pub shape: f64,
-    /// Demands that name the same source share the factor; its own without.
+    /// Demands with the same name here share one multiplier. Default: not shared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared: Option<String>,
-    /// A new factor each such span instead of one a replication.
+    /// Draw a new multiplier this often. Default: once per replication.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub every: Option<Span>,
-    /// Correlation of successive factors' normal scores, from 0 (independent) to below 1; with `every` only.
+    /// Correlation between the normal scores of successive multipliers, from 0 to below 1. Needs `every`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub correlation: f64,
-    /// Shape of a further gamma factor, one for each day from the start; with `every` only.
+    /// Shape of a second gamma multiplier, drawn once per day. Needs `every`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub day_shape: Option<f64>,
 }
 
-/// A span in which more (or less) comes.
+/// A period with a higher or lower volume.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Phase {
-    /// Its name.
+    /// The phase's name.
     pub name: String,
-    /// When it begins.
+    /// Start, measured from the start of the scenario.
     pub from: Span,
-    /// How long it lasts.
+    /// Duration.
     pub lasts: Span,
-    /// Factor on the rate; 1 by default.
+    /// Multiplier on the rate. Default: 1.
     #[serde(default = "one_factor")]
     pub factor: f64,
-    /// Expected contacts on top, evenly over the phase.
+    /// Expected extra contacts, spread evenly over the phase.
     #[serde(default, skip_serializing_if = "is_default")]
     pub contacts: f64,
 }
 
-/// Factors by interval.
+/// Multipliers by interval.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Profile {
     /// Length of an interval.
     pub grid: Span,
-    /// A factor for each; the last one holds on.
+    /// One multiplier per interval; the last applies to all later intervals.
     pub factors: Vec<f64>,
 }
 
-/// Coming again.
+/// Customers who make contact again.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Repeat {
-    /// How many do, 0 to 1.
+    /// Share of customers who do, 0 to 1.
     pub share: f64,
-    /// After how long.
+    /// Delay before the next attempt.
     pub after: Spread,
-    /// How often one customer does at most; 3 by default.
+    /// Maximum number of further attempts per customer. Default: 3.
     #[serde(default = "three")]
     pub times_max: u8,
 }
 
-/// Being handed on at the end of a segment.
+/// A transfer at the end of handling.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transfer {
-    /// How many are, 0 to 1.
+    /// Share of contacts that are transferred, 0 to 1.
     pub share: f64,
-    /// The demand whose queue and handle time come next. The contact stays one; its wait is the one until the first agent,
-    /// and later ones are told apart.
+    /// The demand whose queue and handle time apply next. It remains one contact; waits after a transfer are reported separately.
     pub to: String,
 }
 
-/// An offer to be called back instead of waiting.
+/// An offer of a callback instead of waiting.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Callback {
-    /// Made after this wait.
+    /// The wait after which the offer is made.
     pub after: Span,
-    /// How many accept, 0 to 1: from then on they keep their place and do not hang up.
+    /// Share who accept, 0 to 1. They keep their queue position and do not abandon.
     pub accepts: f64,
-    /// How many are not reached when their turn comes, 0 to 1.
+    /// Share who do not answer the callback, 0 to 1.
     #[serde(default, skip_serializing_if = "is_default")]
     pub not_reached: f64,
-    /// How long an agent is engaged by one who is not reached.
+    /// Agent time spent on an unanswered callback.
     #[serde(default = "half_minute")]
     pub attempt: Span,
 }
 
-/// A channel on which a seat may hold several contacts.
+/// A channel on which an agent can handle several contacts at once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Channel {
-    /// Its name.
+    /// The channel's name.
     pub name: String,
-    /// How many times as long a contact takes beside 0, 1, 2 … others in the same seat; the first is 1, the last holds on.
+    /// Handle time multipliers for 1, 2, 3 … concurrent contacts. The first must be 1; the last applies to all higher levels.
     pub slow_down: Vec<f64>,
 }
 

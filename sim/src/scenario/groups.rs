@@ -11,68 +11,67 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Agents of one profile.
+/// A group of agents with the same skills.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Group {
-    /// Its name.
+    /// The group's name.
     pub name: String,
     /// Skills of the policy, with levels 1 to 10.
     #[serde(default)]
     pub skills: BTreeMap<String, u8>,
-    /// Units of a seat: how many contacts of weight 1 at once; 1 by default.
+    /// Capacity of an agent: concurrent contacts of weight 1. Default: 1.
     #[serde(default = "one_unit")]
     pub units: u16,
-    /// Cost of a contact in the policy's score, as virtual wait: dearer groups are chosen later.
+    /// Routing cost, as a virtual wait: groups with a higher cost are chosen later. Pay is `plan.cost`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cost: Span,
-    /// Who is there when.
+    /// Number of agents over time.
     pub staffing: Staffing,
-    /// Absence on top of the staffing.
+    /// Shrinkage, taken off the staffing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shrinkage: Vec<Shrinkage>,
-    /// How long until an offer is accepted; at once without it.
+    /// Time to accept an offer. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accept: Option<Spread>,
-    /// Idle time that no status shows, after each contact and its wrap-up; none by default.
+    /// Unreported idle time after each contact and its wrap-up. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hidden_idle: Option<Spread>,
-    /// Leaving the desk when there is nothing to do; nobody does without it.
+    /// Idle agents leave their desk. Default: they stay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steps_away: Option<StepsAway>,
-    /// Factors on handle times by demand; 1 where none is named.
+    /// Multipliers on handle time, by demand. Default: 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub handle_factor: BTreeMap<String, f64>,
-    /// How much agents differ: coefficient of variation of a log-normal factor of mean 1, one an agent.
+    /// Variation between agents: the coefficient of variation of a log-normal handle time multiplier with mean 1.
     #[serde(default, skip_serializing_if = "is_default")]
     pub handle_cv: f64,
-    /// Factors of known agents, instead of `handle_cv`: dealt out like cards in each replication, because who is on duty differs
-    /// from day to day.
+    /// Measured handle time multipliers of agents, shuffled in each replication. An alternative to `handle_cv`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub handle_factors: Vec<f64>,
-    /// New agents take longer at first.
+    /// A learning curve for new agents.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learning: Option<Learning>,
 }
 
-/// Agents who leave their desk after a contact when nobody waits whom they might get. They are not ready until somebody does.
+/// Agents who leave their desk after a contact if nothing is queued for them, and return once something is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepsAway {
-    /// How often an agent with nothing to do leaves, 0 to 1.
+    /// Probability that an idle agent leaves, 0 to 1.
     pub share: f64,
-    /// How long until he is back once somebody waits whom he might get.
+    /// Time to return once a contact is queued for the agent.
     pub back_after: Spread,
 }
 
-/// Who is there when: exactly one of `agents` (with or without `grid`) and `shift`.
+/// Number of agents over time. Set exactly one of `agents`, `by_interval` (with `grid`) and `shift`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Staffing {
-    /// So many all the time.
+    /// A constant number of agents.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agents: Option<u32>,
-    /// So many in each interval of `grid`; the last holds on.
+    /// Agents in each interval of `grid`; the last number applies to all later intervals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_interval: Option<Vec<u32>>,
     /// Length of an interval of `by_interval`.
@@ -83,20 +82,20 @@ pub struct Staffing {
     pub shift: Vec<Shift>,
 }
 
-/// Agents who come and go together.
+/// Agents who start and finish together.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Shift {
-    /// When they come.
+    /// Start, measured from the start of the scenario.
     pub from: Span,
-    /// How long they stay.
+    /// Duration.
     pub lasts: Span,
-    /// How many.
+    /// Number of agents.
     pub agents: u32,
-    /// The last part of the shift in which they hand over: they finish what they have and take nothing new.
+    /// The last part of the shift, in which agents finish their contacts and take no new ones.
     #[serde(default, skip_serializing_if = "is_default")]
     pub hand_over: Span,
-    /// Breaks, each agent's moved by up to `stagger` so that they do not all go at once.
+    /// Breaks during the shift.
     #[serde(default, rename = "break", skip_serializing_if = "Vec::is_empty")]
     pub pauses: Vec<Pause>,
 }
@@ -105,29 +104,29 @@ pub struct Shift {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Pause {
-    /// After so long in the shift.
+    /// Start, measured from the start of the shift.
     pub after: Span,
-    /// How long it lasts.
+    /// Duration.
     pub lasts: Span,
-    /// The agents go one behind the other, spread evenly over this span.
+    /// The agents' breaks start at even steps over this period.
     #[serde(default, skip_serializing_if = "is_default")]
     pub stagger: Span,
 }
 
-/// Absence by a fixed code.
+/// One category of shrinkage.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Shrinkage {
-    /// Why.
+    /// The category.
     pub code: ShrinkageCode,
     /// The share of paid time, 0 to below 1.
     pub share: f64,
-    /// How long one absence lasts; the whole shift without it.
+    /// Duration of one absence. Default: the whole shift.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spell: Option<Spread>,
 }
 
-/// The codes of absence.
+/// Categories of shrinkage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ShrinkageCode {
@@ -137,72 +136,69 @@ pub enum ShrinkageCode {
     Sickness,
     /// Training.
     Training,
-    /// Meetings and talks with a supervisor.
+    /// Meetings and coaching.
     Meeting,
-    /// Breaks that are not in the shift.
+    /// Unscheduled breaks.
     Break,
-    /// Systems that do not work.
+    /// System downtime.
     System,
     /// Everything else.
     Other,
 }
 
-/// New agents take longer at first: factor 1 + `extra`·exp(-n / `over`) on the n-th contact.
+/// A learning curve: the n-th contact takes 1 + `extra`·exp(-n / `over`) times as long.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Learning {
-    /// How much longer the first takes, as a share.
+    /// Extra handle time on the first contact, as a share.
     pub extra: f64,
-    /// After how many contacts 63 % of it is gone.
+    /// Number of contacts after which 63 % of the extra time is gone.
     pub over: f64,
 }
 
-/// AI agents that take contacts first.
+/// A pool of AI agents that takes contacts before human agents do.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AiPool {
-    /// Its name.
+    /// The pool's name.
     pub name: String,
-    /// Conversations at once; a contact that finds none goes to people at once.
+    /// Concurrent conversations. A contact that finds no free slot goes straight to human agents.
     pub slots: u32,
-    /// By demand: the share of contacts that it ends by itself, 0 to 1; with `confidence`, of those on which it is right. Demands that
-    /// are not named never meet it.
+    /// Containment rate by demand, 0 to 1; with `confidence`, the rate among correct answers. Other demands bypass the pool.
     pub containment: BTreeMap<String, f64>,
-    /// By demand: how sure it is of its answers, from 0 to 1, one value for each contact of a trial. A contact takes one of them, and
-    /// of answers with a confidence of 0.8 eight in ten are right. Always sure and right where none is named.
+    /// Sample confidence values by demand, 0 to 1. Each contact draws one; 0.8 means correct 80 % of the time. Default: 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub confidence: BTreeMap<String, Vec<f64>>,
-    /// Below this confidence it says nothing and hands over.
+    /// Below this confidence the pool hands off without answering.
     #[serde(default, skip_serializing_if = "is_default")]
     pub threshold: f64,
-    /// Questions a minute that it may ask its mind, all contacts together; 0 for no limit. Who would wait longer than ten seconds for
-    /// his turn is a person's.
+    /// Model requests per minute for the whole pool; 0 for no limit. A contact that would wait over ten seconds is handed off.
     #[serde(default, skip_serializing_if = "is_default")]
     pub requests_per_minute: u32,
-    /// Tokens a minute, in the same way; 0 for no limit.
+    /// Model tokens per minute for the whole pool; 0 for no limit.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tokens_per_minute: u32,
-    /// Questions of a contact, evenly over its conversation; 1 by default.
+    /// Questions per contact, spread evenly over the conversation. Default: 1.
     #[serde(default = "one_unit", skip_serializing_if = "is_one")]
     pub questions: u16,
-    /// Tokens that an answer costs.
+    /// Tokens per answer.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tokens: u32,
     /// How long a contained conversation lasts.
     pub latency: Spread,
-    /// How long until it hands one over that it does not end; as `latency` without it.
+    /// Time until a contact that is not contained is handed off. Default: `latency`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hand_over_after: Option<Spread>,
-    /// Factor on people's handle time of what is handed over: what is left is harder.
+    /// Multiplier on the agents' handle time for handed-off contacts.
     #[serde(default = "one_factor")]
     pub residual_handle: f64,
-    /// The share of contained contacts that come again, 0 to 1, straight to people.
+    /// Share of contained contacts that come back, straight to human agents, 0 to 1.
     #[serde(default, skip_serializing_if = "is_default")]
     pub repeats: f64,
-    /// After how long those come again; the latency's spread without it.
+    /// Delay before they come back. Default: `latency`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repeats_after: Option<Spread>,
-    /// Spans in which it takes nothing new and hands over what it has.
+    /// Periods in which the pool takes no contacts and hands off those it has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outage: Vec<Outage>,
 }
@@ -222,12 +218,12 @@ fn is_one(questions: &u16) -> bool {
     *questions == 1
 }
 
-/// A span in which an AI pool is away.
+/// An outage of an AI pool.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Outage {
-    /// When it begins.
+    /// Start, measured from the start of the scenario.
     pub from: Span,
-    /// How long it lasts.
+    /// Duration.
     pub lasts: Span,
 }

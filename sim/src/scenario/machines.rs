@@ -22,7 +22,7 @@ pub(super) fn check(at: &str, pool: &AiPool, scenario: &Scenario, faults: &mut F
             faults.unknown(&field, demand, &names);
         }
         if scenario.ai.iter().any(|other| other.name != pool.name && other.containment.contains_key(demand)) {
-            faults.add(&field, format!("another pool takes \"{demand}\" too"), "a demand meets one pool");
+            faults.add(&field, format!("another pool already handles \"{demand}\""), "assign each demand to one pool");
         }
     }
     for (demand, confidence) in &pool.confidence {
@@ -30,19 +30,23 @@ pub(super) fn check(at: &str, pool: &AiPool, scenario: &Scenario, faults: &mut F
         faults.count(&field, confidence.len() as u64, 1, TRIAL_MAX);
         confidence.iter().for_each(|sure| faults.share(&field, *sure));
         if !pool.containment.contains_key(demand) {
-            faults.add(&field, format!("the pool never meets \"{demand}\""), "name it under containment, too");
+            faults.add(&field, format!("the pool does not handle \"{demand}\""), "add it to containment");
         }
     }
     faults.share(&path("threshold"), pool.threshold);
     if pool.threshold > 0.0 && pool.confidence.is_empty() {
-        faults.add(&path("threshold"), "nothing is held against it", "say by demand how sure the pool is: confidence = { … }");
+        faults.add(
+            &path("threshold"),
+            "a threshold has no effect without confidence values",
+            "add them for each demand: confidence = { … }",
+        );
     }
     faults.count(&path("questions"), pool.questions.into(), 1, QUESTIONS_MAX.into());
     if pool.tokens_per_minute > 0 && pool.tokens == 0 {
         faults.add(
             &path("tokens_per_minute"),
-            "no answer costs a token, so that nothing is limited",
-            "say what one costs: tokens = 900",
+            "a token limit has no effect while answers cost no tokens",
+            "set the tokens per answer: tokens = 900",
         );
     }
     spread(&path("latency"), &pool.latency, false, faults);

@@ -18,10 +18,10 @@ use thiserror::Error;
 #[non_exhaustive]
 pub enum MomentError {
     /// No date and time.
-    #[error("\"{0}\" is no moment; write 2026-11-11T08:00+08:00")]
+    #[error("\"{0}\" is not a timestamp; write it as 2026-11-11T08:00+08:00")]
     None(String),
     /// A wall clock without an offset.
-    #[error("\"{0}\" has no offset, so an hour of a clock-change day could be either; write it as 2026-11-11T08:00+08:00")]
+    #[error("\"{0}\" has no offset from UTC, so it is ambiguous when clocks change; write it as 2026-11-11T08:00+08:00")]
     NoOffset(String),
 }
 

@@ -11,10 +11,10 @@ use thiserror::Error;
 #[non_exhaustive]
 pub enum PeakError {
     /// No phase is above the usual rate.
-    #[error("no phase is above the usual rate; write one under arrivals.phase with a factor above 1")]
+    #[error("the scenario has no peak; add an arrivals.phase with a factor above 1")]
     NoPhase,
     /// No more than usual.
-    #[error("{0} is no peak; write a number above 1 and up to {PEAK_MAX}")]
+    #[error("{0} is not a valid peak; write a number above 1 and up to {PEAK_MAX}")]
     NoPeak(f64),
 }
 

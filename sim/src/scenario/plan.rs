@@ -11,82 +11,82 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What `tidegate plan` is asked for.
+/// Targets, costs and rules for `tidegate plan`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// Probability with which the targets are shown to hold; 0.95 by default.
+    /// Confidence with which the targets must be met. Default: 0.95.
     #[serde(default = "usual")]
     pub confidence: f64,
-    /// What must hold.
+    /// The targets.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub target: Vec<Target>,
-    /// Agents change every so often: a whole multiple of the scenario's grid, which it is by default.
+    /// How often staffing may change: a multiple of the scenario's grid. Default: the grid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub interval: Option<Span>,
-    /// Cost of an agent's paid hour, by group; 1 where none is named.
+    /// Cost of an agent's paid hour, by group. Default: 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub cost: BTreeMap<String, f64>,
-    /// Most agents at once, by group; as many as it takes where none is named.
+    /// Maximum number of agents at once, by group. Default: no limit.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub most: BTreeMap<String, u32>,
-    /// AI pools whose slots the plan may choose; those that are not named stay as they are.
+    /// AI pools whose number of slots the plan chooses. Other pools are unchanged.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ai: BTreeMap<String, Slots>,
-    /// Shifts that people may be given; without them a plan ends with the requirement.
+    /// Shift types. Without them the plan gives only the staffing requirement.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shift: Vec<ShiftRule>,
-    /// What one person may be asked to work.
+    /// Working-time rules for each agent.
     #[serde(default, skip_serializing_if = "is_default")]
     pub people: People,
-    /// What too few and too many cost.
+    /// Costs of understaffing and overstaffing.
     #[serde(default, skip_serializing_if = "is_default")]
     pub cover: Cover,
-    /// When the scenario begins, with the offset from universal time: asked for by files that name moments.
+    /// Start date and time with its UTC offset. Required for roster and calendar files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Moment>,
 }
 
-/// What an AI pool's slots cost, and how many there may be.
+/// Cost and limits of an AI pool's slots.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Slots {
-    /// Cost of a slot's hour, used or not.
+    /// Cost per slot and hour, whether used or not.
     pub cost: f64,
-    /// Fewest slots; 1 by default.
+    /// Minimum number of slots. Default: 1.
     #[serde(default = "one_slot")]
     pub least: u32,
-    /// Most slots; as many as the pool has without it.
+    /// Maximum number of slots. Default: the pool's `slots`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub most: Option<u32>,
 }
 
-/// A target: exactly one of `served_within`, `abandoned` and `wait`.
+/// A target. Set exactly one of `served_within`, `abandoned` and `wait`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Target {
-    /// The demand; all together without it.
+    /// The demand that it applies to. Default: all demands together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demand: Option<String>,
-    /// At least this share of the offered is served within the demand's acceptable wait.
+    /// Minimum service level: the share of offered contacts answered within the demand's threshold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub served_within: Option<f64>,
-    /// At most this share of the offered hangs up.
+    /// Maximum abandonment rate, as a share of offered contacts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<f64>,
-    /// The mean wait of the offered is at most this.
+    /// Maximum mean wait of offered contacts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Span>,
-    /// Over what it must hold.
+    /// The period over which the target is measured.
     #[serde(default, skip_serializing_if = "is_default")]
     pub over: Over,
 }
 
-/// Over what a target must hold.
+/// The period over which a target is measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Over {
-    /// The whole scenario.
+    /// The whole scenario, even if it lasts several days.
     #[default]
     Day,
     /// Each interval of the scenario's grid.
@@ -109,13 +109,13 @@ impl Plan {
 
     pub(super) fn check(&self, scenario: &Scenario, faults: &mut Faults<'_>) {
         if !(0.5..1.0).contains(&self.confidence) {
-            let problem = format!("{} is not from 0.5 to below 1", self.confidence);
-            faults.add("plan.confidence", problem, "write 0.95 for nineteen times in twenty");
+            let problem = format!("{} must be at least 0.5 and below 1", self.confidence);
+            faults.add("plan.confidence", problem, "write 0.95 for 95 % confidence");
         }
         if let Some(interval) = self.interval {
             let (ms, grid) = (interval.whole_ms(), scenario.grid.whole_ms());
             if ms == 0 || grid == 0 || ms % grid != 0 {
-                let problem = format!("{interval} is no whole multiple of the grid, {}", scenario.grid);
+                let problem = format!("{interval} is not a multiple of the grid, {}", scenario.grid);
                 faults.add("plan.interval", problem, "write a multiple of the scenario's grid");
             }
         }
@@ -154,13 +154,13 @@ impl Target {
     fn check(&self, at: &str, scenario: &Scenario, faults: &mut Faults<'_>) {
         let named = [self.served_within.is_some(), self.abandoned.is_some(), self.wait.is_some()];
         if named.iter().filter(|there| **there).count() != 1 {
-            let problem = "a target is exactly one of served_within, abandoned and wait";
-            faults.add(at, problem, "keep one, and write a [[plan.target]] for each other");
+            let problem = "a target needs exactly one of served_within, abandoned and wait";
+            faults.add(at, problem, "keep one, and give each of the others its own [[plan.target]]");
         }
         for (field, share) in [("served_within", self.served_within), ("abandoned", self.abandoned)] {
             if let Some(share) = share.filter(|share| !(*share > 0.0 && *share < 1.0)) {
-                let remedy = "write a share above 0 and below 1: 0.8 for four in five";
-                faults.add(&format!("{at}.{field}"), format!("{share} is no share that can be aimed at"), remedy);
+                let remedy = "write a share above 0 and below 1, such as 0.8 for 80 %";
+                faults.add(&format!("{at}.{field}"), format!("{share} is not a valid target"), remedy);
             }
         }
         if let Some(wait) = self.wait {

@@ -18,7 +18,7 @@ pub const SPAN_MAX_S: f64 = 2_147_483.0;
 
 /// A text that is no quantity of its kind.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("\"{found}\" is no {kind}; write {example}")]
+#[error("\"{found}\" is not a valid {kind}; write {example}")]
 pub struct QuantityError {
     kind: &'static str,
     example: &'static str,
@@ -198,9 +198,9 @@ macro_rules! quantity {
     };
 }
 
-quantity!(Span, "span", "a number and a unit: 250ms, 90s, 2.5min, 8h, 2d", r"^[0-9.]+ *(ms|s|min|h|d)$");
+quantity!(Span, "duration", "a number and a unit: 250ms, 90s, 2.5min, 8h, 2d", r"^[0-9.]+ *(ms|s|min|h|d)$");
 quantity!(Rate, "rate", "a number and a unit of time: 4.2/min, 0.07/s, 250/h", r"^[0-9.]+ */ *(s|min|h|d)$");
-quantity!(ClockTime, "moment of a day", "hours and minutes: 08:30, 22:00", r"^[0-2][0-9]:[0-5][0-9](:[0-5][0-9])?$");
+quantity!(ClockTime, "time of day", "hours and minutes: 08:30, 22:00", r"^[0-2][0-9]:[0-5][0-9](:[0-5][0-9])?$");
 
 #[cfg(test)]
 mod tests {

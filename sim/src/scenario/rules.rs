@@ -9,27 +9,27 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A kind of shift.
+/// A shift type.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShiftRule {
-    /// Its name.
+    /// The shift's name.
     pub name: String,
-    /// Groups that may work it; all without names.
+    /// Groups that may work it. Default: all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub group: Vec<String>,
-    /// How long it lasts, breaks included.
+    /// Duration, including breaks.
     pub lasts: Span,
-    /// Earliest beginning, counted from the scenario's start; it returns every 24 hours.
+    /// Earliest start, measured from the start of the scenario. It repeats every 24 hours.
     #[serde(default, skip_serializing_if = "is_default")]
     pub earliest: Span,
-    /// Latest beginning, less than 24 hours after the earliest; as long as the shift fits into the scenario without it.
+    /// Latest start, less than 24 hours after the earliest. Default: the latest that fits the scenario.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latest: Option<Span>,
-    /// Beginnings are so far apart; the scenario's grid without it.
+    /// Step between possible start times. Default: the scenario's grid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub every: Option<Span>,
-    /// At most so many agents, of all groups together, begin it within 24 hours.
+    /// Maximum number of agents, over all groups, who start this shift in 24 hours.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agents_max: Option<u32>,
     /// Breaks, in order.
@@ -37,16 +37,16 @@ pub struct ShiftRule {
     pub pauses: Vec<BreakRule>,
 }
 
-/// A break that begins somewhere in a window of the shift.
+/// A break that starts within a window of the shift.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BreakRule {
-    /// Earliest beginning, after so long in the shift.
+    /// Earliest start, measured from the start of the shift.
     pub earliest: Span,
-    /// Latest beginning; the earliest without it.
+    /// Latest start. Default: the earliest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latest: Option<Span>,
-    /// How long it lasts.
+    /// Duration.
     pub lasts: Span,
     /// Whether it is paid.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -60,29 +60,29 @@ impl BreakRule {
     }
 }
 
-/// What one person may be asked to work.
+/// Working-time rules for each agent.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct People {
-    /// Least rest between two shifts of one person.
+    /// Minimum rest between two shifts.
     #[serde(default, skip_serializing_if = "is_default")]
     pub rest: Span,
-    /// Most shifts of one person in any seven days on end.
+    /// Maximum number of shifts in any seven consecutive days.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shifts_a_week: Option<u8>,
-    /// The people of a group by name; a group without names has as many as it needs.
+    /// Names of the agents, by group. A group without names has as many agents as it needs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names: BTreeMap<String, Vec<String>>,
 }
 
-/// What an hour of one agent too few or too many costs, in paid hours of the dearest group.
+/// Costs of understaffing and overstaffing, in paid hours of the most expensive group.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cover {
-    /// An agent's hour that is needed and not there; 100 by default, so that a quarter of an hour is worth a shift.
+    /// Cost of one missing agent hour. Default: 100, so that a gap of 15 minutes justifies a shift.
     #[serde(default = "hundred")]
     pub under: f64,
-    /// An agent's hour that is there and not needed, on top of its pay; 0 by default.
+    /// Cost of one surplus agent hour, in addition to its pay. Default: 0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub over: f64,
 }

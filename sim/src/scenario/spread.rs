@@ -8,7 +8,7 @@ use super::quantity::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A distribution of a span.
+/// A probability distribution of a duration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Spread {
@@ -26,14 +26,14 @@ pub enum Spread {
     LogNormal {
         /// Its mean.
         mean: Span,
-        /// Deviation over mean, above 0.
+        /// Coefficient of variation (standard deviation / mean), above 0.
         cv: f64,
     },
     /// Gamma.
     Gamma {
         /// Its mean.
         mean: Span,
-        /// Deviation over mean, above 0.
+        /// Coefficient of variation (standard deviation / mean), above 0.
         cv: f64,
     },
     /// Weibull: survival exp(-(x / scale)^shape).
@@ -43,22 +43,22 @@ pub enum Spread {
         /// Its shape, above 0.
         shape: f64,
     },
-    /// One of these, each as likely as another.
+    /// One of the listed values, each equally likely.
     Empirical {
         /// Observations, at least one.
         values: Vec<Span>,
     },
-    /// A survival curve with steps, as Kaplan and Meier estimate it.
+    /// A stepwise survival curve, such as a Kaplan-Meier estimate.
     Table {
-        /// Moments of the steps, rising.
+        /// Times of the steps, in ascending order.
         at: Vec<Span>,
-        /// Share that is left after each, falling, from below 1 to at least 0.
+        /// Share remaining after each step, falling, from below 1 to at least 0.
         survival: Vec<f64>,
-        /// How much longer those stay on average who are left after the last step (exponential); for ever without it.
+        /// Mean remaining time (exponential) after the last step. Default: unlimited.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         rest: Option<Span>,
     },
-    /// One of several spreads, by share.
+    /// A mixture of several distributions.
     Mixture {
         /// The parts; their shares sum to 1.
         part: Vec<Part>,
@@ -69,9 +69,9 @@ pub enum Spread {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Part {
-    /// How often it is this one, 0 to 1.
+    /// Probability of this part, 0 to 1.
     pub share: f64,
-    /// What it is then.
+    /// Its distribution.
     pub spread: Spread,
 }
 

@@ -29,12 +29,12 @@ pub(super) fn check(plan: &Plan, scenario: &Scenario, faults: &mut Faults<'_>) {
     faults.not_negative("plan.cover.over", plan.cover.over);
     if !(plan.cover.under.is_finite() && plan.cover.under > 1.0) {
         let problem =
-            format!("{}: an hour too few costs no more than an hour worked, so nobody at all is cheapest", plan.cover.under);
+            format!("{}: understaffing costs no more than working, so the cheapest schedule would be empty", plan.cover.under);
         faults.add("plan.cover.under", problem, "write a finite number above 1, usually 20 to 1000");
     }
     if let Some(begins) = plan.begins.filter(|begins| begins.clock() != scenario.start) {
-        let problem = format!("the clock shows {} then, and {} at the scenario's start", begins.clock(), scenario.start);
-        faults.add("plan.begins", problem, "bring begins and start together");
+        let problem = format!("its time of day is {}, but the scenario starts at {}", begins.clock(), scenario.start);
+        faults.add("plan.begins", problem, "make begins and start agree");
     }
 }
 
@@ -54,22 +54,27 @@ fn kind(at: &str, rule: &ShiftRule, scenario: &Scenario, faults: &mut Faults<'_>
     let earliest = minutes(&path("earliest"), rule.earliest, faults);
     let length = scenario.length.whole_ms() / 60_000;
     if earliest + lasts > length {
-        let problem = format!("a shift of {lasts} min from minute {earliest} on ends after the scenario, which has {length} min");
-        faults.add(&path("earliest"), problem, "begin earlier, shorten the shift, or lengthen the scenario");
+        let problem =
+            format!("a shift of {lasts} min starting at minute {earliest} ends after the scenario, which lasts {length} min");
+        faults.add(&path("earliest"), problem, "start earlier, shorten the shift, or lengthen the scenario");
     }
     if earliest >= DAY_MIN {
-        faults.add(&path("earliest"), "beginnings return every 24 hours, so this one is on the first day", "write less than 24h");
+        faults.add(
+            &path("earliest"),
+            "start times repeat every 24 hours, so the earliest must be on the first day",
+            "write less than 24h",
+        );
     }
     if let Some(latest) = rule.latest {
         let latest = minutes(&path("latest"), latest, faults);
         if latest < earliest {
+            faults.add(&path("latest"), "the latest start is before the earliest", "swap them; past midnight write 26h for 02:00");
+        } else if latest - earliest >= DAY_MIN {
             faults.add(
                 &path("latest"),
-                "the latest beginning is before the earliest",
-                "exchange them; past midnight write 26h for 02:00",
+                "the latest start is 24 hours or more after the earliest, but start times repeat every 24 hours",
+                "narrow the window",
             );
-        } else if latest - earliest >= DAY_MIN {
-            faults.add(&path("latest"), "24 hours or more after the earliest, and beginnings return every 24 hours", "write less");
         }
     }
     if let Some(every) = rule.every {
@@ -77,7 +82,7 @@ fn kind(at: &str, rule: &ShiftRule, scenario: &Scenario, faults: &mut Faults<'_>
         faults.count(&path("every"), every, 1, DAY_MIN);
     }
     if rule.agents_max == Some(0) {
-        faults.add(&path("agents_max"), "nobody may work it", "remove the shift, or write how many may");
+        faults.add(&path("agents_max"), "no agent may work this shift", "remove the shift, or allow at least one agent");
     }
     breaks(at, rule, lasts, faults);
 }
@@ -92,18 +97,18 @@ fn breaks(at: &str, rule: &ShiftRule, lasts: u64, faults: &mut Faults<'_>) {
         let long = minutes(&format!("{at}.lasts"), pause.lasts, faults);
         faults.count(&format!("{at}.lasts"), long, 1, DAY_MIN);
         if latest < earliest {
-            faults.add(&format!("{at}.latest"), "the latest beginning is before the earliest", "exchange them");
+            faults.add(&format!("{at}.latest"), "the latest start is before the earliest", "swap them");
         }
         if earliest < free_from {
             let problem = match i {
-                0 => "the break may begin with the shift".into(),
-                _ => format!("the break may begin before break {i} has ended, at minute {free_from}"),
+                0 => "the break could start at the very start of the shift".into(),
+                _ => format!("the break could start before break {i} has ended, at minute {free_from}"),
             };
-            faults.add(&format!("{at}.earliest"), problem, "let windows follow each other, with work before the first");
+            faults.add(&format!("{at}.earliest"), problem, "put the windows in order, with work before the first");
         }
         if latest + long >= lasts {
-            let problem = format!("a break of {long} min from minute {latest} on does not end before the shift of {lasts} min");
-            faults.add(&format!("{at}.latest"), problem, "let it begin earlier, or lengthen the shift");
+            let problem = format!("a break of {long} min starting at minute {latest} does not end before the shift of {lasts} min");
+            faults.add(&format!("{at}.latest"), problem, "start it earlier, or lengthen the shift");
         }
         free_from = latest + long;
     }
@@ -125,11 +130,11 @@ fn people(plan: &Plan, scenario: &Scenario, faults: &mut Faults<'_>) {
             if name.trim() != name || name.is_empty() || name.len() > 256 || name.chars().any(char::is_control) {
                 faults.add(
                     &field,
-                    format!("{name:?} is no name"),
+                    format!("{name:?} is not a valid name"),
                     "write 1 to 256 bytes without control characters or outer spaces",
                 );
             } else if !seen.insert(name) {
-                faults.add(&field, format!("\"{name}\" stands twice"), "give each person one group and a name of their own");
+                faults.add(&field, format!("duplicate name \"{name}\""), "give each agent one group and a unique name");
             }
         }
     }

@@ -20,7 +20,7 @@ pub const GROUP: u32 = 1;
 #[non_exhaustive]
 pub enum ReplayDirError {
     /// No such directory.
-    #[error("{} is no directory; name the directory of a stopped node's journal", path.display())]
+    #[error("{} is not a directory; give the journal directory of a stopped node", path.display())]
     NotThere {
         /// What was named.
         path: PathBuf,
@@ -38,10 +38,10 @@ pub enum ReplayDirError {
     #[error("the journal cannot be opened")]
     Open(#[from] OpenError),
     /// The disk failed while reading.
-    #[error("the journal cannot be read on")]
+    #[error("the rest of the journal cannot be read")]
     Scan(#[from] ScanError),
     /// Its beginning is not kept any more, so nothing can be replayed from scratch.
-    #[error("the journal begins with entry {first}: older segments were given back; run the node with all segments retained")]
+    #[error("the journal begins with entry {first}: older segments were deleted; run the node with all segments retained")]
     Purged {
         /// The first entry that is kept.
         first: Seq,

@@ -54,15 +54,15 @@ fn the_good_one_is_good_and_reads_back() {
 fn faults_are_told_where_they_stand() {
     check("rate = \"4.2/min\"", "rate = \"-4.2/min\"", 7, "no rate");
     check("arrivals = { rate = \"4.2/min\" }", "arrivals = { }", 7, "exactly one of rate, contacts and recorded");
-    check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5]", 7, "2 fit the length");
-    check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5, 6, 7]", 7, "leave a hole or overlap");
+    check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5]", 7, "which needs 2");
+    check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5, 6, 7]", 7, "do not match the scenario's length");
     check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5, -1]", 7, "negative");
-    check("rate = \"4.2/min\"", "recorded = [\"3s\", \"2s\"]", 7, "sort the moments");
+    check("rate = \"4.2/min\"", "recorded = [\"3s\", \"2s\"]", 7, "sort the arrival times");
     check("mean = \"2min\"", "mean = \"0s\"", 8, "less than a millisecond");
     check("kind = \"exponential\", mean = \"2min\"", "kind = \"log-normal\", mean = \"2min\", cv = 0", 8, "not above 0");
     check("kind = \"exponential\", mean", "kind = \"exponentiel\", mean", 8, "unknown variant");
-    check("survival = [0.9, 0.5]", "survival = [0.5, 0.9]", 9, "shares fall");
-    check("survival = [0.9, 0.5]", "survival = [1.9, 0.5]", 9, "no share");
+    check("survival = [0.9, 0.5]", "survival = [0.5, 0.9]", 9, "shares must fall");
+    check("survival = [0.9, 0.5]", "survival = [1.9, 0.5]", 9, "not a share");
     check("skills = { a = 1 }", "skills = { b = 1 }", 5, "no group has the skills");
     check("skills = { a = 1 }", "skills = { a = 1, c = 1 }", 13, "valid names: a, b");
     check("skills = { a = 1 }", "skills = { a = 11 }", 13, "expected 1 to 10");
@@ -71,14 +71,14 @@ fn faults_are_told_where_they_stand() {
     let steps_away = |inside: &str| format!("staffing = {{ agents = 12 }}\nsteps_away = {{ {inside} }}");
     let constant = "back_after = { kind = \"constant\", value = \"9s\" }";
     for (inside, expected) in [
-        (format!("share = 1.2, {constant}"), "group[0].steps_away.share: 1.2 is no share"),
+        (format!("share = 1.2, {constant}"), "group[0].steps_away.share: 1.2 is not a share"),
         (format!("share = -0.1, {constant}"), "write a number from 0 to 1"),
         (constant.to_owned(), "missing field `share`"),
         ("share = 0.2".to_owned(), "missing field `back_after`"),
         ("share = 0.2, back_after = { kind = \"exponential\", mean = \"0s\" }".to_owned(), "less than a millisecond"),
         (
             "share = 0.2, back_after = { kind = \"table\", at = [\"9s\"], survival = [0.5] }".to_owned(),
-            "only patience may be for ever",
+            "only patience may be unlimited",
         ),
     ] {
         check("staffing = { agents = 12 }", &steps_away(&inside), 15, expected);

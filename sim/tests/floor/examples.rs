@@ -51,13 +51,12 @@ fn every_scenario_accounts_for_every_contact() {
 
 #[test]
 fn every_scenario_has_its_page() {
-    let overview = std::fs::read_to_string(root().join("docs/reference/scenarios/README.md")).expect("the overview is there");
+    let page = |name: &str| std::fs::read_to_string(root().join("docs/reference/scenarios").join(name)).expect("the page is there");
+    let (overview, sources) = (page("README.md"), page("examples.md"));
     for name in names() {
         let name = name.trim_end_matches(".toml");
         assert!(overview.contains(&format!("`{name}`")), "docs/reference/scenarios/README.md does not name {name}");
-        let page = if root().join(format!("docs/reference/scenarios/{name}.md")).exists() { name } else { "published" };
-        let text = std::fs::read_to_string(root().join(format!("docs/reference/scenarios/{page}.md"))).expect("the page is there");
-        assert!(text.contains(&format!("{name}.toml")), "docs/reference/scenarios/{page}.md does not speak of {name}.toml");
+        assert!(sources.contains(&format!("`{name}.toml`")), "docs/reference/scenarios/examples.md does not describe {name}.toml");
     }
 }
 

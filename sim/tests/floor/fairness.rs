@@ -112,7 +112,7 @@ fn a_goal_of_nobody_is_told_at_its_place() {
     };
     for (goals, expected) in [
         ("[fairness]\nwait = { vpi = \"30s\" }\n", "fairness.wait.vpi"),
-        ("[fairness]\njain = 1.2\n", "fairness.jain: 1.2 is no index"),
+        ("[fairness]\njain = 1.2\n", "fairness.jain: 1.2 is not a valid Jain's index"),
         ("[fairness]\nidle_gap = \"0s\"\n", "fairness.idle_gap"),
     ] {
         let said = told(goals);

@@ -93,14 +93,14 @@ fn mistakes_are_told_and_limits_hold() {
     };
     let trial = |n: usize| format!("confidence = {{ a = [{}] }}", vec!["0.5"; n].join(", "));
     for (fields, expected) in [
-        ("confidence = { a = [0.5, 1.2] }".to_owned(), "ai[0].confidence.a: 1.2 is no share"),
-        ("confidence = { b = [0.5] }".to_owned(), "never meets \"b\""),
+        ("confidence = { a = [0.5, 1.2] }".to_owned(), "ai[0].confidence.a: 1.2 is not a share"),
+        ("confidence = { b = [0.5] }".to_owned(), "does not handle \"b\""),
         (trial(0), "expected 1 to 100000"),
         (trial(100_001), "expected 1 to 100000"),
         (trial(1_000_000), "expected 1 to 100000"),
-        ("threshold = 0.5".to_owned(), "say by demand how sure"),
-        ("threshold = 1.5\nconfidence = { a = [0.5] }".to_owned(), "1.5 is no share"),
-        ("tokens_per_minute = 5".to_owned(), "say what one costs"),
+        ("threshold = 0.5".to_owned(), "add them for each demand"),
+        ("threshold = 1.5\nconfidence = { a = [0.5] }".to_owned(), "1.5 is not a share"),
+        ("tokens_per_minute = 5".to_owned(), "set the tokens per answer"),
         ("questions = 0".to_owned(), "expected 1 to 1000"),
         ("questions = 1001".to_owned(), "expected 1 to 1000"),
         ("questions = 10010".to_owned(), "expected 1 to 1000"),

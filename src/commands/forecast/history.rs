@@ -71,10 +71,8 @@ pub fn read(files: &[PathBuf], reading: &Reading, skip_bad: bool, lang: Lang) ->
         }
         let total = account.faults.total();
         if total > 0 && !skip_bad {
-            let words = lang.say(
-                "mistakes; correct them, or leave these rows out with --skip-bad",
-                "处错误；请更正，或用 --skip-bad 跳过这些行",
-            );
+            let words =
+                lang.say("errors; correct them, or skip these rows with --skip-bad", "处错误；请更正，或用 --skip-bad 跳过这些行");
             return Err(Failure::Input(anyhow!("{}: {total} {words}", path.display())));
         }
     }

@@ -105,7 +105,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer.contains_key(&series.id))) {
         let (names, known) = (listed(answer.keys()), listed(series.iter().map(|series| &series.id)));
         let remedy = lang.say(
-            "none of the history's queues; name them alike in unique_id:",
+            "not in the history; use these queue names in unique_id:",
             "不是历史数据中的队列；请在 unique_id 中使用相同名称：",
         );
         return Err(Failure::Input(anyhow!("{}: unique_id: {names}: {remedy} {known}", path.display())));
@@ -141,7 +141,7 @@ fn series(args: &Forecast, lang: Lang) -> Result<Vec<Series>, Failure> {
     let all = history::read(&args.history, &args.read.reading(), args.read.skip_bad, lang)?;
     for name in &args.queues {
         if !all.iter().any(|series| series.id == *name) {
-            let what = lang.say("is no queue of the history, which has", "不是历史数据中的队列，其中有");
+            let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
             return Err(Failure::Input(anyhow!("--queue: “{name}” {what} {}", listed(all.iter().map(|series| &series.id)))));
         }
     }
@@ -164,7 +164,7 @@ fn checked(series: Series, args: &Forecast) -> Result<Series, Failure> {
 /// Opens a file and reads it.
 fn opened<T>(path: &Path, read: impl Fn(File, &str) -> Result<T, SeriesError>) -> Result<T, Failure> {
     let shown = path.display().to_string();
-    let file = File::open(path).with_context(|| format!("{shown} cannot be read; name a CSV file")).map_err(Failure::Input)?;
+    let file = File::open(path).with_context(|| format!("{shown} cannot be read; give a CSV file")).map_err(Failure::Input)?;
     read(file, &shown).map_err(|error| Failure::Input(error.into()))
 }
 
@@ -191,19 +191,21 @@ fn ahead(
         let problem = match error {
             AheadError::Hole(at) => {
                 let file = args.answer.as_deref().unwrap_or(Path::new("")).display();
-                let what = lang.say("no row of", "缺少以下时段：");
-                let remedy =
-                    lang.say("let the engine answer every interval of the days ahead", "请让预测引擎给出未来各天的所有时段");
+                let what = lang.say("no row for", "缺少以下时段：");
+                let remedy = lang.say(
+                    "the external forecast must cover every interval of the forecast days",
+                    "请让预测引擎给出未来各天的所有时段",
+                );
                 format!("{file}: {}: {what} {}; {remedy}", series.id, written(at))
             }
             _ => {
                 let what = lang.say(
-                    "the history has fewer than eight whole days with contacts before",
+                    "the history has fewer than eight complete days with contacts before",
                     "历史数据中有来量的完整日不足八天，截至",
                 );
                 let remedy = lang.say(
-                    "give it more, or say --sparse if nobody came where rows are missing",
-                    "请提供更多数据；若缺少的行表示无人来访，请加 --sparse",
+                    "add more history, or use --sparse if missing rows mean no contacts",
+                    "请提供更多数据；若缺少的行表示没有呼入，请加 --sparse",
                 );
                 format!(
                     "{}: {}: {what} {}; {remedy}",
@@ -250,8 +252,8 @@ fn hint(series: &Series, ahead: &Ahead, sparse: bool, lang: Lang) {
     let came = |counts: &Vec<f64>| counts.iter().any(|y| *y > 0.0);
     if let Some((day, _)) = series.days.iter().find(|(day, counts)| !sparse && closed(day) && came(counts)) {
         let what = lang.say(
-            "has rows of less than half the day, so its weekday counts as closed; if nobody came where rows are missing, say --sparse",
-            "仅有不到半天的数据，因此该星期几按休息日处理；若缺少的行表示无人来访，请加 --sparse",
+            "has rows for less than half the day, so its weekday is treated as closed; use --sparse if missing rows mean no contacts",
+            "仅有不到半天的数据，因此每周的这一天按休息日处理；若缺少的行表示没有呼入，请加 --sparse",
         );
         eprintln!("{}: {} {what}", series.id, day.date());
     }
@@ -274,31 +276,31 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], lang:
     for demand in &mut scenario.demand {
         let named = |name: &str| forecasts.iter().find(|forecast| forecast.series.id == name);
         let Some(Forecasted { series, ahead, .. }) = named(&demand.name).or_else(|| named(demand.queue.as_deref()?)) else {
-            let what = lang.say("is not in the forecast, and comes as before", "不在预测中，仍按原设定到达");
+            let what = lang.say("is not in the forecast; its arrivals are unchanged", "不在预测中，其来量保持不变");
             eprintln!("{file}: {} {what}", demand.name);
             continue;
         };
         if let Some(other) = taken.insert(&series.id, demand.name.clone()) {
-            let what = lang.say("two demands for one forecast, that of", "两个需求对应同一预测：");
-            let remedy = lang.say("name the history's queues like the demands", "请让历史数据的队列名与需求名一致");
+            let what = lang.say("two demands match the forecast for", "两个业务对应同一预测：");
+            let remedy = lang.say("give each queue in the history the name of its demand", "请让历史数据的队列名与业务名一致");
             return Err(Failure::Input(anyhow!("{file}: {other}, {}: {what} {}; {remedy}", demand.name, series.id)));
         }
         let (contacts, outside) = ahead.window(series, start.seconds(), length.whole_ms() / 1_000).ok_or_else(|| {
             let what = lang.say(
-                "start and length are no whole intervals of the forecast's days, which are of",
+                "start and length must be within the forecast days and align with their intervals of",
                 "start 与 length 不是预测时段的整数倍，或超出预测天数；时段长度为",
             );
-            let remedy = lang.say("change them, or --days", "请修改它们，或修改 --days");
+            let remedy = lang.say("change them, or change --days", "请修改它们，或修改 --days");
             Failure::Input(anyhow!("{file}: {}: {what} {} min; {remedy}", demand.name, series.step_s / 60))
         })?;
         if outside >= 0.5 {
             let what = lang
-                .say("contacts are expected outside the scenario's hours, and are not in it", "个预计来量在场景时间之外，未计入");
+                .say("forecast contacts fall outside the scenario's hours and were left out", "个预计来量在场景时间之外，未计入");
             eprintln!("{file}: {}: {outside:.0} {what}", demand.name);
         }
         if demand.redial.is_some() || demand.repeat.is_some() {
             let what = lang.say(
-                "has redials or repeats; the history's contacts hold them already, so they come twice: remove them, or give the history without them",
+                "has redials or repeats, which the history already includes, so they are counted twice; remove them from the scenario or from the history",
                 "设有重拨或重复来访；历史来量已包含它们，会重复计算：请删除该设定，或提供不含重拨的历史",
             );
             eprintln!("{file}: {} {what}", demand.name);
@@ -308,7 +310,8 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], lang:
         demand.arrivals = Some(ahead.arrivals(series, contacts, demand.arrivals.as_ref()));
     }
     if taken.is_empty() {
-        let what = lang.say("no demand has the name of a queue of the history; these are", "没有与历史数据队列同名的需求；队列有");
+        let what =
+            lang.say("no demand is named after a queue in the history; the queues are", "没有与历史数据队列同名的业务；队列有");
         return Err(Failure::Input(anyhow!("{file}: {what} {}", listed(forecasts.iter().map(|forecast| &forecast.series.id)))));
     }
     Ok(())

@@ -1,6 +1,7 @@
 //! A forecast as people read it: why it is as it is, how good it was, and the days ahead by interval.
 
 use super::{Forecast, Forecasted, known_until};
+use crate::commands::columns::{left, right};
 use crate::say::Lang;
 use std::io::{Result, Write};
 use tidegate_sim::calibrate::DayNumber;
@@ -20,36 +21,34 @@ pub fn print(of: &Forecasted<'_>, args: &Forecast, lang: Lang, out: &mut impl Wr
     why(of, lang, out)?;
     match judged {
         Some((compared, from)) => {
-            let what = lang.say(
-                "on, by what was known before; in brackets what chance alone leaves",
-                "起检验，仅使用此前已知的数据；括号内为仅由随机性造成的误差",
-            );
-            writeln!(out, "  {} {} {what}", lang.say("judged from", "自"), from.date())?;
+            let what = lang
+                .say("(in brackets: the error that random arrivals alone would cause)", "起回测（括号内为仅由随机到达造成的误差）");
+            writeln!(out, "  {} {} {what}", lang.say("backtest from", "自"), from.date())?;
             let head = lang.say(
                 "WAPE %            bias %            MASE              pinball %",
                 "WAPE %            偏差 %            MASE              分位损失 %",
             );
             writeln!(out, "    {:24}{head}", "")?;
             accuracy(out, lang.say("this forecast", "本预测"), &compared.model)?;
-            accuracy(out, lang.say("same weekday before", "上一个同星期日"), &compared.naive)?;
+            accuracy(out, lang.say("seasonal naive", "季节性朴素预测"), &compared.naive)?;
             if let (Some(answer), Some(path)) = (&compared.answer, &args.answer) {
                 accuracy(out, &path.display().to_string(), answer)?;
             }
         }
         None if args.judge == 0 => {}
         None => {
-            let what = lang.say("too little history to judge it by", "历史数据不足，无法检验预测效果");
+            let what = lang.say("too little history for a backtest", "历史数据不足，无法回测");
             writeln!(out, "  {what}")?;
         }
     }
     if let (true, Some(path)) = (ahead.answered, &args.answer) {
-        writeln!(out, "  {} {}", lang.say("expected by", "预测来源"), path.display())?;
+        writeln!(out, "  {} {}", lang.say("forecast taken from", "预测来源"), path.display())?;
     }
     if let Some(until) = known_until(series, ahead.paths.days[0]).filter(|_| args.today) {
-        writeln!(out, "  {} {}", lang.say("what came until", "实际数据截至"), written(until))?;
+        writeln!(out, "  {} {}", lang.say("actuals until", "实际数据截至"), written(until))?;
     }
     let shares: String = QUANTILES.iter().map(|share| format!("{:>7.0} %", share * 100.0)).collect();
-    writeln!(out, "\n  {:18}{:>10}{shares}", "", lang.say("expected", "预计"))?;
+    writeln!(out, "\n  {:18}{}{shares}", "", right(lang.say("expected", "预计"), 10))?;
     for (at, day) in ahead.paths.days.iter().enumerate() {
         let (expected, quantiles) = ahead.day(at);
         let weekday = lang.say(WEEKDAYS[day.weekday()], WEEKDAYS_ZH[day.weekday()]);
@@ -69,7 +68,7 @@ fn why(of: &Forecasted<'_>, lang: Lang, out: &mut impl Write) -> Result<()> {
         let name = lang.say(WEEKDAYS[at], WEEKDAYS_ZH[at]);
         if *factor > 0.0 { format!("{name} ×{factor:.2}") } else { format!("{name} {}", lang.say("closed", "休息")) }
     });
-    writeln!(out, "  {} {:.1}; {}", lang.say("an ordinary day", "平常日"), model.level, days.collect::<Vec<_>>().join(", "))?;
+    writeln!(out, "  {} {:.1}; {}", lang.say("base daily volume", "日基准量"), model.level, days.collect::<Vec<_>>().join(", "))?;
     if !model.events.is_empty() {
         let events = model.events.iter().map(|(name, factor)| format!("{name} ×{factor:.2}"));
         writeln!(out, "  {} {}", lang.say("events", "事件"), events.collect::<Vec<_>>().join(", "))?;
@@ -78,9 +77,9 @@ fn why(of: &Forecasted<'_>, lang: Lang, out: &mut impl Write) -> Result<()> {
     writeln!(
         out,
         "  {} {:.1} %, {} {:.1} %",
-        lang.say("beside chance a day strays by", "除随机性外，每日波动"),
+        lang.say("variation beyond Poisson: per day", "泊松波动之外：每日波动"),
         percent(model.day_variance),
-        lang.say("an interval by", "每时段波动"),
+        lang.say("per interval", "每时段波动"),
         percent(model.interval_variance)
     )
 }
@@ -90,16 +89,10 @@ fn accuracy(out: &mut impl Write, name: &str, of: &Accuracy) -> Result<()> {
     let wape = beside(of.wape * 100.0, of.wape_floor * 100.0);
     let bias = format!("{:+.2} (±{:.2})", of.bias * 100.0, of.bias_floor * 100.0);
     let pinball = of.pinball.map_or("-".to_owned(), |loss| beside(loss * 100.0, of.pinball_floor * 100.0));
-    writeln!(out, "    {}{wape:18}{bias:18}{:18}{pinball}", padded(name, 24), beside(of.mase, of.mase_floor))
+    writeln!(out, "    {}{wape:18}{bias:18}{:18}{pinball}", left(name, 24), beside(of.mase, of.mase_floor))
 }
 
 fn row(out: &mut impl Write, name: &str, expected: f64, quantiles: &[f64; 5]) -> Result<()> {
     let quantiles: String = quantiles.iter().map(|value| format!("{value:>9.0}")).collect();
-    writeln!(out, "  {}{expected:>10.1}{quantiles}", padded(name, 18))
-}
-
-/// A name with spaces up to a width, in which a Chinese character takes two places.
-fn padded(name: &str, width: usize) -> String {
-    let taken: usize = name.chars().map(|c| if c >= '\u{2e80}' { 2 } else { 1 }).sum();
-    format!("{name}{}", " ".repeat(width.saturating_sub(taken)))
+    writeln!(out, "  {}{expected:>10.1}{quantiles}", left(name, 18))
 }

@@ -53,10 +53,19 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         }
         shifts::files(args, scenario, &setup, None, Some(&roster), &crew)?;
         print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
-        let missed = || Failure::check("the roster does not show the plan's targets with the stated confidence");
+        let missed = || {
+            Failure::check(lang.say(
+                "the roster is not confirmed to meet the targets at the stated confidence",
+                "未能以给定的置信度确认该排班表达标",
+            ))
+        };
         return if returned.scored.holds { Ok(()) } else { Err(missed()) };
     }
-    eprintln!("{} threads; Ctrl-C gives the best plan so far", crew.count());
+    eprintln!(
+        "{} {}",
+        crew.count(),
+        lang.say("threads; Ctrl-C gives the best plan so far", "个线程；按 Ctrl-C 可得到目前最好的方案")
+    );
     let question = Question {
         scenario,
         policy: setup.policy(),
@@ -69,7 +78,7 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
     let asked = args.why.as_deref().map(|asked| why::Asked::new(scenario, asked, &args.order)).transpose()?;
     let plan = plan(&question).map_err(|error| refused(&args.scenario, scenario, error, lang))?;
     let why = asked.map(|asked| {
-        crew.expects(lang.say("why so many: ", "人数构成：").into(), 0);
+        crew.expects(lang.say("staffing breakdown: ", "人数构成：").into(), 0);
         why::why(&setup, &plan, asked, question.seed, &crew)
     });
     crew.done();
@@ -100,15 +109,25 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         return Err(failure);
     }
     match answer.plan.standing {
-        Standing::Shown if answer.shifts.as_ref().is_some_and(|made| !made.scored.holds) => {
-            Err(Failure::check("the shifts do not show the plan's targets with the stated confidence"))
-        }
+        Standing::Shown if answer.shifts.as_ref().is_some_and(|made| !made.scored.holds) => Err(Failure::check(lang.say(
+            "the shifts are not confirmed to meet the targets at the stated confidence",
+            "未能以给定的置信度确认这些班次达标",
+        ))),
         Standing::Shown => Ok(()),
         Standing::Stopped => {
-            eprintln!("{}", lang.say("stopped: the best plan so far, not judged", "已中止：目前最好的方案，未经检验"));
+            eprintln!(
+                "{}",
+                lang.say(
+                    "stopped: this is the best plan so far, and it has not been validated",
+                    "已中止：目前最好的方案，未经检验"
+                )
+            );
             Ok(())
         }
-        Standing::NotShown => Err(Failure::check("the best plan found does not show its targets with the stated confidence")),
+        Standing::NotShown => Err(Failure::check(lang.say(
+            "the best plan found is not confirmed to meet the targets at the stated confidence",
+            "未能以给定的置信度确认找到的最好方案达标",
+        ))),
     }
 }
 
@@ -126,10 +145,10 @@ fn print<W: Serialize>(json: bool, answer: &W, text: impl Fn(&mut dyn Write) -> 
 
 fn doing(stage: Stage, lang: Lang) -> String {
     match stage {
-        Stage::Load => lang.say("what comes: ", "来量：").into(),
+        Stage::Load => lang.say("workload: ", "来量：").into(),
         Stage::Rules => lang.say("rules of thumb: ", "经验法：").into(),
         Stage::Search(round) => format!("{} {}: ", lang.say("search, round", "搜索，第"), round + 1),
-        Stage::Judgement(n) => format!("{} {n}: ", lang.say("judgement", "检验")),
+        Stage::Judgement(n) => format!("{} {n}: ", lang.say("validation", "检验")),
         Stage::Comparison => lang.say("comparison: ", "对比：").into(),
     }
 }
@@ -143,14 +162,14 @@ fn refused(path: &Path, scenario: &Scenario, error: PlanError, lang: Lang) -> Fa
         PlanError::Unreachable { best } => {
             let line = |held: &tidegate_plan::Held| {
                 let problem = format!("no number of agents reaches it; at best {}", text::held(scenario, held, lang));
-                at(&format!("plan.target[{}]", held.target), problem, "ask for less than the best")
+                at(&format!("plan.target[{}]", held.target), problem, "lower the target")
             };
             Failure::Input(anyhow!("{}", best.iter().map(line).collect::<Vec<_>>().join("\n")))
         }
         PlanError::Stopped => Failure::check("stopped before there was a plan"),
         PlanError::NoTarget => {
             let remedy = "write [[plan.target]] with served_within = 0.8, abandoned = 0.05 or wait = \"20s\"";
-            Failure::Input(anyhow!("{}", at("plan", "nothing is asked for: the scenario has no target".into(), remedy)))
+            Failure::Input(anyhow!("{}", at("plan", "the scenario has no target".into(), remedy)))
         }
         other => Failure::Input(anyhow!("{file}: {other}")),
     }

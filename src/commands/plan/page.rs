@@ -43,7 +43,7 @@ pub fn write(
     let seed = answer.plan.seed.wrapping_add(1);
     let played = Setup::with_policy(staffed, &args.scenario.display().to_string(), "", setup.policy().clone());
     let played = played.map_err(|error| Failure::Input(anyhow!("{error}")))?;
-    crew.expects(lang.say("the page's run: ", "页面仿真：").into(), replications);
+    crew.expects(lang.say("simulation for the report: ", "报告仿真：").into(), replications);
     let part = simulate(&played, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);
     crew.done();
     let reasons = answer.why.as_ref().map(|why| reasons(why, lang)).transpose()?.unwrap_or_default();
@@ -66,22 +66,22 @@ fn reasons(why: &super::why::Why, lang: Lang) -> anyhow::Result<Vec<Reason>> {
         Some(Reason { name: name.into(), agents, total: false })
     };
     let needed = [
-        ("load", lang.say("work that comes", "工作负荷")),
-        ("randomness", lang.say("reserve for chance", "随机余量")),
-        ("abandonment", lang.say("some hang up", "放弃抵减")),
-        ("pooling", lang.say("help across queues", "共享抵减")),
-        ("concurrency", lang.say("several contacts a seat", "并发接待")),
-        ("variation", lang.say("busier hours", "时段起伏")),
-        ("shrinkage", lang.say("the absent", "损耗")),
+        ("load", lang.say("workload", "工作负荷")),
+        ("randomness", lang.say("random variation", "随机余量")),
+        ("abandonment", lang.say("abandonment", "放弃抵减")),
+        ("pooling", lang.say("pooling across queues", "共享抵减")),
+        ("concurrency", lang.say("concurrency", "并发接待")),
+        ("variation", lang.say("peaks and troughs", "时段起伏")),
+        ("shrinkage", lang.say("shrinkage", "损耗")),
     ];
-    let whole = [("rounding", lang.say("people are whole", "取整")), ("margin", lang.say("the plan's margin", "方案余量"))];
+    let whole = [("rounding", lang.say("rounding", "取整")), ("margin", lang.say("safety margin", "方案余量"))];
     let total = |name: &str, agents| Reason { name: name.into(), agents, total: true };
     let planned = match &why.of {
-        Some(of) => format!("{}: {of}", lang.say("planned", "计划人数")),
-        None => lang.say("planned", "计划人数").into(),
+        Some(of) => format!("{}: {of}", lang.say("planned agents", "计划人数")),
+        None => lang.say("planned agents", "计划人数").into(),
     };
     let mut steps: Vec<Reason> = needed.into_iter().filter_map(add).collect();
-    steps.push(total(lang.say("requirement", "净需求"), why.requirement.mean.unwrap_or_default()));
+    steps.push(total(lang.say("net requirement", "净需求"), why.requirement.mean.unwrap_or_default()));
     steps.extend(whole.into_iter().filter_map(add));
     steps.push(total(&planned, why.planned));
     Ok(steps)

@@ -79,7 +79,7 @@ pub fn returned(
     } else {
         std::fs::read_to_string(file)
     };
-    let text = text.with_context(|| format!("{shown} cannot be read; name a roster (CSV, UTF-8, or Parquet)"));
+    let text = text.with_context(|| format!("{shown} cannot be read; give a roster as UTF-8 CSV or Parquet"));
     let text = text.map_err(Failure::Input)?;
     let roster = read_roster(scenario, &shown, &text).map_err(|faults| Failure::Input(anyhow!("{faults}")))?;
     let stage = stage(scenario, setup, crew, args.seed.unwrap_or(scenario.seed));
@@ -158,7 +158,7 @@ pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Wri
     for group in &made.cover.groups {
         let people = made.roster.people.iter().filter(|person| scenario.group[person.group].name == group.name).count();
         let words =
-            [lang.say("shifts", "个班"), lang.say("people", "人"), lang.say("paid hours", "计薪工时"), lang.say("cost", "成本")];
+            [lang.say("shifts", "个班"), lang.say("agents", "人"), lang.say("paid hours", "计薪工时"), lang.say("cost", "成本")];
         let [shifts, persons, hours, cost] = words;
         writeln!(
             out,
@@ -168,13 +168,13 @@ pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Wri
     }
     let Repaired { cover, rounds, .. } = made;
     let bound = 100.0 * (1.0 - cover.price_at_least / cover.price.max(f64::MIN_POSITIVE)).max(0.0);
-    let cheapest = lang.say("no cover of this requirement is cheaper by more than", "同一需求的更优排班最多再省");
+    let cheapest = lang.say("optimality gap at most", "与最优排班的差距不超过");
     writeln!(
         out,
         "  {} {:.1}; {cheapest} {bound:.1} %; {rounds} {}",
         lang.say("cost", "成本"),
         cover.cost,
-        lang.say("rounds of repair", "轮修补")
+        lang.say("repair rounds", "轮修补")
     )?;
     cover.gaps.iter().try_for_each(|gap| writeln!(out, "  {}: {gap}", lang.say("not covered", "未覆盖")))?;
     scored(scenario, &made.scored, lang, out)
@@ -183,23 +183,23 @@ pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Wri
 /// Prints what the floor made of a returned roster.
 pub fn print_returned(scenario: &Scenario, returned: &Returned, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
     let standing = if returned.scored.holds {
-        lang.say("its targets hold", "目标成立")
+        lang.say("targets met", "目标达成")
     } else {
-        lang.say("NOT SHOWN to hold", "未能证明成立")
+        lang.say("targets NOT CONFIRMED", "未能确认达标")
     };
     writeln!(out, "{}: {standing}", scenario.name)?;
     let hours: f64 = returned.hours.iter().sum();
-    let [people, worked, cost] = [lang.say("people", "人"), lang.say("hours", "工时"), lang.say("cost", "成本")];
+    let [people, worked, cost] = [lang.say("agents", "人"), lang.say("hours", "工时"), lang.say("cost", "成本")];
     writeln!(out, "  {} {people}, {hours:.1} {worked}, {cost} {:.1}", returned.people, returned.cost)?;
-    returned.breaches.iter().try_for_each(|breach| writeln!(out, "  {}: {breach}", lang.say("against the rules", "违反规则")))?;
+    returned.breaches.iter().try_for_each(|breach| writeln!(out, "  {}: {breach}", lang.say("rule violation", "违反规则")))?;
     scored(scenario, &returned.scored, lang, out)?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", returned.config_sha256, returned.scored.digest)
 }
 
 fn scored(scenario: &Scenario, scored: &Scored, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
-    writeln!(out, "\n{}", lang.say("these shifts played, breaks and absence included", "班次仿真（含小休与缺勤）"))?;
+    writeln!(out, "\n{}", lang.say("simulation of these shifts, with breaks and shrinkage", "班次仿真（含小休与损耗）"))?;
     for one in tidegate_plan::worst(&scored.targets) {
-        let good = if one.holds { lang.say("holds", "成立") } else { lang.say("not shown", "未证明") };
+        let good = if one.holds { lang.say("met", "达标") } else { lang.say("not confirmed", "未确认") };
         writeln!(out, "  {}: {}, {good}", text::asked(scenario, &one, lang), text::held(scenario, &one, lang))?;
     }
     let report = &scored.report;
@@ -212,8 +212,8 @@ fn scored(scenario: &Scenario, scored: &Scored, lang: Lang, out: &mut dyn Write)
         if all || short {
             let clock = text::clock(scenario, interval.from_s);
             let there = interval.staffed.mean.unwrap_or(0.0);
-            let mark = if short { lang.say("  below the target", "  低于目标") } else { "" };
-            let words = [lang.say("at work", "在岗"), lang.say("served in time", "限时内应答")];
+            let mark = if short { lang.say("  below target", "  低于目标") } else { "" };
+            let words = [lang.say("staffed", "在岗"), lang.say("service level", "服务水平")];
             let [at_work, served] = words;
             writeln!(
                 out,

@@ -1,5 +1,6 @@
 //! A plan for people: agents by group and interval, targets with what was seen, cost beside rules of thumb.
 
+use crate::commands::columns::{left, right};
 use crate::say::Lang;
 use std::io::{Result, Write};
 use tidegate_plan::{Compared, Held, Planned, Standing};
@@ -9,9 +10,9 @@ use tidegate_sim::scenario::Scenario;
 /// Prints the plan.
 pub fn print(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Write) -> Result<()> {
     let standing = match plan.standing {
-        Standing::Shown => lang.say("its targets hold", "目标成立"),
-        Standing::NotShown => lang.say("NOT SHOWN to hold", "未能证明成立"),
-        Standing::Stopped => lang.say("stopped early, not judged", "提前中止，未经检验"),
+        Standing::Shown => lang.say("the required staffing meets the targets", "所需人力可达成目标"),
+        Standing::NotShown => lang.say("targets NOT CONFIRMED", "未能确认达标"),
+        Standing::Stopped => lang.say("stopped early, not validated", "提前中止，未经检验"),
     };
     let sure = 100.0 * plan.confidence;
     writeln!(
@@ -23,9 +24,9 @@ pub fn print(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Writ
         plan.seed
     )?;
     agents(scenario, plan, lang, out)?;
-    writeln!(out, "\n{}", lang.say("targets, on customers that no search has seen", "目标（用搜索未见过的顾客检验）"))?;
+    writeln!(out, "\n{}", lang.say("targets, validated on fresh simulated traffic", "目标（用新的仿真话务检验）"))?;
     for one in plan.worst() {
-        let good = if one.holds { lang.say("holds", "成立") } else { lang.say("not shown", "未证明") };
+        let good = if one.holds { lang.say("met", "达标") } else { lang.say("not confirmed", "未确认") };
         writeln!(out, "  {}: {}, {good}", asked(scenario, &one, lang), held(scenario, &one, lang))?;
     }
     if !plan.compared.is_empty() {
@@ -35,11 +36,11 @@ pub fn print(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Writ
 }
 
 fn agents(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Write) -> Result<()> {
-    writeln!(out, "\n{}", lang.say("agents (before rounding)", "坐席（取整前）"))?;
+    writeln!(out, "\n{}", lang.say("agents required (before rounding)", "所需坐席（取整前）"))?;
     let widths: Vec<usize> = plan.groups.iter().map(|group| group.name.chars().count().max(14)).collect();
     write!(out, "  {:15}", "")?;
     for (group, width) in plan.groups.iter().zip(&widths) {
-        write!(out, "  {:>width$}", group.name)?;
+        write!(out, "  {}", right(&group.name, *width))?;
     }
     writeln!(out)?;
     let intervals = plan.groups.first().map_or(0, |group| group.agents.len());
@@ -60,7 +61,7 @@ fn agents(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Write) 
         writeln!(out)?;
         from = i;
     }
-    write!(out, "  {:15}", lang.say("hours", "工时"))?;
+    write!(out, "  {}", left(lang.say("agent hours", "工时"), 15))?;
     for (group, width) in plan.groups.iter().zip(&widths) {
         write!(out, "  {:>width$.1}", group.hours)?;
     }
@@ -76,18 +77,18 @@ fn agents(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Write) 
             pool.cost
         )?;
     }
-    writeln!(out, "  {:15}  {:.1}", lang.say("cost", "成本"), plan.cost)
+    writeln!(out, "  {}  {:.1}", left(lang.say("cost", "成本"), 15), plan.cost)
 }
 
 fn compared(scenario: &Scenario, plan: &Planned, lang: Lang, out: &mut dyn Write) -> Result<()> {
-    writeln!(out, "\n{}", lang.say("beside rules of thumb, played alike", "与经验法对比（同样仿真）"))?;
-    let head = [lang.say("cost", "成本"), lang.say("made to hold", "补足到成立"), lang.say("as it stands", "原样")];
-    writeln!(out, "  {:26} {:>10} {:>14}  {}", "", head[0], head[1], head[2])?;
+    writeln!(out, "\n{}", lang.say("compared with rules of thumb on the same traffic", "与经验法对比（相同话务）"))?;
+    let head = [lang.say("cost", "成本"), lang.say("adjusted cost", "达标成本"), lang.say("unadjusted result", "未调整的结果")];
+    writeln!(out, "  {:26} {} {}  {}", "", right(head[0], 10), right(head[1], 14), head[2])?;
     let line = |out: &mut dyn Write, name: &str, cost: f64, made: Option<f64>, targets: &[Held], holds: bool| {
         let made = made.map_or("-".into(), |cost| format!("{cost:.1}"));
-        let good = if holds { lang.say("holds", "成立") } else { lang.say("falls short", "不成立") };
+        let good = if holds { lang.say("met", "达标") } else { lang.say("missed", "未达标") };
         let seen: Vec<String> = targets.iter().map(|held| amount(scenario, held, held.seen.mean)).collect();
-        writeln!(out, "  {name:26} {cost:>10.1} {made:>14}  {good}: {}", seen.join(", "))
+        writeln!(out, "  {} {cost:>10.1} {made:>14}  {good}: {}", left(name, 26), seen.join(", "))
     };
     line(out, lang.say("this plan", "本方案"), plan.cost, Some(plan.cost), &plan.worst(), plan.standing == Standing::Shown)?;
     for Compared { name, cost, targets, holds, cost_when_it_holds } in &plan.compared {
@@ -111,8 +112,8 @@ pub fn asked(scenario: &Scenario, held: &Held, lang: Lang) -> String {
     let of = target.and_then(|target| target.demand.as_deref()).unwrap_or(lang.say("all", "全部"));
     let asked = amount(scenario, held, Some(held.asked));
     let what = match target {
-        Some(target) if target.served_within.is_some() => format!("{} ≥ {asked}", lang.say("served within its wait", "限时内应答")),
-        Some(target) if target.abandoned.is_some() => format!("{} ≤ {asked}", lang.say("hung up", "放弃")),
+        Some(target) if target.served_within.is_some() => format!("{} ≥ {asked}", lang.say("service level", "服务水平")),
+        Some(target) if target.abandoned.is_some() => format!("{} ≤ {asked}", lang.say("abandonment", "放弃率")),
         _ => format!("{} ≤ {asked}", lang.say("mean wait", "平均等待")),
     };
     format!("{of}, {what}")

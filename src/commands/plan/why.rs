@@ -51,7 +51,7 @@ impl Asked {
     /// Reads a time, a group's name, or nothing; with the causes that come first, where one order is asked for.
     pub fn new(scenario: &Scenario, asked: &str, order: &[Cause]) -> std::result::Result<Self, Failure> {
         if let Some(twice) = order.iter().enumerate().find(|(at, cause)| order[..*at].contains(cause)) {
-            return Err(Failure::Input(anyhow!("--order: {} stands twice; name each cause once", twice.1.slug())));
+            return Err(Failure::Input(anyhow!("--order: {} is listed twice; name each cause once", twice.1.slug())));
         }
         let group = scenario.group.iter().position(|group| group.name == asked);
         let span = if asked.is_empty() || group.is_some() { None } else { Some(interval(scenario, asked)?) };
@@ -109,34 +109,34 @@ fn interval(scenario: &Scenario, asked: &str) -> std::result::Result<(Span, Span
         let groups: Vec<&str> = scenario.group.iter().map(|group| group.name.as_str()).collect();
         let (from, length) = (scenario.start, scenario.length.seconds() / 3_600.0);
         let groups = groups.join(", ");
-        let remedy = format!("write a time within {length} h from {from} on, as in --why {from}, or one of the groups: {groups}");
-        Failure::Input(anyhow!("--why: \"{asked}\" is neither a time of the scenario nor a group; {remedy}"))
+        let remedy = format!("give a time within {length} h of {from}, such as --why {from}, or one of the groups: {groups}");
+        Failure::Input(anyhow!("--why: \"{asked}\" is neither a time in the scenario nor a group; {remedy}"))
     })
 }
 
 /// Prints the sum.
 pub fn print(why: &Why, lang: Lang, out: &mut dyn Write) -> Result<()> {
     let apart = &why.apart;
-    let of = why.of.as_deref().unwrap_or(lang.say("on average over the whole time", "全程平均"));
-    writeln!(out, "\n{} {:.2} {}: {of}", lang.say("why", "为什么是"), apart.planned, lang.say("agents", "人"))?;
+    let of = why.of.as_deref().unwrap_or(lang.say("average over the whole scenario", "全程平均"));
+    writeln!(out, "\n{} {:.2} {}: {of}", lang.say("breakdown of", "人数构成："), apart.planned, lang.say("agents", "人"))?;
     if !why.order.is_empty() {
-        writeln!(out, "  {}", lang.say("causes in the order asked for, each added to those above it", "按指定顺序逐项加入各因素"))?;
+        writeln!(out, "  {}", lang.say("causes are added in the order given with --order", "按指定顺序逐项加入各因素"))?;
     }
-    line(out, &apart.load, false, lang.say("work that comes: contacts times handling", "工作负荷：接触量 × 处理时长"))?;
+    line(out, &apart.load, false, lang.say("workload: volume × AHT", "工作负荷：来量 × 平均处理时长"))?;
     for part in &apart.parts {
         line(out, &part.agents, true, because(part.cause, lang))?;
     }
-    line(out, &apart.requirement, false, lang.say("= requirement", "= 净需求"))?;
-    line(out, &apart.rounding, true, lang.say("people are whole", "取整：人是整数"))?;
+    line(out, &apart.requirement, false, lang.say("= net requirement", "= 净需求"))?;
+    line(out, &apart.rounding, true, lang.say("rounding to whole agents", "取整"))?;
     let margin = why.parts.get("margin").copied().unwrap_or_default();
-    let of_plan = "the plan's margin: its confidence, each interval by itself, its mix of groups";
+    let of_plan = "safety margin: confidence, per-interval targets, group mix";
     line(out, &margin, true, lang.say(of_plan, "方案余量：置信度、逐时段达标、各组搭配"))?;
     let planned = Figure { mean: Some(apart.planned), ci95: None, n: 0 };
-    line(out, &planned, false, lang.say("= the plan's people, the absent included", "= 方案人数（含不在岗人员）"))?;
+    line(out, &planned, false, lang.say("= planned agents, including shrinkage", "= 方案人数（含损耗）"))?;
     let [low, high] = apart.independent.ci95.unwrap_or_default();
     let independent = apart.independent.mean.unwrap_or_default();
-    let run = lang.say("a run with other seeds requires", "另一组种子的独立仿真得出净需求");
-    let apart_by = lang.say("from the sum", "与上面的和相差");
+    let run = lang.say("check: an independent run requires", "另一组种子的独立仿真得出净需求");
+    let apart_by = lang.say("difference", "与上面的和相差");
     writeln!(out, "  {run} {independent:.2} ({low:.2}, {high:.2}); {apart_by} {:.2}", apart.gap())
 }
 
@@ -151,11 +151,11 @@ fn line(out: &mut dyn Write, figure: &Figure, signed: bool, words: &str) -> Resu
 /// A cause as a planner would say it.
 const fn because(cause: Cause, lang: Lang) -> &'static str {
     match cause {
-        Cause::Randomness => lang.say("reserve: contacts come and last by chance", "随机余量：来量和时长都有偶然性"),
-        Cause::Abandonment => lang.say("some hang up and need nobody", "放弃抵减：部分客户挂断，不再需要坐席"),
-        Cause::Pooling => lang.say("agents help out across queues", "共享抵减：坐席跨技能组互助"),
-        Cause::Concurrency => lang.say("a seat holds several contacts", "并发接待：一个坐席同时接待多个会话"),
-        Cause::Variation => lang.say("some hours are busier than others", "时段起伏：忙闲不均"),
-        Cause::Shrinkage => lang.say("some of the paid are absent", "损耗：部分在编人员不在岗"),
+        Cause::Randomness => lang.say("random variation in arrivals and handle times", "随机余量：来量和处理时长的随机波动"),
+        Cause::Abandonment => lang.say("abandonment: contacts that need no agent", "放弃抵减：放弃的客户不占用坐席"),
+        Cause::Pooling => lang.say("pooling: agents serve several queues", "共享抵减：坐席跨技能组互助"),
+        Cause::Concurrency => lang.say("concurrency: several contacts per agent", "并发接待：一个坐席同时接待多个会话"),
+        Cause::Variation => lang.say("peaks and troughs in volume", "时段起伏：忙闲不均"),
+        Cause::Shrinkage => lang.say("shrinkage: paid time not available for contacts", "损耗：部分在编人员不在岗"),
     }
 }

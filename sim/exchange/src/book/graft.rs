@@ -27,7 +27,7 @@ const LISTS: [&str; 3] = ["fonts", "fills", "borders"];
 #[non_exhaustive]
 pub enum GraftError {
     /// The workbook is put together in a way that is not changed here.
-    #[error("the results have no place in this workbook ({0}); save it once with a spreadsheet program")]
+    #[error("cannot add the results to this workbook ({0}); open and save it once in a spreadsheet program")]
     Shape(String),
     /// It could not be written.
     #[error("the workbook cannot be written")]
@@ -89,7 +89,7 @@ impl Plan {
     fn new(workbook: &str, links: &str, types: &str, tables: &[Table]) -> Result<Self, GraftError> {
         let (own, linked, typed) = (read(WORKBOOK, workbook)?, read(LINKS, links)?, read(TYPES, types)?);
         let list = own.iter().find(|element| element.depth == 1 && element.name == "sheets");
-        let list = list.ok_or_else(|| shape(format!("{WORKBOOK} lists no sheets by their usual name")))?;
+        let list = list.ok_or_else(|| shape(format!("{WORKBOOK} has no list of sheets")))?;
         let sheets: Vec<&Element> = own.iter().filter(|element| element.depth == 2 && element.name == "sheet").collect();
         let first = sheets.first().ok_or_else(|| shape("it has no sheet"))?;
         let link_name = first.attributes.iter().map(|(key, _)| key).find(|key| key.ends_with(":id"));
@@ -99,7 +99,7 @@ impl Plan {
             Some(target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned))
         };
         let kind = |link: &Element, kind: &str| link.attribute("Type").is_some_and(|link| link.ends_with(kind));
-        let styles = target(&|link| kind(link, "/styles")).ok_or_else(|| shape("it has no formats"))?;
+        let styles = target(&|link| kind(link, "/styles")).ok_or_else(|| shape("it has no styles"))?;
         let number = |sheet: &&Element| sheet.attribute("sheetId").and_then(|id| id.parse::<u32>().ok());
         let mut next = sheets.iter().filter_map(number).max().unwrap_or_default();
         let (mut in_book, mut in_links, mut in_types) = (Changes::default(), Changes::default(), Changes::default());
@@ -118,7 +118,7 @@ impl Plan {
                     target(&|link| link.attribute("Id") == id) == Some(path.clone())
                 };
                 if sheets.iter().filter(own).count() > 1 {
-                    return Err(shape(format!("two sheets are one part, {path}")));
+                    return Err(shape(format!("two sheets share the file {path}")));
                 }
                 // What hung on the old sheet hangs on it no more.
                 let (directory, file) = path.rsplit_once('/').unwrap_or(("", path.as_str()));
@@ -179,7 +179,7 @@ fn with_formats(own: &str, new: &str) -> Result<(String, usize), GraftError> {
         let count = elements[at + 1..].iter().take_while(|element| element.depth == 2).count();
         Some((elements[at].clone(), count))
     };
-    let missing = |name: &str| shape(format!("its formats have no list of {name}"));
+    let missing = |name: &str| shape(format!("its styles have no list of {name}"));
     let mut changes = Changes::default();
     let mut offsets = Vec::new();
     let mut append = |name: &str, text: &dyn Fn(&str) -> String| -> Result<usize, GraftError> {

@@ -48,7 +48,7 @@ pub enum PlanError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// Mistakes, with their cells.
-    #[error("{} mistakes in the workbook", .0.total())]
+    #[error("{} errors in the workbook", .0.total())]
     Faults(Faults),
 }
 

@@ -19,7 +19,7 @@ fn with_interval(figure: &Figure, look: Look) -> [Field; 3] {
 }
 
 fn heads(language: Language, names: &[(Name, bool)]) -> Vec<String> {
-    let ends = [Name("from", "下限"), Name("to", "上限")];
+    let ends = [Name("low", "下限"), Name("high", "上限")];
     let mut heads = Vec::new();
     for (name, interval) in names {
         let name = name.say(language);
@@ -35,10 +35,10 @@ fn heads(language: Language, names: &[(Name, bool)]) -> Vec<String> {
 pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: Language) -> Vec<Table> {
     let say = |name: Name| name.say(language).to_owned();
     let report = &outcome.report;
-    let served_within = Name("served in time, of offered", "及时接通率（占呼入）");
-    let (offered, abandoned) = (Name("offered", "呼入量"), Name("abandoned, of offered", "放弃率（占呼入）"));
+    let served_within = Name("service level", "服务水平");
+    let (offered, abandoned) = (Name("offered", "呼入量"), Name("abandonment rate", "放弃率"));
     let (wait, occupancy) = (Name("mean wait, s", "平均等待_秒"), Name("occupancy", "占用率"));
-    let staffed = Name("agents at work", "在岗坐席");
+    let staffed = Name("agents staffed", "在岗坐席");
 
     let row = |demand: &DemandReport| {
         let mut row = vec![Field::Text(if demand.name == "all" { say(Name("all", "全部")) } else { demand.name.clone() })];
@@ -51,7 +51,7 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
         row
     };
     let all = (report.demands.len() > 1).then_some(&report.all);
-    let run = Name("replications, seed, digest, configuration", "重复次数、种子、摘要、配置");
+    let run = Name("replications, seed, digest, config_sha256", "重复次数、种子、摘要、配置");
     let origin = format!(
         "{}: {}, {}, {}, {}",
         run.say(language),
@@ -65,7 +65,7 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
         title: vec![
             outcome.scenario.clone(),
             origin,
-            say(Name("from and to: 95 % interval over replications", "下限、上限：各次重复的 95% 置信区间")),
+            say(Name("low and high: 95 % confidence interval", "下限、上限：各次重复的 95% 置信区间")),
             String::new(),
         ],
         head: heads(
@@ -73,11 +73,11 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
             &[
                 (Name("queue", "队列"), false),
                 (offered, true),
-                (Name("in time means within, s", "及时的时限_秒"), false),
+                (Name("service level threshold, s", "服务水平时限_秒"), false),
                 (served_within, true),
                 (abandoned, true),
                 (wait, true),
-                (Name("wait of 95 %, s", "95% 的等待不超过_秒"), false),
+                (Name("wait p95, s", "等待时长P95_秒"), false),
             ],
         ),
         rows: report.demands.iter().chain(all).map(row).collect(),
@@ -99,7 +99,7 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
                 (served_within, true),
                 (abandoned, true),
                 (wait, true),
-                (Name("waiting", "排队人数"), true),
+                (Name("queue length", "排队人数"), true),
                 (staffed, false),
                 (occupancy, true),
             ],

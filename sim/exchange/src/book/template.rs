@@ -31,33 +31,33 @@ const OFFERED: [(u32, u32); 16] = [
 
 /// What the first sheet says.
 const LINES: [Name; 11] = [
-    Name("Tidegate: a day's plan", "潮闸：一天的排班计划"),
+    Name("Tidegate staffing workbook", "潮闸人力规划工作簿"),
     Name("", ""),
     Name(
-        "Intervals: how many contacts come to each queue, and how long one takes on average (conversation and wrap-up).",
-        "时段：每个队列每个时段的呼入量，以及平均处理时长（通话加话后处理）。",
+        "Intervals: contacts offered to each queue, and the AHT (talk plus wrap-up). Enter the AHT as a number of seconds, not as a time.",
+        "时段：每个队列每个时段的呼入量，以及平均处理时长（AHT，通话加话后处理）。AHT 请填秒数，不要使用时间格式。",
     ),
     Name(
-        "Agents: who answers which queues, from when until when, every day. Several queues are parted by commas.",
-        "坐席：各组负责哪些队列、每天从几点到几点、多少人。多个队列用逗号分隔。",
+        "Agents: the queues that each group serves, its daily hours and its number of agents. Separate queues with commas.",
+        "坐席：各技能组负责的队列、每天的起止时间和人数。多个队列用逗号分隔。",
     ),
     Name(
-        "Targets: the share to be served within so many seconds; how long customers wait on average before they hang up.",
-        "目标：在若干秒内接通的比例；客户平均等待多久后放弃。",
+        "Targets: the service level (share answered within so many seconds), and the mean time that customers wait before they abandon.",
+        "目标：服务水平（若干秒内接通的比例），以及客户放弃前的平均等待时长。",
     ),
     Name("", ""),
     Name(
-        "Replace the example by your own rows. Columns and sheets keep their names; further columns and sheets are left alone.",
-        "请用自己的数据替换示例。工作表和列名保持不变；其他列和工作表不受影响。",
+        "Replace the example with your own rows. Keep the names of the sheets and columns. Other sheets and columns are ignored.",
+        "请用自己的数据替换示例，并保留工作表名和列名。其他工作表和列不会被读取。",
     ),
     Name(
-        "A missing interval is one in which nobody comes. Formulas count as their stored values.",
+        "A missing interval has no contacts. Formulas are read as their last saved values.",
         "缺少的时段视为无人呼入。公式按已保存的结果读取。",
     ),
     Name("", ""),
     Name("Then run: tidegate simulate plan.xlsx", "然后运行：tidegate simulate plan.xlsx --lang zh"),
     Name(
-        "The results come into sheets of this workbook; run it again after a change, and they are replaced.",
+        "The results are added to this workbook as new sheets. Each run replaces them.",
         "结果会写入本工作簿；修改后再次运行即可更新。",
     ),
 ];

@@ -64,7 +64,7 @@ pub(super) fn elements(text: &str) -> Result<Vec<Element>, String> {
                 }
             }
             Event::Eof if inside.is_empty() => return Ok(found),
-            Event::Eof => return Err("it ends inside an element".into()),
+            Event::Eof => return Err("the XML ends inside an element".into()),
             _ => {}
         }
     }

@@ -39,7 +39,7 @@ impl Packing {
             3 => Err("LZO"),
             4 => Err("Brotli"),
             5 | 7 => Err("LZ4"),
-            _ => Err("another packing"),
+            _ => Err("unsupported compression"),
         }
     }
 
@@ -155,14 +155,14 @@ impl<R: Read + Seek> Pages<R> {
                 return Ok(head);
             }
         }
-        Err(damaged("the head of a page"))
+        Err(damaged("a damaged page header"))
     }
 
     fn next_page(&mut self) -> Result<Option<Page>> {
         while self.at < self.until {
             let head = self.head()?;
             if head.packed > self.until - self.at || head.unpacked > PAGE_BYTES_MAX {
-                return Err(damaged("the size of a page"));
+                return Err(damaged("an invalid page size"));
             }
             let packed = self.bytes(head.packed).map_err(|error| ParquetError::External(error.into()))?;
             self.at += head.packed;
@@ -176,7 +176,7 @@ impl<R: Read + Seek> Pages<R> {
 
     fn page(&mut self, head: &Head, packed: &[u8]) -> Result<Page> {
         let levels = if head.kind == 3 { head.defined.saturating_add(head.repeated) } else { 0 };
-        let wrong = || damaged("the content of a page");
+        let wrong = || damaged("damaged page data");
         let rest = head.unpacked.checked_sub(levels).ok_or_else(wrong)?;
         let (before, packed) = packed.split_at_checked(levels).ok_or_else(wrong)?;
         let packing = if head.plain { Packing::Plain } else { self.packing };
@@ -196,7 +196,7 @@ impl<R: Read + Seek> Pages<R> {
                     Stored::Fixed(bytes) => bytes,
                 };
                 if num_values as usize > buf.len() / least {
-                    return Err(damaged("the size of a dictionary"));
+                    return Err(damaged("an invalid dictionary size"));
                 }
                 return Ok(Page::DictionaryPage { buf: buf.into(), num_values, encoding, is_sorted: false });
             }
@@ -214,7 +214,7 @@ impl<R: Read + Seek> Pages<R> {
             let mut wire = Wire::new(before.and_then(|before| buf.get(before..)).ok_or_else(wrong)?);
             let lengths = wire.varint().and(wire.varint()).and(wire.varint());
             if lengths.is_none_or(|lengths| lengths > u64::from(num_values)) {
-                return Err(damaged("the lengths of texts"));
+                return Err(damaged("invalid string lengths"));
             }
         }
         if head.kind == 0 {
@@ -277,7 +277,7 @@ impl<R: Read + Seek + Send> PageReader for Pages<R> {
 
     // Asked for when rows are skipped or repeat: neither happens to flat columns that are read from their beginning.
     fn peek_next_page(&mut self) -> Result<Option<PageMetadata>> {
-        Err(damaged("a column that is not flat"))
+        Err(damaged("a nested column"))
     }
 
     fn skip_next_page(&mut self) -> Result<()> {

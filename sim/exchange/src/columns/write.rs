@@ -57,7 +57,7 @@ struct Column {
 
 /// Not what its column holds.
 #[derive(Debug, Error)]
-#[error("“{0}” cannot be written into its column")]
+#[error("“{0}” does not fit the type of its column")]
 struct Misfit(String);
 
 fn failed(error: ParquetError) -> io::Error {
@@ -152,7 +152,7 @@ fn milliseconds(text: &str, holds: Holds) -> Option<i64> {
 #[derive(Debug, Error)]
 pub enum TableError {
     /// The text is no table.
-    #[error("the text is no table")]
+    #[error("the text is not a valid table")]
     Text(#[from] csv::Error),
     /// What the file says.
     #[error("the file cannot be written")]
@@ -215,7 +215,7 @@ impl<W: Write + Send> ColumnWriter<W> {
             }
             self.table = Some(Table::new(to, &columns)?);
         }
-        self.table.as_mut().ok_or_else(|| io::Error::other("it has failed before"))
+        self.table.as_mut().ok_or_else(|| io::Error::other("an earlier write failed"))
     }
 
     /// Writes what is left, and gives the rows by field that the dialect had no column for.
@@ -224,7 +224,7 @@ impl<W: Write + Send> ColumnWriter<W> {
     /// What the file says.
     pub fn finish(mut self) -> io::Result<(W, BTreeMap<&'static str, u64>)> {
         self.table()?;
-        let table = self.table.ok_or_else(|| io::Error::other("it has failed before"))?;
+        let table = self.table.ok_or_else(|| io::Error::other("an earlier write failed"))?;
         Ok((table.finish()?, self.encoder.left_out))
     }
 }

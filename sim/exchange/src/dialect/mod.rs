@@ -41,7 +41,7 @@ pub enum Dialect {
 
 /// Not a dialect.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("“{found}” is no dialect, expected one of generic, genesys, calabrio, iex, connect, connect-history, forecast")]
+#[error("unknown format “{found}”; use one of generic, genesys, calabrio, iex, connect, connect-history, forecast")]
 pub struct DialectError {
     found: String,
 }

@@ -48,31 +48,33 @@ use work::{Coming, Window};
 #[non_exhaustive]
 pub enum ApartError {
     /// Without a target there is no requirement.
-    #[error("no target says what the agents are for; write a [[plan.target]] with served_within, abandoned or wait")]
+    #[error("the scenario has no target; add a [[plan.target]] with served_within, abandoned or wait")]
     NoTarget,
     /// Nobody is there in the span asked about.
-    #[error("nobody is staffed in that span; ask for one in which the plan has people")]
+    #[error("the plan has no agents in that period; choose a staffed period")]
     Nobody,
     /// No work to be done.
-    #[error("nobody comes in that span; there is no requirement to explain")]
+    #[error("no contacts arrive in that period, so there is no requirement to explain")]
     NobodyComes,
     /// A target for hanging up where nobody does.
-    #[error("a target limits who hangs up, and no demand has patience; give the demand a patience, or aim at a wait")]
+    #[error("a target limits abandonment, but no demand has a patience; add one, or use a wait target")]
     NobodyHangsUp,
     /// A span that is not in the scenario.
-    #[error("no such span; the scenario lasts {length}")]
+    #[error("that period is outside the scenario, which lasts {length}")]
     NoSpan {
         /// How long.
         length: Span,
     },
     /// Not even plenty of people help.
-    #[error("not even {agents} agents hold the targets, several times the work; aim lower, or see what else keeps people waiting")]
+    #[error(
+        "even {agents} agents, several times the workload, miss the targets; lower the targets, or check what else delays contacts"
+    )]
     Unreachable {
         /// How many were tried.
         agents: u32,
     },
     /// Fewer replications than an interval needs.
-    #[error("{found} replications; at least {least} are needed for intervals")]
+    #[error("{found} replications; confidence intervals need at least {least}")]
     TooFew {
         /// Asked for.
         found: u64,
@@ -86,7 +88,7 @@ pub enum ApartError {
     #[error("{0}")]
     Output(#[from] OutputError),
     /// Somebody ended it; parts of some coalitions alone say nothing.
-    #[error("stopped before all causes were played; there is no result")]
+    #[error("stopped before every cause was simulated; there is no result")]
     Stopped,
 }
 

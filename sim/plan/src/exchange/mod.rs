@@ -24,7 +24,7 @@ use thiserror::Error;
 /// The scenario does not say when it begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error(
-    "plan.begins: files of rosters name moments, and nothing says when the scenario begins (write begins = \"2026-11-11T08:00+08:00\" under [plan])"
+    "plan.begins: roster files contain timestamps, so the scenario needs a start date (write begins = \"2026-11-11T08:00+08:00\" under [plan])"
 )]
 pub struct NoMoment;
 

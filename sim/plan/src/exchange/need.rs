@@ -35,7 +35,7 @@ pub enum NeedError {
     #[error("{0}")]
     Setup(SetupError),
     /// Somebody wanted it to end.
-    #[error("stopped before every curve was measured")]
+    #[error("stopped before the value of each extra agent was measured")]
     Stopped,
 }
 

@@ -126,7 +126,7 @@ pub fn read_roster(scenario: &Scenario, file: &str, text: &str) -> Result<Roster
             let spells = reader.spells(text);
             roster = reader.people(spells, begins);
         }
-        Err(error) => reader.fault(1, "start", error.to_string(), "the scenario is the place for it"),
+        Err(error) => reader.fault(1, "start", error.to_string(), "correct this in the scenario"),
     }
     if reader.faults.is_empty() {
         return Ok(roster);
@@ -164,7 +164,7 @@ impl Reader<'_> {
             self.fault(
                 1,
                 "file",
-                format!("{} bytes; at most {ROSTER_BYTES_MAX} are read", text.len()),
+                format!("{} bytes; the limit is {ROSTER_BYTES_MAX}", text.len()),
                 "write a roster for fewer days",
             );
             return Vec::new();
@@ -175,7 +175,7 @@ impl Reader<'_> {
         let places: Vec<usize> = ROSTER_COLUMNS.iter().filter_map(|name| place(name)).collect();
         if places.len() < ROSTER_COLUMNS.len() || header.len() > ROSTER_COLUMNS.len() {
             let found: Vec<String> = header.iter().take(10).map(shown).collect();
-            let remedy = format!("write the line {}", ROSTER_COLUMNS.join(","));
+            let remedy = format!("use the header {}", ROSTER_COLUMNS.join(","));
             self.fault(1, "header", format!("the columns are {}", found.join(", ")), remedy);
             return Vec::new();
         }
@@ -188,7 +188,7 @@ impl Reader<'_> {
                 Ok(record) if i < ROSTER_ROWS_MAX => spells.extend(self.spell(&record, &places)),
                 Ok(record) => {
                     let line = record.position().map_or(0, csv::Position::line);
-                    self.fault(line, "file", format!("more than {ROSTER_ROWS_MAX} spells"), "write a roster for fewer days");
+                    self.fault(line, "file", format!("more than {ROSTER_ROWS_MAX} rows"), "write a roster for fewer days");
                     break;
                 }
                 Err(error) => {
@@ -196,14 +196,14 @@ impl Reader<'_> {
                     self.fault(
                         line,
                         "line",
-                        "not five columns",
-                        "write agent, group, activity, start and end, and quote what has a comma",
+                        "the row does not have five columns",
+                        "write agent, group, activity, start and end, and quote fields that contain a comma",
                     );
                 }
             }
         }
         if spells.is_empty() && self.faults.is_empty() {
-            self.fault(1, "file", "nobody works", "write a line for each spell of each agent");
+            self.fault(1, "file", "the roster has no work", "write one row for each activity of each agent");
         }
         spells
     }
@@ -213,7 +213,7 @@ impl Reader<'_> {
         let [agent, group, what, start, end] = [0, 1, 2, 3, 4].map(|column| record.get(places[column]).unwrap_or_default());
         let before = self.faults.len();
         if agent.is_empty() || agent.len() > 256 {
-            self.fault(line, "agent", "a name has 1 to 256 bytes", "write who works");
+            self.fault(line, "agent", "an agent's name must have 1 to 256 bytes", "enter the agent's name");
         }
         let groups = &self.scenario.group;
         let place = groups.iter().position(|known| known.name == group);
@@ -233,7 +233,7 @@ impl Reader<'_> {
         let names = self.scenario.plan.as_ref().and_then(|plan| plan.people.names.get(group));
         if let Some(names) = names.filter(|names| !agent.is_empty() && !names.iter().any(|name| name == agent)) {
             let some: Vec<&str> = names.iter().take(10).map(String::as_str).collect();
-            let problem = format!("{} is nobody of {}", shown(agent), shown(group));
+            let problem = format!("{} is not a member of {}", shown(agent), shown(group));
             self.fault(
                 line,
                 "agent",
@@ -243,11 +243,11 @@ impl Reader<'_> {
         }
         let mut moment = |field, text: &str| {
             let read = text.parse::<Moment>();
-            read.map_err(|error| self.fault(line, field, error.to_string(), "write date, time and offset")).ok()
+            read.map_err(|error| self.fault(line, field, error.to_string(), "write a date, a time and a UTC offset")).ok()
         };
         let (from, until) = (moment("start", start)?, moment("end", end)?);
         if until.unix_s() <= from.unix_s() {
-            self.fault(line, "end", format!("{until} is not after {from}"), "exchange start and end, or look at their offsets");
+            self.fault(line, "end", format!("{until} is not after {from}"), "swap start and end, or check their UTC offsets");
         }
         (self.faults.len() == before).then_some(Spell { line, agent: agent.into(), group: place?, code, from, until })
     }
@@ -292,10 +292,15 @@ impl Reader<'_> {
             let gap = next.from.unix_s() - one.until.unix_s();
             if gap < 0 {
                 let problem = format!("{name} has two activities at {}: the other is on line {}", next.from, one.line);
-                self.fault(next.line, "start", problem, "let one end when the next begins");
+                self.fault(next.line, "start", problem, "end one activity when the next starts");
             } else if (1..HOLE_S).contains(&gap) {
-                let problem = format!("nothing says what {name} does from {} to {}", one.until, next.from);
-                self.fault(next.line, "start", problem, "write a line for it; 2 hours or more part two shifts");
+                let problem = format!("{name} has no activity from {} to {}", one.until, next.from);
+                self.fault(
+                    next.line,
+                    "start",
+                    problem,
+                    "add a row for the gap; only a gap of 2 hours or more separates two shifts",
+                );
             }
         }
     }
@@ -311,7 +316,7 @@ impl Reader<'_> {
             if until <= 0 || from >= length {
                 let ends = begins.later(length).unwrap_or(begins);
                 let problem = format!("{} to {} lies outside the scenario, {begins} to {ends}", spell.from, spell.until);
-                self.fault(spell.line, "start", problem, "cut the roster, or correct plan.begins and length");
+                self.fault(spell.line, "start", problem, "shorten the roster, or correct plan.begins and length");
                 continue;
             }
             let (from_s, until_s) = (from.max(0) as u64, until.min(length) as u64);

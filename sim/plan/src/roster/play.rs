@@ -56,7 +56,7 @@ pub(super) const LOOKS_TIMES: u64 = 16;
 #[non_exhaustive]
 pub enum RosterError {
     /// Nothing says what is asked for.
-    #[error("plan: the scenario has no [plan] (write one, with [[plan.target]] for what must hold)")]
+    #[error("plan: the scenario has no [plan] table (add one, with a [[plan.target]])")]
     NoPlan,
     /// The scenario does not run with these people.
     #[error("{0}")]

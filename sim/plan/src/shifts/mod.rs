@@ -31,18 +31,17 @@ use tidegate_sim::scenario::{Group, Plan, Scenario};
 #[non_exhaustive]
 pub enum ShiftsError {
     /// No rules.
-    #[error("plan.shift: no kind of shift (write [[plan.shift]] with name and lasts)")]
+    #[error("plan.shift: no shift is defined (write [[plan.shift]] with name and lasts)")]
     NoKind,
     /// A requirement that is not for whole minutes.
-    #[error("plan.interval: shifts are planned in whole minutes, and the requirement's interval has {interval_s} s (write 15min)")]
+    #[error("plan.interval: shifts are planned in whole minutes, but the interval is {interval_s} s (use a value such as 15min)")]
     NoMinutes {
         /// The interval in seconds.
         interval_s: f64,
     },
     /// Moments that share too short a span.
     #[error(
-        "plan.shift: lengths, beginnings and breaks fit only a grid of {slot_min} min, which makes {slots} slots; at most {SLOTS_MAX} are \
-         planned (write them in multiples of 15min, or plan fewer days)"
+        "plan.shift: the shift lengths, start times and breaks need a grid of {slot_min} min, which makes {slots} slots; the limit is {SLOTS_MAX} (use multiples of 15min, or plan fewer days)"
     )]
     TooFine {
         /// Slots.
@@ -51,7 +50,7 @@ pub enum ShiftsError {
         slot_min: u64,
     },
     /// Too many beginnings.
-    #[error("plan.shift: more than {BEGINNINGS_MAX} beginnings (write a longer every, or plan fewer days)")]
+    #[error("plan.shift: more than {BEGINNINGS_MAX} possible start times (increase `every`, or plan fewer days)")]
     TooMany,
     /// Another scenario's requirement.
     #[error("the requirement has {found} groups of agents, the scenario {expected}")]
@@ -62,7 +61,7 @@ pub enum ShiftsError {
         expected: usize,
     },
     /// The solver failed.
-    #[error("the shifts could not be solved for: {0}")]
+    #[error("the shift solver failed: {0}")]
     Solver(String),
 }
 

@@ -17,7 +17,7 @@ const EXACT_MAX: usize = 200;
 /// Nearer to a whole number is whole.
 const FRACTION_LEAST: f64 = 1e-6;
 
-const NO_COVER: &str = "no cover within the limit of nodes";
+const NO_COVER: &str = "no schedule found within the node limit";
 
 /// A group's rows.
 #[derive(Clone, Debug)]

@@ -118,15 +118,15 @@ fn words(scenario: &Scenario, gap: &Gap) -> String {
     let list = |kinds: &[String]| kinds.iter().map(|kind| format!("\"{kind}\"")).collect::<Vec<_>>().join(", ");
     let (because, remedy) = match why {
         Why::NoShift => {
-            ("no shift that may be worked is there then".into(), "add a [[plan.shift]], or widen earliest and latest of one")
+            ("no shift for this group covers that time".into(), "add a [[plan.shift]], or widen earliest and latest of one")
         }
         Why::Break(kinds) => {
-            (format!("{} always has its break then", list(kinds)), "widen the break's window, or add another kind")
+            (format!("{} is always on break then", list(kinds)), "widen the break window, or add another shift type")
         }
-        Why::Full(kinds) => (format!("as many as may work {} do", list(kinds)), "raise agents_max, or add another kind"),
+        Why::Full(kinds) => (format!("{} has reached agents_max", list(kinds)), "raise agents_max, or add another shift type"),
         Why::People => (
-            "everybody works, rests or has had a week's shifts".into(),
-            "name more people in plan.people.names, or loosen its rules",
+            "every agent is working, resting or at the weekly limit".into(),
+            "add agents to plan.people.names, or relax the rules in plan.people",
         ),
         Why::Dearer => ("one more shift costs more than this gap".into(), "add a shorter shift, or raise plan.cover.under"),
     };

@@ -46,7 +46,7 @@ pub struct Tuning {
 #[non_exhaustive]
 pub enum TuneError {
     /// The policy leaves nothing to turn.
-    #[error("the policy has one queue, one class and one step, and all agents are alike: no number of it changes anything")]
+    #[error("nothing to tune: the policy has one queue, one class and one step, and all agents are alike")]
     NoKnobs,
     /// The scenario cannot run under it.
     #[error(transparent)]

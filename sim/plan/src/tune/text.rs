@@ -30,13 +30,13 @@ pub enum RewriteError {
     #[error("{0}")]
     Policy(#[from] FileFaults),
     /// Its TOML is written in a way that is not edited.
-    #[error("{field}: not found where the policy's text should have it; write the row as a table of its own")]
+    #[error("{field}: not found in the policy's text; write this entry as a TOML table of its own")]
     NotFound {
         /// The field.
         field: String,
     },
     /// What was written does not say what was simulated.
-    #[error("the text written back is another policy than the one that was simulated; report this as a fault")]
+    #[error("the policy that was written differs from the one that was simulated; please report this bug")]
     Differs,
 }
 

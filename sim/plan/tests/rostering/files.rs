@@ -59,7 +59,7 @@ fn spells_make_shifts_and_come_back_as_they_were() {
 fn mistakes_are_told_at_their_line() {
     let good = row("Ann", "one", "work", "08:00", "12:00");
     refused(&(good.clone() + &row("Ann", "one", "work", "11:00", "13:00")), 3, "start", "two activities");
-    refused(&(good.clone() + &row("Ann", "one", "work", "12:30", "13:00")), 3, "start", "nothing says what \"Ann\" does");
+    refused(&(good.clone() + &row("Ann", "one", "work", "12:30", "13:00")), 3, "start", "\"Ann\" has no activity");
     refused(&(good.clone() + &row("Ann", "both", "work", "12:00", "13:00")), 3, "group", "another group on line 2");
     refused(&row("Ann", "two", "work", "08:00", "12:00"), 2, "group", "the scenario has one, both");
     refused(&row("Ann", "one", "phone", "08:00", "12:00"), 2, "activity", "write one of work, leave");
@@ -68,16 +68,16 @@ fn mistakes_are_told_at_their_line() {
     // The same moment, written with two offsets.
     refused("Ann,one,work,2026-11-11T08:00+08:00,2026-11-11T09:00+09:00\n", 2, "end", "is not after");
     refused("Ann,one,work,2026-11-11T08:00,2026-11-11T12:00+08:00\n", 2, "start", "has no offset");
-    refused("Ann,one,work,11/11/2026 08:00,2026-11-11T12:00+08:00\n", 2, "start", "is no moment");
+    refused("Ann,one,work,11/11/2026 08:00,2026-11-11T12:00+08:00\n", 2, "start", "is not a timestamp");
     refused("Ann,one,work,2026-11-14T08:00+08:00,2026-11-14T12:00+08:00\n", 2, "start", "outside the scenario");
-    refused("Ann,one,work\n", 2, "line", "not five columns");
-    refused("", 1, "file", "nobody works");
+    refused("Ann,one,work\n", 2, "line", "does not have five columns");
+    refused("", 1, "file", "the roster has no work");
     let header = read_roster(&scenario(PLAN), "r.csv", "name;from;to\n").expect_err("no header").to_string();
     assert!(header.starts_with("r.csv:1: header: ") && header.contains("agent,group,activity,start,end"), "{header}");
     let named = scenario(&format!("{PLAN}names = {{ one = [\"Ann\"] }}\n"));
     let found =
         read_roster(&named, "r.csv", &(HEAD.to_owned() + &row("Bo", "one", "work", "08:00", "12:00"))).expect_err("unknown");
-    assert!(found.to_string().contains("\"Bo\" is nobody of \"one\""), "{found}");
+    assert!(found.to_string().contains("\"Bo\" is not a member of \"one\""), "{found}");
     let nameless = read_roster(&scenario("[plan]\n"), "r.csv", &(HEAD.to_owned() + &good)).expect_err("no moment").to_string();
     assert!(nameless.contains("plan.begins"), "{nameless}");
 }
@@ -114,7 +114,7 @@ fn limits_hold_at_above_and_far_above() {
     assert!(read_roster(&scenario, "r", &long(ROSTER_BYTES_MAX)).is_ok());
     for bytes in [ROSTER_BYTES_MAX + 1, 10 * ROSTER_BYTES_MAX] {
         let found = read_roster(&scenario, "r", &long(bytes)).expect_err("too long").to_string();
-        assert!(found.contains(&format!("{bytes} bytes; at most")), "{found}");
+        assert!(found.contains(&format!("{bytes} bytes; the limit is")), "{found}");
     }
 }
 

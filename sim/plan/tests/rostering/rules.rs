@@ -33,12 +33,16 @@ fn good_rules_are_good_and_read_back() {
 fn contradictions_are_told_where_they_stand() {
     check("lasts = \"11h\"", "earliest", "ends after the scenario");
     check("lasts = \"8h\"\nearliest = \"2h\"\nlatest = \"1h\"", "latest", "before the earliest");
-    check("lasts = \"8h\"\nlatest = \"24h\"", "latest", "return every 24 hours");
+    check("lasts = \"8h\"\nlatest = \"24h\"", "latest", "repeat every 24 hours");
     check("lasts = \"90s\"", "lasts", "whole number of minutes");
     check("lasts = \"0s\"", "lasts", "expected 1 to 1440");
-    check("lasts = \"8h\"\nagents_max = 0", "agents_max", "nobody may work it");
+    check("lasts = \"8h\"\nagents_max = 0", "agents_max", "no agent may work this shift");
     check("lasts = \"8h\"\ngroup = [\"two\"]", "group", "valid names: one, both");
-    check("lasts = \"8h\"\nbreak = [{ earliest = \"0s\", lasts = \"15min\" }]", "break[0].earliest", "begin with the shift");
+    check(
+        "lasts = \"8h\"\nbreak = [{ earliest = \"0s\", lasts = \"15min\" }]",
+        "break[0].earliest",
+        "start at the very start of the shift",
+    );
     check(
         "lasts = \"8h\"\nbreak = [{ earliest = \"7h\", latest = \"7.5h\", lasts = \"30min\" }]",
         "break[0].latest",
@@ -47,10 +51,10 @@ fn contradictions_are_told_where_they_stand() {
     let breaks = "break = [{ earliest = \"2h\", latest = \"4h\", lasts = \"30min\" }, { earliest = \"4h\", lasts = \"15min\" }]";
     check(&format!("lasts = \"8h\"\n{breaks}"), "break[1].earliest", "before break 1 has ended, at minute 270");
     for (plan, words) in [
-        ("[plan.cover]\nunder = 1\n", "nobody at all is cheapest"),
-        ("[plan]\nbegins = \"2026-11-11T09:00+08:00\"\n", "the clock shows 09:00 then, and 08:00"),
+        ("[plan.cover]\nunder = 1\n", "the cheapest schedule would be empty"),
+        ("[plan]\nbegins = \"2026-11-11T09:00+08:00\"\n", "its time of day is 09:00, but the scenario starts at 08:00"),
         ("[plan]\nbegins = \"2026-11-11T08:00\"\n", "has no offset"),
-        ("[plan.people]\nnames = { one = [\"Ann\"], both = [\"Ann\"] }\n", "\"Ann\" stands twice"),
+        ("[plan.people]\nnames = { one = [\"Ann\"], both = [\"Ann\"] }\n", "duplicate name \"Ann\""),
         ("[plan.people]\nnames = { three = [\"Ann\"] }\n", "valid names: one, both"),
     ] {
         assert!(found(plan).contains(words), "{plan}: {}", found(plan));

@@ -34,7 +34,7 @@ fn hours_that_no_shift_reaches() {
 #[test]
 fn a_break_that_everybody_has_at_once() {
     let plan = "[[plan.shift]]\nname = \"day\"\nlasts = \"8h\"\nbreak = [{ earliest = \"4h\", lasts = \"1h\" }]\n";
-    check(plan, 3.0, 4, 5, &Why::Break(vec!["day".into()]), "\"day\" always has its break then (widen");
+    check(plan, 3.0, 4, 5, &Why::Break(vec!["day".into()]), "\"day\" is always on break then (widen");
     let wide = "[[plan.shift]]\nname = \"day\"\nlasts = \"8h\"\nbreak = [{ earliest = \"3h\", latest = \"5h\", lasts = \"1h\" }]\n";
     assert_eq!(covered(wide, 3.0).gaps, Vec::new());
 }
@@ -42,12 +42,12 @@ fn a_break_that_everybody_has_at_once() {
 #[test]
 fn limits_on_kinds_and_people() {
     let full = "[[plan.shift]]\nname = \"day\"\nlasts = \"8h\"\nagents_max = 2\n";
-    check(full, 3.0, 0, 8, &Why::Full(vec!["day".into()]), "as many as may work \"day\" do (raise agents_max");
+    check(full, 3.0, 0, 8, &Why::Full(vec!["day".into()]), "\"day\" has reached agents_max (raise agents_max");
     let few =
         "[plan.people]\nnames = { one = [\"Ann\", \"李雷\"], both = [\"Bo\"] }\n[[plan.shift]]\nname = \"day\"\nlasts = \"8h\"\n";
     let cover = covered(few, 4.0);
     assert_eq!((cover.groups[0].shifts, cover.groups[1].shifts), (2, 1), "who knows both stands in");
-    check(few, 4.0, 0, 8, &Why::People, "name more people");
+    check(few, 4.0, 0, 8, &Why::People, "add agents to plan.people.names");
 }
 
 #[test]

@@ -12,7 +12,7 @@ mod waits;
 use crate::clock::Clock;
 use crate::html::Html;
 use crate::number::{span, whole};
-use crate::page::{Page, PageError, VERSION, data_of};
+use crate::page::{PAGE_VERSION, Page, PageError, VERSION, data_of};
 use crate::words::{Language, Words};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -66,7 +66,7 @@ pub enum ReadError {
     #[error(transparent)]
     Page(#[from] PageError),
     /// Data of something else.
-    #[error("its data are not a simulation's: {0}")]
+    #[error("its data are not a simulation result: {0}")]
     Head(String),
     /// No outcome in it.
     #[error(transparent)]
@@ -80,7 +80,7 @@ pub enum ReadError {
 pub fn read_simulation(page: &str) -> Result<ReadSimulation, ReadError> {
     let data = data_of(page)?;
     let bad = |what: &dyn ToString| ReadError::Head(what.to_string());
-    let (head, outcome) = data.split_once('\n').ok_or_else(|| bad(&"it has one part alone"))?;
+    let (head, outcome) = data.split_once('\n').ok_or_else(|| bad(&"the result is missing"))?;
     let head: Head<'_> = serde_json::from_str(head).map_err(|error| bad(&error))?;
     let language = Language::of_tag(&head.language).ok_or_else(|| bad(&"its language is neither en nor zh-CN"))?;
     let outcome = Outcome::read(outcome)?;
@@ -117,7 +117,7 @@ impl SimulationPage<'_> {
             view.exits(),
             view.validity(Some(view.commands())),
         ];
-        let head = Head { version: VERSION.into(), language: language.tag().into(), file: file.into() };
+        let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
         let json = "integers, floats and names are JSON";
         let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(outcome).expect(json);
         Page {

@@ -50,13 +50,13 @@ pub struct Mapping {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum MappingError {
     /// No equals sign.
-    #[error("“{found}” maps nothing, expected NAME=COLUMN, as time=arrived_at")]
+    #[error("invalid mapping “{found}”; write NAME=COLUMN, for example time=arrived_at")]
     Shape {
         /// What stood there.
         found: String,
     },
     /// A name that is none.
-    #[error("“{found}” is nothing that a column can be, expected one of {known}")]
+    #[error("unknown field “{found}”; use one of {known}")]
     Unknown {
         /// What stood there.
         found: String,
@@ -198,7 +198,7 @@ impl Columns {
             file: file.to_owned(),
             found: quoted(&header.join(",")),
             expected,
-            remedy: "map the columns with --map, as time=COLUMN,wait_s=COLUMN,handle_s=COLUMN".to_owned(),
+            remedy: "map the columns with --map, for example time=COLUMN,wait_s=COLUMN,handle_s=COLUMN".to_owned(),
         };
         for role in ROLES.iter().chain(&["priority"]) {
             let named = mapping.columns.get(*role);
@@ -214,7 +214,7 @@ impl Columns {
             }
         }
         if !places.contains_key("time") {
-            return Err(wrong("a column for time, when a contact asked".to_owned()));
+            return Err(wrong("a column for time (when the contact was queued)".to_owned()));
         }
         if !["wait_s", "answered", "handle_s", "ended", "outcome"].iter().any(|role| places.contains_key(role)) {
             return Err(wrong("a column for at least one of wait_s, answered, handle_s, ended, outcome".to_owned()));

@@ -100,7 +100,7 @@ pub struct ReadReport {
 #[non_exhaustive]
 pub enum ReadError {
     /// It cannot be opened or read.
-    #[error("{file} cannot be read; check the path, its permissions and, if it is packed, that it is whole")]
+    #[error("{file} cannot be read; check the path and the permissions, and that a compressed file is complete")]
     File {
         /// The file as named.
         file: String,
