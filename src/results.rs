@@ -44,7 +44,7 @@ impl Known {
         let again = SimulationPage { outcome: played, scenario, file: &read.file, language: read.language }.to_html();
         if again == *text {
             eprintln!("verified: the page is what they give, byte for byte");
-        } else if read.version == env!("CARGO_PKG_VERSION") {
+        } else if read.version == tidegate_report::page::PAGE_VERSION {
             return Err(Failure::check(
                 "the page shows something else than its replications give: do not trust its words and pictures",
             ));

@@ -6,6 +6,7 @@ mod audit;
 pub mod backup;
 mod calibrate;
 pub mod cluster;
+mod columns;
 mod compare;
 mod config;
 mod crew;
@@ -58,7 +59,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Plan(args) => plan::run(&args, lang),
         Command::Merge(args) => merge::run(&args, lang),
         Command::Compare(args) => compare::run(&args, lang),
-        Command::Calibrate(args) => calibrate::run(&args, &environment),
+        Command::Calibrate(args) => calibrate::run(&args, &environment, lang),
         Command::Forecast(args) => forecast::run(&args, lang),
         Command::Intervals(command) => intervals::run(&command, lang),
         Command::Workbook(command) => workbook::run(&command, lang),
