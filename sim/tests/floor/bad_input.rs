@@ -52,7 +52,7 @@ fn the_good_one_is_good_and_reads_back() {
 
 #[test]
 fn faults_are_told_where_they_stand() {
-    check("rate = \"4.2/min\"", "rate = \"-4.2/min\"", 7, "no rate");
+    check("rate = \"4.2/min\"", "rate = \"-4.2/min\"", 7, "not a valid rate");
     check("arrivals = { rate = \"4.2/min\" }", "arrivals = { }", 7, "exactly one of rate, contacts and recorded");
     check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5]", 7, "which needs 2");
     check("rate = \"4.2/min\"", "grid = \"30min\", contacts = [5, 6, 7]", 7, "do not match the scenario's length");

@@ -105,7 +105,7 @@ fn limits_hold_at_above_and_far_above() {
     let most = HEAD.to_owned() + &rows(ROSTER_ROWS_MAX);
     assert_eq!(read_roster(&scenario, "r", &most).map(|roster| roster.people.len()), Ok(ROSTER_ROWS_MAX));
     let above = read_roster(&scenario, "r", &(most + &line(ROSTER_ROWS_MAX))).expect_err("one too many").to_string();
-    assert!(above.contains("more than 200000 spells"), "{above}");
+    assert!(above.contains("more than 200000 rows"), "{above}");
     // Spaces around a field are no part of it.
     let long = |bytes: usize| {
         let text = HEAD.to_owned() + &line(1);
