@@ -88,6 +88,7 @@ fn mistakes_say_what_to_do() {
         &["--patience: models b and c have no abandonment"],
     );
     mistake("erlang c --arrivals 4/min --aht 2min --max-abandon 5%", 3, &["--max-abandon", "use model a"]);
+    mistake("--lang zh erlang c --arrivals 4/min --aht 2min", 3, &["请给出 --agents"]);
     mistake("erlang c --arrivals 0/min --aht 2min --agents 8", 3, &["arrivals is 0, expected a finite number above 0"]);
     mistake("erlang c --arrivals 500/s --aht 2min --target 80/20s", 3, &["not reached with 50000 agents", "lower the target"]);
 }

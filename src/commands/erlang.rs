@@ -146,20 +146,28 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
     let (Some(model), Some(aht)) = (args.model, args.aht) else {
         return Err(input(anyhow!("give a model (a, b or c) with --arrivals and --aht, or use --check with a table")));
     };
-    let formula = formula(model, args.patience)?;
-    let targets = targets(args, model)?;
+    let formula = formula(model, args.patience, lang)?;
+    let targets = targets(args, model, lang)?;
     let arrivals = match (args.interval, &args.arrivals[..]) {
         (Some(interval), _) => return day(args, interval, aht, formula, &targets, lang),
         (None, [arrivals]) => *arrivals,
         (None, _) => {
-            return Err(input(anyhow!("--arrivals: several rates need an interval length, such as --interval 30min")));
+            return Err(input(anyhow!(lang.say(
+                "--arrivals: several rates need an interval length, such as --interval 30min",
+                "--arrivals：给出多个到达率时须指定时段长度，如 --interval 30min"
+            ))));
         }
     };
     let demand = Demand::new(arrivals, aht).map_err(refused)?;
     let chat = match formula {
         _ if args.slow_down.is_empty() => None,
         Formula::Queue(patience) => Some((Slowdown::new(aht, args.slow_down.clone()).map_err(refused)?, patience)),
-        Formula::Loss => return Err(input(anyhow!("--slow-down needs a model with a queue; use model c or a"))),
+        Formula::Loss => {
+            return Err(input(anyhow!(lang.say(
+                "--slow-down needs a model with a queue; use model c or a",
+                "--slow-down 需要带排队的模型；请使用模型 c 或 a"
+            ))));
+        }
     };
     let need = match (&chat, args.target) {
         _ if targets.is_empty() => None,
@@ -173,13 +181,18 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
         (Some(agents), _) => agents,
         (None, Some(need)) => f64::from(need.agents),
         (None, None) => {
-            return Err(input(anyhow!("give --agents, or a target such as --target 80/20s")));
+            return Err(input(anyhow!(
+                lang.say("give --agents, or a target such as --target 80/20s", "请给出 --agents，或给出目标，如 --target 80/20s")
+            )));
         }
     };
     let awt_s = args.awt.or(args.target.map(|goal| goal.within_s)).unwrap_or(20.0);
     let mut figures = match &chat {
         Some(_) if agents.fract() > 0.0 => {
-            return Err(input(anyhow!("--agents: --slow-down needs whole agents, found {agents}")));
+            return Err(input(anyhow!(
+                "--agents {agents}: {}",
+                lang.say("--slow-down needs whole agents", "--slow-down 要求坐席数为整数")
+            )));
         }
         Some((slowdown, patience)) => {
             chats(agents as u32, arrivals, slowdown, *patience).and_then(|solved| of_queue(&solved, agents, demand.load(), awt_s))
@@ -196,7 +209,9 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
 /// Agents for each interval of a day, by three approaches; handle times are exponential.
 fn day(args: &Erlang, interval_s: f64, aht: f64, formula: Formula, targets: &[Target], lang: Lang) -> Result<(), Failure> {
     if targets.is_empty() {
-        return Err(input(anyhow!("--interval needs a target, such as --target 80/20s")));
+        return Err(input(anyhow!(
+            lang.say("--interval needs a target, such as --target 80/20s", "--interval 需要一个目标，如 --target 80/20s")
+        )));
     }
     let profile = Profile::new(interval_s, args.arrivals.clone(), 0.0).map_err(refused)?;
     let by = |approach| staff(approach, &profile, &Handling::Exponential { mean: aht }, formula, targets).map_err(refused);
@@ -228,19 +243,23 @@ fn refused(error: ErlangError) -> Failure {
     Failure::Input(error.into())
 }
 
-fn formula(model: Model, patience: Option<f64>) -> Result<Formula, Failure> {
+fn formula(model: Model, patience: Option<f64>, lang: Lang) -> Result<Formula, Failure> {
     match (model, patience) {
         (Model::A, Some(mean)) => Ok(Formula::Queue(Patience::Exponential { mean })),
         (Model::C, None) => Ok(Formula::Queue(Patience::Endless)),
         (Model::B, None) => Ok(Formula::Loss),
-        (Model::A, None) => Err(input(anyhow!("model a needs the mean time to abandon, such as --patience 1min"))),
-        (Model::B | Model::C, Some(_)) => {
-            Err(input(anyhow!("--patience: models b and c have no abandonment; omit it, or use model a")))
-        }
+        (Model::A, None) => Err(input(anyhow!(lang.say(
+            "model a needs the mean time to abandon, such as --patience 1min",
+            "模型 a 需要客户放弃前的平均等待时长，如 --patience 1min"
+        )))),
+        (Model::B | Model::C, Some(_)) => Err(input(anyhow!(lang.say(
+            "--patience: models b and c have no abandonment; omit it, or use model a",
+            "--patience：模型 b 和 c 不考虑放弃；请去掉该选项，或使用模型 a"
+        )))),
     }
 }
 
-fn targets(args: &Erlang, model: Model) -> Result<Vec<Target>, Failure> {
+fn targets(args: &Erlang, model: Model, lang: Lang) -> Result<Vec<Target>, Failure> {
     let level = args.target.map(|goal| Target::ServiceLevel { kind: args.of.kind(), share: goal.share, within: goal.within_s });
     let queue = [
         ("--max-asa", args.max_asa.map(Target::MeanWaitOfServed)),
@@ -248,12 +267,15 @@ fn targets(args: &Erlang, model: Model) -> Result<Vec<Target>, Failure> {
         ("--max-waiting", args.max_waiting.map(Target::Wait)),
     ];
     let misplaced = |flag: &str, wants: &str| {
-        input(anyhow!("{flag}: model {model:?} does not have this metric; omit it, or use model {wants}"))
+        input(match lang {
+            Lang::En => anyhow!("{flag}: model {model:?} does not have this metric; omit it, or use model {wants}"),
+            Lang::Zh => anyhow!("{flag}：模型 {model:?} 没有该指标；请去掉该选项，或使用模型 {wants}"),
+        })
     };
     match model {
         Model::B => {
             if let Some((flag, _)) = queue.iter().find(|(_, target)| target.is_some()) {
-                return Err(misplaced(flag, "c or a"));
+                return Err(misplaced(flag, lang.say("c or a", "c 或 a")));
             }
         }
         Model::C if args.max_abandon.is_some() => return Err(misplaced("--max-abandon", "a")),

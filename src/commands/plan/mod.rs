@@ -161,15 +161,22 @@ fn refused(path: &Path, scenario: &Scenario, error: PlanError, lang: Lang) -> Fa
     match error {
         PlanError::Unreachable { best } => {
             let line = |held: &tidegate_plan::Held| {
-                let problem = format!("no number of agents reaches it; at best {}", text::held(scenario, held, lang));
-                at(&format!("plan.target[{}]", held.target), problem, "lower the target")
+                let problem = format!(
+                    "{} {}",
+                    lang.say("no number of agents reaches it; at best", "无论多少坐席都无法达到；最好为"),
+                    text::held(scenario, held, lang)
+                );
+                at(&format!("plan.target[{}]", held.target), problem, lang.say("lower the target", "请降低目标"))
             };
             Failure::Input(anyhow!("{}", best.iter().map(line).collect::<Vec<_>>().join("\n")))
         }
-        PlanError::Stopped => Failure::check("stopped before there was a plan"),
+        PlanError::Stopped => Failure::check(lang.say("stopped before there was a plan", "尚未得到方案即已中止")),
         PlanError::NoTarget => {
-            let remedy = "write [[plan.target]] with served_within = 0.8, abandoned = 0.05 or wait = \"20s\"";
-            Failure::Input(anyhow!("{}", at("plan", "the scenario has no target".into(), remedy)))
+            let remedy = lang.say(
+                "write [[plan.target]] with served_within = 0.8, abandoned = 0.05 or wait = \"20s\"",
+                "请添加 [[plan.target]]，写明 served_within = 0.8、abandoned = 0.05 或 wait = \"20s\"",
+            );
+            Failure::Input(anyhow!("{}", at("plan", lang.say("the scenario has no target", "场景中没有目标").into(), remedy)))
         }
         other => Failure::Input(anyhow!("{file}: {other}")),
     }
