@@ -81,7 +81,7 @@ fn reasons(why: &super::why::Why, lang: Lang) -> anyhow::Result<Vec<Reason>> {
         None => lang.say("planned agents", "计划人数").into(),
     };
     let mut steps: Vec<Reason> = needed.into_iter().filter_map(add).collect();
-    steps.push(total(lang.say("net requirement", "净需求"), why.requirement.mean.unwrap_or_default()));
+    steps.push(total(lang.say("requirement", "人力需求"), why.requirement.mean.unwrap_or_default()));
     steps.extend(whole.into_iter().filter_map(add));
     steps.push(total(&planned, why.planned));
     Ok(steps)

@@ -126,7 +126,7 @@ pub fn print(why: &Why, lang: Lang, out: &mut dyn Write) -> Result<()> {
     for part in &apart.parts {
         line(out, &part.agents, true, because(part.cause, lang))?;
     }
-    line(out, &apart.requirement, false, lang.say("= net requirement", "= 净需求"))?;
+    line(out, &apart.requirement, false, lang.say("= requirement", "= 人力需求"))?;
     line(out, &apart.rounding, true, lang.say("rounding to whole agents", "取整"))?;
     let margin = why.parts.get("margin").copied().unwrap_or_default();
     let of_plan = "safety margin: confidence, per-interval targets, group mix";
@@ -135,7 +135,7 @@ pub fn print(why: &Why, lang: Lang, out: &mut dyn Write) -> Result<()> {
     line(out, &planned, false, lang.say("= planned agents, including shrinkage", "= 方案人数（含损耗）"))?;
     let [low, high] = apart.independent.ci95.unwrap_or_default();
     let independent = apart.independent.mean.unwrap_or_default();
-    let run = lang.say("check: an independent run requires", "另一组种子的独立仿真得出净需求");
+    let run = lang.say("check: an independent run requires", "另一组种子的独立仿真得出人力需求");
     let apart_by = lang.say("difference", "与上面的和相差");
     writeln!(out, "  {run} {independent:.2} ({low:.2}, {high:.2}); {apart_by} {:.2}", apart.gap())
 }
