@@ -120,14 +120,13 @@ impl View<'_> {
         let seconds = |seconds: f64| Html::text(&value(seconds, Unit::Seconds, words));
         let rows = self.rows().map(|(name, demand)| {
             let (wait, ci95) = (&demand.wait_s, &demand.wait_s.ci95);
-            let mut cells = vec![cell(&wait.mean, Unit::Seconds, words)];
+            let mut cells = vec![cell(&demand.answer_s.mean, Unit::Seconds, words), cell(&wait.mean, Unit::Seconds, words)];
             let percentiles = [(wait.p50, ci95.p50), (wait.p95, ci95.p95), (wait.p99, ci95.p99)];
             cells.extend(percentiles.map(|(at, interval)| ranged(at, interval, Unit::Seconds, words)));
             cells.push(seconds(wait.max));
-            cells.push(cell(&demand.answer_s.mean, Unit::Seconds, words));
             (name, cells)
         });
-        let heads = ["demand", "mean-wait", "half", "ninety-five", "ninety-nine", "longest", "answer"];
+        let heads = ["demand", "answer", "mean-wait", "half", "ninety-five", "ninety-nine", "longest"];
         self.by_demand("percentiles", &heads, rows.collect())
     }
 }
