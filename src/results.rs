@@ -46,7 +46,7 @@ impl Known {
         let again = SimulationPage { outcome: played, scenario, file: &read.file, language: read.language }.to_html();
         if again == *text {
             eprintln!("verified: the report matches them byte for byte");
-        } else if read.version == env!("CARGO_PKG_VERSION") {
+        } else if read.version == tidegate_report::page::PAGE_VERSION {
             return Err(Failure::check("the report does not match its replications: do not trust its text and charts"));
         } else {
             eprintln!(
