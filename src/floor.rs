@@ -25,7 +25,7 @@ use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
 use tidegate_router::audit::Audit;
-use tidegate_router::auth::{AdminGrant, Admins, OidcConfig, Provider, Role, Tokens};
+use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
@@ -63,7 +63,7 @@ pub struct FloorConfig {
     /// restart keeps them valid.
     pub secret: Vec<u8>,
     /// Sign-in of people.
-    pub oidc: Option<OidcConfig>,
+    pub oidc: Option<crate::config::SingleSignOn>,
     /// Administration tokens.
     pub admins: Vec<(String, Role, String)>,
     /// How fast the API may be used.
@@ -204,8 +204,9 @@ impl Floor {
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
         if let Some(oidc) = oidc {
-            let is_https = oidc.redirect.starts_with("https:");
-            guard.oidc = Some(SignIn::new(Provider::new(oidc)?, &secret, is_https));
+            let is_https = oidc.config.redirect.starts_with("https:");
+            let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
+            guard.oidc = Some(SignIn::new(provider, &secret, is_https));
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&admins)?, drain_wanted.clone(), rates, others).guarded(guard);

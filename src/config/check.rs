@@ -61,7 +61,7 @@ pub struct Checked {
     /// Administration tokens with whose they are and what they permit.
     pub tokens: Vec<(String, auth::Role, String)>,
     /// Sign-in of people.
-    pub oidc: Option<auth::OidcConfig>,
+    pub oidc: Option<super::SingleSignOn>,
     /// Traces of contacts.
     pub traces: Option<TracesConfig>,
     /// Accounts at providers.

@@ -14,8 +14,17 @@ use tidegate_router::auth::{OidcConfig, Provider, Role, RoleOf};
 /// Longest login, in bytes.
 const LOGIN_BYTES_MAX: usize = 254;
 
+/// The `[oidc]` section, checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SingleSignOn {
+    /// The provider, and how its claims map to roles and seats.
+    pub config: OidcConfig,
+    /// Whether `email` counts without `email_verified`.
+    pub trust_unverified_email: bool,
+}
+
 /// The sign-in of people as the router takes it.
-pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Option<OidcConfig> {
+pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Option<SingleSignOn> {
     let logins = logins(file, faults);
     let oidc = file.oidc.as_ref()?;
     let at = Field::key("oidc");
@@ -29,7 +38,7 @@ pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Op
             faults.add(&at.then("tenant"), "oidc.map.tenant", format!("there is no [[tenant]] with id = {tenant}"));
         }
         if role(row.role) == Role::Agent && row.tenant.is_none() && oidc.seat_claim.is_some() {
-            let problem = "an agent by seat_claim needs the tenant of the seat; add tenant = N";
+            let problem = "with seat_claim, an agent role needs its tenant; add tenant = N";
             faults.add(&at.then("role"), "oidc.map.role", problem);
         }
     }
@@ -40,11 +49,11 @@ pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Op
         !host.is_empty() && !host.contains('/') && (scheme == "https" || (scheme == "http" && is_here))
     });
     if !is_base {
-        let problem = "write where browsers reach this node, as https://HOST[:PORT] (http on this very machine alone)";
+        let problem = "write this node's public address as https://HOST[:PORT] (http is allowed for localhost only)";
         faults.add(&at.then("redirect"), "oidc.redirect", problem);
     }
     if oidc.client_id.is_empty() {
-        faults.add(&at.then("client_id"), "oidc.client_id", "is empty; write this node's name at the provider");
+        faults.add(&at.then("client_id"), "oidc.client_id", "is empty; write the client ID that the provider issued");
     }
     let config = OidcConfig {
         issuer: oidc.issuer.clone(),
@@ -65,7 +74,7 @@ pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Op
     if is_base && let Err(error) = Provider::new(config.clone()) {
         faults.add(&at.then("issuer"), "oidc", error);
     }
-    Some(config)
+    Some(SingleSignOn { config, trust_unverified_email: oidc.trust_unverified_email })
 }
 
 fn secret(base: &Path, oidc: &Oidc, at: &Field, faults: &mut Faults<'_>) -> Option<String> {
@@ -80,7 +89,7 @@ fn secret(base: &Path, oidc: &Oidc, at: &Field, faults: &mut Faults<'_>) -> Opti
             Some(secret) => Some(secret.to_owned()),
             None => wrong("its first line is empty; write the secret there".to_owned()),
         },
-        Err(error) => wrong(format!("{error}; make the file with the secret as its first line")),
+        Err(error) => wrong(format!("{error}; create the file with the secret on its first line")),
     }
 }
 
@@ -90,7 +99,7 @@ fn logins(file: &File, faults: &mut Faults<'_>) -> Vec<(String, TenantId, SeatId
         for (j, agent) in tenant.agent.iter().enumerate() {
             let Some(login) = &agent.login else { continue };
             if login.is_empty() || login.len() > LOGIN_BYTES_MAX || logins.iter().any(|(other, ..)| other == login) {
-                let problem = format!("1 to {LOGIN_BYTES_MAX} bytes, unlike any other agent's of the node");
+                let problem = format!("must be 1 to {LOGIN_BYTES_MAX} bytes and differ from every other agent's login");
                 let at = Field::key("tenant").at(i).then("agent").at(j).then("login");
                 faults.add(&at, &format!("agent \"{}\".login", agent.name), problem);
             }

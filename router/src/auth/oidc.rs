@@ -2,7 +2,7 @@
 //!
 //! What it insists on: signatures by the provider's public keys alone, from a list of algorithms that has no `none` and no
 //! shared secret; issuer, audience, `azp`, nonce, `exp`, `iat` and `nbf`; an address of mail counts only when the provider
-//! says that it verified it. Keys are fetched by discovery, kept for [`KEYS_KEPT`], and fetched again for an unknown key at
+//! says that it verified it, or the operator trusts the issuer. Keys are fetched by discovery, kept for [`KEYS_KEPT`], and fetched again for an unknown key at
 //! most every [`KEYS_AGAIN`]. Redirects of the provider's own endpoints are not followed; answers and times are bounded.
 //! A started sign-in is kept here, once, for [`PENDING_KEPT`]: a state that was used, or that another browser started, is none.
 //!
@@ -107,19 +107,19 @@ pub struct Person {
 #[non_exhaustive]
 pub enum OidcError {
     /// The provider does not answer, or not as it must.
-    #[error("the sign-in provider does not answer as it must ({0}); tokens go on working")]
+    #[error("the sign-in provider is unavailable ({0}); existing tokens still work")]
     Provider(&'static str),
     /// No such sign-in is under way.
-    #[error("this sign-in is not under way here: it was used, took too long, or began in another browser; start again")]
+    #[error("this sign-in was already used, has expired or began in another browser; start again")]
     State,
     /// The provider said no.
     #[error("the sign-in provider refused the code; start again")]
     Code,
     /// The identity does not hold.
-    #[error("the identity that the provider gave does not hold ({0})")]
+    #[error("the provider's ID token is invalid ({0})")]
     Identity(&'static str),
     /// Known, but nobody here.
-    #[error("you are known to the provider, but not to this floor: {0}")]
+    #[error("you signed in, but have no access to this contact centre: {0}")]
     Nobody(&'static str),
     /// The configuration cannot be used.
     #[error("{0}")]
@@ -138,6 +138,7 @@ pub struct Started {
 /// A provider and the sign-ins under way.
 pub struct Provider {
     config: OidcConfig,
+    trusts_unverified_email: bool,
     issuer: IssuerUrl,
     http: Arc<Http>,
     known: Mutex<Option<Known>>,
@@ -184,18 +185,31 @@ impl Provider {
     /// [`OidcError::Config`].
     pub fn new(config: OidcConfig) -> Result<Self, OidcError> {
         let wrong = |what: &str| OidcError::Config(what.to_owned());
-        let issuer = IssuerUrl::new(config.issuer.clone()).map_err(|_| wrong("oidc.issuer is no URL"))?;
+        let issuer = IssuerUrl::new(config.issuer.clone()).map_err(|_| wrong("oidc.issuer is not a URL"))?;
         let host = issuer.url().host_str().unwrap_or_default().to_owned();
         let is_here = matches!(host.as_str(), "localhost" | "127.0.0.1" | "[::1]");
         let scheme = issuer.url().scheme();
         if scheme != "https" && !(scheme == "http" && is_here) {
-            return Err(wrong("oidc.issuer must be https (http is taken from this very machine alone)"));
+            return Err(wrong("oidc.issuer must be https (http is allowed for localhost only)"));
         }
-        RedirectUrl::new(config.redirect.clone()).map_err(|_| wrong("oidc.redirect is no URL"))?;
+        RedirectUrl::new(config.redirect.clone()).map_err(|_| wrong("oidc.redirect is not a URL"))?;
         if config.map.is_empty() {
-            return Err(wrong("at least one [[oidc.map]] is needed: nobody could sign in"));
+            return Err(wrong("at least one [[oidc.map]] is needed, or nobody can sign in"));
         }
-        Ok(Self { config, issuer, http: Arc::new(Http::new()?), known: Mutex::new(None), pending: Lock::default() })
+        Ok(Self {
+            config,
+            trusts_unverified_email: false,
+            issuer,
+            http: Arc::new(Http::new()?),
+            known: Mutex::new(None),
+            pending: Lock::default(),
+        })
+    }
+
+    /// Accepts the `email` claim whatever `email_verified` says. Only for an issuer whose users cannot choose their address.
+    #[must_use]
+    pub fn trust_unverified_email(self, trusts_unverified_email: bool) -> Self {
+        Self { trusts_unverified_email, ..self }
     }
 
     /// Sign-ins under way.
@@ -248,7 +262,7 @@ impl Provider {
             openidconnect::RequestTokenError::Request(_) => OidcError::Provider("its token endpoint does not answer"),
             _ => OidcError::Provider("its token answer cannot be read"),
         })?;
-        let raw = answer.id_token().ok_or(OidcError::Identity("there is none"))?.to_string();
+        let raw = answer.id_token().ok_or(OidcError::Identity("it is missing"))?.to_string();
         let person = self.identify(&raw, &pending.nonce, metadata).await?;
         Ok((person, pending.back))
     }
@@ -283,6 +297,8 @@ impl Provider {
                 CoreJwsSigningAlgorithm::EcdsaP384Sha384,
                 CoreJwsSigningAlgorithm::EdDsa,
             ])
+            // `person` accepts other audiences only with this client as the authorized party.
+            .set_other_audience_verifier_fn(|_| true)
             .set_issue_time_verifier_fn(|at| match now_s() - at.timestamp() {
                 age if age < -LEEWAY_S => Err("issued in the future".to_owned()),
                 age if age > ISSUED_S_MAX + LEEWAY_S => Err("issued long ago".to_owned()),
@@ -292,42 +308,55 @@ impl Provider {
 
     fn person(&self, claims: &IdTokenClaims<Further, CoreGenderClaim>) -> Result<Person, OidcError> {
         if claims.authorized_party().is_some_and(|party| **party != self.config.client_id) {
-            return Err(OidcError::Identity("it was given to another party"));
+            return Err(OidcError::Identity("it was issued to another client"));
+        }
+        if claims.audiences().len() > 1 && claims.authorized_party().is_none() {
+            return Err(OidcError::Identity("it has several audiences and no azp claim"));
         }
         let further = &claims.additional_claims().all;
         if further.get("nbf").is_some_and(|nbf| nbf.as_f64().is_none_or(|nbf| nbf as i64 > now_s() + LEEWAY_S)) {
             return Err(OidcError::Identity("it is not valid yet"));
         }
-        let email = claims.email().filter(|_| claims.email_verified() == Some(true)).map(|email| email.as_str().to_owned());
-        let text = |name: &str| match name {
-            "sub" => Some(claims.subject().as_str().to_owned()),
-            "email" => email.clone(),
-            name => further.get(name).and_then(Value::as_str).map(str::to_owned),
+        let mut all = serde_json::to_value(claims).map_err(|_| OidcError::Identity("it cannot be read"))?;
+        if claims.email_verified() != Some(true) && !self.trusts_unverified_email {
+            all["email"] = Value::Null;
+        }
+        let text = |name: &str| claim(&all, name).and_then(Value::as_str);
+        let held: Vec<&str> = match claim(&all, &self.config.role_claim) {
+            Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
+            value => value.and_then(Value::as_str).into_iter().collect(),
         };
-        let held: Vec<String> = match further.get(&self.config.role_claim) {
-            Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
-            Some(Value::String(value)) => vec![value.clone()],
-            _ => text(&self.config.role_claim).into_iter().collect(),
-        };
-        let found = self.config.map.iter().find(|row| held.contains(&row.value));
-        let row = found.ok_or(OidcError::Nobody("no [[oidc.map]] fits the role claim"))?;
-        let name = email.clone().unwrap_or_else(|| claims.subject().as_str().to_owned());
+        let found = self.config.map.iter().find(|row| held.contains(&row.value.as_str()));
+        let row = found.ok_or(OidcError::Nobody("no [[oidc.map]] matches your role claim"))?;
+        let login = text(&self.config.login_claim);
+        let name = text("email").or(login).unwrap_or(claims.subject().as_str()).to_owned();
         if row.role != Role::Agent {
             return Ok(Person { name, role: row.role, tenant: row.tenant, seat: None });
         }
-        let by_claim = self.config.seat_claim.as_ref().and_then(|claim| further.get(claim)).and_then(|value| {
+        let by_claim = self.config.seat_claim.as_ref().and_then(|name| claim(&all, name)).and_then(|value| {
             let seat = value.as_u64().or_else(|| value.as_str()?.parse().ok()).filter(|seat| *seat != 0)?;
             Some((row.tenant?, SeatId(seat)))
         });
-        let login = text(&self.config.login_claim);
-        let by_login = || {
-            let fits = |(known, tenant, _): &&(String, TenantId, SeatId)| {
-                Some(known) == login.as_ref() && row.tenant.is_none_or(|only| only == *tenant)
-            };
-            self.config.logins.iter().find(fits).map(|(_, tenant, seat)| (*tenant, *seat))
+        let missing = match login {
+            Some(_) => "no agent has this login",
+            None if self.config.login_claim == "email" => {
+                "the provider sent no verified e-mail address; see oidc.login_claim and oidc.trust_unverified_email"
+            }
+            None => "the provider did not send the claim named by oidc.login_claim; check oidc.scopes",
         };
-        let (tenant, seat) = by_claim.or_else(by_login).ok_or(OidcError::Nobody("no agent has this login"))?;
+        let (tenant, seat) = by_claim.or_else(|| self.seat_of(login?, row.tenant)).ok_or(OidcError::Nobody(missing))?;
         Ok(Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) })
+    }
+
+    /// The agent with exactly this login, or else the only one whose login differs in ASCII case.
+    ///
+    /// Full Unicode case folding would let a look-alike such as the Kelvin sign match. Subjects are case-sensitive by the standard.
+    fn seat_of(&self, login: &str, tenant: Option<TenantId>) -> Option<(TenantId, SeatId)> {
+        let alike: Vec<_> = self.config.logins.iter().filter(|(known, ..)| known.eq_ignore_ascii_case(login)).collect();
+        let only = alike.first().filter(|_| alike.len() == 1 && self.config.login_claim != "sub");
+        let (_, home, seat) =
+            alike.iter().find(|(known, home, _)| known == login && tenant.is_none_or(|only| only == *home)).or(only)?;
+        tenant.is_none_or(|only| only == *home).then_some((*home, *seat))
     }
 
     /// The provider's description and keys, from the memory or afresh.
@@ -341,11 +370,11 @@ impl Provider {
         let issuer = self.issuer.clone();
         let http = |request| self.http.clone().call(request);
         let metadata = CoreProviderMetadata::discover_async(issuer, &http).await.map_err(|error| {
-            tracing::warn!(issuer = self.config.issuer, "the sign-in provider cannot be asked");
+            tracing::warn!(issuer = self.config.issuer, "OIDC discovery failed");
             match error {
                 openidconnect::DiscoveryError::Validation(_) => OidcError::Provider("it names another issuer"),
                 openidconnect::DiscoveryError::Request(_) => OidcError::Provider("it cannot be reached"),
-                _ => OidcError::Provider("its description cannot be read"),
+                _ => OidcError::Provider("its discovery document cannot be read"),
             }
         })?;
         *known = Some(Known { at: Instant::now(), metadata: metadata.clone() });
@@ -361,22 +390,28 @@ impl Provider {
     }
 
     fn redirect(&self) -> Result<RedirectUrl, OidcError> {
-        RedirectUrl::new(self.config.redirect.clone()).map_err(|_| OidcError::Config("oidc.redirect is no URL".to_owned()))
+        RedirectUrl::new(self.config.redirect.clone()).map_err(|_| OidcError::Config("oidc.redirect is not a URL".to_owned()))
     }
+}
+
+/// A claim by its name, or by a path such as `realm_access.roles`. Names may contain dots themselves.
+fn claim<'a>(claims: &'a Value, path: &str) -> Option<&'a Value> {
+    let nested = || path.match_indices('.').find_map(|(at, _)| claim(claims.get(&path[..at])?, &path[at + 1..]));
+    claims.get(path).or_else(nested)
 }
 
 fn wrong(error: &ClaimsVerificationError) -> OidcError {
     OidcError::Identity(match error {
-        ClaimsVerificationError::Expired(_) => "expired, or issued at another time than now",
-        ClaimsVerificationError::InvalidAudience(_) => "for another audience",
-        ClaimsVerificationError::InvalidIssuer(_) => "of another issuer",
-        ClaimsVerificationError::InvalidNonce(_) => "of another sign-in",
+        ClaimsVerificationError::Expired(_) => "it has expired or has the wrong issue time",
+        ClaimsVerificationError::InvalidAudience(_) => "wrong audience",
+        ClaimsVerificationError::InvalidIssuer(_) => "wrong issuer",
+        ClaimsVerificationError::InvalidNonce(_) => "wrong nonce",
         ClaimsVerificationError::SignatureVerification(SignatureVerificationError::DisallowedAlg(_)) => {
             "its algorithm is not allowed"
         }
         ClaimsVerificationError::SignatureVerification(SignatureVerificationError::NoSignature) => "it is not signed",
-        ClaimsVerificationError::SignatureVerification(_) => "its signature does not hold",
-        _ => "its claims do not hold",
+        ClaimsVerificationError::SignatureVerification(_) => "its signature is invalid",
+        _ => "its claims are invalid",
     })
 }
 

@@ -5,6 +5,8 @@
 //! audiences, issuers, times, keys. Signing is EdDSA by the crate that also checks (`openidconnect`); forged forms are made by
 //! hand. An honest provider of somebody else's making is in `tests/security/people.rs`.
 
+mod providers;
+
 use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -69,6 +71,10 @@ fn signed(key: &CoreEdDsaPrivateSigningKey, header: &Value, claims: &Value) -> S
 
 impl Rig {
     async fn new() -> Self {
+        Self::configured(|_| {}).await
+    }
+
+    async fn configured(change: impl FnOnce(&mut OidcConfig)) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let base = format!("http://{}", listener.local_addr().expect("an address"));
         let keys = published(&[&key(FIRST, "first")]);
@@ -81,7 +87,7 @@ impl Rig {
             .route("/token", post(token))
             .with_state(said.clone());
         tokio::spawn(async move { axum::serve(listener, routes).await });
-        let config = OidcConfig {
+        let mut config = OidcConfig {
             issuer: base,
             client_id: "tidegate".into(),
             client_secret: Some("the-client's-secret".into()),
@@ -97,6 +103,7 @@ impl Rig {
             login_claim: "email".into(),
             logins: vec![("lin@shop.example".into(), TenantId(1), SeatId(7)), ("wang@shop.example".into(), TenantId(2), SeatId(8))],
         };
+        change(&mut config);
         Self { said, provider: Provider::new(config).expect("a provider") }
     }
 
@@ -246,7 +253,7 @@ async fn signatures_that_do_not_hold_are_refused() {
         assert!(matches!(refused, Err(OidcError::Identity(_))), "{alg}: {refused:?}");
     }
     let other = rig.sign_in(|nonce, base| signed(&key(SECOND, "first"), &head("EdDSA"), &good(nonce, base))).await;
-    assert_eq!(other, Err(OidcError::Identity("its signature does not hold")));
+    assert_eq!(other, Err(OidcError::Identity("its signature is invalid")));
     let cut = rig.sign_in(|nonce, base| bare(&head("EdDSA"), &good(nonce, base), "")).await;
     assert!(cut.is_err());
     let brought = rig.sign_in(|nonce, base| {
