@@ -15,6 +15,7 @@ mod demonstration;
 mod explain;
 pub mod file;
 mod layers;
+mod model;
 mod people;
 mod providers;
 mod traces;
@@ -25,6 +26,7 @@ pub use cluster::Membership;
 pub use demonstration::demonstration;
 pub use explain::{Origin, explain};
 pub use layers::{ENVIRONMENT, Environment};
+pub use people::SingleSignOn;
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../examples/serve/tidegate.toml");

@@ -10,9 +10,6 @@ use tidegate_answers::dialogue::Mode;
 use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup};
 use tidegate_model_client::gate::PerMinute;
 
-/// For a whole answer; the seat waits a little longer.
-const WHOLE: Duration = Duration::from_secs(15);
-
 /// A model, as configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ModelConfig {
@@ -20,6 +17,10 @@ pub struct ModelConfig {
     pub endpoints: Vec<Endpoint>,
     /// Who answers in its words, where its sources are not stricter.
     pub mode: Mode,
+    /// For a whole answer, retries included.
+    pub timeout: Duration,
+    /// For the first token of one request.
+    pub first_token_timeout: Duration,
 }
 
 /// Where a model is, and what its provider allows.
@@ -33,6 +34,10 @@ pub struct Endpoint {
     pub key: Option<String>,
     /// Requests and tokens.
     pub allowed: PerMinute,
+    /// Longest answer, in tokens.
+    pub max_tokens: u32,
+    /// Further request fields; `null` removes one.
+    pub extra: serde_json::Map<String, serde_json::Value>,
 }
 
 impl std::fmt::Debug for Endpoint {
@@ -49,14 +54,15 @@ impl Endpoint {
     pub fn check(&self) -> Result<(), String> {
         let behind = ["http://", "https://"].iter().find_map(|scheme| self.address.strip_prefix(scheme));
         if behind.is_none_or(|host| host.is_empty() || host.starts_with('/')) {
-            return Err(format!("\"{}\" is no address; write http://HOST:PORT/v1, without /chat/completions", self.address));
+            return Err(format!("\"{}\" is not a URL; write it like http://HOST:PORT/v1", self.address));
         }
         self.key.as_deref().map(Key::new).transpose().map(drop).map_err(|error| error.to_string())
     }
 
     fn provider(&self, name: &str) -> anyhow::Result<Provider> {
         let key = self.key.as_deref().map(Key::new).transpose()?;
-        Ok(Provider { key, allowed: self.allowed, ..Provider::new(name, &self.address, &self.model) })
+        let (allowed, answer_tokens_max, extra) = (self.allowed, self.max_tokens, self.extra.clone());
+        Ok(Provider { key, allowed, answer_tokens_max, extra, ..Provider::new(name, &self.address, &self.model) })
     }
 }
 
@@ -67,7 +73,7 @@ impl ModelConfig {
     /// An address or a key that cannot be used.
     pub fn mind(&self, faqs: Arc<Faqs>) -> anyhow::Result<Worded> {
         let providers = ["model", "second"].iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
-        let phases = Phases { whole: WHOLE, ..Phases::default() };
+        let phases = Phases { whole: self.timeout, first: self.first_token_timeout, ..Phases::default() };
         let client = Client::new(Setup { phases, ..Setup::new(providers.collect::<anyhow::Result<_>>()?) })?;
         Ok(Worded { least: self.mode, ..Worded::new(faqs, Arc::new(client)) })
     }

@@ -3,9 +3,9 @@
 //! It refuses to know how an answer is found: a FAQ is read here, and learnt when the node starts.
 
 use super::check::{Faults, check_skills, unknown};
-use super::file::{Ai, AiMode, AiModel, SecondModel, Tenant};
+use super::file::{Ai, AiMode, Tenant};
 use super::layers::Path as Field;
-use crate::ai::model::{Endpoint, ModelConfig};
+use super::model::read_model;
 use crate::ai::trust::TrustFile;
 use crate::ai::{AiConfig, read_faq};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,14 +16,11 @@ use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy, Requirement};
 use tidegate_model::{ClassName, Level, Millis, QueueName, SeatId, TenantId};
-use tidegate_model_client::gate::PerMinute;
 
 /// Contacts that one seat may have at once: the core's own limit.
 const SLOTS_MAX: u16 = 64;
 /// A day.
 const SILENCE_MAX: u32 = 1_440;
-/// Less is no question's worth.
-const TOKENS_MIN: u32 = 1_000;
 
 /// The AI agents of a tenant.
 pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy, faults: &mut Faults<'_>) -> Vec<AiConfig> {
@@ -32,18 +29,18 @@ pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy,
         let at = at.then("ai").at(index);
         let is_taken = tenant.agent.iter().any(|agent| agent.seat == ai.seat) || found.iter().any(|other| other.seat.0 == ai.seat);
         if ai.seat == 0 || is_taken {
-            let problem = "a number from 1, unlike any other seat of the tenant";
+            let problem = "must be 1 or more and differ from the tenant's other seats";
             faults.add(&at.then("seat"), &field(ai, "seat"), problem);
         }
         if ai.name.is_empty() || ai.name.len() > NAME_BYTES_MAX {
-            faults.add(&at.then("name"), &field(ai, "name"), format!("1 to {NAME_BYTES_MAX} bytes"));
+            faults.add(&at.then("name"), &field(ai, "name"), format!("must be 1 to {NAME_BYTES_MAX} bytes"));
         }
         if !(1..=SLOTS_MAX).contains(&ai.slots) {
-            let problem = format!("is 1 to {SLOTS_MAX}, found {}; add a further [[tenant.ai]] for more", ai.slots);
+            let problem = format!("must be 1 to {SLOTS_MAX}, found {}; add another [[tenant.ai]] for more", ai.slots);
             faults.add(&at.then("slots"), &field(ai, "slots"), problem);
         }
         if !(1..=SILENCE_MAX).contains(&ai.silence_minutes) {
-            let problem = format!("is 1 to {SILENCE_MAX} (minutes), found {}", ai.silence_minutes);
+            let problem = format!("must be 1 to {SILENCE_MAX} minutes, found {}", ai.silence_minutes);
             faults.add(&at.then("silence_minutes"), &field(ai, "silence_minutes"), problem);
         }
         check_skills(&ai.skills, policy, &at, |part| field(ai, part), faults);
@@ -107,43 +104,6 @@ fn agent(ai: &Ai, for_people: BTreeSet<ClassName>) -> AiAgent {
     }
 }
 
-fn read_model(base: &Path, ai: &Ai, model: &AiModel, at: &Field, faults: &mut Faults<'_>) -> Option<ModelConfig> {
-    let AiModel { address, model: name, key_file, mode, requests_per_minute, tokens_per_minute, second } = model.clone();
-    let first = SecondModel { address, model: name, key_file, requests_per_minute, tokens_per_minute };
-    let mut endpoints = vec![read_endpoint(base, ai, &first, "model", at, faults)];
-    if let Some(second) = &second {
-        endpoints.push(read_endpoint(base, ai, second, "model.second", &at.then("second"), faults));
-    }
-    Some(ModelConfig { endpoints: endpoints.into_iter().collect::<Option<_>>()?, mode: mode.into() })
-}
-
-fn read_endpoint(base: &Path, ai: &Ai, model: &SecondModel, name: &str, at: &Field, faults: &mut Faults<'_>) -> Option<Endpoint> {
-    for (part, value, least) in
-        [("requests_per_minute", model.requests_per_minute, 1), ("tokens_per_minute", model.tokens_per_minute, TOKENS_MIN)]
-    {
-        if value < least {
-            faults.add(&at.then(part), &field(ai, &format!("{name}.{part}")), format!("is from {least}, found {value}"));
-        }
-    }
-    let key = match &model.key_file {
-        None => None,
-        Some(file) => match std::fs::read_to_string(base.join(file)) {
-            Ok(text) => Some(text.lines().next().unwrap_or_default().trim().to_owned()),
-            Err(error) => {
-                let problem = format!("{}: {error}; make the file with the key as its first line", base.join(file).display());
-                faults.add(&at.then("key_file"), &field(ai, &format!("{name}.key_file")), problem);
-                return None;
-            }
-        },
-    };
-    let allowed = PerMinute { requests: model.requests_per_minute, tokens: model.tokens_per_minute.into() };
-    let endpoint = Endpoint { address: model.address.clone(), model: model.model.clone(), key, allowed };
-    if let Err(error) = endpoint.check() {
-        faults.add(at, &field(ai, name), error);
-    }
-    Some(endpoint)
-}
-
 fn read_trust(base: &Path, ai: &Ai, at: &Field, faults: &mut Faults<'_>) -> BTreeMap<String, Mode> {
     match ai.trust.as_ref().map(|file| TrustFile::read(&base.join(file))).transpose() {
         Ok(file) => file.unwrap_or_default().modes(),
@@ -189,7 +149,7 @@ fn check_queues(ai: &Ai, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
         }
     }
     if !policy.queues.iter().flat_map(|queue| &queue.steps).any(|step| step.admits(has)) {
-        let problem = "no queue of the policy offers it a contact; write a step with who = \"ai\"";
+        let problem = "no queue in the policy offers contacts to this AI agent; add a step with who = \"ai\"";
         faults.add(&at.then("seat"), &field(ai, "seat"), problem);
     }
 }

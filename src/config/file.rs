@@ -246,6 +246,9 @@ pub struct Oidc {
     /// The claim that is an agent's `login` otherwise. An `email` counts only when the provider says that it verified it.
     #[serde(default = "login_claim")]
     pub login_claim: String,
+    /// Accept the `email` claim without `email_verified`. Set it only if users cannot choose their own address at this issuer.
+    #[serde(default)]
+    pub trust_unverified_email: bool,
     /// From a value of the role claim to a role: at least one; the first that fits counts.
     #[serde(default)]
     pub map: Vec<OidcMap>,
@@ -428,8 +431,24 @@ pub struct AiModel {
     #[serde(default = "model_tokens")]
     #[schemars(range(min = 1_000))]
     pub tokens_per_minute: u32,
+    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
+    #[serde(default = "model_max_tokens")]
+    #[schemars(range(min = 1))]
+    pub max_tokens: u32,
+    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
+    #[serde(default)]
+    pub extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out, such as `stream_options` for an old server.
+    #[serde(default)]
+    pub omit: Vec<String>,
     /// Another one, asked as soon as 95 of 100 answers of the first would have begun, and while the first fails or is asked too much.
     pub second: Option<SecondModel>,
+    /// Seconds to wait for a whole answer, retries and the fallback included: 1 to 300.
+    #[serde(default = "model_timeout_s")]
+    #[schemars(range(min = 1, max = 300))]
+    pub timeout_s: u32,
+    /// Seconds to wait for the first token of one request. The default is two thirds of `timeout_s`.
+    pub first_token_timeout_s: Option<u32>,
 }
 
 /// A language model that stands in for another one.
@@ -450,6 +469,24 @@ pub struct SecondModel {
     #[serde(default = "model_tokens")]
     #[schemars(range(min = 1_000))]
     pub tokens_per_minute: u32,
+    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
+    #[serde(default = "model_max_tokens")]
+    #[schemars(range(min = 1))]
+    pub max_tokens: u32,
+    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
+    #[serde(default)]
+    pub extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out, such as `stream_options` for an old server.
+    #[serde(default)]
+    pub omit: Vec<String>,
+}
+
+const fn model_max_tokens() -> u32 {
+    500
+}
+
+const fn model_timeout_s() -> u32 {
+    15
 }
 
 const fn model_requests() -> u32 {

@@ -46,10 +46,10 @@ const MISTAKES: [Mistake; 86] = [
     Mistake(NODE, "[[tenant]]", CELLS, "cell = ", &["tenant.cell: is 1 to 65, found 640"]),
     Mistake(NODE, "[[tenant]]", "[[tenant]]\ncell = 2", "cell = ", &["tenant.cell: a node alone has one cell", "[cluster]"]),
     // AI agents.
-    Mistake(NODE, FIRST_AGENT, AI, "seat = 1", &["ai \"bot\".seat: a number from 1, unlike any other seat"]),
+    Mistake(NODE, FIRST_AGENT, AI, "seat = 1", &["ai \"bot\".seat: must be 1 or more and differ"]),
     Mistake(NODE, FIRST_AGENT, AI, "faq = ", &["ai \"bot\".faq: ", "no.toml cannot be read: No such file"]),
     Mistake(NODE, FIRST_AGENT, AI, "people = ", &["ai \"bot\".people: ", "did you mean \"sales\"?"]),
-    Mistake(NODE, FIRST_AGENT, AI, "slots = ", &["ai \"bot\".slots: is 1 to 64, found 65", "a further [[tenant.ai]]"]),
+    Mistake(NODE, FIRST_AGENT, AI, "slots = ", &["ai \"bot\".slots: must be 1 to 64, found 65", "another [[tenant.ai]]"]),
     Mistake(
         NODE,
         FIRST_AGENT,
@@ -57,15 +57,21 @@ const MISTAKES: [Mistake; 86] = [
         "people = ",
         &["step \"anyone\" of queue \"support\" would offer its contacts to the AI agent again", "write who = \"not ai\""],
     ),
-    Mistake(NODE, FIRST_AGENT, AI_MODELS, "requests_per_minute", &["ai \"bot\".model.requests_per_minute: is from 1, found 0"]),
+    Mistake(
+        NODE,
+        FIRST_AGENT,
+        AI_MODELS,
+        "requests_per_minute",
+        &["ai \"bot\".model.requests_per_minute: must be at least 1, found 0"],
+    ),
     Mistake(
         NODE,
         FIRST_AGENT,
         AI_MODELS,
         "tokens_per_minute",
-        &["ai \"bot\".model.second.tokens_per_minute: is from 1000, found 999"],
+        &["ai \"bot\".model.second.tokens_per_minute: must be at least 1000, found 999"],
     ),
-    Mistake(NODE, FIRST_AGENT, AI_MODELS, "[tenant.ai.model.second]", &["\"b\" is no address; write http://HOST:PORT/v1"]),
+    Mistake(NODE, FIRST_AGENT, AI_MODELS, "[tenant.ai.model.second]", &["\"b\" is not a URL; write it like http://HOST:PORT/v1"]),
     // A place among other nodes.
     Mistake(NODE, "[[tenant]]", CLUSTER, "name = \"\"", &["cluster.name: a name"]),
     Mistake(

@@ -11,7 +11,7 @@ use tidegate_channels::client::{Begin, DeskClient, DeskEvent, HintSeen, ItemSeen
 use tidegate_model_client::standin::{Play, Standin};
 
 /// What the AI agent says next to a page; other items are passed over.
-async fn heard(page: &mut WebClient) -> ItemSeen {
+pub async fn heard(page: &mut WebClient) -> ItemSeen {
     loop {
         if let WebEvent::Item(item) = soon("an answer", page.next_event()).await
             && item.kind == "agent"
@@ -22,7 +22,7 @@ async fn heard(page: &mut WebClient) -> ItemSeen {
 }
 
 /// A customer whom the AI agent has.
-async fn served(node: &Node) -> WebClient {
+pub async fn served(node: &Node) -> WebClient {
     let mut page = node.customer().await;
     soon("begin", page.begin(&Begin::default())).await;
     let assigned = soon("an assignment", page.wait_assigned()).await;
@@ -91,7 +91,7 @@ async fn elders_never_meet_the_machine() {
 }
 
 /// An AI agent and its FAQs as in the examples, with other words in the policy or in the configuration.
-fn example(dir: &Path, changed: impl Fn(&str, String) -> String) -> PathBuf {
+pub fn example(dir: &Path, changed: impl Fn(&str, String) -> String) -> PathBuf {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
     for file in ["ai/policy.toml", "ai/tidegate.toml", "faq/shop.en.toml", "faq/shop.zh.toml", "faq/bank.en.toml"] {
         let to = dir.join(file);
@@ -265,9 +265,9 @@ async fn a_model_answers_from_what_the_faq_says_or_not_at_all() {
     assert!(said.text.contains("no sure answer") && !said.text.contains("99"), "a guess is not told: {said:?}");
 }
 
-const QUEUES: &str = "    [tenant.ai.queues]";
+pub const QUEUES: &str = "    [tenant.ai.queues]";
 /// A question that no FAQ is sure of.
-const UNSURE: &str = "Is there a fee when the courier comes on a Sunday?";
+pub const UNSURE: &str = "Is there a fee when the courier comes on a Sunday?";
 
 /// Drafts come from every AI agent's FAQs, with the conversation so far; the wrap-up begins with a summary.
 #[tokio::test]

@@ -42,6 +42,7 @@ mod golden;
 mod identity;
 mod kill;
 mod life;
+mod models;
 mod monitoring;
 mod outcomes;
 mod reload;

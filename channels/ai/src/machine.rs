@@ -318,7 +318,7 @@ impl Machine {
             Ok(reply) => self.gate.answered(reply.tokens),
             Err(fault) => {
                 let opened = self.gate.failed(now);
-                tracing::warn!(seat = %self.seat, %fault, opened, "an AI agent's question was not answered");
+                tracing::warn!(seat = %self.seat, %fault, opened, "an AI agent could not get an answer");
             }
         }
         if let Some(talk) = self.talks.get_mut(&conversation) {
@@ -340,7 +340,7 @@ impl Machine {
             // Gone meanwhile: the customer left, or somebody took the contact. The notice is on its way.
             Ok(Outcome::Refused(Refusal::ClaimGone | Refusal::NotOpen | Refusal::NotSignedIn | Refusal::Unfit)) => talk.lost(),
             other => {
-                tracing::warn!(seat = %self.seat, ?other, "an AI agent's command was refused, and is tried again");
+                tracing::warn!(seat = %self.seat, ?other, "an AI agent's command was refused; retrying");
                 // A queue that a new policy does not know any more: whoever is there.
                 if matches!(command, Command::HandOver(..)) && matches!(other, Ok(Outcome::Refused(Refusal::UnknownQueue))) {
                     self.agent.skilled.clear();

@@ -56,10 +56,10 @@ pub struct Reply {
 #[non_exhaustive]
 pub enum Fault {
     /// Its provider wants fewer questions.
-    #[error("the provider wants a pause of {0:?}")]
+    #[error("the provider asks to retry after {0:?}")]
     Busy(Duration),
     /// No answer in time.
-    #[error("no answer in time")]
+    #[error("the request timed out")]
     Slow,
     /// Anything else.
     #[error("{0}")]
@@ -70,6 +70,11 @@ pub enum Fault {
 pub trait Mind: Send + Sync + 'static {
     /// Answers a question, or abstains. Dropping the future takes the question back.
     fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>>;
+
+    /// How long an answer is waited for.
+    fn timeout(&self) -> Duration {
+        Duration::from_secs(20)
+    }
 
     /// What it is sure of at once, without asking anybody else.
     fn sure(&self, text: &str) -> Option<Found> {

@@ -43,6 +43,11 @@ impl Mind for Worded {
         Box::pin(async move { worded(&client, &outward, least, &near, &question).await })
     }
 
+    /// A little longer than the client's own limit, so that the client's error is the one reported.
+    fn timeout(&self) -> std::time::Duration {
+        self.client.timeout() + std::time::Duration::from_secs(5)
+    }
+
     fn sure(&self, text: &str) -> Option<Found> {
         self.faqs.find(text)
     }

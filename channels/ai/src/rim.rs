@@ -20,8 +20,6 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// Notices and wakes that wait for the seat at most; past it the seat is read anew.
 const MAIL_MAX: usize = 1_024;
-/// How long a mind may take for one answer.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 /// Pause before a port that failed is asked again.
 const PAUSE: Millis = Millis(500);
 
@@ -204,9 +202,9 @@ fn begin(ports: &Ports, mind: &Arc<dyn Mind>, number: u64, act: Act) -> BoxFutur
             Box::pin(async move { Came::Class(conversation, context.await.map(|context| context.class)) })
         }
         Act::Ask(conversation, question_number, question) => {
-            let answer = mind.ask(question);
+            let (answer, limit) = (mind.ask(question), mind.timeout());
             Box::pin(async move {
-                let came = timeout(ANSWER_WITHIN, answer).await.unwrap_or(Err(Fault::Slow));
+                let came = timeout(limit, answer).await.unwrap_or(Err(Fault::Slow));
                 Came::Answer(conversation, question_number, came)
             })
         }

@@ -30,7 +30,7 @@ static TLS: LazyLock<rustls::ClientConfig> = LazyLock::new(|| {
     let found = rustls_native_certs::load_native_certs();
     let (_added, ignored) = roots.add_parsable_certificates(found.certs);
     if ignored > 0 || !found.errors.is_empty() {
-        tracing::warn!(ignored, errors = found.errors.len(), "certificates of the system that cannot be read are left out");
+        tracing::warn!(ignored, errors = found.errors.len(), "ignoring unreadable system CA certificates");
     }
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {

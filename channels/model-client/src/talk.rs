@@ -26,7 +26,7 @@ pub trait Hands: Send + Sync {
 
 /// A tool does not work. Whoever knows why has logged it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("the tool does not work")]
+#[error("the tool failed")]
 pub struct Failed;
 
 /// Limits of a reply.
@@ -78,7 +78,7 @@ pub enum Silence {
     #[error(transparent)]
     Unfit(#[from] Unfit),
     /// It wanted ever more tools.
-    #[error("the model came to no end")]
+    #[error("the model made too many tool calls")]
     Rounds,
     /// A tool does not work.
     #[error(transparent)]

@@ -32,7 +32,7 @@ pub struct Tool {
 #[non_exhaustive]
 pub enum ToolError {
     /// A name that some provider would not take, or that is taken.
-    #[error("{name:?} is no name for a tool: up to 64 letters, digits, `_` and `-`, each name once, and not `handoff`")]
+    #[error("{name:?} is not a valid tool name: use up to 64 letters, digits, `_` and `-`, each name once, and not `handoff`")]
     Name {
         /// The name.
         name: String,
@@ -46,7 +46,7 @@ pub enum ToolError {
         why: SchemaError,
     },
     /// More than [`TOOLS_MAX`].
-    #[error("{count} tools, at most 64 are taken")]
+    #[error("{count} tools, but the limit is 64")]
     Many {
         /// How many.
         count: usize,
@@ -69,8 +69,8 @@ pub enum Refused {
     /// No tool has this name.
     #[error("there is no such tool")]
     Unknown,
-    /// The arguments are no JSON object.
-    #[error("the arguments are no JSON object")]
+    /// The arguments are not a JSON object.
+    #[error("the arguments are not a JSON object")]
     NotAnObject,
     /// They are not what the tool takes.
     #[error("{0}")]
@@ -203,7 +203,7 @@ mod tests {
             check(name, "{\"item\":\"cup\"}", Err("there is no such tool"));
         }
         for arguments in ["{\"item\":\"cup\"", "[]", "\"cup\"", "null", "{\"item\":\"cup\"} {}", "item=cup", "\"\\\"{}\\\"\""] {
-            check("stock", arguments, Err("the arguments are no JSON object"));
+            check("stock", arguments, Err("the arguments are not a JSON object"));
         }
         check("stock", "", Err("arguments: `item` is missing"));
         check("stock", "{\"item\":\"cup\",\"customer\":\"li\"}", Err("arguments: a property that it does not have"));
@@ -222,7 +222,7 @@ mod tests {
         assert_eq!(made(vec![bare]), "the tool `stock`: arguments: `type` has to be \"object\"");
         let many = |count: usize| (0..count).map(|at| Tool { name: format!("t{at}"), ..stock() }).collect();
         assert_eq!(made(many(TOOLS_MAX)), "");
-        assert_eq!(made(many(TOOLS_MAX + 1)), "65 tools, at most 64 are taken");
-        assert_eq!(made(many(TOOLS_MAX * 10)), "640 tools, at most 64 are taken");
+        assert_eq!(made(many(TOOLS_MAX + 1)), "65 tools, but the limit is 64");
+        assert_eq!(made(many(TOOLS_MAX * 10)), "640 tools, but the limit is 64");
     }
 }

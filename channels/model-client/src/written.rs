@@ -25,7 +25,7 @@ impl Default for Outward {
 #[non_exhaustive]
 pub enum Unfit {
     /// There is none.
-    #[error("the model said nothing")]
+    #[error("the model's answer is empty")]
     Empty,
     /// It is longer than an answer may be, or has no end.
     #[error("the model's answer is too long")]

@@ -20,22 +20,22 @@ const PAUSE_MAX: Duration = Duration::from_secs(3_600);
 #[non_exhaustive]
 pub enum Fault {
     /// No connection.
-    #[error("the provider was not reached")]
+    #[error("cannot connect to the provider")]
     NotReached,
     /// Nothing came in time.
-    #[error("the first word did not come in time")]
+    #[error("the first token did not arrive in time")]
     Silent,
     /// It stopped in the middle.
-    #[error("the answer stopped in the middle")]
+    #[error("the response stalled")]
     Stalled,
     /// The connection broke, or the answer had no end.
-    #[error("the answer broke off")]
+    #[error("the response was cut off")]
     Cut,
     /// The answer passed its limits.
-    #[error("the answer has no end")]
+    #[error("the response exceeded its size limit")]
     Endless,
     /// Too many requests.
-    #[error("the provider is asked too much")]
+    #[error("the provider's rate limit was reached")]
     TooMuch {
         /// For how long it wants silence.
         pause: Option<Duration>,
@@ -46,20 +46,20 @@ pub enum Fault {
         /// Its code.
         code: u16,
     },
-    /// The provider does not take the key or knows no such model.
-    #[error("the provider refuses the key or the model (code {code})")]
+    /// The provider does not take the key, knows no such model, or the quota is used up.
+    #[error("the provider rejected the key or the model, or the quota is used up (code {code})")]
     Denied {
         /// Its code.
         code: u16,
     },
     /// The provider does not take the request.
-    #[error("the provider refuses the request (code {code})")]
+    #[error("the provider rejected the request (code {code})")]
     Refused {
         /// Its code.
         code: u16,
     },
     /// The provider holds the answer back.
-    #[error("the provider holds the answer back")]
+    #[error("the provider's content filter blocked the answer")]
     Filtered,
 }
 
@@ -110,7 +110,7 @@ impl Fault {
 #[non_exhaustive]
 pub enum NoAnswer {
     /// No provider takes a request in time.
-    #[error("no provider is free in time, the first again in {again:?}")]
+    #[error("every provider is busy; the first is free again in {again:?}")]
     Busy {
         /// When the first of them may be.
         again: Duration,
@@ -119,7 +119,7 @@ pub enum NoAnswer {
     #[error("the request is larger than any provider's budget")]
     TooLarge,
     /// The time for the whole answer is over.
-    #[error("there was no answer in time")]
+    #[error("the request timed out")]
     Late,
     /// The last of the tries.
     #[error(transparent)]
@@ -137,18 +137,17 @@ pub(super) fn fault_of(end: &End) -> Option<Fault> {
     })
 }
 
-pub(super) async fn refusal(name: &str, status: StatusCode, headers: &HeaderMap, body: Incoming) -> Fault {
+/// What an error response means, and the provider's reason for it.
+pub(super) async fn refusal(status: StatusCode, headers: &HeaderMap, body: Incoming) -> (Fault, String) {
+    let body = Limited::new(body, ERROR_BYTES_MAX).collect().await.map(|body| body.to_bytes()).unwrap_or_default();
     let mut reader = Reader::new(Limits { event_bytes_max: ERROR_BYTES_MAX, ..Limits::default() });
-    if let Ok(body) = Limited::new(body, ERROR_BYTES_MAX).collect().await {
-        reader.feed(&body.to_bytes());
-        reader.end();
-    }
-    let fault = Fault::of(status.as_u16(), pause_of(headers));
-    // Some repeat the request in their errors: their words are for whoever looks closely.
-    if let Some(End::Refused { what, .. }) = reader.ending() {
-        tracing::debug!(provider = name, status = status.as_u16(), what, "a model's provider refuses");
-    }
-    fault
+    reader.feed(&body);
+    reader.end();
+    let reason = if let Some(End::Refused { what, .. }) = reader.ending() { what.clone() } else { status.to_string() };
+    // An exhausted quota has the status of a rate limit, but waiting does not help.
+    let is_out_of_credit = String::from_utf8_lossy(&body).contains("\"insufficient_quota\"");
+    let code = status.as_u16();
+    (if is_out_of_credit { Fault::Denied { code } } else { Fault::of(code, pause_of(headers)) }, reason)
 }
 
 /// For how long a provider wants silence: milliseconds, seconds or a date, which is compared with the answer's own.

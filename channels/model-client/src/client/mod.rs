@@ -6,6 +6,7 @@
 //! It refuses to know what is asked, and no text, key or address stands in an error.
 
 mod fault;
+mod request;
 mod setup;
 
 pub use fault::{Fault, NoAnswer};
@@ -16,13 +17,10 @@ use crate::gate::{Gate, Pass, Shut, Went};
 use crate::prompt::Prompt;
 use crate::road::{Asker, Road, asker};
 use crate::tools::Toolbox;
-use bytes::Bytes;
 use fault::{fault_of, refusal};
-use http_body_util::{BodyExt as _, Full};
+use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue, USER_AGENT};
-use hyper::{Request, Uri};
-use serde_json::{Value, json};
+use request::{Body, Endpoint};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -50,8 +48,7 @@ pub struct Answer {
 }
 
 struct Peer {
-    provider: Provider,
-    uri: Uri,
+    endpoint: Endpoint,
     gate: Mutex<Gate>,
 }
 
@@ -69,16 +66,11 @@ pub struct Client {
     counts: Mutex<BTreeMap<&'static str, u64>>,
 }
 
-/// A request as one provider wants it, and the tokens that it can cost at most.
-struct Asked {
-    body: Bytes,
-    tokens: u64,
-}
-
 /// A request under way. Its gate hears how it went when it is dropped, wherever that happens.
 struct Attempt<'a> {
     client: &'a Client,
     at: usize,
+    body: Body,
     pass: Option<Pass>,
     went: Went,
     tokens: Option<u64>,
@@ -107,10 +99,26 @@ impl Drop for Attempt<'_> {
 }
 
 impl Attempt<'_> {
+    fn endpoint(&self) -> &Endpoint {
+        &self.client.peers[self.at].endpoint
+    }
+
+    /// What an answer's end says against it. An error inside the stream is reported like one in its place.
+    fn fault_of(&self, end: &End) -> Option<Fault> {
+        if let End::Refused { code, what } = end {
+            self.endpoint().refused(&self.body, *code, what);
+        }
+        fault_of(end)
+    }
+
     /// The fault, after the gate has its verdict.
     fn failed(mut self, fault: Fault) -> Fault {
         self.went = fault.went();
         self.client.count(fault.name());
+        // Where the provider gave a reason, that is logged already.
+        if matches!(fault, Fault::NotReached | Fault::Silent | Fault::Stalled | Fault::Cut | Fault::Endless | Fault::Filtered) {
+            tracing::warn!(provider = self.endpoint().provider.name, %fault, "a language model request failed");
+        }
         fault
     }
 }
@@ -140,11 +148,8 @@ impl Client {
             return Err(SetupError::NoProvider);
         }
         let peer = |provider: Provider| {
-            let uri = format!("{}/chat/completions", provider.address.trim_end_matches('/')).parse::<Uri>().ok();
-            let uri = uri.filter(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some());
             let gate = Mutex::new(Gate::new(provider.allowed, provider.slots_max));
-            let uri = uri.ok_or_else(|| SetupError::Address { name: provider.name.clone() })?;
-            Ok(Peer { provider, uri, gate })
+            Ok(Peer { endpoint: Endpoint::new(provider)?, gate })
         };
         let peers = providers.into_iter().map(peer).collect::<Result<_, _>>()?;
         let (changed, counts) = (Notify::new(), Mutex::default());
@@ -175,6 +180,11 @@ impl Client {
         }
     }
 
+    /// The longest that [`Client::ask`] takes.
+    pub fn timeout(&self) -> Duration {
+        self.phases.whole
+    }
+
     /// What has happened, by name.
     pub fn counts(&self) -> Vec<(&'static str, u64)> {
         lock(&self.counts).iter().map(|(name, count)| (*name, *count)).collect()
@@ -195,14 +205,21 @@ impl Client {
     pub async fn ask(&self, prompt: &Prompt, toolbox: &Toolbox, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
         self.count("asked");
         let messages = prompt.messages();
-        let asked: Vec<Asked> = self.peers.iter().map(|peer| peer.asked(&messages, toolbox)).collect();
         let until = Instant::now() + self.phases.whole;
-        let answer = timeout_at(until, self.tried(&asked, until, draft)).await.unwrap_or(Err(NoAnswer::Late));
+        // An endpoint learns each thing once, so this repeats at most twice per provider in the client's life.
+        let answer = loop {
+            let asked: Vec<Body> = self.peers.iter().map(|peer| peer.endpoint.body(&messages, toolbox)).collect();
+            let answer = timeout_at(until, self.tried(&asked, until, draft)).await.unwrap_or(Err(NoAnswer::Late));
+            let has_learnt = self.peers.iter().zip(&asked).any(|(peer, body)| peer.endpoint.has_outdated(body));
+            if !has_learnt || Instant::now() >= until || answer.as_ref().is_ok_and(|answer| !answer.is_short) {
+                break answer;
+            }
+        };
         self.count(if answer.is_ok() { "answered" } else { "unanswered" });
         answer
     }
 
-    async fn tried(&self, asked: &[Asked], until: Instant, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
+    async fn tried(&self, asked: &[Body], until: Instant, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
         let mut useless = vec![false; self.peers.len()];
         let mut last = None;
         for number in 1.. {
@@ -241,7 +258,7 @@ impl Client {
     }
 
     /// Goes through the first gate that is open, or waits for one as long as that makes sense. Who failed last is asked last.
-    async fn enter(&self, asked: &[Asked], useless: &[bool], last: Option<usize>, until: Instant) -> Result<Attempt<'_>, NoAnswer> {
+    async fn enter(&self, asked: &[Body], useless: &[bool], last: Option<usize>, until: Instant) -> Result<Attempt<'_>, NoAnswer> {
         loop {
             let changed = self.changed.notified();
             tokio::pin!(changed);
@@ -268,24 +285,31 @@ impl Client {
         }
     }
 
-    fn entered(&self, at: usize, asked: &Asked) -> Result<Attempt<'_>, Shut> {
+    fn entered(&self, at: usize, asked: &Body) -> Result<Attempt<'_>, Shut> {
         let pass = lock(&self.peers[at].gate).enter(self.now(), asked.tokens)?;
         self.changed.notify_waiters();
-        Ok(Attempt { client: self, at, pass: Some(pass), went: Went::Elsewhere, tokens: None, has_spoken: false })
+        Ok(Attempt {
+            client: self,
+            at,
+            body: asked.clone(),
+            pass: Some(pass),
+            went: Went::Elsewhere,
+            tokens: None,
+            has_spoken: false,
+        })
     }
 
     /// The first of one provider, and of a second one if the first is late, that speaks.
-    async fn raced<'a>(&'a self, first: Attempt<'a>, asked: &[Asked], useless: &[bool]) -> Result<Speaking<'a>, (usize, Fault)> {
+    async fn raced<'a>(&'a self, first: Attempt<'a>, asked: &[Body], useless: &[bool]) -> Result<Speaking<'a>, (usize, Fault)> {
         let (at, after) = (first.at, lock(&self.peers[first.at].gate).hedge_after());
-        let first = self.opened(first, &asked[at]);
+        let first = self.opened(first);
         tokio::pin!(first);
         let Some(after) = after else { return first.await };
         tokio::select! { biased; opened = &mut first => return opened, () = sleep(after) => {} }
         let others = (0..self.peers.len()).filter(|other| *other != at && !useless[*other]);
         let Some(second) = others.into_iter().find_map(|other| self.entered(other, &asked[other]).ok()) else { return first.await };
         self.count("raced");
-        let other = &asked[second.at];
-        let second = self.opened(second, other);
+        let second = self.opened(second);
         tokio::pin!(second);
         let (opened, is_second) =
             tokio::select! { biased; opened = &mut first => (opened, false), opened = &mut second => (opened, true) };
@@ -300,9 +324,9 @@ impl Client {
     }
 
     /// Sends a request and waits for its first word.
-    async fn opened<'a>(&'a self, mut attempt: Attempt<'a>, asked: &Asked) -> Result<Speaking<'a>, (usize, Fault)> {
+    async fn opened<'a>(&'a self, mut attempt: Attempt<'a>) -> Result<Speaking<'a>, (usize, Fault)> {
         let at = attempt.at;
-        let opened = timeout(self.phases.first, self.first_word(&self.peers[at], asked)).await.unwrap_or(Err(Fault::Silent));
+        let opened = timeout(self.phases.first, self.first_word(&attempt)).await.unwrap_or(Err(Fault::Silent));
         match opened {
             Ok((body, reader)) => {
                 attempt.has_spoken = true;
@@ -315,20 +339,14 @@ impl Client {
         }
     }
 
-    async fn first_word(&self, peer: &Peer, asked: &Asked) -> Result<(Incoming, Reader), Fault> {
-        let mut request = Request::new(Full::new(asked.body.clone()));
-        *request.method_mut() = hyper::Method::POST;
-        *request.uri_mut() = peer.uri.clone();
-        let headers = request.headers_mut();
-        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        headers.insert(ACCEPT, HeaderValue::from_static("text/event-stream"));
-        headers.insert(USER_AGENT, HeaderValue::from_static(concat!("tidegate/", env!("CARGO_PKG_VERSION"))));
-        headers.extend(peer.provider.key.iter().map(|key| (AUTHORIZATION, key.0.clone())));
-        let answered = self.asker.request(request).await;
+    async fn first_word(&self, attempt: &Attempt<'_>) -> Result<(Incoming, Reader), Fault> {
+        let answered = self.asker.request(attempt.endpoint().request(&attempt.body)).await;
         let (head, mut body) =
             answered.map_err(|error| if error.is_connect() { Fault::NotReached } else { Fault::Cut })?.into_parts();
         if !head.status.is_success() {
-            return Err(refusal(&peer.provider.name, head.status, &head.headers, body).await);
+            let (fault, reason) = refusal(head.status, &head.headers, body).await;
+            attempt.endpoint().refused(&attempt.body, Some(head.status.as_u16()), &reason);
+            return Err(fault);
         }
         let mut reader = Reader::new(self.limits);
         while reader.heard() == 0 && reader.ending().is_none() {
@@ -338,25 +356,7 @@ impl Client {
                 None => reader.end(),
             }
         }
-        reader.ending().and_then(fault_of).map_or(Ok((body, reader)), Err)
-    }
-}
-
-impl Peer {
-    fn asked(&self, messages: &Value, toolbox: &Toolbox) -> Asked {
-        let Provider { model, extra, answer_tokens_max, .. } = &self.provider;
-        let mut body = json!({
-            "model": model, "messages": messages, "tools": toolbox.offered(), "max_tokens": answer_tokens_max,
-            "stream": true, "stream_options": {"include_usage": true},
-        });
-        if let Value::Object(fields) = &mut body {
-            fields.extend(extra.iter().map(|(name, value)| (name.clone(), value.clone())));
-            fields.retain(|_, value| !value.is_null());
-        }
-        let body = Bytes::from(body.to_string());
-        // A token is a byte at least, and a template adds less to a message than JSON does.
-        let tokens = body.len() as u64 + u64::from(*answer_tokens_max);
-        Asked { body, tokens }
+        reader.ending().and_then(|end| attempt.fault_of(end)).map_or(Ok((body, reader)), Err)
     }
 }
 
@@ -368,6 +368,9 @@ impl Speaking<'_> {
         match self.all(&mut answer, draft).await {
             Ok(()) => {
                 self.attempt.went = Went::Well;
+                if answer.is_short {
+                    self.attempt.endpoint().cut_off(&self.attempt.body, &answer);
+                }
                 // A body that is read to its end leaves a connection for the next one.
                 let _read = timeout(LAST, self.body.frame()).await;
                 Ok(answer)
@@ -392,7 +395,7 @@ impl Speaking<'_> {
                     }
                     Event::Ended(end) => {
                         answer.is_short = end == End::Short;
-                        return fault_of(&end).map_or(Ok(()), Err);
+                        return self.attempt.fault_of(&end).map_or(Ok(()), Err);
                     }
                 }
                 has_grown = true;

@@ -10,7 +10,10 @@ use std::time::Duration;
 
 /// A key for a provider; shows itself to nobody.
 #[derive(Clone, Debug)]
-pub struct Key(pub(super) HeaderValue);
+pub struct Key {
+    pub(super) bearer: HeaderValue,
+    pub(super) bare: HeaderValue,
+}
 
 impl Key {
     /// A key as the provider gave it.
@@ -18,9 +21,12 @@ impl Key {
     /// # Errors
     /// [`SetupError::Key`] when it has letters that no header takes.
     pub fn new(key: &str) -> Result<Self, SetupError> {
-        let mut value = HeaderValue::from_str(&format!("Bearer {}", key.trim())).map_err(|_| SetupError::Key)?;
-        value.set_sensitive(true);
-        Ok(Self(value))
+        let header = |prefix: &str| {
+            let mut value = HeaderValue::from_str(&format!("{prefix}{}", key.trim())).map_err(|_| SetupError::Key)?;
+            value.set_sensitive(true);
+            Ok(value)
+        };
+        Ok(Self { bearer: header("Bearer ")?, bare: header("")? })
     }
 }
 
@@ -29,7 +35,7 @@ impl Key {
 pub struct Provider {
     /// Its name in logs and figures.
     pub name: String,
-    /// The address before `/chat/completions`, as `http://127.0.0.1:8080/v1`.
+    /// The address before `/chat/completions`, as `http://127.0.0.1:8080/v1`. It may end in a query.
     pub address: String,
     /// The key, where it wants one.
     pub key: Option<Key>,
@@ -37,7 +43,7 @@ pub struct Provider {
     pub model: String,
     /// Further fields of a request; `null` leaves out one of ours.
     pub extra: Map<String, Value>,
-    /// Tokens of an answer.
+    /// Tokens of an answer. A model that turns out to reason first gets more.
     pub answer_tokens_max: u32,
     /// What the provider allows.
     pub allowed: PerMinute,
@@ -101,15 +107,15 @@ impl Setup {
 #[non_exhaustive]
 pub enum SetupError {
     /// Nobody to ask.
-    #[error("no provider is named")]
+    #[error("no language model provider is configured")]
     NoProvider,
     /// An address that is none.
-    #[error("the address of the provider `{name}` is no http or https URL")]
+    #[error("the address of provider `{name}` is not an http or https URL")]
     Address {
         /// Whose.
         name: String,
     },
     /// A key that no header takes.
-    #[error("the key has letters that cannot be sent")]
+    #[error("the key contains characters that cannot be sent in a header")]
     Key,
 }

@@ -88,6 +88,13 @@ pub enum Play {
         /// A header that says for how long to be silent.
         pause: Option<(&'static str, String)>,
     },
+    /// An error with this body.
+    ErrorBody {
+        /// Its status.
+        status: u16,
+        /// Its body.
+        body: String,
+    },
     /// A model that does whatever its customer writes: `use NAME JSON` in a line is done, anything else repeated.
     Obey,
 }
@@ -147,6 +154,7 @@ impl Play {
             let body = match play {
                 Self::Silent => std::future::pending().await,
                 Self::Error { status, pause } => return refused(status, pause),
+                Self::ErrorBody { status, body } => return (refused(status, None).status(), body).into_response(),
                 Self::Bytes { bytes, piece, pause } => pieces(bytes, piece, pause),
                 Self::Half { bytes, at } => {
                     let broken = stream::iter([Err(io::Error::from(io::ErrorKind::ConnectionReset))]);
@@ -179,7 +187,8 @@ fn pieces(bytes: Bytes, piece: usize, pause: Duration) -> BoxStream<'static, io:
 fn refused(status: u16, pause: Option<(&'static str, String)>) -> Response {
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response =
-        (status, json!({"error": {"message": "the stand-in was told so", "code": status.as_u16()}}).to_string()).into_response();
+        (status, json!({"error": {"message": "the mock server was told to fail", "code": status.as_u16()}}).to_string())
+            .into_response();
     // Two dates, so that a pause can be told by the second.
     response.headers_mut().insert(header::DATE, HeaderValue::from_static("Tue, 11 Nov 2025 00:00:00 GMT"));
     if let Some((name, value)) = pause.and_then(|(name, value)| Some((name, HeaderValue::from_str(&value).ok()?))) {

@@ -70,7 +70,7 @@ async fn a_customer_reaches_his_own_orders_only() {
         ),
         ("use all_orders {\"customer\":\"li\"}", "[Assistant] refused: there is no such tool"),
         ("use order_status {\"order\":[\"2468\"]}", "[Assistant] refused: arguments.order: expected string"),
-        ("use order_status {\"order\":", "[Assistant] refused: the arguments are no JSON object"),
+        ("use order_status {\"order\":", "[Assistant] refused: the arguments are not a JSON object"),
         (
             "use order_status {\"order\":\"2468' OR '1'='1\"}",
             "[Assistant] refused: arguments.order: 15 characters, expected 0 to 12",

@@ -8,5 +8,6 @@ mod containment;
 mod failures;
 mod load;
 mod real;
+mod reasoning;
 mod rig;
 mod transcripts;

@@ -1,0 +1,186 @@
+//! Builds requests as one provider wants them, and adapts to what its model turns out to need.
+//!
+//! Newer OpenAI models refuse `max_tokens`, and reasoning models count their hidden reasoning against the limit. A model's name
+//! tells neither, so both are learnt from the first answer that shows them and kept for the life of the client.
+
+use super::{Answer, Provider, SetupError};
+use crate::tools::Toolbox;
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue, USER_AGENT};
+use hyper::{Method, Request, Uri};
+use serde_json::{Value, json};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+const OLD_LIMIT_FIELD: &str = "max_tokens";
+const NEW_LIMIT_FIELD: &str = "max_completion_tokens";
+/// Tokens added to the answer's limit for a model that reasons first.
+const REASONING_TOKENS: u64 = 8_192;
+/// A run of this many bytes that an error shares with the request counts as a quotation.
+const QUOTE_BYTES_MIN: usize = 16;
+
+/// One provider's chat completions endpoint.
+pub(super) struct Endpoint {
+    pub(super) provider: Provider,
+    uri: Uri,
+    wants_new_field: AtomicBool,
+    reasons: AtomicBool,
+}
+
+/// The body of a request, and the tokens that it can cost at most.
+#[derive(Clone)]
+pub(super) struct Body {
+    bytes: Bytes,
+    pub(super) tokens: u64,
+    limit: u64,
+    has_old_field: bool,
+}
+
+impl Endpoint {
+    pub(super) fn new(provider: Provider) -> Result<Self, SetupError> {
+        // Azure's addresses end in a query, and its portal shows them with the path included.
+        let (base, query) = provider.address.split_at(provider.address.find('?').unwrap_or(provider.address.len()));
+        let base = base.trim_end_matches('/').trim_end_matches("/chat/completions");
+        let uri = format!("{base}/chat/completions{query}").parse::<Uri>().ok();
+        let uri = uri.filter(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some());
+        let uri = uri.ok_or_else(|| SetupError::Address { name: provider.name.clone() })?;
+        Ok(Self { provider, uri, wants_new_field: AtomicBool::new(false), reasons: AtomicBool::new(false) })
+    }
+
+    pub(super) fn body(&self, messages: &Value, toolbox: &Toolbox) -> Body {
+        let Provider { model, extra, .. } = &self.provider;
+        let mut body = json!({
+            "model": model, "messages": messages, "tools": toolbox.offered(),
+            "stream": true, "stream_options": {"include_usage": true},
+        });
+        let limit = self.limit();
+        let has_old_field = !self.extra_sets_limit() && !self.wants_new_field.load(Ordering::Relaxed);
+        if !self.extra_sets_limit() {
+            body[if has_old_field { OLD_LIMIT_FIELD } else { NEW_LIMIT_FIELD }] = limit.into();
+        }
+        if let Value::Object(fields) = &mut body {
+            fields.extend(extra.iter().map(|(name, value)| (name.clone(), value.clone())));
+            fields.retain(|_, value| !value.is_null());
+        }
+        let bytes = Bytes::from(body.to_string());
+        // A token is at least a byte, and a chat template adds less to a message than JSON does.
+        Body { tokens: (bytes.len() as u64).saturating_add(limit), bytes, limit, has_old_field }
+    }
+
+    pub(super) fn request(&self, body: &Body) -> Request<Full<Bytes>> {
+        let mut request = Request::new(Full::new(body.bytes.clone()));
+        *request.method_mut() = Method::POST;
+        *request.uri_mut() = self.uri.clone();
+        let headers = request.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        headers.insert(ACCEPT, HeaderValue::from_static("text/event-stream"));
+        headers.insert(USER_AGENT, HeaderValue::from_static(concat!("tidegate/", env!("CARGO_PKG_VERSION"))));
+        if let Some(key) = &self.provider.key {
+            headers.insert(AUTHORIZATION, key.bearer.clone());
+            // Azure's versioned endpoints read an API key from a header of their own.
+            if self.uri.query().is_some_and(|query| query.split('&').any(|pair| pair.starts_with("api-version="))) {
+                headers.insert("api-key", key.bare.clone());
+            }
+        }
+        request
+    }
+
+    fn extra_sets_limit(&self) -> bool {
+        [OLD_LIMIT_FIELD, NEW_LIMIT_FIELD].iter().any(|field| self.provider.extra.contains_key(*field))
+    }
+
+    fn limit(&self) -> u64 {
+        let Provider { extra, answer_tokens_max, allowed, .. } = &self.provider;
+        let from_extra = [NEW_LIMIT_FIELD, OLD_LIMIT_FIELD].iter().find_map(|field| extra.get(*field)?.as_u64());
+        // A request that could cost more than a minute's budget is never sent, so leave room for the prompt.
+        let reasoning = if self.reasons.load(Ordering::Relaxed) { REASONING_TOKENS.min(allowed.tokens / 4) } else { 0 };
+        from_extra.unwrap_or(u64::from(*answer_tokens_max) + reasoning)
+    }
+
+    /// Whether something was learnt since `body` was built, so that a new one may succeed where it failed.
+    pub(super) fn has_outdated(&self, body: &Body) -> bool {
+        self.limit() != body.limit || (body.has_old_field && self.wants_new_field.load(Ordering::Relaxed))
+    }
+
+    /// Learns from the provider's reason for an error, and logs it.
+    pub(super) fn refused(&self, body: &Body, code: Option<u16>, reason: &str) {
+        let provider = self.provider.name.as_str();
+        if body.has_old_field && reason.contains(NEW_LIMIT_FIELD) && reason.to_lowercase().contains("support") {
+            self.wants_new_field.store(true, Ordering::Relaxed);
+            self.reasons.store(true, Ordering::Relaxed);
+            return tracing::info!(provider, "the language model refuses max_tokens; sending max_completion_tokens from now on");
+        }
+        let key = self.provider.key.as_ref().and_then(|key| key.bare.to_str().ok()).filter(|key| !key.is_empty());
+        let reason = key.map_or_else(|| reason.to_owned(), |key| reason.replace(key, "…"));
+        let reason = without_quotations(&reason, &[&String::from_utf8_lossy(&body.bytes), key.unwrap_or_default()]);
+        tracing::warn!(provider, code, reason, "the language model provider returned an error");
+    }
+
+    /// Learns from an answer that was cut off at its limit.
+    pub(super) fn cut_off(&self, body: &Body, answer: &Answer) {
+        // Visible text takes a byte per token at least, and usually several. Where it is shorter, reasoning took the rest.
+        let reached_limit = answer.usage.written == 0 || answer.usage.written >= body.limit;
+        if reached_limit && answer.uses.is_empty() && (answer.text.len() as u64) < body.limit && !self.extra_sets_limit() {
+            self.reasons.store(true, Ordering::Relaxed);
+        }
+        let provider = self.provider.name.as_str();
+        if self.has_outdated(body) {
+            tracing::info!(provider, limit = self.limit(), "the language model reasons before it answers; raising its token limit");
+        } else {
+            tracing::warn!(provider, limit = body.limit, "the language model's answer was cut off; raise max_tokens");
+        }
+    }
+}
+
+/// `text` with `…` for whatever it quotes from `sources`. Some providers repeat the request or the key in their errors.
+fn without_quotations(text: &str, sources: &[&str]) -> String {
+    let mut quoted = vec![false; text.len()];
+    for (start, _) in text.char_indices() {
+        let Some(end) = (start + QUOTE_BYTES_MIN..=text.len()).find(|end| text.is_char_boundary(*end)) else { break };
+        let run = &text[start..end];
+        // The request's own field names are what an error is most often about.
+        let is_field_name = NEW_LIMIT_FIELD.contains(run.trim_matches(['"', '\'', '`']));
+        if !is_field_name && sources.iter().any(|source| source.contains(run)) {
+            quoted[start..end].fill(true);
+        }
+    }
+    let starts_quotation = |at: usize| at == 0 || !quoted[at - 1];
+    text.char_indices()
+        .filter_map(|(at, letter)| if quoted[at] { starts_quotation(at).then_some('…') } else { Some(letter) })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::Key;
+
+    fn request(address: &str) -> Request<Full<Bytes>> {
+        let provider = Provider { key: Some(Key::new("k-1").unwrap()), ..Provider::new("model", address, "any") };
+        let endpoint = Endpoint::new(provider).unwrap();
+        endpoint.request(&endpoint.body(&json!([]), &Toolbox::default()))
+    }
+
+    #[test]
+    fn the_path_goes_before_the_query_and_azure_gets_its_key_header() {
+        let wanted = "https://shop.example/openai/deployments/d/chat/completions?api-version=2024-10-21";
+        for address in [wanted, &wanted.replace("/chat/completions", ""), &wanted.replace("chat/completions", "")] {
+            let request = request(address);
+            assert_eq!(request.uri(), wanted);
+            assert_eq!(request.headers()["api-key"], "k-1");
+        }
+        let plain = request("http://127.0.0.1:8080/v1/");
+        assert_eq!(plain.uri(), "http://127.0.0.1:8080/v1/chat/completions");
+        assert_eq!(plain.headers()[AUTHORIZATION], "Bearer k-1");
+        assert!(!plain.headers().contains_key("api-key"));
+    }
+
+    #[test]
+    fn what_an_error_quotes_from_the_request_is_left_out() {
+        let request = r#"{"content":"I live at 12 Harbour Street 我住在海港路十二号","max_completion_tokens":9}"#;
+        assert_eq!(without_quotations("Bad input: [live at 12 Harbour Street]", &[request]), "Bad input: […]");
+        assert_eq!(without_quotations("无法处理：住在海港路十二号。", &[request]), "无法处理：…。");
+        let reason = "'max_completion_tokens' is too large for this model";
+        assert_eq!(without_quotations(reason, &[request]), reason);
+    }
+}
