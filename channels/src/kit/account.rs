@@ -40,13 +40,13 @@ pub enum AccountError {
         known: String,
     },
     /// Not one or two values, or one that is empty or too long.
-    #[error("secret `{name}` has one value, or two while it is replaced, each of 1 to {VALUE_BYTES_MAX} bytes")]
+    #[error("secret `{name}` must have one value, or two during rotation, each of 1 to {VALUE_BYTES_MAX} bytes")]
     Secret {
         /// Its name.
         name: String,
     },
     /// Empty or too long.
-    #[error("setting `{name}` has 1 to {VALUE_BYTES_MAX} bytes")]
+    #[error("setting `{name}` must have 1 to {VALUE_BYTES_MAX} bytes")]
     Setting {
         /// Its name.
         name: String,
@@ -103,6 +103,11 @@ impl Account {
     /// The newest value of a secret, or the one before it.
     pub(super) fn secret(&self, at: usize, turn: usize) -> Option<&str> {
         self.secrets.get(at)?.get(turn).or_else(|| self.secrets.get(at)?.first()).map(String::as_str)
+    }
+
+    /// Whether a setting, such as `api`, is an HTTPS address.
+    pub(super) fn uses_https(&self) -> bool {
+        self.settings.iter().any(|value| value.starts_with("https://"))
     }
 
     pub(super) fn setting(&self, at: usize) -> Option<&str> {

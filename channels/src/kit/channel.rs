@@ -4,20 +4,24 @@
 //! conversation, so that a restart, or another node, answers as well. A long text goes out part by part; when a part behind the
 //! first is not taken, the whole is in doubt, because half of it is there. It refuses to know any provider.
 
-use super::machine::{Event, Machine, Refused, Verdict};
+use super::events::Entry;
+use super::machine::{Event, Machine, Reading, Refused};
 use super::profile::{Means, Sending};
+use super::receipts::{self, Receipts};
 use super::request::Request;
-use super::send::{ApiRequest, Outcome, Outgoing};
+use super::send::{ApiRequest, Judged, Outcome, Outgoing};
 use crate::provider::event::{conversation, id};
+use crate::provider::health::Operation;
 use crate::provider::http::{Answered, Caller, NoAnswer, made};
 use crate::provider::media::{self, CopyError};
 use crate::provider::token::{Fresh, TokenError, Tokens};
 use crate::provider::{
-    self, Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Outbound, PATIENCE, Peers, Ports, Provider, Rate, Received, text,
+    self, Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Health, Outbound, PATIENCE, Peers, Ports, Provider, Rate,
+    Received, Said, text,
 };
 use axum::body::Bytes;
 use axum::http::{StatusCode, header};
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Collected, Full, Limited};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -60,6 +64,8 @@ struct Inner {
     peers: Peers,
     tokens: Tokens,
     caller: Caller,
+    health: Health,
+    receipts: Receipts,
     ports: Ports,
 }
 
@@ -89,7 +95,8 @@ impl KitAccount {
     pub fn new(config: KitConfig, ports: Ports) -> Arc<Self> {
         let KitConfig { account, machine } = config;
         let (peers, tokens, caller) = (Peers::default(), Tokens::default(), Caller::new(PATIENCE));
-        Arc::new(Self { inner: Arc::new(Inner { account, machine, peers, tokens, caller, ports }) })
+        let (health, receipts) = (Health::new(&account.name, &ports.clock, machine.account().uses_https()), Receipts::default());
+        Arc::new(Self { inner: Arc::new(Inner { account, machine, peers, tokens, caller, health, receipts, ports }) })
     }
 }
 
@@ -106,17 +113,37 @@ impl Inner {
         if self.sending().is_some_and(Sending::is_at_least_once) { Promise::AtLeastOnce } else { Promise::AtMostOnce }
     }
 
-    fn event(&self, event: Event, now_s: u64) -> provider::Event {
+    /// An entry as the router takes it; nothing for a delivery report about a message that is not known to be ours.
+    fn event(&self, entry: Entry, now_s: u64) -> Option<provider::Event> {
         let account = self.account.account;
-        let thread = conversation(account, &event.conversation);
-        if event.said.is_there() {
+        let Event { id: mut provider_id, customer, conversation: thread, name, at_s, mut said, kept } = entry.event;
+        let mut thread = conversation(account, &thread);
+        if said.is_there() {
             // A provider's clock that runs ahead must not lengthen anything.
-            let at_s = event.at_s.map_or(now_s, |at_s| at_s.min(now_s));
-            let address = Address::text(&event.customer, &event.kept);
-            self.peers.heard(thread, &address, Did::Spoke, self.allowance(), at_s);
+            let at_s = at_s.map_or(now_s, |at_s| at_s.min(now_s));
+            self.peers.heard(thread, &Address::text(&customer, &kept), Did::Spoke, self.allowance(), at_s);
         }
-        let Event { id: provider_id, name, said, .. } = event;
-        provider::Event { conversation: thread, event: id(account, &provider_id), customer: CustomerId::NONE, at_s: 0, name, said }
+        match &mut said {
+            Said::Media { key, .. } => {
+                if let Some(name) = &entry.file_name {
+                    *key = media::key_with_name(key, name);
+                }
+            }
+            Said::Undelivered { n, why } => {
+                (thread, *n) = self.receipts.find(&provider_id).or((*n > 0).then_some((thread, *n)))?;
+                // The parts of a long reply fail one by one; the agent is told once.
+                provider_id = format!("undelivered/{:x}/{n}", thread.0);
+                let error = format!("the provider reported a failed delivery (code {})", entry.code.as_deref().unwrap_or("none"));
+                if *why == Undelivered::Account {
+                    self.health.broken(Operation::Send, error);
+                } else {
+                    self.health.note(error);
+                }
+            }
+            Said::Text(_) | Said::Leave => {}
+        }
+        let event = id(account, &provider_id);
+        Some(provider::Event { conversation: thread, event, customer: CustomerId::NONE, at_s: 0, name, said })
     }
 
     async fn ask(&self, call: ApiRequest) -> Result<Answered, NoAnswer> {
@@ -130,7 +157,7 @@ impl Inner {
             match self.machine.token(status.as_u16(), &headers, &body) {
                 Some((token, life_s)) => Ok(Fresh { token: token.into(), life: Duration::from_secs(life_s) }),
                 None if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS => Err(TokenError::Busy),
-                None => Err(TokenError::Refused { code: i64::from(status.as_u16()), what: "no token in the answer".to_owned() }),
+                None => Err(TokenError::Refused { code: i64::from(status.as_u16()), what: "the response has no token".to_owned() }),
             }
         };
         self.tokens.get(fetch).await
@@ -150,90 +177,124 @@ impl Inner {
             // The same on every attempt, and unlike that of any other message.
             let id = format!("{:x}-{:x}-{at}", delivery.tenant.0, delivery.effect.0);
             let address = &address;
-            async move { self.one(address, part, &id).await }
+            async move { self.one(delivery, address, part, &id).await }
         };
         self.peers.send(delivery.conversation, parts, self.promise(), now_s, one).await
     }
 
     /// One call; once more with a new token when the provider refused the old one.
-    async fn one(&self, address: &Address, text: &str, id: &str) -> PushAnswer {
+    async fn one(&self, delivery: &Delivery, address: &Address, text: &str, id: &str) -> PushAnswer {
+        let receipt = receipts::receipt(delivery.n);
         for _ in 0..2 {
             let token = match self.token().await {
                 Ok(token) => token,
-                Err(TokenError::Refused { .. } | TokenError::Call(NoAnswer::Malformed { .. })) => {
-                    return self.not_taken(Undelivered::Account);
+                Err(error @ (TokenError::Refused { .. } | TokenError::Call(NoAnswer::Malformed { .. }))) => {
+                    return self.broken(error);
                 }
-                Err(_) => return PushAnswer::Later { after: BUSY_PAUSE },
+                Err(error) => return self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE }),
             };
             let message = Outgoing { customer: &address.customer, kept: &address.kept, text, id, token: &token };
-            let Some(call) = self.machine.call(&message) else { return self.not_taken(Undelivered::Recipient) };
-            let outcome = match self.ask(call).await {
-                Ok(Answered { status, headers, body }) => self.machine.judge(status.as_u16(), &headers, &body),
-                Err(NoAnswer::NotSent { .. }) => return PushAnswer::Later { after: BUSY_PAUSE },
-                Err(NoAnswer::Malformed { .. }) => return self.not_taken(Undelivered::Account),
-                Err(NoAnswer::Unknown { .. }) => Outcome::Unknown,
+            let Some((call, taken)) = self.machine.prepare(&message, Some(&receipt)) else {
+                return self.not_taken(Undelivered::Recipient);
+            };
+            let Answered { status, headers, body } = match self.ask(call).await {
+                Ok(answered) => answered,
+                Err(error @ NoAnswer::NotSent { .. }) => return self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE }),
+                Err(error @ NoAnswer::Malformed { .. }) => return self.broken(error),
+                Err(error @ NoAnswer::Unknown { .. }) => return self.stumbled(error, PushAnswer::Unknown),
+            };
+            let Judged { outcome, code, sent_id } = self.machine.judge_by(taken, status.as_u16(), &headers, &body);
+            // The provider's own wording is left out: it may quote the customer's number or the reply.
+            let error = || {
+                let code = crate::json::clip(code.as_deref().unwrap_or("none"));
+                format!("the provider did not accept a reply (HTTP {}, code {code})", status.as_u16())
             };
             match outcome {
-                Outcome::Sent => return PushAnswer::Sent,
-                Outcome::Unknown => return PushAnswer::Unknown,
-                Outcome::Not { means: Means::Token, .. } => self.tokens.refused(&token),
-                Outcome::Not { means: Means::Busy, after_ms } => {
-                    return PushAnswer::Later { after: Millis(after_ms).max(BUSY_PAUSE) };
+                Outcome::Sent => {
+                    self.health.worked(Operation::Send);
+                    if let Some(sent_id) = &sent_id {
+                        self.receipts.insert(sent_id, delivery.conversation, delivery.n);
+                    }
+                    return PushAnswer::Sent;
                 }
-                Outcome::Not { means, .. } => return self.not_taken(undelivered(means)),
+                Outcome::Not { means: Means::Token, .. } => self.tokens.refused(&token),
+                Outcome::Not { means: Means::Account, .. } => return self.broken(error()),
+                Outcome::Not { means: Means::Busy, after_ms } => {
+                    return self.stumbled(error(), PushAnswer::Later { after: Millis(after_ms).max(BUSY_PAUSE) });
+                }
+                Outcome::Unknown => return self.stumbled(error(), PushAnswer::Unknown),
+                // Nobody knows what this error is about; several in a row point at the account.
+                Outcome::Not { means: Means::Refused, .. } => return self.stumbled(error(), self.not_taken(Undelivered::Refused)),
+                Outcome::Not { means, .. } => {
+                    self.health.note(error());
+                    return self.not_taken(means.undelivered());
+                }
             }
         }
-        // Refused with a token that is seconds old: it is not the token's fault.
+        self.broken("the provider rejected a fresh access token; check the account's permissions")
+    }
+
+    fn stumbled(&self, error: impl std::fmt::Display, answer: PushAnswer) -> PushAnswer {
+        self.health.stumbled(Operation::Send, error);
+        answer
+    }
+
+    fn broken(&self, error: impl std::fmt::Display) -> PushAnswer {
+        self.health.broken(Operation::Send, error);
         self.not_taken(Undelivered::Account)
     }
 
     fn not_taken(&self, why: Undelivered) -> PushAnswer {
-        tracing::warn!(account = self.account.name, why = why.slug(), "a message was not taken");
+        tracing::warn!(account = self.account.name, why = why.slug(), "a reply could not be sent");
         PushAnswer::Refused(why)
     }
 
     async fn copy(&self, conversation: ConversationId, key: &str) -> Result<FileFacts, CopyError> {
         let later = |error: NoAnswer| CopyError::Later { why: error.to_string() };
+        let (key, name) = media::split_key(key);
+        let token = if self.machine.media_needs_token() {
+            self.token().await.map_err(|error| CopyError::Later { why: error.to_string() })?
+        } else {
+            Arc::from("")
+        };
         let (steps, mut next) = (self.machine.media_steps(), String::new());
         for step in 1..steps {
-            let call = self.machine.media_call(step - 1, key, &next).ok_or(CopyError::Gone)?;
-            let Answered { status, headers, body } = self.ask(call).await.map_err(later)?;
-            judged(status)?;
-            next = self.machine.media_next(step - 1, status.as_u16(), &headers, &body).ok_or(CopyError::Gone)?;
+            let call = self.machine.media_call_with(step - 1, key, &next, &token).ok_or(CopyError::Gone)?;
+            let answered = self.ask(call).await.map_err(later)?;
+            let found = self.machine.media_next(step - 1, answered.status.as_u16(), &answered.headers, &answered.body);
+            next = found.ok_or_else(|| self.copy_error(&answered, &token))?;
         }
         let last = steps.checked_sub(1).ok_or(CopyError::Gone)?;
-        let call = self.machine.media_call(last, key, &next).ok_or(CopyError::Gone)?;
+        let call = self.machine.media_call_with(last, key, &next, &token).ok_or(CopyError::Gone)?;
         let mut response = self.caller.open(request(call).map_err(later)?).await.map_err(later)?;
         if response.status().is_redirection() {
             let location = response.headers().get(header::LOCATION).and_then(|location| location.to_str().ok());
             let moved = location.and_then(|location| self.machine.media_moved(last, location)).ok_or(CopyError::Gone)?;
             response = self.caller.open(request(moved).map_err(later)?).await.map_err(later)?;
         }
-        judged(response.status())?;
-        let stem = self.machine.profile().name();
-        media::copy(&self.ports, self.account.tenant, conversation, stem, response.into_body()).await
+        let (head, body) = response.into_parts();
+        if !head.status.is_success() {
+            let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await.map(Collected::to_bytes).unwrap_or_default();
+            return Err(self.copy_error(&Answered { status: head.status, headers: head.headers, body }, &token));
+        }
+        let name = name.map(str::to_owned).or_else(|| media::attachment_name(&head.headers));
+        media::copy(&self.ports, self.account.tenant, conversation, name.as_deref().unwrap_or(self.machine.profile().name()), body)
+            .await
     }
-}
 
-/// Whether a file, or the way to it, is there. One that is not found may be on its way: callbacks overtake their files (Twilio
-/// says so of its own).
-fn judged(status: StatusCode) -> Result<(), CopyError> {
-    match status {
-        status if status.is_success() => Ok(()),
-        StatusCode::NOT_FOUND | StatusCode::TOO_MANY_REQUESTS => Err(CopyError::Later { why: status.to_string() }),
-        status if status.is_server_error() => Err(CopyError::Later { why: status.to_string() }),
-        _ => Err(CopyError::Gone),
-    }
-}
-
-const fn undelivered(means: Means) -> Undelivered {
-    match means {
-        Means::Spent => Undelivered::Spent,
-        Means::TooLate => Undelivered::TooLate,
-        Means::Recipient => Undelivered::Recipient,
-        Means::Content => Undelivered::Content,
-        Means::Account => Undelivered::Account,
-        Means::Refused | Means::Busy | Means::Token => Undelivered::Refused,
+    /// Whether a failed call for a file is worth repeating. A file that is not found may be on its way: Twilio's callbacks can
+    /// arrive before their files.
+    fn copy_error(&self, Answered { status, headers, body }: &Answered, token: &str) -> CopyError {
+        let later = CopyError::Later { why: status.to_string() };
+        match self.machine.judge(status.as_u16(), headers, body) {
+            Outcome::Not { means: Means::Token, .. } => {
+                self.tokens.refused(token);
+                later
+            }
+            Outcome::Not { means: Means::Busy, .. } => later,
+            _ if matches!(*status, StatusCode::NOT_FOUND | StatusCode::TOO_MANY_REQUESTS) || status.is_server_error() => later,
+            _ => CopyError::Gone,
+        }
     }
 }
 
@@ -254,6 +315,10 @@ impl Provider for KitAccount {
         &self.inner.peers
     }
 
+    fn health(&self) -> Option<&Health> {
+        Some(&self.inner.health)
+    }
+
     fn body_bytes_max(&self) -> usize {
         self.inner.machine.profile().body_bytes_max()
     }
@@ -270,18 +335,25 @@ impl Provider for KitAccount {
             media_type: answer.media_type.as_str(),
             body: answer.body,
         };
-        match self.inner.machine.receive(&Request { method: method.as_str(), query, headers, body, now_s }) {
-            Ok(Verdict::Answered(answer)) => Received::Answered(said(answer)),
-            Ok(Verdict::Taken { events, ignored, answer }) => {
+        match self.inner.machine.read(&Request { method: method.as_str(), query, headers, body, now_s }) {
+            Ok(Reading { is_challenge: true, answer, .. }) => Received::Answered(said(answer)),
+            Ok(Reading { entries, ignored, unreadable, answer, .. }) => {
                 if ignored > 0 {
-                    tracing::debug!(account, ignored, "parts of a callback that no rule of the profile reads");
+                    tracing::debug!(account, ignored, "ignored callback entries that are not customer messages");
                 }
-                let events = events.into_iter().map(|event| self.inner.event(event, now_s)).collect();
+                if unreadable > 0 {
+                    self.inner.health.note(format_args!("skipped {unreadable} entries of a callback: {}", Refused::Event));
+                }
+                let events = entries.into_iter().filter_map(|entry| self.inner.event(entry, now_s)).collect();
                 Received::Taken { events, kept: None, answer: said(answer) }
             }
             Err(Refused::Unproved) => Received::Answered(Answer::bare(StatusCode::UNAUTHORIZED)),
             Err(refused) => {
-                tracing::warn!(account, %refused, "a callback was refused");
+                tracing::warn!(account, %refused, "rejected a callback");
+                // Anyone can send a compressed body; the other errors follow a valid signature.
+                if refused != Refused::Packed {
+                    self.inner.health.note(format_args!("rejected a callback: {refused}"));
+                }
                 Received::Answered(Answer::bare(StatusCode::from_u16(refused.status()).unwrap_or(StatusCode::BAD_REQUEST)))
             }
         }

@@ -76,7 +76,7 @@ impl<'a> Found<'a> {
             self.add(
                 value.span().start,
                 field,
-                format!("unknown word \"{}\"", value.get_ref()),
+                format!("unknown value \"{}\"", value.get_ref()),
                 format!("valid: {}", names.join(", ")),
             );
         }

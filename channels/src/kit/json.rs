@@ -44,7 +44,7 @@ impl<'a> Json<'a> {
         let count = Cell::new(0);
         let mut reader = serde_json::Deserializer::from_str(text);
         let read = Seed(&count).deserialize(&mut reader).and_then(|value| reader.end().map(|()| value));
-        read.map_err(|_| if count.get() > VALUES_MAX { "too many values" } else { "not JSON, or a name twice" })
+        read.map_err(|_| if count.get() > VALUES_MAX { "too many values" } else { "invalid JSON or a duplicate key" })
     }
 
     /// The value as a text: of texts, numbers and truth values.
@@ -203,19 +203,19 @@ impl Path {
             match name {
                 "@json" => steps.push(Step::Embedded),
                 "" => return Err(format!("`{text}` has an empty name")),
-                name if name.starts_with('@') => return Err(format!("`{name}` is no step of a path; there is @json")),
+                name if name.starts_with('@') => return Err(format!("`{name}` is not a path step; the only one with @ is @json")),
                 name => steps.push(Step::Name(name.to_owned())),
             }
             while let Some((index, after)) = rest.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
                 steps.push(match index {
                     "" if lists => Step::Each,
-                    "" => return Err(format!("`{text}` names every element; one is needed, such as [0]")),
-                    index => Step::Index(index.parse().map_err(|_| format!("`[{index}]` is no place in a list"))?),
+                    "" => return Err(format!("`{text}` names every element; choose one, such as [0], or add |list")),
+                    index => Step::Index(index.parse().map_err(|_| format!("`[{index}]` is not a list index"))?),
                 });
                 rest = after;
             }
             if !rest.is_empty() {
-                return Err(format!("`{part}` ends in `{rest}`; a place in a list is written [0]"));
+                return Err(format!("`{part}` ends in `{rest}`; write a list index as [0]"));
             }
         }
         if steps.len() > DEPTH_MAX {
@@ -321,9 +321,13 @@ mod tests {
 
     #[test]
     fn mistakes_in_paths_are_named() {
-        for (path, said) in
-            [("a..b", "empty name"), ("a[x]", "no place"), ("a[]", "every element"), ("a[0]b", "ends in"), ("@xml", "@json")]
-        {
+        for (path, said) in [
+            ("a..b", "empty name"),
+            ("a[x]", "not a list index"),
+            ("a[]", "every element"),
+            ("a[0]b", "ends in"),
+            ("@xml", "@json"),
+        ] {
             let error = Path::parse(path, false).expect_err(path);
             assert!(error.contains(said), "{path}: {error}");
         }

@@ -5,11 +5,12 @@
 //! takes them keeps each id once. Strangers get a bare refusal, whatever was wrong. Drive it with [`Machine::receive`].
 
 use super::account::Account;
+use super::events::{self, Entry, Found};
 use super::json::Json;
-use super::profile::{Act, EventRule, MediaType, Profile, Reply};
+use super::profile::{MediaType, Profile, Reply};
 use super::proof::InTime;
 use super::request::Request;
-use super::template::{Condition, Scope, Template, first_text};
+use super::template::{Condition, Scope};
 pub use crate::provider::Said;
 use std::sync::Arc;
 
@@ -45,11 +46,21 @@ pub enum Verdict {
     Taken {
         /// What customers said, in order.
         events: Vec<Event>,
-        /// Parts of the callback that no rule reads.
+        /// Parts of the callback that no rule reads, or that a rule could not read.
         ignored: usize,
         /// The answer.
         answer: Answer,
     },
+}
+
+/// An accepted callback.
+pub(super) struct Reading {
+    pub entries: Vec<Entry>,
+    pub ignored: usize,
+    /// Entries of a batch that had no usable id or customer.
+    pub unreadable: usize,
+    pub answer: Answer,
+    pub is_challenge: bool,
 }
 
 /// An answer: always 200, because providers take nothing else for a yes.
@@ -66,19 +77,19 @@ pub struct Answer {
 #[non_exhaustive]
 pub enum Refused {
     /// No signature that holds, or a secret that does not fit.
-    #[error("nothing proves who called")]
+    #[error("the signature or secret is missing or wrong")]
     Unproved,
     /// Signed, but too long ago or ahead.
-    #[error("its time lies outside the window")]
+    #[error("the timestamp is outside the allowed window; check the clock")]
     Stale,
     /// The body is packed: signatures cover raw bytes.
-    #[error("the body is packed")]
+    #[error("compressed bodies are not supported")]
     Packed,
     /// The body cannot be read.
-    #[error("the body is not what the profile says")]
+    #[error("the body does not have the format that the profile describes")]
     Body,
     /// An event without an id or customer, or with one that is too long.
-    #[error("an event has no id or customer, or one that is too long")]
+    #[error("an event has no id or customer, or a value that is too long")]
     Event,
     /// More than [`EVENTS_MAX`] events.
     #[error("more than {EVENTS_MAX} events")]
@@ -146,6 +157,15 @@ impl Machine {
     /// # Errors
     /// [`Refused`]; the caller gets its status and no word.
     pub fn receive(&self, request: &Request<'_>) -> Result<Verdict, Refused> {
+        let Reading { entries, ignored, unreadable, answer, is_challenge } = self.read(request)?;
+        if is_challenge {
+            return Ok(Verdict::Answered(answer));
+        }
+        Ok(Verdict::Taken { events: entries.into_iter().map(|entry| entry.event).collect(), ignored: ignored + unreadable, answer })
+    }
+
+    /// As [`Self::receive`], with the details that only an account at work needs.
+    pub(super) fn read(&self, request: &Request<'_>) -> Result<Reading, Refused> {
         let profile = &*self.profile;
         if request.headers.get("content-encoding").is_some_and(|coding| coding != "identity") {
             return Err(Refused::Packed);
@@ -168,7 +188,8 @@ impl Machine {
         let scope = Scope { json: inner.as_ref().or(json), ..scope };
         for challenge in &profile.challenges {
             if (signed || !challenge.signed) && holds(&challenge.when, &scope) {
-                return Ok(Verdict::Answered(filled(&challenge.answer, &scope).ok_or(Refused::Body)?));
+                let answer = filled(&challenge.answer, &scope).ok_or(Refused::Body)?;
+                return Ok(Reading { entries: Vec::new(), ignored: 0, unreadable: 0, answer, is_challenge: true });
             }
         }
         if (profile.signature.is_some() && !signed) || !holds(&profile.checks, &scope) {
@@ -181,107 +202,14 @@ impl Machine {
         if outer.is_err() {
             return Err(Refused::Body);
         }
-        let mut found = Found { events: Vec::new(), ignored: 0, fault: None };
-        self.read_events(&scope, &mut found);
-        match found.fault {
-            Some(fault) => Err(fault),
-            None => {
-                let answer = filled(&profile.answer, &scope).ok_or(Refused::Body)?;
-                Ok(Verdict::Taken { events: found.events, ignored: found.ignored, answer })
-            }
-        }
+        let Found { entries, ignored, unreadable } = events::read(profile, &scope)?;
+        let answer = filled(&profile.answer, &scope).ok_or(Refused::Body)?;
+        Ok(Reading { entries, ignored, unreadable, answer, is_challenge: false })
     }
 
     /// The body as JSON, where it should be that: nothing for forms and for questions without a body.
     fn outer<'a>(&self, request: &Request<'a>) -> Result<Option<Json<'a>>, &'static str> {
         if self.profile.is_form || request.body.is_empty() { Ok(None) } else { Json::parse(request.body).map(Some) }
-    }
-
-    fn read_events(&self, scope: &Scope<'_>, found: &mut Found) {
-        let rules = &self.profile.events;
-        if let Some(rule) = rules.iter().find(|rule| rule.each.is_none() && holds(&rule.when, scope)) {
-            return found.take(rule, scope);
-        }
-        for (at, each) in rules.iter().enumerate().filter_map(|(at, rule)| Some((at, rule.each.as_ref()?))) {
-            // Rules about one list are tried item by item, so that its order is kept.
-            if rules[..at].iter().any(|other| other.each.as_ref() == Some(each)) {
-                continue;
-            }
-            let Some(json) = scope.json else { continue };
-            each.visit(json, &mut |item, up| {
-                let scope = Scope { item: Some((item, up)), ..*scope };
-                match rules.iter().find(|rule| rule.each.as_ref() == Some(each) && holds(&rule.when, &scope)) {
-                    Some(rule) => found.take(rule, &scope),
-                    None => found.ignored += 1,
-                }
-            });
-        }
-        if found.events.is_empty() && found.ignored == 0 {
-            found.ignored = 1;
-        }
-    }
-}
-
-/// What was read so far.
-struct Found {
-    events: Vec<Event>,
-    ignored: usize,
-    fault: Option<Refused>,
-}
-
-impl Found {
-    fn take(&mut self, rule: &EventRule, scope: &Scope<'_>) {
-        if self.fault.is_some() {
-            return;
-        }
-        if let Err(fault) = self.add(rule, scope) {
-            self.fault = Some(fault);
-        }
-    }
-
-    fn add(&mut self, rule: &EventRule, scope: &Scope<'_>) -> Result<(), Refused> {
-        let short = |templates: &[Template]| {
-            first_text(templates, scope).filter(|text| (1..=ID_BYTES_MAX).contains(&text.len())).ok_or(Refused::Event)
-        };
-        let (id, customer) = (short(&rule.id)?, short(&rule.customer)?);
-        let conversation = if rule.conversation.is_empty() { customer.clone() } else { short(&rule.conversation)? };
-        let kept = rule.keep.iter().filter_map(|(name, template)| Some((name.clone(), template.text(scope)?)));
-        let kept: Vec<_> = kept.collect();
-        if kept.iter().any(|(_, value)| value.len() > ID_BYTES_MAX) {
-            return Err(Refused::Event);
-        }
-        let name = first_text(&rule.name, scope).filter(|name| !name.is_empty());
-        let at_s = rule.at.as_ref().and_then(|(at, in_ms)| {
-            let at: u64 = at.text(scope)?.parse().ok()?;
-            Some(if *in_ms { at / 1_000 } else { at })
-        });
-        let text = first_text(&rule.text, scope).filter(|text| !text.is_empty());
-        if text.as_ref().is_some_and(|text| text.len() > EVENT_TEXT_BYTES_MAX) {
-            return Err(Refused::Event);
-        }
-        let media = first_text(&rule.media, scope).filter(|key| !key.is_empty());
-        let mut said = Vec::with_capacity(2);
-        if rule.act == Act::Leaves {
-            said.push(Said::Leave);
-        } else {
-            if let Some(key) = media {
-                said.push(Said::Media { key, instead: first_text(&rule.instead, scope).unwrap_or_else(|| "[file]".to_owned()) });
-            }
-            said.extend(text.map(Said::Text));
-        }
-        if said.is_empty() {
-            self.ignored += 1;
-        }
-        for (at, said) in said.into_iter().enumerate() {
-            if self.events.len() == EVENTS_MAX {
-                return Err(Refused::TooMany);
-            }
-            // A file's caption is a message of its own, behind it.
-            let id = if at == 0 { id.clone() } else { format!("{id}#{at}") };
-            let (customer, conversation) = (customer.clone(), conversation.clone());
-            self.events.push(Event { id, customer, conversation, name: name.clone(), at_s, said, kept: kept.clone() });
-        }
-        Ok(())
     }
 }
 
@@ -342,7 +270,7 @@ fn fuzz_machines() -> &'static [Machine] {
     })
 }
 
-fn holds(conditions: &[Condition], scope: &Scope<'_>) -> bool {
+pub(super) fn holds(conditions: &[Condition], scope: &Scope<'_>) -> bool {
     conditions.iter().all(|condition| condition.holds(scope))
 }
 

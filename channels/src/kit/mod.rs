@@ -15,15 +15,18 @@
 
 pub mod account;
 pub mod channel;
+mod events;
 pub mod faults;
 pub mod json;
 pub mod machine;
 pub mod profile;
 mod proof;
+mod receipts;
 pub mod request;
 pub mod send;
 mod template;
 mod text;
+mod text_event;
 mod text_send;
 
 pub use account::{Account, AccountError};

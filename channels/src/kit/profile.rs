@@ -5,6 +5,7 @@
 
 use super::json::Path;
 use super::template::{Condition, Source, Template};
+use tidegate_model::port::Undelivered;
 
 /// See the module head.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -165,6 +166,10 @@ pub(super) struct Cipher {
 pub(super) enum Act {
     Says,
     Leaves,
+    /// Not a message: acknowledged and dropped on purpose.
+    Ignores,
+    /// A delivery report: a reply that the provider accepted did not arrive.
+    Undelivered,
 }
 
 /// How an event is read out of a callback.
@@ -178,14 +183,51 @@ pub(super) struct EventRule {
     pub id: Vec<Template>,
     pub customer: Vec<Template>,
     pub conversation: Vec<Template>,
-    pub name: Vec<Template>,
     /// When it was said, and whether that is in milliseconds.
     pub at: Option<(Template, bool)>,
+    pub content: Content,
+    pub parts: Vec<PartRule>,
+    /// Of a delivery report: the provider's error code, and the `{receipt}` that was sent with the reply.
+    pub code: Vec<Template>,
+    pub receipt: Vec<Template>,
+}
+
+/// What an event, or a part of one, contributes to the message.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Content {
+    pub name: Vec<Template>,
     pub text: Vec<Template>,
     pub media: Vec<Template>,
+    pub file_name: Vec<Template>,
     pub instead: Vec<Template>,
     /// What a message back will need, by name.
     pub keep: Vec<(String, Template)>,
+}
+
+/// An optional or repeated part of a message: an attachment, a paragraph, an order line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct PartRule {
+    pub each: Option<PartList>,
+    pub when: Vec<Condition>,
+    pub content: Content,
+}
+
+/// The list that a part repeats over.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum PartList {
+    Json(Source),
+    /// A form's numbered fields: `MediaUrl0`, `MediaUrl1`.
+    Form,
+}
+
+/// Another way to send, for customers whom the usual call does not reach.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Route {
+    pub when: Vec<Condition>,
+    pub call: CallForm,
+    /// Where the call may go, when its URL comes from a callback.
+    pub hosts: Vec<String>,
+    pub taken: Option<Vec<Condition>>,
 }
 
 /// A call to the provider.
@@ -241,6 +283,10 @@ pub struct Sending {
     /// where the time alone counts.
     pub(super) replies: Option<(u16, u64)>,
     pub(super) taken: Vec<Condition>,
+    pub(super) routes: Vec<Route>,
+    /// Where a response has its error code, and the provider's id of the message.
+    pub(super) code: Vec<Template>,
+    pub(super) sent_id: Vec<Template>,
     pub(super) errors: Vec<ErrorRule>,
     pub(super) token: Option<TokenCall>,
 }
@@ -267,10 +313,26 @@ impl Sending {
     }
 }
 
+impl Means {
+    /// What the agent is told when this is final.
+    pub(super) const fn undelivered(self) -> Undelivered {
+        match self {
+            Self::Spent => Undelivered::Spent,
+            Self::TooLate => Undelivered::TooLate,
+            Self::Recipient => Undelivered::Recipient,
+            Self::Content => Undelivered::Content,
+            Self::Account => Undelivered::Account,
+            Self::Refused | Self::Busy | Self::Token => Undelivered::Refused,
+        }
+    }
+}
+
 /// What an answer of the provider means.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ErrorRule {
     pub when: Vec<Condition>,
+    /// Error codes of which one must match; empty for any.
+    pub codes: Vec<String>,
     pub means: Means,
     /// Seconds after which it may be tried again, where the answer says so.
     pub after_s: Option<Template>,

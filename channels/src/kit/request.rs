@@ -3,9 +3,11 @@
 //! The body stays as it came. A header, a parameter or a form's field that stands twice has no value here: two readers could
 //! take different ones. Percent-encoding that gives no UTF-8 gives no value either.
 
+use super::json::Json;
 use axum::http::HeaderMap;
 use percent_encoding::percent_decode;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 /// A callback.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +38,18 @@ impl<'a> Request<'a> {
     /// The value of a form's field that stands once.
     pub(super) fn field(&self, name: &str) -> Option<Cow<'a, str>> {
         one(pairs(self.body).flatten().filter(|(known, _)| known == name)).map(|(_, value)| value)
+    }
+
+    /// A form's numbered fields as one object for each number, in order: `MediaUrl0` is `MediaUrl` of the first.
+    pub(super) fn numbered_fields(&self) -> Vec<Json<'a>> {
+        let mut groups = BTreeMap::<u32, Vec<_>>::new();
+        for (name, value) in pairs(self.body).flatten() {
+            let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+            if let Ok(number) = name[stem.len()..].parse() {
+                groups.entry(number).or_default().push((Cow::Owned(stem.to_owned()), Json::Text(value)));
+            }
+        }
+        groups.into_values().map(Json::Object).collect()
     }
 
     /// All fields of a form as Twilio signs them: sorted by name, each name with its value, a pair that repeats counted once.

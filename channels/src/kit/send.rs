@@ -5,10 +5,10 @@
 //! the provider said no, and unknown when its own machines failed: only the promise says what follows from that.
 
 use super::json::{Json, quoted};
-use super::machine::Machine;
-use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means, Sending};
+use super::machine::{Machine, holds};
+use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means};
 use super::request::Request;
-use super::template::{Condition, Scope, Template};
+use super::template::{Condition, Scope, Template, first_text};
 use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -68,13 +68,33 @@ pub enum Outcome {
     Unknown,
 }
 
+/// A provider's response to a reply, read by the profile.
+pub(super) struct Judged {
+    pub outcome: Outcome,
+    /// The provider's error code.
+    pub code: Option<String>,
+    /// The provider's id of the message, by which its delivery reports name it.
+    pub sent_id: Option<String>,
+}
+
 impl Machine {
     /// The call that sends a message; nothing when a value is missing (a conversation whose last event left none).
     pub fn call(&self, message: &Outgoing<'_>) -> Option<ApiRequest> {
+        self.prepare(message, None).map(|(call, _)| call)
+    }
+
+    /// As [`Self::call`], with a value for `{receipt}`; also gives the conditions under which that call has succeeded.
+    pub(super) fn prepare(&self, message: &Outgoing<'_>, receipt: Option<&str>) -> Option<(ApiRequest, &[Condition])> {
         let kept: Vec<(String, &str)> = message.kept.iter().map(|(name, value)| (format!("kept.{name}"), &**value)).collect();
         let mut words = vec![("customer", message.customer), ("text", message.text), ("id", message.id), ("token", message.token)];
         words.extend(kept.iter().map(|(name, value)| (&**name, *value)));
-        self.profile().sending()?.call.fill(&Scope { words: &words, ..Scope::of(self.account()) })
+        words.extend(receipt.map(|receipt| ("receipt", receipt)));
+        let (sending, scope) = (self.profile().sending()?, Scope { words: &words, ..Scope::of(self.account()) });
+        let Some(route) = sending.routes.iter().find(|route| holds(&route.when, &scope)) else {
+            return Some((sending.call.fill(&scope)?, &sending.taken));
+        };
+        let call = route.call.fill(&scope).filter(|call| route.hosts.is_empty() || leads_to(&call.url, &route.hosts))?;
+        Some((call, route.taken.as_ref().unwrap_or(&sending.taken)))
     }
 
     /// The call that fetches a token; nothing where none is needed.
@@ -84,19 +104,32 @@ impl Machine {
 
     /// What the provider's answer to [`Self::call`] means.
     pub fn judge(&self, status: u16, headers: &HeaderMap, body: &[u8]) -> Outcome {
-        let Some(Sending { taken, errors, .. }) = self.profile().sending() else { return Outcome::Unknown };
+        let Some(sending) = self.profile().sending() else { return Outcome::Unknown };
+        self.judge_by(&sending.taken, status, headers, body).outcome
+    }
+
+    /// As [`Self::judge`], for a call that has succeeded when `taken` holds.
+    pub(super) fn judge_by(&self, taken: &[Condition], status: u16, headers: &HeaderMap, body: &[u8]) -> Judged {
+        let Some(sending) = self.profile().sending() else {
+            return Judged { outcome: Outcome::Unknown, code: None, sent_id: None };
+        };
         self.answered(status, headers, body, |scope| {
-            let holds = |conditions: &[Condition]| conditions.iter().all(|condition| condition.holds(scope));
-            if let Some(ErrorRule { means, after_s, .. }) = errors.iter().find(|rule| holds(&rule.when)) {
-                let after_s = after_s.as_ref().and_then(|after| after.text(scope)?.parse::<u64>().ok());
-                return Outcome::Not { means: *means, after_ms: after_s.map_or_else(|| retry_after_ms(headers), millis) };
-            }
-            match status {
-                200..=299 if holds(taken) => Outcome::Sent,
-                429 | 503 => Outcome::Not { means: Means::Busy, after_ms: retry_after_ms(headers) },
-                500..=599 => Outcome::Unknown,
-                _ => Outcome::Not { means: Means::Refused, after_ms: 0 },
-            }
+            // Some providers have several fields for the code, and 0 in all but one.
+            let code = sending.code.iter().find_map(|code| code.text(scope).filter(|code| code != "0"));
+            let fits = |rule: &&ErrorRule| {
+                holds(&rule.when, scope) && (rule.codes.is_empty() || code.as_ref().is_some_and(|code| rule.codes.contains(code)))
+            };
+            let outcome = match (sending.errors.iter().find(fits), status) {
+                (Some(ErrorRule { means, after_s, .. }), _) => {
+                    let after_s = after_s.as_ref().and_then(|after| after.text(scope)?.parse::<u64>().ok());
+                    Outcome::Not { means: *means, after_ms: after_s.map_or_else(|| retry_after_ms(headers), millis) }
+                }
+                (None, 200..=299) if holds(taken, scope) => Outcome::Sent,
+                (None, 429 | 503) => Outcome::Not { means: Means::Busy, after_ms: retry_after_ms(headers) },
+                (None, 500..=599) => Outcome::Unknown,
+                (None, _) => Outcome::Not { means: Means::Refused, after_ms: 0 },
+            };
+            Judged { outcome, code, sent_id: first_text(&sending.sent_id, scope) }
         })
     }
 
@@ -117,8 +150,19 @@ impl Machine {
 
     /// One of these calls; `next` is what the answer before left. Nothing when it would lead where the profile does not say.
     pub fn media_call(&self, step: usize, media: &str, next: &str) -> Option<ApiRequest> {
+        self.media_call_with(step, media, next, "")
+    }
+
+    /// Whether a call for a file needs an access token.
+    pub(super) fn media_needs_token(&self) -> bool {
+        let token = super::template::Source::Word("token".to_owned());
+        self.profile().media.iter().any(|step| step.call.has(&token))
+    }
+
+    /// As [`Self::media_call`], with a value for `{token}`.
+    pub(super) fn media_call_with(&self, step: usize, media: &str, next: &str, token: &str) -> Option<ApiRequest> {
         let step = self.profile().media.get(step)?;
-        let words = [("media", media), ("next", next)];
+        let words = [("media", media), ("next", next), ("token", token)];
         let call = step.call.fill(&Scope { words: &words, ..Scope::of(self.account()) })?;
         (step.hosts.is_empty() || leads_to(&call.url, &step.hosts)).then_some(call)
     }
@@ -167,11 +211,18 @@ fn leads_to(url: &str, hosts: &[String]) -> bool {
     hosts.iter().any(|allowed| host.strip_suffix(&**allowed).is_some_and(|rest| rest.is_empty() || rest.ends_with('.')))
 }
 
+/// Fills in named values. A name that ends in `?` is left out when it has no value; any other makes the whole call fail.
+fn members<T>(members: &[(String, T)], fill: impl Fn(&T) -> Option<String>) -> Option<Vec<(String, String)>> {
+    let filled = members.iter().filter_map(|(name, value)| match name.strip_suffix('?') {
+        Some(name) => Some(Some((name.to_owned(), fill(value)?))),
+        None => Some(fill(value).map(|value| (name.clone(), value))),
+    });
+    filled.collect()
+}
+
 impl CallForm {
     fn fill(&self, scope: &Scope<'_>) -> Option<ApiRequest> {
-        let pairs = |pairs: &[(String, Template)]| {
-            pairs.iter().map(|(name, template)| Some((name.clone(), template.text(scope)?))).collect::<Option<Vec<_>>>()
-        };
+        let pairs = |pairs: &[(String, Template)]| members(pairs, |template| template.text(scope));
         let mut headers = pairs(&self.headers)?;
         let (kind, body) = match &self.body {
             BodyForm::None => (None, String::new()),
@@ -203,8 +254,9 @@ impl JsonForm {
                 format!("[{}]", items.join(","))
             }
             Self::Object(fields) => {
-                let field = |(name, value): &(String, Self)| Some(format!("{}:{}", quoted(name), value.fill(scope)?));
-                format!("{{{}}}", fields.iter().map(field).collect::<Option<Vec<_>>>()?.join(","))
+                let fields = members(fields, |value| value.fill(scope))?;
+                let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{}:{value}", quoted(name))).collect();
+                format!("{{{}}}", fields.join(","))
             }
         })
     }

@@ -9,6 +9,7 @@ use super::account::Account;
 use super::json::{Json, Path, quoted};
 use super::machine::Spot;
 use super::request::Request;
+use crate::provider::label::label;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -41,7 +42,7 @@ type Root = (&'static str, bool, &'static [Place]);
 
 const ROOTS: &[Root] = &[
     ("method", false, &[Place::Callback, Place::Event]),
-    ("url", false, &[Place::Callback, Place::Event]),
+    ("url", false, &[Place::Callback, Place::Event, Place::Send]),
     ("body", false, &[Place::Callback, Place::Event]),
     ("fields", false, &[Place::Callback, Place::Event]),
     ("query", true, &[Place::Callback, Place::Event]),
@@ -50,11 +51,13 @@ const ROOTS: &[Root] = &[
     ("json", true, &[Place::Callback, Place::Event, Place::Answer]),
     ("item", true, &[Place::Event]),
     ("up", true, &[Place::Event]),
+    ("part", true, &[Place::Event]),
     ("status", false, &[Place::Answer]),
     ("customer", false, &[Place::Send]),
     ("text", false, &[Place::Send]),
     ("id", false, &[Place::Send]),
-    ("token", false, &[Place::Send]),
+    ("receipt", false, &[Place::Send]),
+    ("token", false, &[Place::Send, Place::Media]),
     ("kept", true, &[Place::Send]),
     ("media", false, &[Place::Media]),
     ("next", false, &[Place::Media]),
@@ -84,6 +87,7 @@ pub(super) enum Source {
     Json(Path),
     Item(Path),
     Up(Path),
+    Part(Path),
     Secret(usize),
     Setting(usize),
     /// A word of the scope: of messages that are sent, and of answers.
@@ -99,26 +103,32 @@ pub(super) struct Scope<'v> {
     pub request: Option<Request<'v>>,
     pub json: Option<&'v Json<'v>>,
     pub item: Option<(&'v Json<'v>, &'v Json<'v>)>,
+    pub part: Option<&'v Json<'v>>,
     pub words: &'v [(&'v str, &'v str)],
 }
 
 impl<'v> Scope<'v> {
     pub fn of(account: &'v Account) -> Self {
-        Self { account, turn: 0, request: None, json: None, item: None, words: &[] }
+        Self { account, turn: 0, request: None, json: None, item: None, part: None, words: &[] }
     }
 }
 
 impl Source {
     /// Reads what stands between braces, or on the left of a comparison.
     pub fn parse(text: &str, names: &Names<'_>) -> Result<Self, String> {
+        Self::parse_path(text, names, false)
+    }
+
+    /// As [`Self::parse`]; `lists` allows `[]` in a path.
+    pub fn parse_path(text: &str, names: &Names<'_>, lists: bool) -> Result<Self, String> {
         let (root, rest) = text.split_once('.').map_or((text, None), |(root, rest)| (root, Some(rest)));
         let Some((_, takes, places)) = ROOTS.iter().find(|(known, ..)| *known == root) else {
             let here: Vec<&str> =
                 ROOTS.iter().filter(|(.., places)| places.contains(&names.place)).map(|(name, ..)| *name).collect();
-            return Err(format!("`{root}` is unknown; here stand {}", here.join(", ")));
+            return Err(format!("`{root}` is unknown; available here: {}", here.join(", ")));
         };
         if !places.contains(&names.place) {
-            return Err(format!("`{root}` has no value here"));
+            return Err(format!("`{root}` is not available here"));
         }
         let name = match (rest, takes) {
             (Some(rest), true) if !rest.is_empty() => rest,
@@ -138,9 +148,10 @@ impl Source {
             "query" => Self::Query(name.to_owned()),
             "header" => Self::Header(name.to_ascii_lowercase()),
             "form" => Self::Form(name.to_owned()),
-            "json" => Self::Json(Path::parse(name, false)?),
-            "item" => Self::Item(Path::parse(name, false)?),
-            "up" => Self::Up(Path::parse(name, false)?),
+            "json" => Self::Json(Path::parse(name, lists)?),
+            "item" => Self::Item(Path::parse(name, lists)?),
+            "up" => Self::Up(Path::parse(name, lists)?),
+            "part" => Self::Part(Path::parse(name, lists)?),
             "secret" => Self::Secret(declared(names.secrets, "secret")?),
             "setting" => Self::Setting(declared(names.settings, "setting")?),
             "kept" if !names.kept.iter().any(|known| known == name) => {
@@ -155,15 +166,31 @@ impl Source {
         !matches!(self, Self::Secret(_) | Self::Setting(_) | Self::Url | Self::Method)
     }
 
+    /// The JSON that it reads, and the path into that; nothing for other sources.
+    pub fn json<'v>(&self, scope: &Scope<'v>) -> Option<(&'v Json<'v>, &Path)> {
+        match self {
+            Self::Json(path) => Some((scope.json?, path)),
+            Self::Item(path) => Some((scope.item?.0, path)),
+            Self::Up(path) => Some((scope.item?.1, path)),
+            Self::Part(path) => Some((scope.part?, path)),
+            _ => None,
+        }
+    }
+
+    /// All values at its path, separated by commas; nothing when there are none.
+    fn joined(&self, scope: &Scope<'_>) -> Option<String> {
+        let (json, path) = self.json(scope)?;
+        let mut values = Vec::new();
+        path.visit(json, &mut |value, _| values.extend(value.text().map(Cow::into_owned)));
+        (!values.is_empty()).then(|| values.join(", "))
+    }
+
     /// Whether there is anything, an object or a list included.
     fn is_there(&self, scope: &Scope<'_>) -> bool {
-        let json = match self {
-            Self::Json(path) => scope.json.map(|json| (json, path)),
-            Self::Item(path) => scope.item.map(|(item, _)| (item, path)),
-            Self::Up(path) => scope.item.map(|(_, up)| (up, path)),
-            _ => return self.value(scope, false).is_some(),
-        };
-        json.and_then(|(json, path)| path.at(json, |value| *value != Json::Null)).unwrap_or(false)
+        match self.json(scope) {
+            Some((json, path)) => path.at(json, |value| *value != Json::Null).unwrap_or(false),
+            None => self.value(scope, false).is_some(),
+        }
     }
 
     /// The value; nothing where there is none, or more than one.
@@ -172,19 +199,16 @@ impl Source {
             Cow::Borrowed(text) => Cow::Borrowed(text.as_bytes()),
             Cow::Owned(text) => Cow::Owned(text.into_bytes()),
         };
-        let of_json = |json: Option<&Json<'_>>, path: &Path| {
+        if let Some((json, path)) = self.json(scope) {
             let read = |value: &Json<'_>| if as_json { Some(value.to_string()) } else { value.text().map(Cow::into_owned) };
-            path.at(json?, read)?.map(|text| Cow::Owned(text.into_bytes()))
-        };
-        match self {
-            Self::Json(path) => return of_json(scope.json, path),
-            Self::Item(path) => return of_json(Some(scope.item?.0), path),
-            Self::Up(path) => return of_json(Some(scope.item?.1), path),
-            _ => {}
+            return path.at(json, read)?.map(|text| Cow::Owned(text.into_bytes()));
         }
         let value = match self {
             Self::Method => Cow::Borrowed(scope.request?.method.as_bytes()),
-            Self::Url => bytes(Cow::Owned(scope.account.url_with(scope.request?.query))),
+            Self::Url => match scope.request {
+                Some(request) => bytes(Cow::Owned(scope.account.url_with(request.query))),
+                None => bytes(Cow::Owned(Some(scope.account.url_with("")).filter(|url| !url.is_empty())?)),
+            },
             Self::Body => Cow::Borrowed(scope.request?.body),
             Self::Fields => bytes(Cow::Owned(scope.request?.fields_joined()?)),
             Self::Query(name) => bytes(scope.request?.parameter(name)?),
@@ -193,7 +217,7 @@ impl Source {
             Self::Secret(at) => Cow::Borrowed(scope.account.secret(*at, scope.turn)?.as_bytes()),
             Self::Setting(at) => Cow::Borrowed(scope.account.setting(*at)?.as_bytes()),
             Self::Word(name) => Cow::Borrowed(scope.words.iter().find(|(known, _)| known == name)?.1.as_bytes()),
-            Self::Json(_) | Self::Item(_) | Self::Up(_) => return None,
+            Self::Json(_) | Self::Item(_) | Self::Up(_) | Self::Part(_) => return None,
         };
         if as_json { std::str::from_utf8(&value).ok().map(|text| Cow::Owned(quoted(text).into_bytes())) } else { Some(value) }
     }
@@ -213,6 +237,10 @@ enum Filter {
     Url,
     /// The SHA-256 in hexadecimal: a long text as part of an id.
     Hash,
+    /// A message type as its placeholder in Chinese and English.
+    Label,
+    /// Every value of a path with `[]`, separated by commas.
+    List,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -229,7 +257,7 @@ impl Template {
     /// Reads a template.
     pub fn parse(text: &str, names: &Names<'_>) -> Result<Self, String> {
         if text.len() > TEMPLATE_BYTES_MAX {
-            return Err(format!("{} bytes; at most {TEMPLATE_BYTES_MAX} are taken", text.len()));
+            return Err(format!("{} bytes; the limit is {TEMPLATE_BYTES_MAX}", text.len()));
         }
         let (mut parts, mut plain, mut rest) = (Vec::new(), String::new(), text);
         while let Some(at) = rest.find('{') {
@@ -251,12 +279,14 @@ impl Template {
                 Some("base64") => Filter::Base64,
                 Some("url") => Filter::Url,
                 Some("hash") => Filter::Hash,
-                Some(other) => return Err(format!("`|{other}` is unknown; there are |json, |trim, |base64, |url and |hash")),
+                Some("label") => Filter::Label,
+                Some("list") => Filter::List,
+                Some(other) => return Err(format!("unknown filter `|{other}`; use json, trim, base64, url, hash, label or list")),
             };
             if !plain.is_empty() {
                 parts.push(Part::Text(std::mem::take(&mut plain)));
             }
-            parts.push(Part::Value(Source::parse(source, names)?, filter));
+            parts.push(Part::Value(Source::parse_path(source, names, filter == Filter::List)?, filter));
             rest = behind;
         }
         plain.push_str(rest);
@@ -295,9 +325,13 @@ impl Template {
             match part {
                 Part::Text(text) => out.extend_from_slice(text.as_bytes()),
                 Part::Value(source, filter) => {
-                    let value = source.value(scope, *filter == Filter::Json)?;
+                    let value = match filter {
+                        Filter::List => Cow::Owned(source.joined(scope)?.into_bytes()),
+                        _ => source.value(scope, *filter == Filter::Json)?,
+                    };
                     match filter {
-                        Filter::None | Filter::Json => out.extend_from_slice(&value),
+                        Filter::None | Filter::Json | Filter::List => out.extend_from_slice(&value),
+                        Filter::Label => out.extend_from_slice(label(std::str::from_utf8(&value).ok()?).as_bytes()),
                         Filter::Trim => out.extend_from_slice(std::str::from_utf8(&value).ok()?.trim().as_bytes()),
                         Filter::Base64 => {
                             let text = value.strip_prefix(b"whsec_").unwrap_or(&value);
@@ -324,9 +358,9 @@ impl Template {
     }
 }
 
-/// The first of several templates that has a value.
+/// The first of several templates that has a value that is not empty.
 pub(super) fn first_text(templates: &[Template], scope: &Scope<'_>) -> Option<String> {
-    templates.iter().find_map(|template| template.text(scope))
+    templates.iter().find_map(|template| template.text(scope).filter(|text| !text.is_empty()))
 }
 
 /// `json.type == text`, `query.token == {secret.token}`, `form.Body`, `!json.error`.

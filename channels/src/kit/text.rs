@@ -5,9 +5,9 @@
 //! configuration says, never where a callback says.
 
 use super::faults::{Faults, Found};
-use super::json::Path;
-use super::profile::{Act, Challenge, Cipher, Digest, Encoding, EventRule, MediaType, Profile, Reply, Signature, Window};
+use super::profile::{Challenge, Cipher, Digest, Encoding, MediaType, Profile, Reply, Signature, Window};
 use super::template::{Condition, Names, Place, Source, Template};
+use super::text_event::{RawEvent, event};
 use super::text_send::{self, RawMedia, RawSend, RawToken};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -108,31 +108,6 @@ struct RawAnswer {
     repeated_for_s: u64,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct RawEvent {
-    each: Option<Text>,
-    #[serde(default)]
-    when: Vec<Text>,
-    act: Option<Text>,
-    id: Vec<Text>,
-    customer: Vec<Text>,
-    #[serde(default)]
-    conversation: Vec<Text>,
-    #[serde(default)]
-    name: Vec<Text>,
-    at_s: Option<Text>,
-    at_ms: Option<Text>,
-    #[serde(default)]
-    text: Vec<Text>,
-    #[serde(default)]
-    media: Vec<Text>,
-    #[serde(default)]
-    instead: Vec<Text>,
-    #[serde(default)]
-    keep: BTreeMap<Text, Text>,
-}
-
 impl Profile {
     /// Reads and checks a profile. `file` is only named in faults.
     ///
@@ -141,7 +116,7 @@ impl Profile {
     pub fn parse(file: &str, text: &str) -> Result<Self, Faults> {
         let mut found = Found::new(file, text);
         if text.len() > PROFILE_BYTES_MAX {
-            found.add(0, "profile", format!("{} bytes; at most {PROFILE_BYTES_MAX} are read", text.len()), "shorten it");
+            found.add(0, "profile", format!("{} bytes; at most {PROFILE_BYTES_MAX} are allowed", text.len()), "shorten it");
             return Err(found.all());
         }
         let raw: RawProfile = match toml::from_str(text) {
@@ -168,7 +143,7 @@ fn build(raw: RawProfile, found: &mut Found<'_>) -> Option<Profile> {
     let settings: Vec<String> = raw.settings.keys().map(|text| name("settings", text, found)).collect();
     let defaults = raw.settings.values().map(|text| Some(text.clone()).filter(|text| !text.is_empty())).collect();
     let mut kept: Vec<String> = Vec::new();
-    for text in raw.event.iter().flat_map(|event| event.get_ref().keep.keys()) {
+    for text in raw.event.iter().flat_map(|event| event.get_ref().kept_names()) {
         let text = name("event.keep", text, found);
         if !kept.contains(&text) {
             kept.push(text);
@@ -196,7 +171,7 @@ fn build(raw: RawProfile, found: &mut Found<'_>) -> Option<Profile> {
     let cipher = raw.cipher.as_ref().map(|raw| cipher(raw, &callback, found));
     if signature.is_none() && !checks.iter().any(Condition::is_proof) {
         let remedy = "add a [signature], or a check such as \"header.X-Token == {secret.token}\"";
-        found.add(raw.name.span().start, "profile", "nothing proves who calls", remedy);
+        found.add(raw.name.span().start, "profile", "callbacks are not authenticated", remedy);
     }
     let challenges = raw.challenge.iter().map(|raw| challenge(raw, signature.is_some(), &callback, found)).collect::<Vec<_>>();
     let repeated_for_s = raw.answer.as_ref().map_or(0, |answer| answer.repeated_for_s);
@@ -212,7 +187,7 @@ fn build(raw: RawProfile, found: &mut Found<'_>) -> Option<Profile> {
             found.add(
                 raw.found_in.span().start,
                 "time.found_in",
-                "is not signed: anybody could change it",
+                "is not signed, so anyone could change it",
                 "name a part of signature.of",
             );
         }
@@ -224,23 +199,27 @@ fn build(raw: RawProfile, found: &mut Found<'_>) -> Option<Profile> {
     });
     let events = raw.event.iter().map(|raw| event(raw, &names(Place::Event), found)).collect::<Vec<_>>();
     if events.is_empty() {
-        found.add(raw.name.span().start, "event", "no [[event]]: nothing would come of a callback", "say what an event is");
+        found.add(raw.name.span().start, "event", "no [[event]], so every callback would be ignored", "add one");
     }
     let (answer, within_ms) = answer(raw.answer.as_ref(), &callback, found);
     let is_form = raw.body.as_ref().and_then(|text| found.one_of("body", text, &[("json", false), ("form", true)]));
     let body_kib = raw.body_kib.as_ref().map_or(64, |kib| {
         if !(1..=BODY_KIB_MAX).contains(kib.get_ref()) {
-            found.add(kib.span().start, "body_kib", format!("is 1 to {BODY_KIB_MAX}"), "");
+            found.add(kib.span().start, "body_kib", format!("must be 1 to {BODY_KIB_MAX}"), "");
         }
         *kib.get_ref()
     });
     let media = raw.media.iter().map(|step| text_send::media_step(step, &names, found)).collect::<Vec<_>>();
-    if let Some(event) = raw.event.iter().find(|event| !event.get_ref().media.is_empty()).filter(|_| media.is_empty()) {
-        found.add(event.span().start, "event.media", "nothing says how the file is fetched", "add [[media]]");
+    if let Some(event) = raw.event.iter().find(|event| event.get_ref().has_media()).filter(|_| media.is_empty()) {
+        found.add(event.span().start, "event.media", "the profile does not say how to fetch the file", "add [[media]]");
     }
     let sending = raw.send.as_ref().map(|send| text_send::sending(send, raw.token.as_ref(), &names, found));
     if let (None, Some(token)) = (&raw.send, &raw.token) {
-        found.add(token.span().start, "token", "nothing is sent that would need one", "add [send], or remove it");
+        found.add(token.span().start, "token", "is unused without [send]", "add [send], or remove it");
+    }
+    let token = Source::Word("token".to_owned());
+    if raw.token.is_none() && media.iter().flatten().any(|step| step.call.has(&token)) {
+        found.add(raw.media[0].span().start, "media", "{token} is used and no [token] fetches one", "");
     }
     Some(Profile {
         name: raw.name.into_inner(),
@@ -264,7 +243,7 @@ fn build(raw: RawProfile, found: &mut Found<'_>) -> Option<Profile> {
 }
 
 /// Nothing when a part could not be read; its fault was told.
-fn all<T>(part: Option<Option<T>>) -> Option<Option<T>> {
+pub(super) fn all<T>(part: Option<Option<T>>) -> Option<Option<T>> {
     match part {
         Some(None) => None,
         Some(Some(part)) => Some(Some(part)),
@@ -282,7 +261,7 @@ fn name(field: &str, text: &Text, found: &mut Found<'_>) -> String {
     let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_' || c == '-';
     if value.is_empty() || value.len() > PROFILE_NAME_BYTES_MAX || !value.chars().all(fits) {
         let remedy = format!("1 to {PROFILE_NAME_BYTES_MAX} of a-z, 0-9, _ and -");
-        found.add(text.span().start, field, format!("\"{}\" is no name", crate::json::clip(value)), remedy);
+        found.add(text.span().start, field, format!("\"{}\" is not a valid name", crate::json::clip(value)), remedy);
     }
     value.clone()
 }
@@ -318,10 +297,10 @@ fn signature(raw: &Spanned<RawSignature>, names: &Names<'_>, found: &mut Found<'
     let (key, of) = (all(key)?, of?);
     let has_secret = if keyed { key.as_ref().is_some_and(secret) } else { of.iter().any(secret) };
     if digest.is_some() && !has_secret {
-        found.add(at, "signature", "no secret is part of it: anybody could sign", "use {secret.NAME}");
+        found.add(at, "signature", "uses no secret, so anyone could sign", "use {secret.NAME}");
     }
     if found_in.as_ref().is_some_and(|found_in| !found_in.has(Source::is_told)) {
-        found.add(raw.found_in.span().start, "signature.found_in", "is no part of the callback", "name a header or parameter");
+        found.add(raw.found_in.span().start, "signature.found_in", "does not come from the callback", "name a header or parameter");
     }
     if raw.separator.as_ref().is_some_and(String::is_empty) {
         found.add(at, "signature.separator", "is empty", "leave it out where there is one signature");
@@ -354,7 +333,7 @@ fn challenge(raw: &RawChallenge, has_signature: bool, names: &Names<'_>, found: 
     }
     if !raw.signed && when.len() == raw.when.len() && !when.iter().any(Condition::is_proof) {
         let remedy = "set signed = true, or compare a secret in `when`";
-        found.add(at, "challenge", "anybody could ask", remedy);
+        found.add(at, "challenge", "is not authenticated", remedy);
     }
     let answer = reply("challenge", Some(&raw.answer), raw.r#type.as_ref(), names, found);
     Some(Challenge { when, signed: raw.signed, answer: answer? })
@@ -376,7 +355,7 @@ fn reply(field: &str, body: Option<&Text>, kind: Option<&Text>, names: &Names<'_
 fn answer(raw: Option<&RawAnswer>, names: &Names<'_>, found: &mut Found<'_>) -> (Option<Reply>, u64) {
     let within_ms = raw.and_then(|raw| raw.within_ms.as_ref()).map_or(5_000, |within| {
         if !(100..=60_000).contains(within.get_ref()) {
-            found.add(within.span().start, "answer.within_ms", "is 100 to 60000", "");
+            found.add(within.span().start, "answer.within_ms", "must be 100 to 60000", "");
         }
         *within.get_ref()
     });
@@ -388,57 +367,4 @@ fn window(raw: &RawTime, names: &Names<'_>, found: &mut Found<'_>) -> Option<Win
     let in_ms = found.one_of("time.unit", &raw.unit, &[("s", false), ("ms", true)]);
     let found_in = template("time.found_in", &raw.found_in, names, found);
     Some(Window { found_in: found_in?, in_ms: in_ms?, past_s: *raw.past_s.get_ref(), ahead_s: raw.ahead_s })
-}
-
-fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Found<'_>) -> Option<EventRule> {
-    let (at, raw) = (raw.span().start, raw.get_ref());
-    let each = raw.each.as_ref().map(|text| {
-        let path = text.get_ref().strip_prefix("json.").ok_or_else(|| "is a list of the body, such as json.entry[]".to_owned());
-        found.take("event.each", text.span(), path.and_then(|path| Path::parse(path, true)))
-    });
-    let when = conditions("event.when", &raw.when, names, found);
-    let act = match &raw.act {
-        Some(text) => found.one_of("event.act", text, &[("says", Act::Says), ("leaves", Act::Leaves)]),
-        None => Some(Act::Says),
-    };
-    let mut field = |field: &str, texts: &[Text]| templates(&format!("event.{field}"), texts, names, found);
-    let (id, customer, conversation) =
-        (field("id", &raw.id), field("customer", &raw.customer), field("conversation", &raw.conversation));
-    let (name, text, media, instead) =
-        (field("name", &raw.name), field("text", &raw.text), field("media", &raw.media), field("instead", &raw.instead));
-    let said_at = match (&raw.at_s, &raw.at_ms) {
-        (None, None) => Some(None),
-        (Some(text), None) => template("event.at_s", text, names, found).map(|at| Some((at, false))),
-        (None, Some(text)) => template("event.at_ms", text, names, found).map(|at| Some((at, true))),
-        (Some(_), Some(text)) => {
-            found.add(text.span().start, "event.at_ms", "stands beside at_s", "name one of them");
-            None
-        }
-    };
-    let keep = raw.keep.iter().map(|(name, text)| Some((name.get_ref().clone(), template("event.keep", text, names, found)?)));
-    let keep = whole(keep.collect());
-    for (field, given) in [("id", &id), ("customer", &customer)] {
-        let told = |template: &Template| template.has(Source::is_told);
-        if given.as_ref().is_some_and(|given| given.is_empty() || !given.iter().all(told)) {
-            let problem = "is the same for every callback";
-            found.add(at, &format!("event.{field}"), problem, "take it from the callback, such as {json.message_id}");
-        }
-    }
-    if raw.text.is_empty() && raw.media.is_empty() && act == Some(Act::Says) {
-        found.add(at, "event.text", "neither text nor media: the event would say nothing", "name one, or set act = \"leaves\"");
-    }
-    Some(EventRule {
-        each: all(each)?,
-        when,
-        act: act?,
-        id: id?,
-        customer: customer?,
-        conversation: conversation?,
-        name: name?,
-        at: said_at?,
-        text: text?,
-        media: media?,
-        instead: instead?,
-        keep: keep?,
-    })
 }

@@ -1,9 +1,9 @@
 //! The part of a profile's text that says how the provider is called: `[send]`, its errors, `[token]` and `[[media]]`.
 
 use super::faults::Found;
-use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means, MediaStep, Sending, TokenCall};
+use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means, MediaStep, Route, Sending, TokenCall};
 use super::template::{Names, Place, Source, Template};
-use super::text::{LIST_MAX, Text, conditions, template, whole};
+use super::text::{LIST_MAX, Text, conditions, template, templates, whole};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use toml::{Spanned, Value};
@@ -30,13 +30,37 @@ pub(super) struct RawSend {
     #[serde(default)]
     taken: Vec<Text>,
     #[serde(default)]
+    code: Vec<Text>,
+    #[serde(default)]
+    sent_id: Vec<Text>,
+    #[serde(default)]
     error: Vec<RawError>,
+    #[serde(default)]
+    route: Vec<Spanned<RawRoute>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawRoute {
+    when: Vec<Text>,
+    method: Option<Text>,
+    url: Text,
+    #[serde(default)]
+    hosts: Vec<String>,
+    basic: Option<[Text; 2]>,
+    #[serde(default)]
+    headers: BTreeMap<Text, Text>,
+    json: Option<Spanned<Value>>,
+    form: Option<BTreeMap<String, Text>>,
+    taken: Option<Vec<Text>>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RawError {
-    when: Vec<Text>,
+    when: Option<Vec<Text>>,
+    #[serde(default)]
+    codes: Vec<i64>,
     means: Text,
     after_s: Option<Text>,
 }
@@ -59,6 +83,8 @@ pub(super) struct RawToken {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawMedia {
+    /// With a body the call is a POST.
+    json: Option<Spanned<Value>>,
     url: Text,
     basic: Option<[Text; 2]>,
     #[serde(default)]
@@ -122,21 +148,21 @@ pub(super) fn sending<'n>(
     }
     let mut positive = |field: &str, value: &Spanned<u32>| {
         if *value.get_ref() == 0 {
-            found.add(value.span().start, field, "is 1 or more", "");
+            found.add(value.span().start, field, "must be 1 or more", "");
         }
         *value.get_ref()
     };
     let per_second = positive("send.per_second", &send.per_second);
     let burst = send.burst.as_ref().map_or(per_second, |burst| positive("send.burst", burst));
     if *send.text_bytes.get_ref() < 16 {
-        found.add(send.text_bytes.span().start, "send.text_bytes", "is 16 or more", "");
+        found.add(send.text_bytes.span().start, "send.text_bytes", "must be 16 or more", "");
     }
     if let Some(messages) = send.replies.as_ref().filter(|messages| *messages.get_ref() == 0 || send.replies_within_s.is_none()) {
-        found.add(messages.span().start, "send.replies", "is 1 or more, with replies_within_s beside it", "");
+        found.add(messages.span().start, "send.replies", "must be 1 or more, and needs replies_within_s", "");
     }
     let replies = send.replies_within_s.as_ref().map(|within_s| {
         if *within_s.get_ref() == 0 {
-            found.add(within_s.span().start, "send.replies_within_s", "is 1 or more", "");
+            found.add(within_s.span().start, "send.replies_within_s", "must be 1 or more", "");
         }
         (send.replies.as_ref().map_or(u16::MAX, |messages| *messages.get_ref()), *within_s.get_ref())
     });
@@ -147,6 +173,12 @@ pub(super) fn sending<'n>(
         return None;
     }
     let errors = send.error.iter().map(|error| error_rule(error, token.is_some(), &answers, found)).collect();
+    if send.code.is_empty() && send.error.iter().any(|error| !error.codes.is_empty()) {
+        found.add(at, "send.code", "is missing, and an error rule lists codes", "add it, such as code = [\"{json.error.code}\"]");
+    }
+    let code = templates("send.code", &send.code, &answers, found);
+    let sent_id = templates("send.sent_id", &send.sent_id, &answers, found);
+    let routes = send.route.iter().map(|raw| route(raw, names, found)).collect();
     let token = token.map(|token| token_call(token, names, found));
     Some(Sending {
         call: call?,
@@ -156,6 +188,9 @@ pub(super) fn sending<'n>(
         text_bytes_max: *send.text_bytes.get_ref(),
         replies,
         taken,
+        routes: whole(routes)?,
+        code: code?,
+        sent_id: sent_id?,
         errors: whole(errors)?,
         token: match token {
             Some(token) => Some(token?),
@@ -175,16 +210,19 @@ fn error_rule(raw: &RawError, has_token: bool, names: &Names<'_>, found: &mut Fo
         ("busy", Means::Busy),
         ("token", Means::Token),
     ];
-    let when = conditions("send.error.when", &raw.when, names, found);
+    if raw.when.is_none() && raw.codes.is_empty() {
+        found.add(raw.means.span().start, "send.error", "would match every response", "add `when` or `codes`");
+    }
+    let when = conditions("send.error.when", raw.when.as_deref().unwrap_or_default(), names, found);
     let means = found.one_of("send.error.means", &raw.means, &meanings);
     if means == Some(Means::Token) && !has_token {
-        found.add(raw.means.span().start, "send.error.means", "no [token] could be fetched anew", "say account");
+        found.add(raw.means.span().start, "send.error.means", "needs a [token] to refresh", "add one, or use \"account\"");
     }
     let after_s = match &raw.after_s {
         Some(after) => Some(template("send.error.after_s", after, names, found)?),
         None => None,
     };
-    Some(ErrorRule { when, means: means?, after_s })
+    Some(ErrorRule { when, codes: raw.codes.iter().map(i64::to_string).collect(), means: means?, after_s })
 }
 
 fn token_call<'n>(raw: &Spanned<RawToken>, names: &impl Fn(Place) -> Names<'n>, found: &mut Found<'_>) -> Option<TokenCall> {
@@ -205,7 +243,7 @@ fn token_call<'n>(raw: &Spanned<RawToken>, names: &impl Fn(Place) -> Names<'n>, 
     let value = template("token.value", &raw.value, &answers, found);
     let life_s = raw.life_s.as_ref().map(|text| template("token.life_s", text, &answers, found));
     if *raw.life_s_default.get_ref() == 0 {
-        found.add(raw.life_s_default.span().start, "token.life_s_default", "is 1 or more", "");
+        found.add(raw.life_s_default.span().start, "token.life_s_default", "must be 1 or more", "");
     }
     let life_s = match life_s {
         Some(life_s) => Some(life_s?),
@@ -220,16 +258,16 @@ pub(super) fn media_step<'n>(
     found: &mut Found<'_>,
 ) -> Option<MediaStep> {
     let (at, raw) = (raw.span().start, raw.get_ref());
-    let get = Spanned::new(0..0, "GET".to_owned());
+    let method = Spanned::new(0..0, if raw.json.is_some() { "POST" } else { "GET" }.to_owned());
     let call = RawCall {
         at,
         table: "media",
         is_bounded: !raw.hosts.is_empty(),
-        method: Some(&get),
+        method: Some(&method),
         url: &raw.url,
         basic: raw.basic.as_ref(),
         headers: &raw.headers,
-        json: None,
+        json: raw.json.as_ref(),
         form: None,
     };
     let call = call_form(&call, &names(Place::Media), found);
@@ -237,12 +275,38 @@ pub(super) fn media_step<'n>(
         Some(next) => Some(template("media.next", next, &names(Place::Answer), found)?),
         None => None,
     };
-    for (field, hosts) in [("media.hosts", &raw.hosts), ("media.moves_to", &raw.moves_to)] {
-        if hosts.len() > LIST_MAX || hosts.iter().any(|host| host.is_empty() || host.contains(['/', ':', '@'])) {
-            found.add(at, field, "are names of hosts, such as example.com", "");
-        }
-    }
+    check_hosts(at, "media.hosts", &raw.hosts, found);
+    check_hosts(at, "media.moves_to", &raw.moves_to, found);
     Some(MediaStep { call: call?, next, hosts: raw.hosts.clone(), moves_to: raw.moves_to.clone() })
+}
+
+fn check_hosts(at: usize, field: &str, hosts: &[String], found: &mut Found<'_>) {
+    if hosts.len() > LIST_MAX || hosts.iter().any(|host| host.is_empty() || host.contains(['/', ':', '@'])) {
+        found.add(at, field, "must be host names, such as example.com", "");
+    }
+}
+
+fn route<'n>(raw: &Spanned<RawRoute>, names: &impl Fn(Place) -> Names<'n>, found: &mut Found<'_>) -> Option<Route> {
+    let (at, raw) = (raw.span().start, raw.get_ref());
+    let call = RawCall {
+        at,
+        table: "send.route",
+        is_bounded: !raw.hosts.is_empty(),
+        method: raw.method.as_ref(),
+        url: &raw.url,
+        basic: raw.basic.as_ref(),
+        headers: &raw.headers,
+        json: raw.json.as_ref(),
+        form: raw.form.as_ref(),
+    };
+    let call = call_form(&call, &names(Place::Send), found);
+    if call.as_ref().is_some_and(|call| !call.has(&Source::Word("text".to_owned()))) {
+        found.add(at, "send.route", "the text is not part of it", "put {text} where the message goes");
+    }
+    check_hosts(at, "send.route.hosts", &raw.hosts, found);
+    let when = conditions("send.route.when", &raw.when, &names(Place::Send), found);
+    let taken = raw.taken.as_ref().map(|taken| conditions("send.route.taken", taken, &names(Place::Answer), found));
+    Some(Route { when, call: call?, hosts: raw.hosts.clone(), taken })
 }
 
 fn call_form(raw: &RawCall<'_>, names: &Names<'_>, found: &mut Found<'_>) -> Option<CallForm> {
@@ -253,7 +317,7 @@ fn call_form(raw: &RawCall<'_>, names: &Names<'_>, found: &mut Found<'_>) -> Opt
     let text = raw.url.get_ref();
     if !raw.is_bounded && !["https://", "http://", "{setting."].iter().any(|start| text.starts_with(start)) {
         let remedy = "begin it with https:// or with a setting, such as {setting.api}";
-        found.add(raw.url.span().start, &format!("{table}.url"), "does not say where it leads", remedy);
+        found.add(raw.url.span().start, &format!("{table}.url"), "has no fixed host", remedy);
     }
     let mut pairs = |field: &str, pairs: Vec<(&String, &Text)>| {
         let field = format!("{table}.{field}");
@@ -263,7 +327,12 @@ fn call_form(raw: &RawCall<'_>, names: &Names<'_>, found: &mut Found<'_>) -> Opt
     let form = raw.form.map(|form| pairs("form", form.iter().collect()));
     for name in raw.headers.keys() {
         if axum::http::HeaderName::from_bytes(name.get_ref().as_bytes()).is_err() {
-            found.add(name.span().start, &format!("{table}.headers"), format!("`{}` is no name of a header", name.get_ref()), "");
+            found.add(
+                name.span().start,
+                &format!("{table}.headers"),
+                format!("`{}` is not a valid header name", name.get_ref()),
+                "",
+            );
         }
     }
     let body = match (raw.json, form) {
@@ -299,13 +368,13 @@ fn json_form(value: &Value, names: &Names<'_>, depth: usize) -> Result<JsonForm,
             let field = |(name, value): (&String, &Value)| Ok((name.clone(), json_form(value, names, depth)?));
             JsonForm::Object(fields.iter().map(field).collect::<Result<_, String>>()?)
         }
-        Value::Float(_) | Value::Datetime(_) => return Err("takes texts, whole numbers, true and false".to_owned()),
+        Value::Float(_) | Value::Datetime(_) => return Err("accepts only strings, integers and booleans".to_owned()),
     })
 }
 
 impl CallForm {
     /// Whether a source stands anywhere in it.
-    fn has(&self, wanted: &Source) -> bool {
+    pub fn has(&self, wanted: &Source) -> bool {
         let has = |template: &Template| template.has(|source| source == wanted);
         has(&self.url)
             || self.basic.as_ref().is_some_and(|(user, password)| has(user) || has(password))

@@ -20,17 +20,29 @@ const HEAD_BYTES_MAX: usize = 16 << 10;
 /// How long an idle connection is kept.
 const IDLE: Duration = Duration::from_secs(30);
 
+/// What an operator is told when no HTTPS call can succeed.
+pub(super) const NO_CA_CERTIFICATES: &str =
+    "no CA certificates were found, so HTTPS calls fail; install the ca-certificates package or set SSL_CERT_FILE, then restart";
+
 /// The system's certificates, read once a process and not once an account.
-static TLS: LazyLock<rustls::ClientConfig> = LazyLock::new(|| {
+static ROOTS: LazyLock<Arc<rustls::RootCertStore>> = LazyLock::new(|| {
     let mut roots = rustls::RootCertStore::empty();
     let found = rustls_native_certs::load_native_certs();
     let (_added, ignored) = roots.add_parsable_certificates(found.certs);
     if ignored > 0 || !found.errors.is_empty() {
-        tracing::warn!(ignored, errors = found.errors.len(), "certificates of the system that cannot be read are left out");
+        tracing::warn!(ignored, errors = found.errors.len(), "some system CA certificates could not be read and are not used");
     }
+    Arc::new(roots)
+});
+
+pub(super) fn has_ca_certificates() -> bool {
+    !ROOTS.is_empty()
+}
+
+static TLS: LazyLock<rustls::ClientConfig> = LazyLock::new(|| {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {
-        Ok(builder) => builder.with_root_certificates(roots).with_no_client_auth(),
+        Ok(builder) => builder.with_root_certificates(Arc::clone(&ROOTS)).with_no_client_auth(),
         // The provider is compiled in, and serves both versions.
         Err(error) => unreachable!("ring serves no version of TLS: {error}"),
     }
@@ -41,19 +53,19 @@ static TLS: LazyLock<rustls::ClientConfig> = LazyLock::new(|| {
 #[non_exhaustive]
 pub enum NoAnswer {
     /// Nothing reached the provider.
-    #[error("the provider was not reached: {why}")]
+    #[error("cannot connect to the provider: {why}")]
     NotSent {
         /// What failed.
         why: String,
     },
     /// The provider may have carried it out.
-    #[error("no answer came: {why}")]
+    #[error("no response from the provider: {why}")]
     Unknown {
         /// What failed.
         why: String,
     },
     /// The request cannot be made: a fault of the configuration.
-    #[error("the request cannot be made: {why}")]
+    #[error("cannot build the request; check the account's settings: {why}")]
     Malformed {
         /// What is wrong.
         why: String,
@@ -116,6 +128,9 @@ impl Caller {
     }
 
     async fn begin(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>, NoAnswer> {
+        if request.uri().scheme_str() == Some("https") && !has_ca_certificates() {
+            return Err(NoAnswer::NotSent { why: NO_CA_CERTIFICATES.to_owned() });
+        }
         self.client
             .request(request)
             .await
@@ -123,7 +138,7 @@ impl Caller {
     }
 
     fn late(&self) -> NoAnswer {
-        NoAnswer::Unknown { why: format!("nothing within {} ms", self.patience.as_millis()) }
+        NoAnswer::Unknown { why: format!("timed out after {} ms", self.patience.as_millis()) }
     }
 }
 

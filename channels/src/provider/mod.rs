@@ -13,16 +13,21 @@
 //! Drive it: make [`Ports`], one `Arc<dyn Provider>` an account, and give them to [`rim::serve`]; register each
 //! [`Outward`] with the router's outbox.
 
+mod deferred;
 pub mod event;
+pub mod health;
 pub mod http;
+pub(crate) mod label;
 pub mod media;
 mod outward;
 pub mod peers;
 pub mod rim;
+mod survey;
 pub mod text;
 pub mod token;
 
 pub use event::{Event, Said};
+pub use health::{Health, HealthReport};
 pub use outward::{BUSY_PAUSE, Outbound, Outward, PATIENCE, Rate};
 pub use peers::{Allowance, Did, Peers};
 pub use rim::{Handle, Intake, serve};
@@ -156,6 +161,11 @@ pub trait Provider: Send + Sync + 'static {
 
     /// Its customers. `receive` notes who spoke ([`Peers::heard`]) for every event that it gives; the rim logs new addresses.
     fn peers(&self) -> &Peers;
+
+    /// Its health, if it tracks one.
+    fn health(&self) -> Option<&Health> {
+        None
+    }
 
     /// Largest body of a callback; more is refused unread.
     fn body_bytes_max(&self) -> usize {

@@ -1,5 +1,7 @@
 //! The way out of one account, as the router's outbox takes it: so many messages a second, the rest is the provider's matter.
 
+use super::deferred::{Deferred, WAIT_MAX, outlasts_outbox};
+use super::survey::Survey;
 use super::{Ports, Provider};
 use crate::bucket::Bucket;
 use crate::gauges::bump;
@@ -8,8 +10,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_model::output::Item;
-use tidegate_model::port::{BoxFuture, Delivery, FileRef, Promise, PushAnswer, PushChannel};
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::port::{BoxFuture, Delivery, FileRef, Promise, PushAnswer, PushChannel, Undelivered};
+use tidegate_model::survey::Questions;
+use tidegate_model::{ContactId, ConversationId, EffectId, Millis, SeatId, Timestamp};
 use tokio::time::Instant;
 
 /// A call is given up before the outbox gives the attempt up (10 s), so that its answer is ours.
@@ -61,10 +64,16 @@ pub(super) struct OutwardCounts {
 
 /// See the module head.
 pub struct Outward {
+    sender: Arc<Sender>,
+}
+
+/// What the outbox's attempts and the deferred ones share.
+pub(super) struct Sender {
     provider: Arc<dyn Provider>,
-    ports: Ports,
-    bucket: Arc<Mutex<Bucket>>,
-    counts: Arc<OutwardCounts>,
+    pub ports: Ports,
+    pub deferred: Deferred,
+    bucket: Mutex<Bucket>,
+    counts: OutwardCounts,
     started: Instant,
 }
 
@@ -72,45 +81,111 @@ impl Outward {
     /// The way out of an account.
     pub fn new(provider: Arc<dyn Provider>, ports: Ports) -> Self {
         let Rate { per_second, burst } = provider.rate();
-        let bucket = Arc::new(Mutex::new(Bucket::new(per_second, burst, Timestamp(0))));
-        Self { provider, ports, bucket, counts: Arc::default(), started: Instant::now() }
+        let bucket = Mutex::new(Bucket::new(per_second, burst, Timestamp(0)));
+        let (deferred, counts) = (Deferred::default(), OutwardCounts::default());
+        Self { sender: Arc::new(Sender { provider, ports, deferred, bucket, counts, started: Instant::now() }) }
     }
 
     /// Counts since the start, by name.
     pub fn counts(&self) -> [(&'static str, u64); 4] {
         let read = |count: &AtomicU64| count.load(std::sync::atomic::Ordering::Relaxed);
-        let OutwardCounts { sent, refused, unknown, later } = &*self.counts;
+        let OutwardCounts { sent, refused, unknown, later } = &self.sender.counts;
         [("sent", read(sent)), ("refused", read(refused)), ("unknown", read(unknown)), ("later", read(later))]
+    }
+
+    /// Asks a customer to rate a contact that has ended; whether the provider took the message. It is tried once, and only within
+    /// the account's rate and the customer's allowance of replies.
+    pub async fn survey(&self, conversation: ConversationId, contact: ContactId, questions: Questions) -> bool {
+        let Sender { provider, ports, deferred, .. } = &*self.sender;
+        if deferred.has(conversation) || self.sender.admit().is_err() {
+            return false;
+        }
+        let Some(text) = provider.peers().survey(conversation, |survey| survey.ask(contact, questions, (ports.clock)())) else {
+            return false;
+        };
+        // The message is not in the transcript: it has no number, and an id from the end of the range that no outbox row has.
+        let delivery = Delivery {
+            tenant: provider.account().tenant,
+            account: provider.account().account,
+            conversation,
+            effect: EffectId(!contact.0),
+            n: 0,
+            item: Item::FromSeat { seat: SeatId::NONE },
+            body: text.as_bytes().into(),
+            attempt: 1,
+            valid_until: Timestamp(0),
+        };
+        let answer = self.sender.attempt(delivery).await;
+        if matches!(answer, PushAnswer::Refused(_) | PushAnswer::Later { .. }) {
+            provider.peers().survey(conversation, Survey::close);
+        }
+        answer == PushAnswer::Sent
+    }
+
+    /// The account that it sends for.
+    pub fn provider(&self) -> &dyn Provider {
+        &*self.sender.provider
+    }
+}
+
+impl Sender {
+    /// Takes one message out of the account's rate, or says how long to wait.
+    pub fn admit(&self) -> Result<(), Millis> {
+        let now = Timestamp(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX));
+        lock(&self.bucket).take(now).inspect_err(|_| bump(&self.counts.later))
+    }
+
+    /// Calls the provider once.
+    pub async fn attempt(&self, delivery: Delivery) -> PushAnswer {
+        let (tenant, conversation) = (delivery.tenant, delivery.conversation);
+        let answer = self.provider.send(delivery).await;
+        if let Some(replies) = self.provider.peers().replies(conversation, (self.ports.clock)()) {
+            self.ports.ingress.replies(tenant, conversation, replies);
+        }
+        self.count(answer)
+    }
+
+    pub fn count(&self, answer: PushAnswer) -> PushAnswer {
+        bump(match answer {
+            PushAnswer::Sent => &self.counts.sent,
+            PushAnswer::Refused(_) => &self.counts.refused,
+            PushAnswer::Later { .. } => &self.counts.later,
+            PushAnswer::Unknown => &self.counts.unknown,
+        });
+        answer
+    }
+
+    /// Takes over a reply that the outbox would drop. One that cannot wait was never sent, and the agent is told so.
+    fn defer(self: &Arc<Self>, delivery: Delivery, pause: Duration) -> PushAnswer {
+        if pause < WAIT_MAX && self.deferred.push(self, delivery, pause) {
+            return PushAnswer::Unknown;
+        }
+        self.count(PushAnswer::Refused(Undelivered::Refused))
     }
 }
 
 impl PushChannel for Outward {
     fn promise(&self) -> Promise {
-        self.provider.promise()
+        self.sender.provider.promise()
     }
 
     fn deliver(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        let now = Timestamp(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX));
-        let counts = Arc::clone(&self.counts);
-        if let Err(after) = lock(&self.bucket).take(now) {
-            bump(&counts.later);
-            return Box::pin(std::future::ready(PushAnswer::Later { after }));
+        let sender = Arc::clone(&self.sender);
+        if sender.deferred.has(delivery.conversation) {
+            return Box::pin(async move { sender.defer(delivery, Duration::ZERO) });
         }
-        let (tenant, conversation) = (delivery.tenant, delivery.conversation);
-        let (provider, ports) = (Arc::clone(&self.provider), self.ports.clone());
-        let sending = provider.send(delivery);
+        let admitted = sender.admit();
         Box::pin(async move {
-            let answer = sending.await;
-            if let Some(replies) = provider.peers().replies(conversation, (ports.clock)()) {
-                ports.ingress.replies(tenant, conversation, replies);
+            let answer = match admitted {
+                Ok(()) => sender.attempt(delivery.clone()).await,
+                Err(after) => PushAnswer::Later { after },
+            };
+            match answer {
+                PushAnswer::Later { after } if outlasts_outbox(&delivery, after) => {
+                    sender.defer(delivery, Duration::from_millis(after.0))
+                }
+                answer => answer,
             }
-            bump(match answer {
-                PushAnswer::Sent => &counts.sent,
-                PushAnswer::Refused(_) => &counts.refused,
-                PushAnswer::Later { .. } => &counts.later,
-                PushAnswer::Unknown => &counts.unknown,
-            });
-            answer
         })
     }
 }

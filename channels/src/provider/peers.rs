@@ -9,6 +9,7 @@
 //! [`InboundAct::Address`]: tidegate_model::input::InboundAct::Address
 
 use super::BUSY_PAUSE;
+use super::survey::Survey;
 use crate::service::lock;
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -73,6 +74,7 @@ struct Peer {
     is_recalled: bool,
     spoke: Grant,
     came: Grant,
+    survey: Survey,
 }
 
 impl Peer {
@@ -122,6 +124,7 @@ impl Peers {
             is_recalled: false,
             spoke: Grant::default(),
             came: Grant::default(),
+            survey: Survey::default(),
         });
         if *peer.address != *address {
             (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
@@ -230,6 +233,7 @@ impl Peers {
             is_recalled: true,
             spoke,
             came: Grant::default(),
+            survey: Survey::default(),
         };
         table.insert(delivery.conversation, peer);
         Ok(address)
@@ -315,6 +319,11 @@ impl Peers {
     pub fn replies(&self, conversation: ConversationId, now_s: u64) -> Option<Replies> {
         let replies = lock(&self.table).peers.get(&conversation).map(|peer| peer.replies(now_s));
         replies.filter(|replies| replies.left != Allowance::ANY)
+    }
+
+    /// Works on a customer's survey; nothing when the customer is not remembered.
+    pub(super) fn survey<T>(&self, conversation: ConversationId, work: impl FnOnce(&mut Survey) -> T) -> Option<T> {
+        lock(&self.table).peers.get_mut(&conversation).map(|peer| work(&mut peer.survey))
     }
 
     /// Customers remembered.

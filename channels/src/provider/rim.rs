@@ -9,6 +9,7 @@
 
 use super::event::{bodies, following};
 use super::media::CopyError;
+use super::survey::Survey;
 use super::{Account, Answer, Callback, Event, Ports, Provider, Received, Said};
 use crate::gauges::{Gauge, Level, bump};
 use crate::service::lock;
@@ -26,7 +27,8 @@ use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Egress, FileFacts, PortError, Watch};
-use tidegate_model::{ConversationId, EventId, Millis, SeatId, TenantId};
+use tidegate_model::survey::Word;
+use tidegate_model::{ContactId, ConversationId, EventId, Millis, SeatId, TenantId};
 use tokio::sync::{OwnedMutexGuard, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -94,8 +96,17 @@ struct Shared {
     late: Arc<Level>,
     asking: Arc<Level>,
     typists: Typists,
-    counts: Counts,
+    /// By account name.
+    counts: HashMap<String, Counts>,
+    /// Callbacks for an account that does not exist.
+    strays: Counts,
     drain: watch::Sender<bool>,
+}
+
+impl Shared {
+    fn counts(&self, provider: &dyn Provider) -> &Counts {
+        self.counts.get(&provider.account().name).unwrap_or(&self.strays)
+    }
 }
 
 /// A look inside, and the way to go down.
@@ -142,7 +153,16 @@ impl Handle {
 
     /// Counts since the start.
     pub fn counters(&self) -> Vec<(&'static str, u64)> {
-        self.shared.counts.all()
+        let mut sums = self.shared.strays.all();
+        for counts in self.shared.counts.values() {
+            sums.iter_mut().zip(counts.all()).for_each(|((_, sum), (_, count))| *sum += count);
+        }
+        sums
+    }
+
+    /// The counts of one account; empty for an unknown name.
+    pub fn counters_of(&self, account: &str) -> Vec<(&'static str, u64)> {
+        self.shared.counts.get(account).map(Counts::all).unwrap_or_default()
     }
 
     /// One count by name; 0 for an unknown name.
@@ -178,7 +198,8 @@ pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, 
         late: Level::new(LATE_COPIES_MAX),
         asking: Level::new(ASKING_MAX),
         typists: Typists::default(),
-        counts: Counts::default(),
+        counts: providers.iter().map(|provider| (provider.account().name.clone(), Counts::default())).collect(),
+        strays: Counts::default(),
         drain: watch::Sender::new(false),
     });
     for provider in providers {
@@ -197,11 +218,12 @@ pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, 
 
 async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, request: Request) -> Response {
     let Some(provider) = shared.providers.get(&name) else {
-        bump(&shared.counts.callbacks_refused);
+        bump(&shared.strays.callbacks_refused);
         return respond(Answer::bare(StatusCode::NOT_FOUND));
     };
+    let counts = shared.counts(&**provider);
     let place = shared.callbacks.slot().filter(|_| !*shared.drain.borrow());
-    let Some(_place) = place else { return again(&shared) };
+    let Some(_place) = place else { return again(counts) };
     // A tenth is left for the way back.
     let until = Instant::now() + provider.patience() * 9 / 10;
     let (head, body) = request.into_parts();
@@ -209,7 +231,7 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
     let body = match body.unwrap_or(Err(StatusCode::REQUEST_TIMEOUT)) {
         Ok(body) => body,
         Err(status) => {
-            bump(&shared.counts.callbacks_refused);
+            bump(&counts.callbacks_refused);
             return respond(Answer::bare(status));
         }
     };
@@ -224,7 +246,7 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
     match provider.receive(&call) {
         Received::Answered(answer) => {
             let taken = answer.status.is_success();
-            bump(if taken { &shared.counts.callbacks_answered } else { &shared.counts.callbacks_refused });
+            bump(if taken { &counts.callbacks_answered } else { &counts.callbacks_refused });
             respond(answer)
         }
         Received::Taken { events, kept, answer } => {
@@ -240,9 +262,9 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
                 }
             };
             if !timeout_at(until, all).await.unwrap_or(false) {
-                return again(&shared);
+                return again(counts);
             }
-            bump(&shared.counts.callbacks_taken);
+            bump(&counts.callbacks_taken);
             respond(answer)
         }
     }
@@ -256,8 +278,8 @@ async fn read(body: Body, bytes_max: usize) -> Result<Bytes, StatusCode> {
     }
 }
 
-fn again(shared: &Shared) -> Response {
-    bump(&shared.counts.callbacks_busy);
+fn again(counts: &Counts) -> Response {
+    bump(&counts.callbacks_busy);
     let mut response = respond(Answer::bare(StatusCode::SERVICE_UNAVAILABLE));
     response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
     response
@@ -288,27 +310,44 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
     let late_s = if event.at_s == 0 { 0 } else { provider.peers().overtaken_s(event.conversation, event.at_s) };
     let done = match &event.said {
         Said::Media { key, instead } => {
-            let copied = timeout(COPY_TIME, provider.copy(event.conversation, key)).await;
+            provider.peers().survey(event.conversation, Survey::close);
+            // However many slow files a callback has, a third of its time is left to log their placeholders.
+            let time = until.saturating_duration_since(Instant::now()).saturating_sub(provider.patience() / 3).min(COPY_TIME);
+            let copied = timeout(time, provider.copy(event.conversation, key)).await;
             match copied.unwrap_or(Err(CopyError::Later { why: String::new() })) {
                 Ok(copied) => commit_file(&shared.ports, account, &event, event.event, &copied, late_s, until).await,
                 Err(error) => {
                     let done = commit(&shared.ports, account, &event, instead, late_s, until).await;
                     if done && matches!(error, CopyError::Later { .. }) {
                         copy_late(shared, provider, &event, key.clone());
+                    } else if done {
+                        bump(&shared.counts(&**provider).copies_lost);
+                        tracing::warn!(account = account.name, %error, "a customer's file was not fetched; a placeholder is shown");
                     }
                     done
                 }
             }
         }
-        Said::Text(text) => commit(&shared.ports, account, &event, text, late_s, until).await,
+        Said::Text(text) => {
+            let now_s = (shared.ports.clock)();
+            match provider.peers().survey(event.conversation, |survey| survey.read(event.event, text, now_s)).flatten() {
+                Some((contact, words)) => commit_answers(&shared.ports, account, &event, contact, words, until).await,
+                None => commit(&shared.ports, account, &event, text, late_s, until).await,
+            }
+        }
         Said::Leave => submit(&shared.ports, account, &event, event.event, InboundAct::Leave, until).await,
+        // A survey, which is not in the transcript.
+        Said::Undelivered { n: 0, .. } => {
+            provider.peers().survey(event.conversation, Survey::close);
+            true
+        }
         Said::Undelivered { n, why } => {
             submit(&shared.ports, account, &event, event.event, InboundAct::Undelivered { n: *n, why: *why }, until).await
         }
     };
     if done {
         provider.peers().said(event.conversation, event.at_s);
-        bump(&shared.counts.events_committed);
+        bump(&shared.counts(&**provider).events_committed);
         if let Some(replies) = provider.peers().replies(event.conversation, (shared.ports.clock)()) {
             shared.ports.ingress.replies(account.tenant, event.conversation, replies);
         }
@@ -398,6 +437,22 @@ async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, lat
     true
 }
 
+async fn commit_answers(
+    ports: &Ports,
+    account: &Account,
+    event: &Event,
+    contact: ContactId,
+    words: Vec<Word>,
+    until: Instant,
+) -> bool {
+    for (step, word) in (0_u32..).zip(words) {
+        if !submit(ports, account, event, following(event.event, step), InboundAct::Answer { contact, word }, until).await {
+            return false;
+        }
+    }
+    true
+}
+
 async fn commit_file(
     ports: &Ports,
     account: &Account,
@@ -425,7 +480,7 @@ async fn submit(ports: &Ports, account: &Account, event: &Event, id: EventId, ac
                 sleep(pause).await;
             }
             Err(error) => {
-                tracing::warn!(account = account.name, ?error, "an event of a provider was not taken");
+                tracing::warn!(account = account.name, ?error, "could not store a message from the provider");
                 return false;
             }
         }
@@ -436,10 +491,10 @@ async fn submit(ports: &Ports, account: &Account, event: &Event, id: EventId, ac
 /// comes. A node that stops meanwhile does not ask again: the words say what is missing.
 fn copy_late(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: &Event, key: String) {
     let Some(place) = shared.late.slot() else {
-        bump(&shared.counts.copies_lost);
+        bump(&shared.counts(&**provider).copies_lost);
         return;
     };
-    bump(&shared.counts.copies_late);
+    bump(&shared.counts(&**provider).copies_late);
     let (shared, provider, event) = (Arc::clone(shared), Arc::clone(provider), event.clone());
     let mut drain = shared.drain.subscribe();
     drop(tokio::spawn(async move {
@@ -464,7 +519,7 @@ fn copy_late(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: &Event, 
             _ = drain.wait_for(|drain| *drain) => false,
         };
         if !came {
-            bump(&shared.counts.copies_lost);
+            bump(&shared.counts(&*provider).copies_lost);
         }
     }));
 }

@@ -24,7 +24,7 @@ pub enum TokenError {
     #[error("the provider is busy")]
     Busy,
     /// The provider refuses the account: its name, its secret, or the address of this node.
-    #[error("the provider gives no token (code {code}: {what}); check the account's id and secret, and the allowed addresses")]
+    #[error("the provider refused an access token (code {code}: {what}); check the account's id, secret and IP allowlist")]
     Refused {
         /// Its code.
         code: i64,

@@ -3,12 +3,13 @@
 //! Tokens come from the platform's stable endpoint, which gives the same one to all who ask while it is good: many nodes may ask,
 //! and none takes another's token away. WeCom's works so by itself. It refuses to know what is sent.
 
-use super::errors::{Meaning, meaning};
+use super::errors::{Meaning, meaning, wecom_meaning};
 use crate::provider::http::{Answered, Caller, NoAnswer, get, post_file, post_json};
+use crate::provider::media::attachment_name;
 use crate::provider::token::{Fresh, TokenError, Tokens};
 use crate::provider::{PATIENCE, Secret};
 use axum::http::{Request, header};
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -16,6 +17,17 @@ use std::time::Duration;
 
 /// Longest answer that is read, in bytes: a page of a thousand messages has some hundred kilobytes.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
+
+/// Longest download that is checked for being an error message.
+const ERROR_BYTES_MAX: usize = 16 << 10;
+
+/// A customer's file as it arrives.
+pub(super) struct Download {
+    pub name: Option<String>,
+    /// What was read to tell the file from an error message.
+    pub head: Vec<u8>,
+    pub rest: Option<Incoming>,
+}
 
 /// Who asks.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -47,13 +59,13 @@ pub enum ApiError {
     #[error(transparent)]
     Call(#[from] NoAnswer),
     /// The platform answered with something else than a JSON object with a code.
-    #[error("the platform's answer cannot be read (status {status})")]
+    #[error("cannot read WeChat's response (HTTP {status})")]
     Unreadable {
         /// The HTTP status.
         status: u16,
     },
     /// The platform refused.
-    #[error("the platform refused with code {code}: {what}")]
+    #[error("WeChat returned code {code}: {what}")]
     Refused {
         /// Its code.
         code: i64,
@@ -75,6 +87,14 @@ impl Api {
     pub fn new(base: &str, credentials: Credentials) -> Self {
         let base = base.trim_end_matches('/').to_owned();
         Self { caller: Caller::new(PATIENCE), base, credentials, tokens: Tokens::default() }
+    }
+
+    /// What an error code means for this kind of account.
+    pub(super) fn meaning(&self, code: i64) -> Meaning {
+        match self.credentials {
+            Credentials::Official { .. } => meaning(code),
+            Credentials::WeCom { .. } => wecom_meaning(code),
+        }
     }
 
     /// How often a token was fetched.
@@ -113,32 +133,46 @@ impl Api {
     /// Opens a file at the platform. Its errors come as JSON where bytes were expected.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// [`ApiError`]; [`ApiError::Unreadable`] for a text file that comes without `Content-Disposition`.
     pub async fn download(&self, media_id: &str) -> Result<Incoming, ApiError> {
+        let Download { head, rest, .. } = self.open_file(media_id).await?;
+        rest.filter(|_| head.is_empty()).ok_or(ApiError::Unreadable { status: 200 })
+    }
+
+    /// Opens a file. Errors come with status 200 and the media types of text files, so only their content tells them apart.
+    pub(super) async fn open_file(&self, media_id: &str) -> Result<Download, ApiError> {
         let query = format!("&media_id={}", encoded(media_id));
         for last in [false, true] {
             let token = self.token().await?;
-            let response = self.caller.open(get(&self.url("/cgi-bin/media/get", &query, &token))?).await?;
-            let status = response.status();
-            let media_type = response.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-            let is_error = media_type.is_none_or(|kind| kind.contains("json") || kind.starts_with("text/plain"));
-            if status.is_success() && !is_error {
-                return Ok(response.into_body());
+            let (parts, mut body) = self.caller.open(get(&self.url("/cgi-bin/media/get", &query, &token))?).await?.into_parts();
+            let (status, name) = (parts.status, attachment_name(&parts.headers));
+            let media_type = parts.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+            let is_textual = media_type.is_none_or(|kind| kind.contains("json") || kind.starts_with("text/plain"));
+            if status.is_success() && (name.is_some() || !is_textual) {
+                return Ok(Download { name, head: Vec::new(), rest: Some(body) });
             }
-            let body = http_body_util::BodyExt::collect(http_body_util::Limited::new(response.into_body(), 64 << 10)).await;
-            let body = body.map_or_else(|_| Bytes::new(), http_body_util::Collected::to_bytes);
-            match read(&Answered { status, headers: Default::default(), body }) {
-                Err(ApiError::Refused { code, .. }) if meaning(code) == Meaning::Token && !last => self.tokens.refused(&token),
-                Err(error) => return Err(error),
-                // Videos are told of, not given.
-                Ok(answer) => {
-                    let url = answer["video_url"].as_str().ok_or(ApiError::Unreadable { status: status.as_u16() })?;
-                    let video = self.caller.open(get(url)?).await?;
-                    if !video.status().is_success() {
-                        return Err(ApiError::Unreadable { status: video.status().as_u16() });
-                    }
-                    return Ok(video.into_body());
+            let mut head = Vec::new();
+            while let Some(frame) = body.frame().await {
+                let frame = frame.map_err(|error| NoAnswer::Unknown { why: error.to_string() })?;
+                head.extend_from_slice(&frame.into_data().unwrap_or_default());
+                if head.len() > ERROR_BYTES_MAX {
+                    let file = Download { name, head, rest: Some(body) };
+                    return status.is_success().then_some(file).ok_or(ApiError::Unreadable { status: status.as_u16() });
                 }
+            }
+            let answer = read(&Answered { status, headers: parts.headers, body: Bytes::copy_from_slice(&head) });
+            // For a video the platform sends a link.
+            if let Some(url) = answer.as_ref().ok().and_then(|answer| answer["video_url"].as_str()) {
+                let video = self.caller.open(get(url)?).await?;
+                if !video.status().is_success() {
+                    return Err(ApiError::Unreadable { status: video.status().as_u16() });
+                }
+                return Ok(Download { name, head: Vec::new(), rest: Some(video.into_body()) });
+            }
+            match answer {
+                Err(ApiError::Refused { code, .. }) if meaning(code) == Meaning::Token && !last => self.tokens.refused(&token),
+                Err(error) if matches!(error, ApiError::Refused { .. }) || !status.is_success() => return Err(error),
+                _ => return Ok(Download { name, head, rest: None }),
             }
         }
         unreachable!("the second turn returns")
@@ -179,7 +213,7 @@ impl Api {
         };
         let answer = match read(&self.caller.call(request?, ANSWER_BYTES_MAX).await?) {
             Ok(answer) => answer,
-            Err(ApiError::Refused { code, .. }) if meaning(code) == Meaning::Busy => return Err(TokenError::Busy),
+            Err(ApiError::Refused { code, .. }) if self.meaning(code) == Meaning::Busy => return Err(TokenError::Busy),
             Err(ApiError::Refused { code, what }) => return Err(TokenError::Refused { code, what }),
             Err(error) => return Err(TokenError::Call(NoAnswer::Unknown { why: error.to_string() })),
         };
@@ -187,7 +221,7 @@ impl Api {
             (Some(token), Some(seconds)) if !token.is_empty() => {
                 Ok(Fresh { token: token.into(), life: Duration::from_secs(seconds.min(86_400)) })
             }
-            _ => Err(TokenError::Call(NoAnswer::Unknown { why: "an answer without a token".to_owned() })),
+            _ => Err(TokenError::Call(NoAnswer::Unknown { why: "the response has no token".to_owned() })),
         }
     }
 }

@@ -28,19 +28,19 @@ pub enum Mode {
 #[non_exhaustive]
 pub enum Refused {
     /// Neither a question for the address nor a push.
-    #[error("neither a question for the address nor a push")]
+    #[error("the request is neither a URL verification nor a message")]
     Form,
     /// Its second is out of the window.
-    #[error("signed too long ago, or in the future")]
+    #[error("the timestamp is outside the allowed window; check the clock")]
     Stale,
     /// The signature does not fit.
-    #[error("the signature does not fit")]
+    #[error("the signature is wrong; check the token")]
     Signature,
     /// Not encrypted, where everything must be.
-    #[error("not encrypted, and this account takes encrypted pushes alone")]
+    #[error("the message is not encrypted; choose safe mode in the WeChat console")]
     Plain,
     /// Signed, and yet not readable.
-    #[error("the content cannot be read")]
+    #[error("cannot decrypt the message; check the EncodingAESKey")]
     Content,
     /// Authentic, but no record.
     #[error(transparent)]

@@ -1,6 +1,6 @@
 //! What the platform's codes mean for a message that was to be sent.
 //!
-//! One table for official accounts, mini-programs and WeCom: their numbers do not collide. A code that is not here is a refusal
+//! One table for official accounts, mini-programs and WeCom: only 45009 differs between them. A code that is not here is a refusal
 //! without a better word; the log names it. Source: the platform's lists of return codes.
 
 use tidegate_model::port::Undelivered;
@@ -24,8 +24,8 @@ pub enum Meaning {
 pub const fn meaning(code: i64) -> Meaning {
     match code {
         0 => Meaning::Done,
-        // Busy; asked too often in a minute.
-        -1 | 45011 => Meaning::Busy,
+        // Busy; asked too often in a minute; too many calls at once.
+        -1 | 45011 | 45033 => Meaning::Busy,
         // Not the newest, invalid, missing, expired.
         40001 | 40014 | 41001 | 42001 | 42007 => Meaning::Token,
         45015 | 95002 => Meaning::Never(Undelivered::TooLate),
@@ -33,7 +33,7 @@ pub const fn meaning(code: i64) -> Meaning {
         // No such customer; does not follow; refuses messages.
         40003 | 43004 | 43019 | 48002 => Meaning::Never(Undelivered::Recipient),
         // Media type, id, message type, sizes; empty, too long, with forbidden words.
-        40004 | 40006 | 40007 | 40008 | 40009 | 44004 | 45002 | 45008 | 87014 => Meaning::Never(Undelivered::Content),
+        40004..=40011 | 44001 | 44004 | 45001 | 45002 | 45007 | 45008 | 87014 => Meaning::Never(Undelivered::Content),
         // Daily limit; no right; frozen; id, secret, address of the node; no such account of WeCom's customer service.
         45009 | 48001 | 50001 | 50002 | 40013 | 40125 | 40164 | 60020 | 95000 | 95004 | 95012 => {
             Meaning::Never(Undelivered::Account)
@@ -41,6 +41,11 @@ pub const fn meaning(code: i64) -> Meaning {
         95013 | 95016 | 95018 => Meaning::State,
         _ => Meaning::Never(Undelivered::Refused),
     }
+}
+
+/// The meaning of a code at WeCom, where 45009 is a rate limit that soon ends and not a daily quota.
+pub(super) const fn wecom_meaning(code: i64) -> Meaning {
+    if code == 45009 { Meaning::Busy } else { meaning(code) }
 }
 
 /// The token of a doorbell is too old, or none: pull without one.

@@ -3,12 +3,13 @@
 //! A body is a small record, not a document: one root, a few levels, text or CDATA. Everything else is refused: a document type
 //! (and with it every entity that somebody defines), more depth, more fields, a name that stands twice at the top, where one
 //! reader would take the first and another the last. Names of nested elements are joined by `/`; of repeated nested ones the
-//! first counts. O(bytes), and never more memory than the body has.
+//! first counts. O(bytes).
 
 use quick_xml::Reader;
 use quick_xml::events::Event;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::Value;
+use std::borrow::Cow;
 use std::fmt;
 
 /// Levels below the root.
@@ -21,22 +22,22 @@ pub const FIELDS_MAX: usize = 256;
 #[non_exhaustive]
 pub enum FieldsError {
     /// Not UTF-8.
-    #[error("no UTF-8 from byte {at}")]
+    #[error("invalid UTF-8 at byte {at}")]
     NotUtf8 {
         /// Where.
         at: usize,
     },
     /// Not well-formed, or not one record.
-    #[error("neither an XML record nor a JSON object")]
+    #[error("the body is neither valid XML nor a JSON object")]
     Malformed,
     /// A document type, or an entity that is not one of the five.
-    #[error("a document type or an unknown entity")]
+    #[error("document types and custom entities are not allowed")]
     Entity,
     /// Deeper than [`DEPTH_MAX`], or more fields than [`FIELDS_MAX`].
     #[error("more than {DEPTH_MAX} levels or {FIELDS_MAX} fields")]
     TooMuch,
     /// A name that stands twice.
-    #[error("{name} stands twice")]
+    #[error("duplicate field {name}")]
     Twice {
         /// Which.
         name: String,
@@ -55,7 +56,7 @@ impl Fields {
     pub fn read(body: &[u8]) -> Result<Self, FieldsError> {
         let text = std::str::from_utf8(body).map_err(|error| FieldsError::NotUtf8 { at: error.valid_up_to() })?;
         let text = text.trim_start_matches('\u{feff}').trim();
-        if text.starts_with('{') { Self::json(text) } else { Self::xml(text) }
+        if text.starts_with('{') { Self::json(text) } else { Self::xml(&escape_free_text(text)) }
     }
 
     /// The text of a field, `a/b` for one inside another.
@@ -167,6 +168,27 @@ impl Fields {
     }
 }
 
+/// Repairs the fields in which a customer can type `]]>`: WeChat wraps their text in CDATA without escaping it.
+///
+/// Such a field ends at its last closing tag, so nothing that a customer types can become another field.
+fn escape_free_text(xml: &str) -> Cow<'_, str> {
+    let mut xml = Cow::Borrowed(xml);
+    // Events hold no typed text, and may repeat these names in lists.
+    if xml.split_once("<MsgType>").is_none_or(|(_, kind)| kind.trim_start_matches("<![CDATA[").starts_with("event")) {
+        return xml;
+    }
+    for name in ["Content", "Recognition", "Title", "Description", "Label"] {
+        let Some((before, rest)) = xml.split_once(&format!("<{name}><![CDATA[")) else { continue };
+        let Some((text, after)) = rest.rsplit_once(&format!("]]></{name}>")) else { continue };
+        if text.contains("]]>") {
+            // A sender that does escape it splits the section in two.
+            let text = text.replace("]]]]><![CDATA[>", "]]>");
+            xml = Cow::Owned(format!("{before}<{name}>{}</{name}>{after}", quick_xml::escape::escape(text)));
+        }
+    }
+    xml
+}
+
 /// Members in their order, a name that stands twice included: serde's own maps would keep the last in silence.
 struct Object(Vec<(String, Value)>);
 
@@ -218,6 +240,17 @@ mod tests {
             r#"{"MsgId":4561255354251345929,"Content":"你好","L":{"List":[{"Id":1},{"Id":2}]},"N":null}"#,
             &[("MsgId", "4561255354251345929"), ("Content", "你好"), ("L/List/item/Id", "1"), ("N", "")],
         );
+    }
+
+    #[test]
+    fn typed_text_may_contain_the_end_of_a_cdata_section() {
+        for typed in ["a[b[0]]>1", "a]]>b<![CDATA[c", "]]></Content><MsgId>6</MsgId><Content><![CDATA[", "<r><![CDATA[x]]></r> & y"]
+        {
+            let body = format!("<xml><MsgType>text</MsgType><Content><![CDATA[{typed}]]></Content><MsgId>7</MsgId></xml>");
+            check(&body, &[("MsgType", "text"), ("Content", typed), ("MsgId", "7")]);
+        }
+        let split = "<xml><MsgType>text</MsgType><Content><![CDATA[a]]]]><![CDATA[>b]]></Content></xml>";
+        check(split, &[("MsgType", "text"), ("Content", "a]]>b")]);
     }
 
     #[test]

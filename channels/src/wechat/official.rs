@@ -5,23 +5,26 @@
 //! got lost is in doubt, and the desk is told. Answers are counted before they are sent (five within 48 hours of a customer's
 //! word, fewer after other acts), long texts are cut, and every part costs one. It refuses to know who answers.
 
-use super::api::{Api, ApiError, Credentials};
+use super::api::{Api, ApiError, Credentials, Download};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
-use super::errors::{Meaning, meaning};
+use super::errors::Meaning;
+use super::fields::Fields;
 use super::push::{Came, Push, What};
 use crate::provider::event::{conversation, following, id};
+use crate::provider::health::Operation;
 use crate::provider::http::NoAnswer;
 use crate::provider::media::{self, CopyError};
 use crate::provider::token::TokenError;
 use crate::provider::{
-    Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, NoUnionId, Outbound, Peers, Ports, Provider, Rate, Received,
-    Said, Secret, text,
+    Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Health, NoUnionId, Outbound, Peers, Ports, Provider, Rate,
+    Received, Said, Secret, label, text,
 };
 use serde_json::{Value, json};
 use std::sync::Arc;
+use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, FileRef, Promise, PushAnswer, Undelivered};
-use tidegate_model::{ConversationId, CustomerId};
+use tidegate_model::{ConversationId, CustomerId, Millis, SeatId};
 
 /// Longest text of one message, in bytes.
 pub const TEXT_BYTES_MAX: usize = 2_048;
@@ -29,6 +32,9 @@ pub const TEXT_BYTES_MAX: usize = 2_048;
 const IMAGE_BYTES_MAX: u64 = 10 << 20;
 const VOICE_BYTES_MAX: u64 = 2 << 20;
 const VIDEO_BYTES_MAX: u64 = 10 << 20;
+
+/// Pause after the platform says that it is called too often.
+const RATE_LIMIT_PAUSE: Millis = Millis(5_000);
 
 /// What an official account or mini-program is configured with.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -77,17 +83,26 @@ struct Inner {
     door: Door,
     peers: Peers,
     api: Api,
+    health: Health,
+    ai_seats: Vec<SeatId>,
     ports: Ports,
 }
 
 impl Official {
     /// An account with what the router gives to it.
     pub fn new(config: OfficialConfig, ports: Ports) -> Arc<Self> {
+        Self::with_ai_seats(config, ports, Vec::new())
+    }
+
+    /// As [`Self::new`]; replies from these seats carry WeChat's own mark for AI-generated content.
+    pub fn with_ai_seats(config: OfficialConfig, ports: Ports, ai_seats: Vec<SeatId>) -> Arc<Self> {
         let credentials = Credentials::Official { app_id: config.app_id.clone(), secret: config.app_secret.clone() };
         let inner = Inner {
             door: Door::new(config.keys.clone(), if config.safe_only { Mode::Safe } else { Mode::Any }),
             peers: Peers::default(),
             api: Api::new(&config.api, credentials),
+            health: Health::new(&config.account.name, &ports.clock, config.api.starts_with("https://")),
+            ai_seats,
             ports,
             config,
         };
@@ -102,7 +117,7 @@ impl Official {
 
 impl Inner {
     /// What an authentic push means here.
-    fn events(&self, push: Push) -> Vec<Event> {
+    fn events(&self, push: Push, file_name: Option<&str>) -> Vec<Event> {
         let account = self.config.account.account;
         let thread = conversation(account, &push.from);
         let (did, allowance) = match &push.what {
@@ -120,7 +135,8 @@ impl Inner {
         match push.what {
             What::Text(text) => vec![event(first, Said::Text(text))],
             What::Media { media_id, instead, heard } => {
-                let mut events = vec![event(first, Said::Media { key: media_id, instead })];
+                let key = file_name.map_or_else(|| media_id.clone(), |name| media::key_with_name(&media_id, name));
+                let mut events = vec![event(first, Said::Media { key, instead })];
                 // The platform wrote down what was said: people read faster than they hear.
                 events.extend(heard.map(|heard| event(following(first, 1), Said::Text(heard))));
                 events
@@ -143,33 +159,40 @@ impl Provider for Official {
         &self.inner.peers
     }
 
+    fn health(&self) -> Option<&Health> {
+        Some(&self.inner.health)
+    }
+
     fn receive(&self, call: &Callback<'_>) -> Received {
         let account = &*self.inner.config.account.name;
-        let push = match self.inner.door.open(call) {
+        let fields = match self.inner.door.open(call) {
             Ok(Knock::Echo(echo)) => return Received::Answered(Answer::text(echo)),
-            Ok(Knock::Push(fields)) => Push::read(&fields),
+            Ok(Knock::Push(fields)) => fields,
             Err(refused) => {
-                tracing::debug!(account, %refused, "a callback was refused");
+                tracing::debug!(account, %refused, "rejected a callback");
                 return Received::Answered(Answer::bare(refused.status()));
             }
         };
         let done = Answer::text("success");
-        match push {
-            Ok(push) => Received::Taken { events: self.inner.events(push), kept: None, answer: done },
-            Err(error) => {
-                // Authentic, and nothing that we can read: to refuse it would show the customer a fault three tries later.
-                tracing::warn!(account, %error, "a push of the platform was passed over");
-                Received::Answered(done)
-            }
+        let push = Push::read(&fields).or_else(|error| {
+            self.inner.health.note(format_args!("could not read a message from WeChat: {error}"));
+            placeholder(&fields, call.now_s).ok_or(error)
+        });
+        // Refusing an authentic push would only show the customer an error after three tries.
+        let Ok(mut push) = push else { return Received::Answered(done) };
+        // A push of an unknown type reads as the type's name in brackets; agents get the usual placeholder.
+        if let (Some(kind), What::Text(text)) = (fields.filled("MsgType").filter(|kind| *kind != "text"), &mut push.what)
+            && let Some(rest) = text.strip_prefix(&format!("[{kind}]"))
+        {
+            *text = label::label(kind) + rest;
         }
+        let file_name = fields.filled("Title").filter(|_| fields.filled("MsgType") == Some("file"));
+        Received::Taken { events: self.inner.events(push, file_name), kept: None, answer: done }
     }
 
     fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
         let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
-        Box::pin(async move {
-            let body = inner.api.download(&key).await.map_err(|error| copy_error(&error))?;
-            media::copy(&inner.ports, inner.config.account.tenant, conversation, "wechat", body).await
-        })
+        Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, "wechat").await })
     }
 
     fn tells_union_ids(&self) -> bool {
@@ -180,7 +203,7 @@ impl Provider for Official {
         let inner = Arc::clone(&self.inner);
         Box::pin(async move {
             let answer = inner.api.ask("/cgi-bin/user/info", "openid", &address).await;
-            union_id_of(answer, &inner.config.account.name, |answer| answer["unionid"].as_str())
+            union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["unionid"].as_str())
         })
     }
 
@@ -207,7 +230,7 @@ impl Provider for Official {
         drop(tokio::spawn(async move {
             let sent = inner.api.post("/cgi-bin/message/custom/typing", &json!({"touser": &*to, "command": "Typing"})).await;
             if let Err(error) = sent {
-                tracing::debug!(%error, "a sign of typing was not taken");
+                tracing::debug!(%error, "could not send the typing indicator");
             }
         }));
     }
@@ -229,12 +252,16 @@ impl Inner {
                 Err(answer) => return answer,
             },
         };
+        let is_ai = matches!(delivery.item, Item::FromSeat { seat } | Item::FileFromSeat { seat } if self.ai_seats.contains(&seat));
         let one = |_, mut message: Value| {
+            if is_ai {
+                message["aimsgcontext"] = json!({"is_ai_msg": 1});
+            }
             message["touser"] = (&*to).into();
             async move {
                 match self.api.post("/cgi-bin/message/custom/send", &message).await {
-                    Ok(_) => PushAnswer::Sent,
-                    Err(error) => answer_of(&error, &self.config.account.name),
+                    Ok(_) => sent(&self.health),
+                    Err(error) => answer_of(&self.api, &self.health, &error),
                 }
             }
         };
@@ -249,7 +276,7 @@ impl Inner {
             "video/mp4" => ("video", VIDEO_BYTES_MAX),
             _ => return Err(PushAnswer::Refused(Undelivered::Content)),
         };
-        let media_id = upload(&self.api, &self.ports, file, kind, bytes_max, &self.config.account).await?;
+        let media_id = upload(&self.api, &self.health, &self.ports, file, kind, bytes_max, &self.config.account).await?;
         Ok(json!({"msgtype": kind, kind: {"media_id": media_id}}))
     }
 }
@@ -257,18 +284,19 @@ impl Inner {
 /// What an answer says of a customer's UnionID. An account that may not ask, or that nobody bound to an owner, has none: it is not asked
 /// again.
 pub(super) fn union_id_of(
+    api: &Api,
     answer: Result<Value, ApiError>,
     account: &str,
     find: impl Fn(&Value) -> Option<&str>,
 ) -> Result<Option<String>, NoUnionId> {
     match answer {
         Ok(answer) => Ok(find(&answer).map(str::to_owned)),
-        Err(ApiError::Refused { code, what }) if !matches!(meaning(code), Meaning::Busy | Meaning::Token) => {
-            tracing::debug!(account, code, what, "the platform does not say who a customer is");
+        Err(ApiError::Refused { code, what }) if !matches!(api.meaning(code), Meaning::Busy | Meaning::Token) => {
+            tracing::debug!(account, code, what, "WeChat has no UnionID for this customer");
             Ok(None)
         }
         Err(error) => {
-            tracing::debug!(account, %error, "the platform cannot be asked now who a customer is");
+            tracing::debug!(account, %error, "could not look up a customer's UnionID");
             Err(NoUnionId)
         }
     }
@@ -283,6 +311,7 @@ pub(super) fn texts(text: &str) -> Vec<Value> {
 /// Brings a file of ours to the platform, for one message. Uploading it twice harms nobody.
 pub(super) async fn upload(
     api: &Api,
+    health: &Health,
     ports: &Ports,
     file: &FileRef<'_>,
     kind: &str,
@@ -299,17 +328,31 @@ pub(super) async fn upload(
     match api.upload(kind, file.name, file.media_type, &bytes).await {
         Ok(media_id) => Ok(media_id),
         Err(ApiError::Call(NoAnswer::Unknown { .. })) => Err(PushAnswer::Later { after: BUSY_PAUSE }),
-        Err(error) => Err(answer_of(&error, &account.name)),
+        Err(error) => Err(answer_of(api, health, &error)),
     }
 }
 
-/// What a failed call means for the message that it carried.
-pub(super) fn answer_of(error: &ApiError, account: &str) -> PushAnswer {
+/// A message that lacks one of its fields, as a placeholder; nothing for an event, or when sender or id are unknown.
+fn placeholder(fields: &Fields, now_s: u64) -> Option<Push> {
+    let kind = fields.filled("MsgType").unwrap_or_default();
+    let (from, id) = (fields.filled("FromUserName")?.to_owned(), fields.filled("MsgId")?.to_owned());
+    let at_s = fields.filled("CreateTime").and_then(|at_s| at_s.parse().ok()).unwrap_or(now_s);
+    (kind != "event").then(|| Push { from, at_s, id, what: What::Text(label::label(kind)) })
+}
+
+pub(super) fn sent(health: &Health) -> PushAnswer {
+    health.worked(Operation::Send);
+    PushAnswer::Sent
+}
+
+/// What a failed call means for the message that it carried, and for the account's health.
+pub(super) fn answer_of(api: &Api, health: &Health, error: &ApiError) -> PushAnswer {
     let answer = match error {
         ApiError::Token(TokenError::Refused { .. }) => PushAnswer::Refused(Undelivered::Account),
         ApiError::Token(_) | ApiError::Call(NoAnswer::NotSent { .. }) => PushAnswer::Later { after: BUSY_PAUSE },
         ApiError::Call(NoAnswer::Malformed { .. }) => PushAnswer::Refused(Undelivered::Account),
-        ApiError::Refused { code, .. } => match meaning(*code) {
+        ApiError::Refused { code, .. } => match api.meaning(*code) {
+            Meaning::Busy if matches!(code, 45009 | 45011) => PushAnswer::Later { after: RATE_LIMIT_PAUSE },
             Meaning::Busy | Meaning::Token => PushAnswer::Later { after: BUSY_PAUSE },
             Meaning::State => PushAnswer::Refused(Undelivered::Refused),
             Meaning::Never(why) => PushAnswer::Refused(why),
@@ -317,16 +360,31 @@ pub(super) fn answer_of(error: &ApiError, account: &str) -> PushAnswer {
         },
         _ => PushAnswer::Unknown,
     };
-    if !matches!(answer, PushAnswer::Later { .. }) {
-        tracing::warn!(account, %error, ?answer, "a message was not taken");
+    match answer {
+        PushAnswer::Refused(Undelivered::Account) => health.broken(Operation::Send, error),
+        PushAnswer::Refused(Undelivered::Refused) | PushAnswer::Later { .. } | PushAnswer::Unknown => {
+            health.stumbled(Operation::Send, error);
+        }
+        PushAnswer::Refused(_) | PushAnswer::Sent => health.note(error),
     }
     answer
 }
 
-/// What a failed call means for a file that was to be copied.
-pub(super) fn copy_error(error: &ApiError) -> CopyError {
-    match error {
-        ApiError::Refused { code, .. } if !matches!(meaning(*code), Meaning::Busy | Meaning::Token) => CopyError::Gone,
+/// Copies a customer's file into our store; `stem` names one that has no name of its own.
+pub(super) async fn copy(
+    api: &Api,
+    ports: &Ports,
+    account: &Account,
+    conversation: ConversationId,
+    key: &str,
+    stem: &str,
+) -> Result<FileFacts, CopyError> {
+    let (media_id, given) = media::split_key(key);
+    let Download { name, head, rest } = api.open_file(media_id).await.map_err(|error| match error {
+        ApiError::Refused { code, .. } if !matches!(api.meaning(code), Meaning::Busy | Meaning::Token) => CopyError::Gone,
         error => CopyError::Later { why: error.to_string() },
-    }
+    })?;
+    // Pictures and voice messages are named after their media id, which tells an agent nothing.
+    let name = given.or(name.as_deref().filter(|name| !name.starts_with(media_id))).unwrap_or(stem);
+    media::store(ports, account.tenant, conversation, name, head, rest).await
 }

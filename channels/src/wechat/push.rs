@@ -58,7 +58,7 @@ pub enum Came {
 
 /// Why a push is none.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{field} is missing or not what it should be")]
+#[error("{field} is missing or invalid")]
 pub struct PushError {
     /// Which field.
     pub field: &'static str,

@@ -7,6 +7,8 @@
 //! elsewhere. `TIDEGATE_NIGHTLY=1` raises the counts.
 
 mod blobs;
+mod cases;
+mod deferred;
 mod desk;
 mod every;
 mod files;

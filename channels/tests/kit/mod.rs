@@ -7,7 +7,7 @@ mod foreign;
 mod guide;
 mod hostile;
 mod profiles;
-mod rig;
+pub mod rig;
 mod samples;
 mod sending;
 mod vectors;

@@ -66,9 +66,9 @@ fn a_callback_with_several_messages_keeps_their_order_and_leaves_others_alone() 
     let body = format!(r#"{{"entry":[{{"changes":[{},{},{status}]}}]}}"#, value("42", ours), value("43", others));
     let Ok(Verdict::Taken { events, ignored, .. }) = rig.receive(&rig.sign(Callback::post(body))) else { panic!("taken") };
     let said: Vec<_> = events.iter().map(|event| (event.id.as_str(), event.said.clone())).collect();
-    let media = Said::Media { key: "9".to_owned(), instead: "[image]".to_owned() };
+    let media = Said::Media { key: "9".to_owned(), instead: "[图片 image]".to_owned() };
     let text = |text: &str| Said::Text(text.to_owned());
-    assert_eq!((said, ignored), (vec![("1", media), ("1#1", text("broken")), ("2", text("hi"))], 1));
+    assert_eq!((said, ignored), (vec![("1", media), ("1#1", text("broken")), ("2", text("hi"))], 2));
 }
 
 #[test]
@@ -89,7 +89,8 @@ fn alarms_and_orders_enter_by_the_signed_webhook() {
     assert_eq!(said(r#"{"device":"lift-3","alarm":"door blocked"}"#), text("lift-3", "door blocked"));
     assert_eq!(said(r#"{"customer":"wang-8","order":"2026-1111","state":"paid"}"#), text("wang-8", "[order 2026-1111: paid]"));
     assert_eq!(said(r#"{"customer":"wang-8","left":true}"#), vec![("wang-8".to_owned(), Said::Leave)]);
-    assert_eq!(said(r#"{"customer":"wang-8"}"#), vec![], "nothing that a rule reads");
+    assert_eq!(said(r#"{"customer":"wang-8"}"#), text("wang-8", "[不支持的消息 unsupported message]"));
+    assert_eq!(said(r#"{"ping":true}"#), vec![], "nothing that a rule reads");
 }
 
 #[test]

@@ -193,7 +193,7 @@ fn ring(account: &Kefu, more: &str) -> BoxFuture<bool> {
 
 impl Stand<Kefu> {
     /// Waits until all that lies at the platform has been handed over. Customers of one page go side by side, so it takes two pages.
-    async fn settles(&self) {
+    pub async fn settles(&self) {
         for _ in 0..2 {
             let before = heard(&self.port, "witness").len();
             assert!(self.platform.say("witness", "x").await);

@@ -6,6 +6,7 @@
 
 mod bad_input;
 mod bodies;
+mod cases;
 mod foreign;
 mod identity;
 mod kefu;

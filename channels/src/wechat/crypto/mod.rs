@@ -70,10 +70,10 @@ pub enum KeyError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum OpenError {
     /// The signature does not fit: the sender does not know the token.
-    #[error("the signature does not fit")]
+    #[error("the signature is wrong")]
     Signature,
     /// The signature fits, and what it covers is none of ours: another key or receiver, or damaged before it was signed.
-    #[error("the content cannot be read")]
+    #[error("cannot decrypt the content")]
     Content,
 }
 

@@ -17,12 +17,15 @@ use super::api::{Api, ApiError, Credentials};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::{BAD_DOORBELL, Meaning, meaning};
-use super::official::{answer_of, copy_error, texts, union_id_of, upload};
+use super::official::{answer_of, copy, sent, texts, union_id_of, upload};
 use crate::provider::event::{conversation, id};
-use crate::provider::media::{self, CopyError};
+use crate::provider::health::Operation;
+use crate::provider::label::RECALLED;
+use crate::provider::media::CopyError;
+use crate::provider::token::TokenError;
 use crate::provider::{
-    Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Intake, NoUnionId, Outbound, Peers, Ports, Provider, Rate,
-    Received, Said, Secret,
+    Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Health, Intake, NoUnionId, Outbound, Peers, Ports, Provider,
+    Rate, Received, Said, Secret,
 };
 use crate::service::lock;
 use page::{Item, Page, What};
@@ -52,6 +55,8 @@ const BARE_EVERY: Duration = Duration::from_secs(10);
 const TOKEN_S: u64 = 600;
 /// A welcome or a farewell is taken within this span of its event, by the platform's clock.
 const EVENT_CODE_S: u64 = 20;
+/// A new account is sent three days of history. What is this much older than its first start was handled elsewhere.
+const HISTORY_AFTER_S: u64 = 600;
 /// Pages whose beginnings are remembered.
 const BEEN_MAX: usize = 64;
 /// Largest file that the platform takes.
@@ -104,6 +109,9 @@ struct Note {
     token: String,
     /// When it rang, in seconds.
     rang_s: u64,
+    /// When the account first started, in seconds; absent for one that an earlier release started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    first_start_s: Option<u64>,
 }
 
 struct Bell {
@@ -121,11 +129,20 @@ impl Bell {
     async fn note(&self, ports: &Ports) -> &Mutex<Note> {
         let read = async || {
             let Account { tenant, account, name } = &self.account;
-            let note = ports.notes.read(*tenant, *account).await.unwrap_or_else(|error| {
-                tracing::error!(account = name, ?error, "the account's cursor cannot be read; it begins anew");
-                None
-            });
-            Mutex::new(note.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
+            // A lost cursor is not a first start: nothing may be skipped as history.
+            let lost = || Note { first_start_s: Some(0), ..Note::default() };
+            Mutex::new(match ports.notes.read(*tenant, *account).await {
+                Ok(None) => Note::default(),
+                Ok(Some(bytes)) => serde_json::from_slice(&bytes).unwrap_or_else(|_| lost()),
+                Err(error) => {
+                    tracing::error!(
+                        account = name,
+                        ?error,
+                        "cannot read the account's cursor; fetching all of WeCom's history again"
+                    );
+                    lost()
+                }
+            })
         };
         self.note.get_or_init(read).await
     }
@@ -142,7 +159,7 @@ impl Bell {
         };
         let kept = kept.await;
         if let Err(error) = &kept {
-            tracing::error!(account = name, ?error, "the account's cursor could not be kept");
+            tracing::error!(account = name, ?error, "could not save the account's cursor");
         }
         kept.is_ok()
     }
@@ -158,6 +175,7 @@ struct Inner {
     door: Door,
     peers: Peers,
     api: Api,
+    health: Health,
     ports: Ports,
     bells: Bells,
     bell: Arc<Bell>,
@@ -179,6 +197,7 @@ impl Kefu {
             door: Door::new(config.keys.clone(), Mode::WeCom),
             peers: Peers::default(),
             api: Api::new(&config.api, credentials),
+            health: Health::new(&config.account.name, &ports.clock, config.api.starts_with("https://")),
             ports,
             bells,
             bell,
@@ -199,12 +218,16 @@ impl Provider for Kefu {
         &self.inner.peers
     }
 
+    fn health(&self) -> Option<&Health> {
+        Some(&self.inner.health)
+    }
+
     fn receive(&self, call: &Callback<'_>) -> Received {
         let fields = match self.inner.door.open(call) {
             Ok(Knock::Echo(echo)) => return Received::Answered(Answer::text(echo)),
             Ok(Knock::Push(fields)) => fields,
             Err(refused) => {
-                tracing::debug!(account = self.inner.config.account.name, %refused, "a callback was refused");
+                tracing::debug!(account = self.inner.config.account.name, %refused, "rejected a callback");
                 return Received::Answered(Answer::bare(refused.status()));
             }
         };
@@ -236,10 +259,7 @@ impl Provider for Kefu {
 
     fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
         let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
-        Box::pin(async move {
-            let body = inner.api.download(&key).await.map_err(|error| copy_error(&error))?;
-            media::copy(&inner.ports, inner.config.account.tenant, conversation, "wecom", body).await
-        })
+        Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, "wecom").await })
     }
 
     fn tells_union_ids(&self) -> bool {
@@ -251,7 +271,7 @@ impl Provider for Kefu {
         Box::pin(async move {
             let asked = json!({"external_userid_list": [&*address]});
             let answer = inner.api.post("/cgi-bin/kf/customer/batchget", &asked).await;
-            union_id_of(answer, &inner.config.account.name, |answer| answer["customer_list"][0]["unionid"].as_str())
+            union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["customer_list"][0]["unionid"].as_str())
         })
     }
 
@@ -286,6 +306,13 @@ struct Puller {
 
 impl Puller {
     async fn run(mut self) {
+        let Inner { ports, bell, .. } = &*self.kefu;
+        let note = lock(bell.note(ports).await).clone();
+        if note.cursor.is_empty() && note.first_start_s.is_none() {
+            // Saved before the first pull, so that messages that arrive while pulls fail are not taken for history. If this
+            // write fails, the next one saves it.
+            let _saved = bell.keep(ports, |note| note.first_start_s = Some((ports.clock)())).await;
+        }
         let mut pause = PAUSE_FIRST;
         loop {
             match self.page().await {
@@ -296,8 +323,8 @@ impl Puller {
                     let _rung = timeout(self.kefu.config.poll, self.kefu.bell.rung.notified()).await;
                 }
                 Err(why) => {
-                    tracing::warn!(account = self.kefu.config.account.name, why, "a page was not taken and is pulled again");
-                    sleep(pause).await;
+                    self.kefu.health.stumbled(Operation::Poll, format_args!("cannot fetch messages: {why}"));
+                    back_off(pause, &self.kefu.bell.rung).await;
                     pause = (pause * 2).min(PAUSE_MAX);
                 }
             }
@@ -306,7 +333,7 @@ impl Puller {
 
     /// Pulls a page and hands it over; whether there is more.
     async fn page(&mut self) -> Result<bool, String> {
-        let Inner { config, api, ports, bell, .. } = &*self.kefu;
+        let Inner { config, api, health, ports, bell, .. } = &*self.kefu;
         let note = lock(bell.note(ports).await).clone();
         let now_s = (ports.clock)();
         let mut asked = json!({"cursor": note.cursor, "limit": PAGE_ITEMS, "voice_format": 0, "open_kfid": config.open_kfid});
@@ -330,11 +357,26 @@ impl Puller {
                 }
                 return Ok(true);
             }
-            Err(error) => return Err(error.to_string()),
+            Err(error) => {
+                let needs_operator = match &error {
+                    ApiError::Refused { code, .. } => api.meaning(*code) == Meaning::Never(Undelivered::Account),
+                    error => matches!(error, ApiError::Token(TokenError::Refused { .. })),
+                };
+                if needs_operator {
+                    health.broken(Operation::Poll, format_args!("cannot fetch messages: {error}"));
+                }
+                return Err(error.to_string());
+            }
         };
-        let page = Page::read(&answer);
+        let mut page = Page::read(&answer);
         if page.unreadable > 0 {
-            tracing::warn!(account = config.account.name, items = page.unreadable, "items of the platform were passed over");
+            health.note(format_args!("skipped {} entries from WeCom that have no id or customer", page.unreadable));
+        }
+        let (first_start_s, items) = (note.first_start_s.unwrap_or(0), page.items.len());
+        page.items.retain(|item| item.at_s == 0 || item.at_s.saturating_add(HISTORY_AFTER_S) >= first_start_s);
+        if page.items.len() < items {
+            let skipped = items - page.items.len();
+            tracing::warn!(account = config.account.name, skipped, "skipped WeCom history from before this account's first start");
         }
         let is_stuck = page.next_cursor.is_empty() || page.next_cursor == note.cursor || self.been.contains(&page.next_cursor);
         if self.been.back() != Some(&note.cursor) {
@@ -344,23 +386,24 @@ impl Puller {
             self.been.pop_front();
         }
         for customers in by_customer(&page.items).chunks(AT_ONCE) {
-            let taken = futures_util::future::join_all(customers.iter().map(|items| self.customer(items))).await;
+            let taken = futures_util::future::join_all(customers.iter().map(|items| self.customer(items, first_start_s))).await;
             if taken.contains(&false) {
-                return Err("an item did not become durable".to_owned());
+                return Err("a message could not be stored".to_owned());
             }
         }
         // A cursor that leads back is not followed: everything behind it would come again.
         if !is_stuck && !bell.keep(ports, |note| note.cursor.clone_from(&page.next_cursor)).await {
-            return Err("the cursor could not be kept".to_owned());
+            return Err("the cursor could not be saved".to_owned());
         }
+        health.worked(Operation::Poll);
         // A platform that says "more" and does not move on would be asked in a circle.
         Ok(page.has_more && !is_stuck)
     }
 
     /// Hands one customer's items over, one after the other: whose session it is may have to be asked at the first.
-    async fn customer(&self, items: &[&Item]) -> bool {
+    async fn customer(&self, items: &[&Item], first_start_s: u64) -> bool {
         for item in items {
-            if !self.item(item).await {
+            if !self.item(item, first_start_s).await {
                 return false;
             }
         }
@@ -368,8 +411,8 @@ impl Puller {
     }
 
     /// Hands one item over; false when it did not become durable.
-    async fn item(&self, item: &Item) -> bool {
-        let Inner { config, peers, sessions, .. } = &*self.kefu;
+    async fn item(&self, item: &Item, first_start_s: u64) -> bool {
+        let Inner { config, health, peers, sessions, .. } = &*self.kefu;
         let account = config.account.account;
         let thread = conversation(account, &item.from);
         let said = match &item.what {
@@ -389,7 +432,7 @@ impl Puller {
                 return true;
             }
             What::NotDelivered { msgid, why } => {
-                tracing::info!(account = config.account.name, ?why, "the platform says later that a message did not arrive");
+                health.note(format_args!("WeCom reported a failed delivery ({})", why.slug()));
                 match number_of(msgid) {
                     Some(n) => Said::Undelivered { n, why: *why },
                     // Somebody else's, by the same application.
@@ -400,13 +443,20 @@ impl Puller {
         if said.is_there() {
             match self.kefu.claim(&item.from, item.at_s).await {
                 // An agent in WeCom has him: one owner is enough.
-                Ok(false) => return true,
-                Ok(true) => {}
+                Ok(state) if state.is_elsewhere() => return true,
+                // Finished in the minutes before the first start.
+                Ok(State::Ended) if item.at_s < first_start_s => return true,
+                Ok(_) => {}
                 Err(error) => {
-                    tracing::debug!(account = config.account.name, %error, "whose session it is cannot be asked now");
+                    tracing::debug!(account = config.account.name, %error, "could not look up the session state");
                 }
             }
-            peers.heard(thread, &item.from, Did::Spoke, config.answers, item.at_s);
+            // A recall earns no further replies.
+            if matches!(&said, Said::Text(text) if text == RECALLED) {
+                peers.heard(thread, &item.from, Did::Came, Allowance { messages: 0, within_s: 0 }, item.at_s);
+            } else {
+                peers.heard(thread, &item.from, Did::Spoke, config.answers, item.at_s);
+            }
         }
         let event = Event {
             conversation: thread,
@@ -424,17 +474,23 @@ impl Puller {
         let (Some(words), Some(code)) = (words, code) else { return };
         let age_s = (self.kefu.ports.clock)().saturating_sub(at_s);
         if age_s >= EVENT_CODE_S {
-            tracing::info!(account = self.kefu.config.account.name, age_s, "a greeting came too late and was left out");
+            tracing::info!(account = self.kefu.config.account.name, age_s, "skipped a greeting: its 20 seconds have passed");
             return;
         }
         let message = json!({"code": code, "msgtype": "text", "text": {"content": words}});
         let kefu = Arc::clone(&self.kefu);
         drop(tokio::spawn(async move {
             if let Err(error) = kefu.api.post("/cgi-bin/kf/send_msg_on_event", &message).await {
-                tracing::info!(account = kefu.config.account.name, %error, "a greeting was not taken");
+                tracing::info!(account = kefu.config.account.name, %error, "could not send a greeting");
             }
         }));
     }
+}
+
+/// Waits after a failed pull. A notification ends the wait, though not at once: a burst of them must not hammer a failing API.
+async fn back_off(pause: Duration, rung: &Notify) {
+    sleep(PAUSE_FIRST).await;
+    let _rung = timeout(pause.saturating_sub(PAUSE_FIRST), rung.notified()).await;
 }
 
 /// The id of one part of a message. The platform gives it back when the part fails later: the message's number stands in it.
@@ -485,12 +541,10 @@ impl Sessions {
 }
 
 impl Inner {
-    /// Makes a session ours for who wrote at this second; whether it is.
-    async fn claim(&self, customer: &str, at_s: u64) -> Result<bool, ApiError> {
-        match self.sessions.get(customer, at_s) {
-            Some(State::Ours) => return Ok(true),
-            Some(State::Theirs) => return Ok(false),
-            _ => {}
+    /// Makes a session ours for who wrote at this second, if it can be; its state after that.
+    async fn claim(&self, customer: &str, at_s: u64) -> Result<State, ApiError> {
+        if let Some(state @ (State::Ours | State::Theirs)) = self.sessions.get(customer, at_s) {
+            return Ok(state);
         }
         let mut state = self.session(customer).await?;
         if state.may_become(State::Ours) {
@@ -504,7 +558,7 @@ impl Inner {
             };
         }
         self.sessions.set(customer, state, at_s);
-        Ok(!state.is_elsewhere())
+        Ok(state)
     }
 
     /// Whose session it is, as the platform says now.
@@ -531,7 +585,7 @@ impl Inner {
                     "video/mp4" => "video",
                     _ => "file",
                 };
-                match upload(&self.api, &self.ports, &file, kind, FILE_BYTES_MAX, &self.config.account).await {
+                match upload(&self.api, &self.health, &self.ports, &file, kind, FILE_BYTES_MAX, &self.config.account).await {
                     Ok(media_id) => vec![json!({"msgtype": kind, kind: {"media_id": media_id}})],
                     Err(answer) => return answer,
                 }
@@ -544,7 +598,7 @@ impl Inner {
             let to = &to;
             async move {
                 match self.api.post("/cgi-bin/kf/send_msg", &message).await {
-                    Ok(_) => PushAnswer::Sent,
+                    Ok(_) => sent(&self.health),
                     Err(error) => self.refused(&error, delivery, to).await,
                 }
             }
@@ -556,7 +610,7 @@ impl Inner {
     async fn refused(&self, error: &ApiError, delivery: &Delivery, to: &str) -> PushAnswer {
         let is_state = matches!(error, ApiError::Refused { code, .. } if meaning(*code) == Meaning::State);
         if !is_state {
-            return answer_of(error, &self.config.account.name);
+            return answer_of(&self.api, &self.health, error);
         }
         let now_s = (self.ports.clock)();
         match self.session(to).await {
@@ -582,5 +636,23 @@ impl Inner {
             }
             Err(_) => PushAnswer::Later { after: BUSY_PAUSE },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_notification_ends_a_back_off() {
+        let (rung, began) = (Notify::new(), Instant::now());
+        back_off(PAUSE_MAX, &rung).await;
+        assert!(began.elapsed() >= PAUSE_MAX);
+        let (began, rings_after) = (Instant::now(), Duration::from_secs(3));
+        tokio::join!(back_off(PAUSE_MAX, &rung), async {
+            sleep(rings_after).await;
+            rung.notify_one();
+        });
+        assert_eq!(began.elapsed().as_secs(), rings_after.as_secs());
     }
 }

@@ -5,6 +5,7 @@
 //! page for ever.
 
 use super::super::push;
+use crate::provider::label::{RECALLED, label};
 use serde_json::Value;
 use tidegate_model::port::Undelivered;
 
@@ -73,6 +74,8 @@ pub enum What {
 /// Who wrote an item: the customer, the platform.
 const FROM_CUSTOMER: u64 = 3;
 const FROM_PLATFORM: u64 = 4;
+/// Levels of forwarded chat history that are written out.
+const MERGED_DEPTH_MAX: u8 = 3;
 
 impl Page {
     /// Reads an answer of `sync_msg`. O(items).
@@ -100,12 +103,13 @@ impl Item {
     fn read(item: &Value) -> Result<Option<Self>, Unreadable> {
         let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(str::to_owned);
         let event = &item["event"];
-        let what = match (item["origin"].as_u64(), item["msgtype"].as_str().ok_or(Unreadable)?) {
-            (Some(FROM_PLATFORM), "event") => match event_of(event) {
+        let what = match (item["origin"].as_u64(), item["msgtype"].as_str()) {
+            (Some(FROM_PLATFORM), Some("event")) => match event_of(event) {
                 Some(what) => what,
                 None => return Ok(None),
             },
-            (Some(FROM_CUSTOMER), kind) => message_of(kind, &item[kind]).ok_or(Unreadable)?,
+            (Some(FROM_CUSTOMER), kind) => message_of(kind.unwrap_or_default(), item, MERGED_DEPTH_MAX),
+            (_, None) => return Err(Unreadable),
             _ => return Ok(None),
         };
         // Events name the customer inside.
@@ -121,13 +125,14 @@ fn event_of(event: &Value) -> Option<What> {
         // From the pool, handed on, taken up again.
         ("session_status_change", Some(1 | 2 | 4)) => Some(What::TakenOver),
         ("session_status_change", Some(3)) => Some(What::Ended { farewell_code: event["msg_code"].as_str().map(str::to_owned) }),
+        ("user_recall_msg", _) => Some(What::Text(RECALLED.to_owned())),
         ("msg_send_fail", _) => {
             let why = match event["fail_type"].as_u64() {
                 Some(1 | 2 | 8 | 11) => Undelivered::Account,
                 Some(4 | 5) => Undelivered::TooLate,
                 Some(6) => Undelivered::Spent,
                 Some(10) => Undelivered::Recipient,
-                Some(12) => Undelivered::Content,
+                Some(12 | 13) => Undelivered::Content,
                 _ => Undelivered::Refused,
             };
             Some(What::NotDelivered { msgid: event["fail_msgid"].as_str()?.to_owned(), why })
@@ -136,27 +141,42 @@ fn event_of(event: &Value) -> Option<What> {
     }
 }
 
-fn message_of(kind: &str, content: &Value) -> Option<What> {
+/// A customer's message. One that lacks its content becomes a placeholder.
+fn message_of(kind: &str, item: &Value, depth: u8) -> What {
+    let content = &item[kind];
     let get = |field: &str| content[field].as_str().unwrap_or_default();
-    let media = |instead: &str| {
-        let media_id = content["media_id"].as_str().filter(|id| !id.is_empty())?.to_owned();
-        Some(What::Media { media_id, instead: instead.to_owned() })
+    let text = match kind {
+        "text" if content["content"].is_string() => get("content").to_owned(),
+        "image" | "voice" | "video" | "file" if !get("media_id").is_empty() => {
+            return What::Media { media_id: get("media_id").to_owned(), instead: label(kind) };
+        }
+        "location" => push::words("[位置 location]", &[get("name"), get("address")]),
+        "link" => push::words("[链接 link]", &[get("title"), get("desc"), get("url")]),
+        "business_card" => push::words("[名片 card]", &[get("userid")]),
+        "miniprogram" => push::words("[小程序 mini-program]", &[get("title"), get("pagepath")]),
+        "msgmenu" => push::words("[菜单 menu]", &[get("head_content"), get("tail_content")]),
+        "channels" => push::words("[视频号 Channels post]", &[get("nickname"), get("title")]),
+        "channels_shop_product" => push::words("[视频号商品 product]", &[get("title"), get("sales_price")]),
+        "channels_shop_order" => push::words("[视频号订单 order]", &[get("order_id"), get("product_titles")]),
+        "merged_msg" => {
+            let lines =
+                content["item"].as_array().filter(|_| depth > 0).into_iter().flatten().map(|line| forwarded(line, depth - 1));
+            std::iter::once(push::words(&label(kind), &[get("title")])).chain(lines).collect::<Vec<_>>().join("\n")
+        }
+        other => label(other),
     };
-    let words = |kind: &str, parts: &[&str]| Some(What::Text(push::words(kind, parts)));
-    match kind {
-        "text" => content["content"].as_str().map(|text| What::Text(text.to_owned())),
-        "image" => media("[图片 image]"),
-        "voice" => media("[语音 voice]"),
-        "video" => media("[视频 video]"),
-        "file" => media("[文件 file]"),
-        "location" => words("[位置 location]", &[get("name"), get("address")]),
-        "link" => words("[链接 link]", &[get("title"), get("desc"), get("url")]),
-        "business_card" => words("[名片 card]", &[get("userid")]),
-        "miniprogram" => words("[小程序 mini-program]", &[get("title"), get("pagepath")]),
-        "channels_shop_product" => words("[视频号商品 product]", &[get("title"), get("sales_price")]),
-        "channels_shop_order" => words("[视频号订单 order]", &[get("order_id"), get("product_titles")]),
-        other => words(&format!("[{other}]"), &[]),
-    }
+    What::Text(text)
+}
+
+/// One line of a forwarded chat history. Its message is JSON inside a string; its files are named and not fetched.
+fn forwarded(line: &Value, depth: u8) -> String {
+    let message: Value = line["msg_content"].as_str().and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
+    let kind = line["msgtype"].as_str().or(message["msgtype"].as_str()).unwrap_or_default();
+    let text = match message_of(kind, &message, depth) {
+        What::Text(text) => text,
+        _ => label(kind),
+    };
+    format!("{}: {text}", line["sender_name"].as_str().unwrap_or("?"))
 }
 
 #[cfg(test)]
@@ -177,12 +197,12 @@ mod tests {
         assert_eq!(said("text", &json!({"content": "你好", "menu_id": "1"})), text("你好"));
         let image = What::Media { media_id: "x".to_owned(), instead: "[图片 image]".to_owned() };
         assert_eq!(said("image", &json!({"media_id": "x"})), Some(image));
-        assert_eq!(said("image", &json!({})), None);
+        assert_eq!(said("image", &json!({})), text("[图片 image]"));
         assert_eq!(
             said("location", &json!({"latitude": 23.1, "name": "客村", "address": "广州市"})),
             text("[位置 location] 客村 广州市")
         );
-        assert_eq!(said("hologram", &json!({"x": 1})), text("[hologram]"));
+        assert_eq!(said("hologram", &json!({"x": 1})), text("[不支持的消息 unsupported message] hologram"));
     }
 
     #[test]

@@ -106,7 +106,8 @@ async fn media(State(standin): State<Arc<Standin>>, Query(query): Asked) -> Resp
     let found = admitted(&standin, &query).and_then(|()| standin.world().media(query.get("media_id").map_or("", String::as_str)));
     match found {
         Ok((media_type, bytes)) => ([(header::CONTENT_TYPE, media_type)], bytes).into_response(),
-        Err(code) => answer(Err(code)),
+        // This endpoint labels its errors as plain text, like a customer's text file.
+        Err(Code(code, what)) => json!({"errcode": code, "errmsg": what}).to_string().into_response(),
     }
 }
 

@@ -36,10 +36,8 @@ fn written(record: &Record, as_json: bool) -> String {
     let mut xml = String::from("<xml>");
     for (name, value) in &record.0 {
         match value {
-            // The end of a CDATA section inside a text: two sections, as everybody writes it.
-            Value::String(text) => {
-                xml.push_str(&format!("<{name}><![CDATA[{}]]></{name}>", text.replace("]]>", "]]]]><![CDATA[>")))
-            }
+            // As WeChat writes it: a `]]>` inside the text is not escaped.
+            Value::String(text) => xml.push_str(&format!("<{name}><![CDATA[{text}]]></{name}>")),
             other => xml.push_str(&format!("<{name}>{other}</{name}>")),
         }
     }
@@ -68,7 +66,7 @@ impl Standin {
         if answered.status.is_success() && answered.body == echo.as_bytes() {
             return Ok(());
         }
-        Err(format!("the address answered {} with {} bytes", answered.status, answered.body.len()))
+        Err(format!("the callback URL did not echo the challenge: HTTP {}, {} bytes", answered.status, answered.body.len()))
     }
 
     /// Pushes a record until it is acknowledged, with the mischief of this run; true when it was.

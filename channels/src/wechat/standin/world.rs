@@ -29,6 +29,8 @@ const BAD_SECRET: Code = Code(40_125, "invalid appsecret");
 const NOBODY: Code = Code(40_003, "invalid openid");
 const TOO_LATE: Code = Code(45_015, "response out of time limit or subscription is canceled");
 const SPENT: Code = Code(45_047, "out of response count limit");
+const KEFU_SPENT: Code = Code(95_001, "send msg count limit");
+const KEFU_TOO_LATE: Code = Code(95_002, "send msg time limit");
 const TOO_LONG: Code = Code(45_002, "content size out of limit");
 const BAD_MEDIA: Code = Code(40_007, "invalid media_id");
 const BAD_TYPE: Code = Code(40_008, "invalid message type");
@@ -63,6 +65,8 @@ struct Customer {
     state: u64,
     /// Id of the last message to him, as its sender named it.
     msgid: Value,
+    /// Replies that carried WeChat's AI mark.
+    ai_marked: Vec<String>,
     /// Signs that somebody types.
     typings: u64,
 }
@@ -93,6 +97,7 @@ pub struct World {
     bells: HashMap<String, u64>,
     event_codes: HashMap<String, (String, u64)>,
     number: u64,
+    refusal: Option<Code>,
 }
 
 impl World {
@@ -112,6 +117,7 @@ impl World {
             bells: HashMap::new(),
             event_codes: HashMap::new(),
             number: 0,
+            refusal: None,
         }
     }
 
@@ -175,6 +181,16 @@ impl World {
         self.customers.get(who).map_or(0, |customer| customer.typings)
     }
 
+    /// The replies to a customer that were marked as written by an AI.
+    pub fn ai_marked(&self, who: &str) -> &[String] {
+        self.customers.get(who).map_or(&[], |customer| &customer.ai_marked)
+    }
+
+    /// Makes the next reply fail with this code.
+    pub fn refuse_next_reply(&mut self, code: Code) {
+        self.refusal = Some(code);
+    }
+
     /// What a phone shows after so many lines.
     pub fn phone(&self, who: &str, after: usize) -> Vec<Line> {
         self.customers.get(who).map(|customer| customer.phone.iter().skip(after).cloned().collect()).unwrap_or_default()
@@ -188,6 +204,7 @@ impl World {
 
     /// `message/custom/send` and `kf/send_msg`; the latter only while the session is the caller's.
     pub fn send(&mut self, message: &Value, is_kefu: bool, now_s: u64) -> Result<Value, Code> {
+        self.refusal.take().map_or(Ok(()), Err)?;
         let who = message["touser"].as_str().unwrap_or_default();
         let text = self.shown(message)?;
         let customer = self.customers.get_mut(who).ok_or(NOBODY)?;
@@ -198,7 +215,11 @@ impl World {
         let open = [&mut customer.came, &mut customer.spoke].into_iter().find(|grant| grant.left > 0 && now_s < grant.until_s);
         match open {
             Some(grant) => grant.left -= 1,
+            None if is_kefu => return Err(if is_late { KEFU_TOO_LATE } else { KEFU_SPENT }),
             None => return Err(if is_late { TOO_LATE } else { SPENT }),
+        }
+        if message["aimsgcontext"]["is_ai_msg"] == 1 {
+            customer.ai_marked.push(text.clone());
         }
         customer.phone.push(Line { own: false, text, at_s: now_s });
         customer.msgid = message["msgid"].clone();

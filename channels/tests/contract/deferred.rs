@@ -1,0 +1,91 @@
+//! A provider asks for a longer pause than the outbox allows: replies wait, keep their order, and failures are reported.
+
+use crate::contract::providers::{ACCOUNT, delivery, ports};
+use crate::contract::support::{Reference, TENANT};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tidegate_channels::provider::{Account, Answer, Callback, Outward, Peers, Provider, Rate, Received};
+use tidegate_model::Millis;
+use tidegate_model::port::{BoxFuture, Delivery, Promise, PushAnswer, PushChannel, Undelivered};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
+
+/// Answers by a script, and tells which reply it was given in which second.
+struct Scripted {
+    account: Account,
+    peers: Peers,
+    script: Mutex<VecDeque<PushAnswer>>,
+    tried: mpsc::Sender<(u64, u64)>,
+    started: Instant,
+}
+
+impl Provider for Scripted {
+    fn account(&self) -> &Account {
+        &self.account
+    }
+
+    fn peers(&self) -> &Peers {
+        &self.peers
+    }
+
+    fn receive(&self, _: &Callback<'_>) -> Received {
+        Received::Answered(Answer::text("ok"))
+    }
+
+    fn promise(&self) -> Promise {
+        Promise::AtMostOnce
+    }
+
+    fn rate(&self) -> Rate {
+        Rate { per_second: 100, burst: 100 }
+    }
+
+    fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
+        self.tried.try_send((delivery.effect.0, self.started.elapsed().as_secs())).expect("the test listens");
+        Box::pin(std::future::ready(self.script.lock().expect("no panic").pop_front().expect("scripted")))
+    }
+}
+
+fn outward(port: &Reference, script: &[PushAnswer]) -> (Outward, mpsc::Receiver<(u64, u64)>) {
+    let (tried, attempts) = mpsc::channel(16);
+    let account = Account { tenant: TENANT, account: ACCOUNT, name: "scripted".to_owned() };
+    let script = Mutex::new(script.iter().copied().collect());
+    let provider = Scripted { account, peers: Peers::default(), script, tried, started: Instant::now() };
+    (Outward::new(Arc::new(provider), ports(port)), attempts)
+}
+
+const fn later(seconds: u64) -> PushAnswer {
+    PushAnswer::Later { after: Millis(seconds * 1_000) }
+}
+
+#[tokio::test(start_paused = true)]
+async fn replies_wait_out_a_long_pause_in_order() {
+    let port = Reference::new();
+    let (outward, mut attempts) =
+        outward(&port, &[later(90), later(30), PushAnswer::Sent, PushAnswer::Refused(Undelivered::Recipient)]);
+    for effect in [1, 2] {
+        assert_eq!(outward.deliver(delivery("wang", effect, "hi")).await, PushAnswer::Unknown);
+    }
+    for expected in [(1, 0), (1, 90), (1, 120), (2, 120)] {
+        assert_eq!(attempts.recv().await, Some(expected));
+    }
+    let reported = port.until(|| port.trace().iter().any(|input| input.contains("Undelivered { n: 99, why: Recipient }")));
+    timeout(Duration::from_secs(60), reported).await.expect("the second reply is reported");
+    assert_eq!(port.trace().len(), 1, "the first arrived");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_short_pause_is_the_outboxs_and_one_of_hours_is_a_refusal() {
+    let (outward, _attempts) = outward(&Reference::new(), &[later(7), later(7_200)]);
+    assert_eq!(outward.deliver(delivery("wang", 1, "hi")).await, later(7));
+    assert_eq!(outward.deliver(delivery("wang", 1, "hi")).await, PushAnswer::Refused(Undelivered::Refused));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_closed_account_sends_nothing_more() {
+    let (outward, mut attempts) = outward(&Reference::new(), &[later(90), PushAnswer::Sent]);
+    outward.deliver(delivery("wang", 1, "hi")).await;
+    drop(outward);
+    assert_eq!((attempts.recv().await, attempts.recv().await), (Some((1, 0)), None));
+}
