@@ -134,6 +134,7 @@ fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
     }
     events(node);
     webhooks(node);
+    providers(node);
     traces(node);
     for tenant in tenants {
         ledger(tenant);
@@ -228,6 +229,32 @@ fn events(node: &NodeHandle) {
         ("tidegate_events_gaps_total", status.gaps),
     ] {
         counter!(name).absolute(value);
+    }
+}
+
+fn providers(node: &NodeHandle) {
+    describe_gauge!("tidegate_provider_accounts_failing", "Provider accounts that cannot send replies or fetch messages");
+    describe_gauge!("tidegate_provider_up", "1 while the account can send replies and fetch messages");
+    describe_gauge!(
+        "tidegate_provider_last_error_timestamp_seconds",
+        "When the account last had an error; /v1/status has the text"
+    );
+    describe_counter!("tidegate_provider_inbound_total", "Callbacks, stored events and file downloads of the account");
+    describe_counter!("tidegate_provider_replies_total", "Attempts to send a reply, by result");
+    let accounts = node.accounts();
+    gauge!("tidegate_provider_accounts_failing").set(accounts.iter().filter(|account| account.is_failing).count() as f64);
+    for account in accounts {
+        let labels = vec![("tenant", account.tenant.0.to_string()), ("account", account.name)];
+        let with = |label, value: &str| [labels.as_slice(), &[(label, value.to_owned())]].concat();
+        gauge!("tidegate_provider_up", &labels).set(f64::from(u8::from(!account.is_failing)));
+        gauge!("tidegate_provider_last_error_timestamp_seconds", &labels)
+            .set(account.last_error.map_or(0, |(_, at_s)| at_s) as f64);
+        for (what, value) in account.inbound {
+            counter!("tidegate_provider_inbound_total", &with("what", what)).absolute(value);
+        }
+        for (result, value) in account.replies {
+            counter!("tidegate_provider_replies_total", &with("result", result)).absolute(value);
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 //! have: what an operator changed later is not undone by a restart. It refuses to know sockets, files of configuration and the
 //! environment: `src/` reads those. Every await here runs on the runtime that is given to [`Node::start`].
 
+mod accounts;
 mod bootstrap;
 mod catalogue;
 mod cells;
@@ -21,6 +22,7 @@ mod policy;
 mod ports;
 mod watchers;
 
+pub use accounts::AccountStatus;
 pub use bootstrap::{BootstrapError, TenantConfig};
 pub use cells::Cells;
 pub use erase::Erased;
@@ -162,6 +164,7 @@ struct Inner {
     siblings: OnceLock<Arc<[WeakNode]>>,
     keys: Option<Keys>,
     forget_files: OnceLock<ForgetFiles>,
+    accounts: OnceLock<accounts::Reporter>,
     draining: AtomicBool,
     started: Instant,
     recovery: RecoveryReport,
@@ -302,6 +305,7 @@ where
             siblings: OnceLock::new(),
             keys,
             forget_files: OnceLock::new(),
+            accounts: OnceLock::new(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,

@@ -12,7 +12,7 @@ use crate::auth::Permission;
 use crate::cell::Intake;
 use crate::cluster::{CELLS_MAX, MoveError};
 use crate::live::{Census, LiveStatus};
-use crate::node::{Cells, GLANCE, NodeHandle};
+use crate::node::{AccountStatus, Cells, GLANCE, NodeHandle};
 use axum::Json;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -192,6 +192,7 @@ async fn document(cells: &Cells) -> Value {
     shown["ready"] = json!(cells.is_ready());
     shown["draining"] = json!(first.is_draining());
     shown["tenants"] = json!(tenants);
+    shown["accounts"] = cells.all().iter().flat_map(NodeHandle::accounts).map(account).collect();
     if cells.all().len() > 1 {
         let own = |(id, node): (u32, &NodeHandle)| {
             let mut shown = part(node);
@@ -203,6 +204,17 @@ async fn document(cells: &Cells) -> Value {
         shown["cells"] = (1..).zip(cells.all()).map(own).collect();
     }
     shown
+}
+
+fn account(account: AccountStatus) -> Value {
+    json!({
+        "tenant": account.tenant.0,
+        "name": account.name,
+        "state": if account.is_failing { "failing" } else { "ok" },
+        "last_error": account.last_error.map(|(message, at_s)| json!({ "message": message, "at_s": at_s })),
+        "inbound": BTreeMap::from_iter(account.inbound),
+        "replies": BTreeMap::from_iter(account.replies),
+    })
 }
 
 /// What each cell has of its own.
