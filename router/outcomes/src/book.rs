@@ -14,11 +14,11 @@ use crate::tally::Tally;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::output::{HandOver, Item, Life, Output, SeatNotice};
+use tidegate_model::output::{Effect, HandOver, Item, Life, Output, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, AgentProfile};
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::survey::{Question, Word};
-use tidegate_model::{ClaimId, ClassName, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, Timestamp};
 
 /// Contacts that a book remembers, unless it is told otherwise: a week of 150,000 a day, some 190 MB.
 pub const KEPT_MAX: usize = 1 << 20;
@@ -73,6 +73,8 @@ struct Kept {
     contained: bool,
     had: Had,
     asked: bool,
+    /// It was served through a provider. Such a survey is sent outside the log, so only its answers are known.
+    by_provider: bool,
     again_after: Option<Millis>,
     words: [Option<Word>; Question::ALL.len()],
     /// The one before it, of the same customer and of the same thread.
@@ -95,6 +97,8 @@ pub struct Book {
     kept_max: usize,
     now: Timestamp,
     machines: BTreeSet<SeatId>,
+    /// Accounts whose replies have gone through a provider.
+    provider_accounts: BTreeSet<AccountId>,
     /// What machines have, and the wrap-up that the entry under way asks for.
     claims: HashMap<ClaimId, (ConversationId, ContactId)>,
     wrapped_up: Option<(ClaimId, ReasonName)>,
@@ -123,6 +127,7 @@ impl Book {
             kept_max: kept_max.max(1),
             now: Timestamp(0),
             machines: BTreeSet::new(),
+            provider_accounts: BTreeSet::new(),
             claims: HashMap::new(),
             wrapped_up: None,
             asks: None,
@@ -186,6 +191,7 @@ impl Book {
                 self.now = self.now.max(*at);
                 self.item(*conversation, *at, item);
             }
+            Output::EffectOpened { effect: Effect::Deliver { account, .. }, .. } => _ = self.provider_accounts.insert(*account),
             Output::Contact(record) => self.left(record),
             Output::Seat { seat, notice } if self.machines.contains(seat) => self.machine(notice),
             Output::Conversation { conversation, life: Life::Closed, .. } => {
@@ -278,7 +284,7 @@ impl Book {
             }
             Item::Answered { contact, word } if self.orders_asked.contains(&contact) => self.order_answered(contact, word),
             Item::Answered { contact, word } => {
-                let in_time = |kept: &&mut Kept| kept.asked && at.since(kept.ended_at) <= WEEK;
+                let in_time = |kept: &&mut Kept| (kept.asked || kept.by_provider) && at.since(kept.ended_at) <= WEEK;
                 match self.find(conversation, contact).filter(in_time) {
                     Some(kept) => kept.words[word.question() as usize] = Some(word),
                     None => self.late_words += 1,
@@ -362,6 +368,7 @@ impl Book {
             contained: had_by_machine && !thread.person && !thread.waits && is_told,
             had: thread.had,
             asked: false,
+            by_provider: record.exit == Exit::Served && self.provider_accounts.contains(&record.account),
             again_after: None,
             words: [None; Question::ALL.len()],
             before: [NOBODY; 2],
@@ -462,6 +469,8 @@ impl Judged {
         }
         if kept.asked {
             self.surveys.take(kept.words.iter().flatten().copied());
+        } else if kept.by_provider {
+            self.surveys.score(kept.words.iter().flatten().copied());
         }
     }
 }

@@ -90,6 +90,12 @@ pub struct Surveyed {
 
 impl Surveyed {
     pub(crate) fn take(&mut self, words: impl Iterator<Item = Word>) {
+        let said = self.score(words);
+        self.answered.take(said);
+    }
+
+    /// Counts answers without touching the response rate; whether there were any.
+    pub(crate) fn score(&mut self, words: impl Iterator<Item = Word>) -> bool {
         let mut said = false;
         for word in words {
             said = true;
@@ -100,7 +106,7 @@ impl Surveyed {
                 Question::Recommends => self.recommends[usize::from(value)] += 1,
             }
         }
-        self.answered.take(said);
+        said
     }
 
     /// CSAT: who gave 4 or 5, of all who gave stars.
