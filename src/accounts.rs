@@ -19,18 +19,18 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use std::cell::OnceCell;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::provider::{self, BUSY_PAUSE, Outward, Ports, Provider};
 use tidegate_channels::wechat::Bells;
-use tidegate_model::TenantId;
 use tidegate_model::port::{Blobs, BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
+use tidegate_model::{SeatId, TenantId};
 use tidegate_router::cluster::{Cluster, Passed, Reign};
 use tidegate_router::live::OutboxKey;
-use tidegate_router::node::{Cells, NodeHandle};
+use tidegate_router::node::{AccountStatus, Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -42,40 +42,81 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Longest answer to a callback.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
+/// The seats of AI agents.
+type AiSeats = BTreeSet<(TenantId, SeatId)>;
+
 /// See the module head.
 pub enum Accounts {
     /// Of a node alone.
-    Own(Arc<provider::Handle>),
+    Own(Arc<Working>),
     /// Of a node among others, for each cell.
     Shared(Vec<(Arc<Shared>, JoinHandle<()>)>),
 }
 
+/// Finds the sender of an account that runs on this node. It does not keep the accounts alive.
+#[derive(Clone)]
+pub struct Senders(Arc<dyn Fn(OutboxKey) -> Option<Arc<Outward>> + Send + Sync>);
+
+impl Senders {
+    /// The account's sender; nothing for a web inbox, or while another node leads.
+    pub fn get(&self, key: OutboxKey) -> Option<Arc<Outward>> {
+        (self.0)(key)
+    }
+}
+
 impl Accounts {
     /// Opens them: their callbacks' routes, and their ways out in the node's outbox.
-    pub fn open(configs: Vec<ProviderConfig>, cells: &Cells, blobs: &Arc<dyn Blobs>, dir: &Path) -> anyhow::Result<(Router, Self)> {
+    pub fn open(
+        configs: &[ProviderConfig],
+        ai: &AiSeats,
+        cells: &Cells,
+        blobs: &Arc<dyn Blobs>,
+        dir: &Path,
+    ) -> anyhow::Result<(Router, Self)> {
         let node = cells.first();
         if node.cluster().is_some() {
-            return Self::shared(&configs, cells, blobs, dir);
+            return Self::shared(configs, ai, cells, blobs, dir);
         }
-        let notes = Arc::new(NoteFiles::open(dir.join(NOTES)).context("the directory of accounts")?);
-        let ports = ports(node, Some(Arc::clone(blobs)), notes);
-        let providers = providers(&configs, &ports);
-        for provider in &providers {
-            node.live().register_push(key(&**provider), Arc::new(Outward::new(Arc::clone(provider), ports.clone())));
+        let notes = Arc::new(NoteFiles::open(dir.join(NOTES)).context("cannot open the accounts directory")?);
+        let (callbacks, working) = Working::start(node, configs, ai, ports(node, Some(Arc::clone(blobs)), notes));
+        for (key, way) in working.ways.iter() {
+            node.live().register_push(*key, way.clone());
         }
-        let (callbacks, handle) = provider::serve(providers, ports);
-        let handle = Arc::new(handle);
-        watch(node, &handle);
-        Ok((callbacks, Self::Own(handle)))
+        let working = Arc::new(working);
+        let reported = Arc::downgrade(&working);
+        node.report_accounts_with(move || reported.upgrade().map(|working| working.report()).unwrap_or_default());
+        Ok((callbacks, Self::Own(working)))
     }
 
-    fn shared(configs: &[ProviderConfig], cells: &Cells, blobs: &Arc<dyn Blobs>, dir: &Path) -> anyhow::Result<(Router, Self)> {
+    /// Their senders, for messages that do not come from the outbox.
+    pub fn senders(&self) -> Senders {
+        match self {
+            Self::Own(working) => {
+                let working = Arc::downgrade(working);
+                Senders(Arc::new(move |key| working.upgrade()?.ways.get(&key).cloned()))
+            }
+            Self::Shared(all) => {
+                let all: Vec<_> = all.iter().map(|(shared, _)| Arc::downgrade(shared)).collect();
+                Senders(Arc::new(move |key| {
+                    all.iter().find_map(|shared| shared.upgrade()?.now().as_ref()?.ways.get(&key).cloned())
+                }))
+            }
+        }
+    }
+
+    fn shared(
+        configs: &[ProviderConfig],
+        ai: &AiSeats,
+        cells: &Cells,
+        blobs: &Arc<dyn Blobs>,
+        dir: &Path,
+    ) -> anyhow::Result<(Router, Self)> {
         let (mut all, known) = (Vec::new(), OnceCell::new());
         for node in cells.all() {
             let Some(cluster) = node.cluster() else { continue };
             cluster.open_notes(&home::of(dir, cluster.cell()).join(NOTES))?;
             let known = known.get_or_init(|| Known::of(configs, &ports(node, None, cluster.notes(None))));
-            all.push(Shared::open(Arc::clone(known), node, cluster, Arc::clone(blobs)));
+            all.push(Shared::open(Arc::clone(known), ai.clone(), node, cluster, Arc::clone(blobs)));
         }
         let answering = (cells.clone(), all.iter().map(|(shared, _)| Arc::clone(shared)).collect());
         Ok((Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(answering), Self::Shared(all)))
@@ -84,7 +125,7 @@ impl Accounts {
     /// Takes no more callbacks, and waits for those under way.
     pub async fn drain(&self) {
         match self {
-            Self::Own(handle) => handle.drain().await,
+            Self::Own(working) => working.handle.drain().await,
             Self::Shared(all) => {
                 for (shared, following) in all {
                     following.abort();
@@ -102,9 +143,13 @@ fn ports(node: &NodeHandle, blobs: Option<Arc<dyn Blobs>>, notes: Arc<dyn Notes>
     Ports { ingress: Arc::new(node.clone()), blobs, notes, clock: system_clock() }
 }
 
-fn providers(configs: &[ProviderConfig], ports: &Ports) -> Vec<Arc<dyn Provider>> {
+fn providers(configs: &[ProviderConfig], ai: &AiSeats, ports: &Ports) -> Vec<Arc<dyn Provider>> {
     let bells = Bells::default();
-    configs.iter().cloned().map(|config| config.open(ports.clone(), &bells)).collect()
+    let open = |config: &ProviderConfig| {
+        let seats = ai.iter().filter(|(tenant, _)| *tenant == config.account().tenant).map(|(_, seat)| *seat).collect();
+        config.clone().open(ports.clone(), &bells, seats)
+    };
+    configs.iter().map(open).collect()
 }
 
 fn key(provider: &dyn Provider) -> OutboxKey {
@@ -127,6 +172,7 @@ pub struct Shared {
     blobs: Arc<dyn Blobs>,
     /// The accounts of all cells, by their names.
     known: Arc<HashMap<String, Known>>,
+    ai: AiSeats,
     now: Mutex<Option<Working>>,
 }
 
@@ -142,7 +188,7 @@ struct Known {
 impl Known {
     fn of(configs: &[ProviderConfig], ports: &Ports) -> Arc<HashMap<String, Self>> {
         // None of these ever works: they say what an account promises.
-        let known = configs.iter().cloned().zip(providers(configs, ports)).map(|(config, idle)| {
+        let known = configs.iter().cloned().zip(providers(configs, &AiSeats::new(), ports)).map(|(config, idle)| {
             let (key, promise, patience, body_bytes_max) = (key(&*idle), idle.promise(), idle.patience(), idle.body_bytes_max());
             (idle.account().name.clone(), Self { config, key, promise, patience, body_bytes_max })
         });
@@ -152,25 +198,59 @@ impl Known {
 
 /// The accounts of one reign.
 #[derive(Clone)]
-struct Working {
+pub struct Working {
     handle: Arc<provider::Handle>,
-    ways: Arc<HashMap<OutboxKey, Outward>>,
+    ways: Arc<HashMap<OutboxKey, Arc<Outward>>>,
+}
+
+impl Working {
+    /// Opens the accounts; also gives the routes of their callbacks.
+    fn start(node: &NodeHandle, configs: &[ProviderConfig], ai: &AiSeats, ports: Ports) -> (Router, Self) {
+        let providers = providers(configs, ai, &ports);
+        let ways = providers.iter().map(|provider| (key(&**provider), Arc::new(Outward::new(Arc::clone(provider), ports.clone()))));
+        let ways = Arc::new(ways.collect());
+        let (callbacks, handle) = provider::serve(providers, ports);
+        let handle = Arc::new(handle);
+        watch(node, &handle);
+        (callbacks, Self { handle, ways })
+    }
+
+    /// Health and counts of each account, by name.
+    fn report(&self) -> Vec<AccountStatus> {
+        let status = |way: &Arc<Outward>| {
+            let account = way.provider().account();
+            let health = way.provider().health().map(provider::Health::report).unwrap_or_default();
+            let mut status = AccountStatus::new(account.tenant, &account.name);
+            (status.is_failing, status.last_error) = (health.is_failing, health.last_error);
+            (status.inbound, status.replies) = (self.handle.counters_of(&account.name), way.counts().into());
+            status
+        };
+        let mut all: Vec<_> = self.ways.values().map(status).collect();
+        all.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+        all
+    }
 }
 
 impl Shared {
     fn open(
         known: Arc<HashMap<String, Known>>,
+        ai: AiSeats,
         node: &NodeHandle,
         cluster: &Cluster,
         blobs: Arc<dyn Blobs>,
     ) -> (Arc<Self>, JoinHandle<()>) {
-        let shared = Arc::new(Self { node: node.clone(), cluster: cluster.clone(), blobs, known, now: Mutex::default() });
+        let shared = Arc::new(Self { node: node.clone(), cluster: cluster.clone(), blobs, known, ai, now: Mutex::default() });
         shared.admit(&node.residents());
         // Weak: the cluster is the node's, and lives as long as the node.
         let answering = Arc::downgrade(&shared);
         cluster.answer_passed_with(move |passed| {
             let shared = answering.upgrade();
             Box::pin(async move { shared?.answer_passed(passed).await })
+        });
+        let reported = Arc::downgrade(&shared);
+        node.report_accounts_with(move || {
+            let working = reported.upgrade().and_then(|shared| shared.now().clone());
+            working.map(|working| working.report()).unwrap_or_default()
         });
         let following = tokio::spawn(follow(Arc::downgrade(&shared), node.clone(), cluster.clone()));
         (shared, following)
@@ -196,13 +276,7 @@ impl Shared {
     fn begin(&self, reign: Reign, names: &[String]) -> Working {
         let configs: Vec<_> = names.iter().filter_map(|name| Some(self.known.get(name)?.config.clone())).collect();
         let ports = ports(&self.node, Some(Arc::clone(&self.blobs)), self.cluster.notes(Some(reign)));
-        let providers = providers(&configs, &ports);
-        let ways = providers.iter().map(|provider| (key(&**provider), Outward::new(Arc::clone(provider), ports.clone())));
-        let ways = Arc::new(ways.collect());
-        let (_, handle) = provider::serve(providers, ports);
-        let handle = Arc::new(handle);
-        watch(&self.node, &handle);
-        Working { handle, ways }
+        Working::start(&self.node, &configs, &self.ai, ports).1
     }
 
     /// Answers a callback here, if the accounts work here to its end.

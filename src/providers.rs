@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tidegate_channels::kit::{KitAccount, KitConfig};
 use tidegate_channels::provider::{Account, Allowance, Ports, Provider};
 use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
-use tidegate_model::Millis;
+use tidegate_model::{Millis, SeatId};
 
 /// An account at a provider, as configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,9 +49,9 @@ impl ProviderConfig {
     }
 
     /// Opens it. Accounts of WeCom share a callback, so they share their bells.
-    pub fn open(self, ports: Ports, bells: &Bells) -> Arc<dyn Provider> {
+    pub fn open(self, ports: Ports, bells: &Bells, ai_seats: Vec<SeatId>) -> Arc<dyn Provider> {
         match self {
-            Self::WeChat(config) => Official::new(config, ports),
+            Self::WeChat(config) => Official::with_ai_seats(config, ports, ai_seats),
             Self::WeCom(config) => Kefu::new(config, ports, bells.clone()),
             Self::Kit(config) => KitAccount::new(config, ports),
         }

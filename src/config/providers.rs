@@ -80,19 +80,20 @@ pub(super) fn read(base: &Path, tenant: &Tenant, tenant_at: &Field, known: &mut 
             || !one.name.chars().all(plain)
             || names.iter().any(|n| n == one.name)
         {
-            let problem =
-                format!("1 to {NAME_BYTES_MAX} letters, digits, -, _ or ., unlike any other account's: it is part of an address");
+            let problem = format!(
+                "1 to {NAME_BYTES_MAX} letters, digits, -, _ or . that no other account uses; the name is part of an address"
+            );
             faults.add(&at.then("name"), &field("name"), problem);
         }
         if one.account == 0 || numbers.contains(&one.account) {
             faults.add(
                 &at.then("account"),
                 &field("account"),
-                "a number from 1, unlike any other of the tenant's inboxes and accounts",
+                "must be 1 or more and unique among the tenant's inboxes and accounts",
             );
         }
         if one.weight == 0 {
-            faults.add(&at.then("weight"), &field("weight"), "is 1 or more");
+            faults.add(&at.then("weight"), &field("weight"), "must be 1 or more");
         }
         names.push(one.name.to_owned());
         numbers.push(one.account);
@@ -136,7 +137,7 @@ impl Place<'_> {
                 lines
             }
             Err(error) => {
-                self.fault(part, format!("{}: {error}; make the file with {holds}", file.display()), faults);
+                self.fault(part, format!("{}: {error}; create the file with {holds}", file.display()), faults);
                 Vec::new()
             }
         }
@@ -147,7 +148,7 @@ impl Place<'_> {
         const PART: &str = "callback_keys_file";
         let lines = self.lines(PART, file, "the callback's token and EncodingAESKey in one line, a space between them", faults);
         if lines.len() > 2 {
-            self.fault(PART, format!("{} lines; two hold while the secrets are changed, one otherwise", lines.len()), faults);
+            self.fault(PART, format!("{} lines; expected one, or two during key rotation", lines.len()), faults);
         }
         let mut keys = Vec::new();
         for (number, line) in (1..).zip(&lines) {
@@ -166,7 +167,7 @@ impl Place<'_> {
             [("answers", u32::from(answers), 1_000), ("answer_hours", u32::from(hours), 720), ("per_second", per_second, 10_000)];
         for (part, found, most) in ranges {
             if !(1..=most).contains(&found) {
-                self.fault(part, format!("is 1 to {most}, found {found}"), faults);
+                self.fault(part, format!("must be 1 to {most}, found {found}"), faults);
             }
         }
     }
@@ -206,10 +207,10 @@ fn kefu(tenant: &Tenant, one: &WeCom, place: &Place<'_>, faults: &mut Faults<'_>
     let keys = place.keys(&one.callback_keys_file, &one.corp_id, faults);
     place.answers(one.answers, one.answer_hours, one.per_second, faults);
     if !(10..=3_600).contains(&one.poll_s) {
-        place.fault("poll_s", format!("is 10 to 3600, found {}", one.poll_s), faults);
+        place.fault("poll_s", format!("must be 10 to 3600, found {}", one.poll_s), faults);
     }
     if one.open_kfid.is_empty() {
-        place.fault("open_kfid", "is empty; the platform shows it beside the account", faults);
+        place.fault("open_kfid", "is empty; copy it from the account's page in WeCom", faults);
     }
     let api = place.api(one.api.as_ref(), KefuConfig::API, faults);
     Some(KefuConfig {
@@ -233,10 +234,10 @@ fn profiled(tenant: &Tenant, one: &ProfileAccount, place: &Place<'_>, faults: &m
     if let Some(url) = &one.url
         && !(url.starts_with("https://") || url.starts_with("http://"))
     {
-        place.fault("url", "write https://HOST/v1/callbacks/NAME, exactly as the provider was told", faults);
+        place.fault("url", "write https://HOST/v1/callbacks/NAME, exactly as entered at the provider", faults);
     }
     if profile.signs_url() && one.url.is_none() {
-        let problem = format!("{} signs the address that it calls; add url, exactly as it was told there", profile.title());
+        let problem = format!("{} signs the address that it calls; add url, exactly as entered at the provider", profile.title());
         place.fault("profile", problem, faults);
     }
     let secret = |(name, file): (&String, &std::path::PathBuf)| {

@@ -1,0 +1,73 @@
+//! Provider accounts on the real binary: their health in status and metrics, and surveys for their customers.
+
+use crate::serve::talk::{soon, take};
+use crate::serve::wechat::{Platform, SECRETS, account, introduced};
+use crate::support::node::{PATIENCE, Serve};
+use crate::support::run::tidegate;
+use serde_json::{Value, json};
+use std::path::Path;
+use std::time::Duration;
+
+/// The example node with an account at this platform and more policy.
+fn serve(dir: &Path, platform: &Platform, policy: &str) -> Serve {
+    let config = include_str!("../../examples/serve/tidegate.toml").to_owned() + &account(platform);
+    let policy = include_str!("../../examples/serve/policy.toml").to_owned() + policy;
+    for (name, text) in [("tidegate.toml", config.as_str()), ("policy.toml", policy.as_str())].into_iter().chain(SECRETS) {
+        std::fs::write(dir.join(name), text).expect("written");
+    }
+    Serve::on(&dir.join("data")).arg("--config").arg(dir.join("tidegate.toml"))
+}
+
+fn metric(metrics: &str, name: &str, label: &str) -> Option<f64> {
+    let line = metrics.lines().find(|line| line.starts_with(name) && line.contains(label))?;
+    line.rsplit(' ').next()?.parse().ok()
+}
+
+#[tokio::test]
+async fn missing_ca_certificates_show_in_status_metrics_and_the_log() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let none = tempfile::tempdir().expect("a temporary directory");
+    std::fs::write(none.path().join("empty.pem"), "").expect("written");
+    // Nothing is sent, so this address is never called.
+    let serve = serve(dir.path(), &Platform::at("https://provider.example"), "");
+    let node = serve.env("SSL_CERT_FILE", none.path().join("empty.pem")).env("SSL_CERT_DIR", none.path()).start();
+    let account = node.get("/v1/status").json()["accounts"][0].take();
+    assert_eq!((&account["name"], &account["state"]), (&json!("service"), &json!("failing")), "{account}");
+    assert!(account["last_error"]["message"].as_str().is_some_and(|error| error.contains("ca-certificates")), "{account}");
+    let metrics = node.get("/metrics").text;
+    assert_eq!(metric(&metrics, "tidegate_provider_up", "account=\"service\""), Some(0.0));
+    assert_eq!(metric(&metrics, "tidegate_provider_accounts_failing", ""), Some(1.0));
+    assert!(node.terminate().1.contains("no CA certificates"));
+}
+
+#[tokio::test]
+async fn a_wechat_customer_is_surveyed_and_the_answers_are_counted() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let platform = Platform::start(&[]);
+    let node = serve(dir.path(), &platform, "\n[[survey]]\nasks = [\"solved\", \"satisfied\"]\n").start();
+    introduced(&platform, &node).await;
+    let mut desk = node.desk("Lin").await;
+    assert!(platform.say("wang", "订单到哪了").await);
+    let claim = take(&mut desk).await.claim;
+    soon("the reply", desk.send_text(&claim, "明天到")).await;
+    soon("the end", desk.end(&claim)).await;
+    let asked = async {
+        while platform.phone("wang").await.len() < 2 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, asked).await.expect("the survey");
+    let phone = platform.phone("wang").await;
+    assert!(phone[0] == "明天到" && phone[1].contains("您的问题解决了吗"), "{phone:?}");
+    assert!(platform.say("wang", "1 4").await);
+
+    let metrics = node.get("/metrics").text;
+    assert_eq!(metric(&metrics, "tidegate_provider_up", "account=\"service\""), Some(1.0));
+    assert_eq!(metric(&metrics, "tidegate_provider_inbound_total", "callbacks_taken"), Some(2.0));
+    assert!(metric(&metrics, "tidegate_provider_replies_total", "\"sent\"") >= Some(1.0));
+    assert_eq!(node.terminate().0.code(), Some(0));
+    let out = tidegate(["outcomes", &dir.path().join("data").display().to_string(), "--json"]).ends(0, &[]).out;
+    let all = serde_json::from_str::<Value>(&out).expect("JSON")["tenants"][0]["all"].take();
+    assert_eq!((&all["contacts"], &all["confirmed"]), (&json!(1), &json!(1)), "the answer began no contact: {all}");
+    assert_eq!((&all["surveys"]["satisfied"], &all["surveys"]["answered"]["of"]), (&json!([0, 0, 0, 1, 0]), &json!(0)));
+}
