@@ -164,7 +164,7 @@ impl Floor {
         config.blobs = Some(Arc::clone(&blobs));
         config.channels = providers.iter().map(ProviderConfig::account).map(|a| ((a.tenant, a.account), a.name.clone())).collect();
         config.assistant = Beside::of(&learnt, dir)?;
-        let (callbacks, providers) = Accounts::open(providers, &cells, &blobs, dir)?;
+        let (callbacks, providers) = Accounts::open(&providers, &machines, &cells, &blobs, dir)?;
         tune(&mut config);
         let (customers, channels) =
             channels::router(config, Arc::new(cells.clone()), Arc::new(cells.clone()), authority.clone()).context("channels")?;
@@ -199,7 +199,8 @@ impl Floor {
         }
         let ai = AiSeats::start(learnt, &cells);
         let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
-        let hearing = cells.all().iter().filter_map(|cell| Hearing::start(cell, reviews.clone(), machines.clone())).collect();
+        let hear = |cell| Hearing::start(cell, reviews.clone(), machines.clone(), providers.senders());
+        let hearing = cells.all().iter().filter_map(hear).collect();
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());

@@ -25,6 +25,7 @@ mod results;
 mod say;
 mod standin;
 mod supervise;
+mod surveys;
 
 use clap::Parser;
 use std::process::ExitCode;

@@ -7,6 +7,7 @@
 
 mod alerts;
 
+use crate::accounts::Senders;
 use alerts::Alerts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,16 +60,23 @@ struct Ear {
     machines: Arc<BTreeSet<(TenantId, SeatId)>>,
     /// Rules of the tenant's review, if it has one.
     rules: Option<Arc<str>>,
+    senders: Senders,
 }
 
 impl Hearing {
     /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any.
-    pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>) -> Option<Self> {
+    pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>, senders: Senders) -> Option<Self> {
         let events = node.events()?.clone();
         let machines = Arc::new(machines);
         let own = node.clone();
-        let ear =
-            move |tenant, rules| Ear { node: own.clone(), events: events.clone(), tenant, machines: Arc::clone(&machines), rules };
+        let ear = move |tenant, rules| Ear {
+            node: own.clone(),
+            events: events.clone(),
+            tenant,
+            machines: Arc::clone(&machines),
+            rules,
+            senders: senders.clone(),
+        };
         let (stop, stopped) = watch::channel(false);
         let (reviews, rules) = watch::channel(reviews);
         Some(Self { stop, reviews, listening: tokio::spawn(follow(node.clone(), ear, rules, stopped)) })
@@ -146,8 +154,13 @@ impl Ear {
                 None => return,
             };
             for event in &page.events {
-                if let Fact::MessageFromCustomer { conversation, n } = event.fact {
-                    self.said(conversation, n, event.at).await;
+                match event.fact {
+                    Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
+                    // Not for entries that are read again: nothing records that a survey was sent.
+                    Fact::ContactEnded(record) if event.no.seq.0 > newest => {
+                        crate::surveys::ask(&self.node, &self.senders, self.tenant, record);
+                    }
+                    _ => {}
                 }
             }
             if let Some(alerts) = &mut alerts {

@@ -14,6 +14,7 @@
 //! | `tuned.rs` | what `tidegate tune` writes is checked, loaded and active as the very text |
 //! | `wechat.rs` | customers in WeChat, with the platform's stand-in in a process of its own, over kills at each step |
 //! | `webhooks.rs` | the guide's own provider, connected by a profile: signed messages in, answers out, over a `kill -9` |
+//! | `providers.rs` | a provider account's health is in status and metrics; its customers are surveyed |
 //! | `traces.rs` | traces to somebody else's collector; its secret is in no log |
 //! | `monitoring.rs` | dashboards, alerts, the unit and the packages fit the node |
 //! | `answers.rs` | every message that was said is reviewed, and tried with a FAQ |
@@ -44,6 +45,7 @@ mod kill;
 mod life;
 mod monitoring;
 mod outcomes;
+mod providers;
 mod reload;
 mod talk;
 mod traces;
