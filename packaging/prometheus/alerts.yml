@@ -1,5 +1,4 @@
-# Alert rules. Each says what it means for customers and what to do; the names of metrics are checked against a running node by
-# `cargo test -p tidegate --test serve monitoring`.
+# Alert rules, each with what to do. The monitoring test checks the metric names against a running node.
 groups:
   - name: tidegate
     rules:
@@ -9,7 +8,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          action: "Customers wait. Look at the service manager; a restart loses nothing that was acknowledged."
+          action: "Customers are waiting. Check the service manager; a restart loses nothing that was acknowledged."
       - alert: TidegateLogFailed
         expr: tidegate_log_failed == 1
         labels: { severity: page }
@@ -21,27 +20,27 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} takes no traffic"
-          action: "Read /v1/status: intake says whether it drains, is overloaded or has lost its log."
+          summary: "{{ $labels.instance }} is not ready for traffic"
+          action: "Read /v1/status: intake shows whether the node is draining, overloaded or cannot write its log."
       - alert: TidegateLedgerUnbalanced
         expr: tidegate_ledger_balanced == 0
         labels: { severity: page }
         annotations:
-          summary: "tenant {{ $labels.tenant }}: contacts offered are not exits and open ones"
-          action: "A fault of ours. Keep the log, run tidegate replay on a copy and report it."
+          summary: "tenant {{ $labels.tenant }}: offered contacts do not equal ended plus open contacts"
+          action: "This is a bug in Tidegate. Keep the log, run tidegate replay on a copy and report it."
       - alert: TidegatePoisonedInput
         expr: increase(tidegate_poisoned_total[5m]) > 0
         labels: { severity: page }
         annotations:
-          summary: "tenant {{ $labels.tenant }}: a decision failed; its contact stands in the manual lane"
-          action: "Serve the contact by hand, keep the log and report it."
+          summary: "tenant {{ $labels.tenant }}: a decision failed; its contact needs manual routing"
+          action: "Assign the contact manually, keep the log and report it."
       - alert: TidegateManualLane
         expr: tidegate_contacts_open{owner="manual"} > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "tenant {{ $labels.tenant }}: {{ $value }} contacts wait for a person to place them"
-          action: "Place them from the console; see TidegatePoisonedInput."
+          summary: "tenant {{ $labels.tenant }}: {{ $value }} contacts need manual routing"
+          action: "Assign them from the console; see TidegatePoisonedInput."
       - alert: TidegateRefusing
         expr: rate(tidegate_inputs_refused_total[1m]) > 0
         for: 1m
@@ -49,12 +48,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses inputs: {{ $labels.cause }}"
           action: "tenant_share: one tenant sends more than its share. front_full, apply_behind: the node is at its limit; shed or move tenants."
+      - alert: TidegateProviderAccountFailing
+        expr: tidegate_provider_accounts_failing > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} provider accounts cannot send replies or fetch messages"
+          action: "Customers get no replies. Read accounts in /v1/status: each has its last error. tidegate_provider_up names them."
       - alert: TidegateApplyBehind
         expr: tidegate_apply_lag_entries > 10000
         for: 30s
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} entries are committed and not decided"
+          summary: "{{ $labels.instance }}: {{ $value }} entries are committed but not yet applied"
           action: "Look at tidegate_stage_microseconds{stage=\"apply\"} and at bursts of one tenant."
       - alert: TidegateLogTimeBehind
         expr: tidegate_log_time_behind_milliseconds > 250
@@ -62,14 +68,14 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }}: log time is {{ $value }} ms behind the clock"
-          action: "The clock jumped, or the process was stopped; deadlines come late by as much."
+          action: "The clock jumped, or the process was stopped; deadlines are late by the same amount."
       - alert: TidegateQueueNearLimit
         expr: tidegate_queue_length / tidegate_queue_limit > 0.8 and tidegate_queue_limit > 16
         for: 30s
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }}: queue {{ $labels.queue }} is {{ $value | humanizePercentage }} full"
-          action: "At its limit it refuses; find who fills it."
+          action: "A full queue rejects input. Find out what fills it."
       - alert: TidegateTenantNearLimit
         expr: tidegate_tenant_used / tidegate_tenant_limit > 0.8
         for: 1m
@@ -89,16 +95,16 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} could not write a snapshot"
-          action: "Nothing is lost, but a restart replays more. Look at the disk's room."
+          action: "Nothing is lost, but a restart replays more. Check free disk space."
       - alert: TidegateDiskDamaged
         expr: tidegate_damaged_places > 0
         labels: { severity: warn }
         annotations:
           summary: "{{ $labels.instance }} has found damage in its log or snapshots"
-          action: "/v1/status names the files. Restart a node of a cluster, and the others repair it. For one alone, keep the last backup."
+          action: "/v1/status names the files. Restart a node of a cluster, and the others repair it. For a single node, keep the last backup."
       - alert: TidegateEgressPanics
         expr: increase(tidegate_sink_panics_total[5m]) > 0
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.instance }}: the way out failed and was caught"
+          summary: "{{ $labels.instance }}: the output stage panicked and recovered"
           action: "Effects stay open and are emitted again; keep the log of the process and report it."
