@@ -26,6 +26,7 @@ mod results;
 mod say;
 mod standin;
 mod supervise;
+mod surveys;
 
 use std::process::ExitCode;
 
