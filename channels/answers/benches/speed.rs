@@ -1,6 +1,6 @@
 //! How long an answer, a message's signals and a reviewed message take, on one core.
 //!
-//! The questions are the unseen fifth of the slices in `tests/data`, asked of a machine that learnt the rest, and the example FAQs with the
+//! The questions are the unseen fifth of two slices from `TIDEGATE_DATA`, asked of a machine that learnt the rest, and the example FAQs with the
 //! questions that they were not written with. Before a speed is printed, the answers are checked to be what a second machine gives.
 //! Run with `cargo bench -p tidegate-answers`; quiet machines give smaller figures, and the load average stands beside them.
 #![expect(clippy::disallowed_methods, reason = "a bench measures time")]
@@ -10,18 +10,16 @@ mod texts;
 
 use std::collections::BTreeMap;
 use std::time::Instant;
-use texts::{own, unpacked, unseen};
+use texts::{OUT_OF_SCOPE, Texts, banking77_slice, clinc150_slice, own, unseen};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{ENTRIES_MAX, Entry, Faq, Format};
 use tidegate_answers::review::{Figures, Message, Reviewer, Side, Watch};
 use tidegate_answers::signals::Signals;
 
-fn learnt(name: &str) -> (Faq, Vec<String>) {
+fn learnt(texts: Texts) -> (Faq, Vec<String>) {
     let (mut known, mut asked) = (BTreeMap::<String, Vec<String>>::new(), Vec::new());
-    for (intent, text) in
-        unpacked(&own(name)).lines().filter_map(|line| line.split_once('\t')).filter(|(intent, _)| *intent != "oos")
-    {
-        if unseen(text) { asked.push(text.to_owned()) } else { known.entry(intent.to_owned()).or_default().push(text.to_owned()) }
+    for (intent, text) in texts.into_iter().filter(|(intent, _)| intent != OUT_OF_SCOPE) {
+        if unseen(&text) { asked.push(text) } else { known.entry(intent).or_default().push(text) }
     }
     let entry = |(id, questions): (String, Vec<String>)| Entry { answer: id.clone(), id, questions, line: 1, ..Entry::default() };
     (Faq::new(known.into_iter().map(entry).collect()).expect("a FAQ").0, asked)
@@ -67,13 +65,14 @@ fn show(name: &str, took: &[u64]) {
 fn main() {
     let load = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();
     println!("load average {}", load.split(' ').take(3).collect::<Vec<_>>().join(" "));
-    for (name, (faq, asked)) in [
-        ("an answer, banking77's slice", learnt("banking77.tsv.gz")),
-        ("an answer, CLINC150's slice", learnt("clinc150.tsv.gz")),
-        ("an answer, the Chinese shop", example("shop.zh")),
-        ("an answer, the English bank", example("bank.en")),
-        ("an answer, 100,000 entries", largest()),
+    for (name, case) in [
+        ("an answer, banking77's slice", banking77_slice().map(learnt)),
+        ("an answer, CLINC150's slice", clinc150_slice().map(learnt)),
+        ("an answer, the Chinese shop", Some(example("shop.zh"))),
+        ("an answer, the English bank", Some(example("bank.en"))),
+        ("an answer, 100,000 entries", Some(largest())),
     ] {
+        let Some((faq, asked)) = case else { continue };
         let from = Instant::now();
         let answers = Answers::new(faq.clone());
         let took = from.elapsed();

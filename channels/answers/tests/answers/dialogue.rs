@@ -5,7 +5,7 @@
 //! next. Beside the walk, dialogues are played with real questions, seeded, 10,000 of them nightly.
 
 use crate::support::nightly;
-use crate::texts::{SEED, own, unpacked};
+use crate::texts::{SEED, banking77_slice, own};
 use std::collections::BTreeSet;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Dialogue, Patience, Reason, Turn};
@@ -75,9 +75,15 @@ fn who_is_marked_never_meets_the_machine() {
 /// Dialogues of real questions: after each message a person is one of the promised words away, and whoever was handed over is left alone.
 #[test]
 fn played_dialogues_reach_a_person_in_one_message() {
+    play_dialogues(Vec::new());
+    if let Some(questions) = banking77_slice() {
+        play_dialogues(questions.into_iter().map(|(_, text)| text).collect());
+    }
+}
+
+/// Plays dialogues drawn from `said` and from our own messages.
+fn play_dialogues(mut said: Vec<String>) {
     let answers = answers();
-    let mut said: Vec<String> =
-        unpacked(&own("banking77.tsv.gz")).lines().filter_map(|line| Some(line.split_once('\t')?.1.to_owned())).collect();
     for name in ["asked.txt", "said.txt"] {
         let lines = std::fs::read_to_string(own(name)).expect(name);
         said.extend(lines.lines().filter_map(|line| Some(line.split_once('|')?.1.to_owned())).flat_map(|text| vec![text; 5]));

@@ -1,24 +1,13 @@
 //! Intents on questions that nobody at this house wrote: banking77 and CLINC150, a fifth of them unseen, out-of-scope ones among them.
 //!
-//! The slices in `tests/data` by default; the whole sets with `TIDEGATE_NIGHTLY=1` and `TIDEGATE_DATA`. A FAQ is made of the known texts,
+//! The sets are read from `TIDEGATE_DATA`: slices on every commit, and the whole sets in the long tier. A FAQ is made of the known texts,
 //! one entry an intent, so that what is measured is what answers customers. Run with `--nocapture` for the figures.
 
-use crate::support::{nightly, shared};
-use crate::texts::{own, unpacked, unseen};
+use crate::texts::{OUT_OF_SCOPE, Texts, banking77, banking77_slice, clinc150, clinc150_slice, unseen};
 use std::collections::BTreeMap;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::classify::Confusion;
 use tidegate_answers::faq::{Entry, Faq};
-
-type Texts = Vec<(String, String)>;
-
-fn slice(name: &str) -> Texts {
-    let lines = unpacked(&own(name));
-    lines.lines().filter_map(|line| line.split_once('\t')).map(|(intent, text)| (intent.to_owned(), text.to_owned())).collect()
-}
-
-/// Questions of CLINC150 that belong to none of its intents.
-const STRANGE: &str = "oos";
 
 struct Figures {
     answered: f64,
@@ -79,8 +68,8 @@ fn kept(figures: &Figures) {
 
 /// CLINC150's domain is everything, small talk too; so its machine is told what lies outside by known out-of-scope questions of the set.
 fn both(banking: &Texts, clinc: &Texts) {
-    let strange: Vec<&str> = clinc.iter().filter(|(intent, _)| intent == STRANGE).map(|(_, text)| text.as_str()).collect();
-    let clinc: Texts = clinc.iter().filter(|(intent, _)| intent != STRANGE).cloned().collect();
+    let strange: Vec<&str> = clinc.iter().filter(|(intent, _)| intent == OUT_OF_SCOPE).map(|(_, text)| text.as_str()).collect();
+    let clinc: Texts = clinc.iter().filter(|(intent, _)| intent != OUT_OF_SCOPE).cloned().collect();
     let (asked, told): (Vec<&str>, Vec<&str>) = strange.iter().partition(|text| !unseen(text));
     kept(&measured("banking77", banking, Vec::new(), &strange));
     kept(&measured("CLINC150", &clinc, told.into_iter().map(str::to_owned).collect(), &asked));
@@ -88,21 +77,29 @@ fn both(banking: &Texts, clinc: &Texts) {
 
 #[test]
 fn slices_are_answered_or_left_alone() {
-    both(&slice("banking77.tsv.gz"), &slice("clinc150.tsv.gz"));
+    let (Some(banking), Some(clinc)) = (banking77_slice(), clinc150_slice()) else { return };
+    both(&banking, &clinc);
 }
 
 #[test]
 fn whole_sets_are_answered_or_left_alone() {
-    if !nightly() {
-        return println!("SKIPPED: the whole sets, without TIDEGATE_NIGHTLY=1");
-    }
-    let (Some(banking), Some(clinc)) = (shared("intents-en/banking77_train.csv"), shared("intents-en/clinc150_data_full.json.gz"))
-    else {
-        return;
-    };
-    let mut rows = csv::Reader::from_path(banking).expect("banking77 is a CSV");
-    let banking: Texts = rows.records().map(|row| row.expect("a row")).map(|row| (row[1].to_owned(), row[0].to_owned())).collect();
-    let sets: BTreeMap<String, Texts> = serde_json::from_str(&unpacked(&clinc)).expect("CLINC150 is JSON");
-    let clinc: Texts = sets.into_values().flatten().map(|(text, intent)| (intent, text)).collect();
+    let (Some(banking), Some(clinc)) = (banking77(), clinc150()) else { return };
     both(&banking, &clinc);
+}
+
+/// Invented questions, many for each intent, so that learning from a large FAQ is tested without the outside data.
+#[test]
+fn invented_questions_are_answered_or_left_alone() {
+    let openings = ["how do I", "can I", "please help me", "I would like to", "is there a way to", "tell me how to"];
+    let mut texts = Texts::new();
+    for (action, synonym) in [("cancel", "stop"), ("change", "edit"), ("renew", "extend")] {
+        for thing in ["subscription", "reservation", "insurance", "parking permit"] {
+            for (opening, verb) in openings.iter().flat_map(|opening| [(opening, action), (opening, synonym)]) {
+                let asked = ["", " today", " online"].map(|ending| format!("{opening} {verb} my {thing}{ending}"));
+                texts.extend(asked.map(|text| (format!("{action}_{}", thing.replace(' ', "_")), text)));
+            }
+        }
+    }
+    let strangers = ["who painted this ceiling", "play some jazz", "the soup is too salty", "when does the ferry leave"];
+    kept(&measured("invented", &texts, Vec::new(), &strangers));
 }

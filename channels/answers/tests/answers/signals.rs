@@ -5,7 +5,7 @@
 //! figures. The floors stand a little below what was measured: they catch a lexicon that got worse.
 
 use crate::support::{nightly, shared};
-use crate::texts::{own, unpacked, unseen};
+use crate::texts::{banking77, banking77_slice, clinc150_slice, own, unpacked, unseen};
 use tidegate_answers::signals::mood::MoodModel;
 use tidegate_answers::signals::{Aside, Mood, Signals, Topic};
 
@@ -93,15 +93,7 @@ const SECURITY: [&str; 6] = [
 
 #[test]
 fn strange_payments_among_real_questions() {
-    let slice = unpacked(&own("banking77.tsv.gz"));
-    let mut texts: Vec<(String, String)> =
-        slice.lines().filter_map(|line| line.split_once('\t')).map(|(intent, text)| (intent.into(), text.into())).collect();
-    if nightly()
-        && let Some(path) = shared("intents-en/banking77_train.csv")
-    {
-        let mut rows = csv::Reader::from_path(path).expect("banking77 is a CSV");
-        texts = rows.records().map(|row| row.expect("a row")).map(|row| (row[1].to_owned(), row[0].to_owned())).collect();
-    }
+    let Some(texts) = (if nightly() { banking77() } else { banking77_slice() }) else { return };
     let mut security = Counts::default();
     for (intent, text) in &texts {
         security.note(SECURITY.contains(&intent.as_str()), Signals::of(text).topics.holds(Topic::AccountSecurity));
@@ -112,8 +104,8 @@ fn strange_payments_among_real_questions() {
 
 #[test]
 fn nobody_asks_for_a_person_by_accident() {
-    let slice = unpacked(&own("clinc150.tsv.gz"));
-    let texts: Vec<&str> = slice.lines().filter_map(|line| line.split_once('\t')).map(|(_, text)| text).collect();
+    let Some(slice) = clinc150_slice() else { return };
+    let texts: Vec<&str> = slice.iter().map(|(_, text)| text.as_str()).collect();
     let wrong: Vec<&&str> = texts.iter().filter(|text| Signals::of(text).wants_person).collect();
     println!("{} of {} texts of CLINC150 seem to ask for a person: {:?}", wrong.len(), texts.len(), &wrong[..wrong.len().min(10)]);
     assert!(wrong.len() * 500 <= texts.len(), "{} false alarms", wrong.len());
@@ -145,18 +137,17 @@ fn moods_of_hotel_guests() {
 /// Questions about the talk itself: CLINC150 has an intent of them ("are you a bot"), the other 29 and banking77 have none.
 #[test]
 fn asides_among_real_questions() {
+    let (Some(clinc), Some(banking)) = (clinc150_slice(), banking77_slice()) else { return };
     let mut machine = Counts::default();
     let mut wrong = Vec::new();
-    for name in ["clinc150.tsv.gz", "banking77.tsv.gz"] {
-        for (intent, text) in unpacked(&own(name)).lines().filter_map(|line| line.split_once('\t')) {
-            let aside = Aside::of(text);
-            machine.note(intent == "are_you_a_bot", aside == Some(Aside::Machine));
-            if aside.is_some() && intent != "are_you_a_bot" {
-                wrong.push(format!("{intent}: {text}"));
-            }
-            if aside.is_none() && intent == "are_you_a_bot" {
-                println!("  missed: {text}");
-            }
+    for (intent, text) in clinc.iter().chain(&banking) {
+        let aside = Aside::of(text);
+        machine.note(intent == "are_you_a_bot", aside == Some(Aside::Machine));
+        if aside.is_some() && intent != "are_you_a_bot" {
+            wrong.push(format!("{intent}: {text}"));
+        }
+        if aside.is_none() && intent == "are_you_a_bot" {
+            println!("  missed: {text}");
         }
     }
     let (precision, recall, _) = machine.shares("whether a machine writes, in CLINC150 and banking77");
