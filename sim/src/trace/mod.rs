@@ -1,4 +1,4 @@
-//! Recorded days: a strict reader for the bank trace's twelve columns, plain or gzip.
+//! Recorded days: a strict reader for the bank trace's twelve columns or the bank's original seventeen, plain or gzip.
 //!
 //! Every line becomes a [`TraceRow`] or a finding that names file, line, field, what was found, what was expected and what to do;
 //! nothing is dropped in silence and nothing is guessed. Two severities: a *rejected* row cannot be read; a *kept* row can, but
@@ -8,6 +8,7 @@
 //! It knows nothing of what rows mean to a router: that is [`crate::bank`]. Entry points: [`read_file`], [`parse`] and, for
 //! fuzzing, [`parse_bytes`], which is total.
 
+pub(crate) mod original;
 mod parse;
 mod problem;
 mod row;

@@ -114,6 +114,10 @@ pub enum Problem {
     ServiceOverlapsWait,
     /// Times wrap past midnight.
     CrossesMidnight,
+    /// In an original monthly file: spaces instead of the tab between priority and type.
+    SpacesForTab,
+    /// In an original monthly file: a customer number that is too long, or that a spreadsheet has rounded.
+    UnusableCustomer,
 }
 
 /// One thing found, with its place.
@@ -156,7 +160,7 @@ impl Field {
 }
 
 impl Problem {
-    /// The problems of rows that are kept, in the order of the bits of [`super::Defects`].
+    /// The contradictions that a kept row carries, in the order of the bits of [`super::Defects`].
     pub const KEPT: [Self; 8] = [
         Self::MissingAgent,
         Self::ServedWithoutStart,
@@ -170,12 +174,15 @@ impl Problem {
 
     /// Whether the row is used.
     pub fn severity(self) -> Severity {
-        if Self::KEPT.contains(&self) { Severity::Kept } else { Severity::Rejected }
+        let repaired = matches!(self, Self::SpacesForTab | Self::UnusableCustomer);
+        if repaired || Self::KEPT.contains(&self) { Severity::Kept } else { Severity::Rejected }
     }
 
     /// What the reader of the message can do.
     pub fn remedy(self) -> &'static str {
         match self {
+            Self::SpacesForTab => "none needed: the spaces are read as a tab",
+            Self::UnusableCustomer => "none needed: the caller counts as unidentified",
             Self::DamagedGzip => "fetch the file again; rows before the damage were read",
             Self::TooManyBytes | Self::TooManyRows => "split the file by day, or raise the limit",
             Self::BadHeader => "put the header line first, columns in this order, comma-separated",

@@ -3,10 +3,10 @@
 //! Reading holds the unpacked file in memory, at most [`Limits::bytes`] of it; a gzip bomb stops there. A damaged gzip stream gives
 //! the rows before the damage and a finding. [`parse_bytes`] is total and never stops early: the fuzz entry point.
 
-use super::HEADER;
-use super::parse::{Complaint, parse_line};
+use super::parse::{Complaint, Parsed, parse_line};
 use super::problem::{Field, Finding, Problem, Severity, quoted};
 use super::row::TraceRow;
+use super::{HEADER, original};
 use flate2::read::MultiGzDecoder;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -133,6 +133,8 @@ pub fn parse_bytes(bytes: &[u8]) -> Report {
     reader.report
 }
 
+type LineParser = fn(&[u8], u32) -> Result<Parsed, Complaint>;
+
 struct Reader {
     name: Arc<str>,
     mode: Mode,
@@ -175,7 +177,8 @@ impl Reader {
         };
         let mut lines = text.split(|byte| *byte == b'\n').peekable();
         let header = self.without_cr(lines.next().unwrap_or_default());
-        if header != HEADER.as_bytes() {
+        let is_original = header == original::HEADER.as_bytes();
+        if !is_original && header != HEADER.as_bytes() {
             let found = if header.is_empty() { "nothing".to_owned() } else { quoted(header) };
             self.note(
                 1,
@@ -194,7 +197,7 @@ impl Reader {
                 // The cut may lie anywhere in this line.
                 break;
             }
-            self.read_line(line, number)?;
+            self.read_line(line, number, if is_original { original::parse_line } else { parse_line })?;
         }
         let (problem, found, expected) = match end {
             End::Whole => return Ok(()),
@@ -207,7 +210,7 @@ impl Reader {
         self.note(number, Complaint { field: Field::Line, problem, found, expected })
     }
 
-    fn read_line(&mut self, line: &[u8], number: u64) -> Result<(), Stop> {
+    fn read_line(&mut self, line: &[u8], number: u64, parse_line: LineParser) -> Result<(), Stop> {
         let limit = self.limits.rows;
         let (Some(row_number), true) = (u32::try_from(number).ok(), self.report.lines < limit) else {
             let complaint = Complaint {

@@ -9,15 +9,14 @@
 
 use super::super::contact::{At, Ended, Observed, Service, Standing};
 use super::{Finding, Limits, ReadError, ReadReport, Sink, quoted, unpacked};
+use crate::trace::original::as_twelve;
 use crate::trace::{HEADER, Mode, Outcome, Problem, Severity, TraceRow, parse};
-use std::fmt::Write;
 use std::fs::File;
 use std::io::{BufRead, Read};
 use std::path::Path;
 
 /// The owners' header begins so.
 const OWNERS: &str = "vru+line\tcall_id\t";
-const OWNERS_COLUMNS: usize = 17;
 /// Lines judged at once.
 const BATCH: usize = 2_048;
 /// Days from 1 March of year 0, as rows count, to 1970-01-01.
@@ -194,75 +193,6 @@ fn finding(file: &str, line: u64, field: &str, problem: Problem, found: String, 
         remedy: problem.remedy().to_owned(),
         used: problem.severity() == Severity::Kept,
     }
-}
-
-type Complaint = (&'static str, Problem, String, &'static str);
-
-/// One line of the owners' columns, written as one of the twelve at the end of `text`.
-fn as_twelve(line: &[u8], text: &mut Vec<u8>) -> Result<(), Complaint> {
-    let bad = |field, problem, found: &str, expected| Err((field, problem, quoted(found), expected));
-    let Ok(shown) = std::str::from_utf8(line) else {
-        return bad("line", Problem::NotUtf8, &String::from_utf8_lossy(line), "UTF-8 text");
-    };
-    if shown.trim().is_empty() {
-        return bad("line", Problem::BlankLine, "", "a row of 17 columns");
-    }
-    let mut columns = [""; OWNERS_COLUMNS];
-    let mut count = 0;
-    for column in shown.split('\t') {
-        if let Some(slot) = columns.get_mut(count) {
-            *slot = column.trim();
-        }
-        count += 1;
-    }
-    if let Some(merged) = columns.iter().find(|column| column.contains(char::is_whitespace)) {
-        return bad("line", Problem::MergedColumns, merged, "one value a column (are two columns merged?)");
-    }
-    if count != OWNERS_COLUMNS {
-        return Err(("line", Problem::WrongColumnCount, format!("{count} columns"), "17 columns"));
-    }
-    let [_, _, customer, priority, kind, date, vru_entry, _, vru, q_start, q_exit, q, outcome, ser_start, ser_exit, ser, server] =
-        columns;
-    let Some(day) = date.get(..6).filter(|_| date.len() == 6 && date.bytes().all(|byte| byte.is_ascii_digit())) else {
-        return bad("date", Problem::BadDate, date, "a date as yymmdd");
-    };
-    let century = if &day[..2] < "70" { "20" } else { "19" };
-    let mut times = [0_u32; 5];
-    let written =
-        [("vru_entry", vru_entry), ("q_start", q_start), ("q_exit", q_exit), ("ser_start", ser_start), ("ser_exit", ser_exit)];
-    for (slot, (field, value)) in times.iter_mut().zip(written) {
-        match clock(value) {
-            Some(seconds) => *slot = seconds,
-            None => return bad(field, Problem::ImpossibleTime, value, "a time as h:mm:ss"),
-        }
-    }
-    let [entry_s, q_start_s, q_exit_s, ser_start_s, ser_exit_s] = times;
-    // 0:00:00 stands for "did not happen", unless something lasted from midnight on.
-    let happened = |start: u32, end: u32, length: &str| start > 0 || end > 0 || length != "0";
-    let optional = |start: u32, happened: bool| if happened { start.to_string() } else { String::new() };
-    let q_begin = optional(q_start_s, happened(q_start_s, q_exit_s, q));
-    let ser_begin = optional(ser_start_s, happened(ser_start_s, ser_exit_s, ser));
-    let mut row = String::with_capacity(96);
-    let (year, month, day) = (&day[..2], &day[2..4], &day[4..]);
-    // Writing to a string cannot fail.
-    let _written = write!(
-        row,
-        "{century}{year}-{month}-{day},{kind},{priority},{customer},{entry_s},{vru},{q_begin},{q},{outcome},{ser_begin},{ser},{server}"
-    );
-    text.extend_from_slice(row.as_bytes());
-    Ok(())
-}
-
-/// Seconds of h:mm:ss within a day; a time of the next day, written from 24 on, loses its day.
-fn clock(text: &str) -> Option<u32> {
-    let mut parts = text.split(':');
-    let mut next = |most: u32| {
-        let part = parts.next()?;
-        let digits = (1..=2).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_digit());
-        part.parse::<u32>().ok().filter(|value| digits && *value <= most)
-    };
-    let (hours, minutes, seconds) = (next(47)?, next(59)?, next(59)?);
-    parts.next().is_none().then_some((hours * 3_600 + minutes * 60 + seconds) % 86_400)
 }
 
 /// One line with its break; the rest of an overlong line is dropped, so that the row is found too long or short of columns.
