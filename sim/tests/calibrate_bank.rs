@@ -26,7 +26,7 @@ fn fit(months: &[&str]) -> Option<Calibration> {
     let mut report = ReadReport::default();
     for name in months {
         let Some(path) = month(name) else {
-            println!("SKIPPED: set TIDEGATE_DATA to the directory that holds anonymous-bank/ to run this");
+            println!("SKIPPED: TIDEGATE_DATA names no directory with anonymous-bank/");
             return None;
         };
         report.merge(read_bank(&path, Limits::default(), &mut tally).expect("a month"), Limits::default());

@@ -199,7 +199,7 @@ fn lines_and_rows_at_their_limit_above_it_and_far_above() {
 fn the_bank_s_own_columns_and_its_damage() {
     let header = "vru+line\tcall_id\tcustomer_id\tpriority\ttype\tdate\tvru_entry\tvru_exit\tvru_time\tq_start\tq_exit\tq_time\toutcome\tser_start\tser_exit\tser_time\tserver";
     let good =
-        "AA0101\t1\t9664491\t2\tPS\t990101\t0:00:31\t0:00:36\t5\t0:00:36\t0:03:09\t153\tHANG\t0:00:00\t0:00:00\t0\tNO_SERVER";
+        "AA0101\t1\t7000001\t2\tPS\t990101\t0:00:31\t0:00:40\t9\t0:00:40\t0:03:13\t153\tHANG\t0:00:00\t0:00:00\t0\tNO_SERVER";
     let rows = [
         good.to_owned(),
         good.replace("2\tPS", "2       PS"),
@@ -207,7 +207,7 @@ fn the_bank_s_own_columns_and_its_damage() {
         good.replace("0:00:31", "0:61:31"),
         good.replace("153", "-153"),
         good.replace("HANG", "PHANTOM"),
-        "AA0101\t2\t0\t0\tPS\t990101\t7:41:16\t7:41:26\t10\t0:00:00\t0:00:00\t0\tAGENT\t7:41:25\t7:44:53\t208\tBASCH".to_owned(),
+        "AA0101\t2\t0\t0\tPS\t990101\t9:00:00\t9:00:10\t10\t0:00:00\t0:00:00\t0\tAGENT\t9:00:09\t9:03:29\t200\tA01".to_owned(),
     ];
     let directory = tempfile::tempdir().expect("a directory");
     let path = directory.path().join("month.txt");

@@ -239,9 +239,7 @@ fn told(name: &str, compared: &Compared) {
 #[test]
 fn real_counts_are_forecast_better_than_by_the_seasonal_naive() {
     let Ok(data) = std::env::var("TIDEGATE_DATA") else {
-        println!(
-            "SKIPPED: set TIDEGATE_DATA to the directory of bank-calls-5min/, vancouver-311/ and anonymous-bank-6min/ to run this"
-        );
+        println!("SKIPPED: TIDEGATE_DATA names no directory with bank-calls-5min/, vancouver-311/ and anonymous-bank-6min/");
         return;
     };
     let data = Path::new(&data);

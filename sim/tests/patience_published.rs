@@ -43,7 +43,7 @@ fn waits(data: &Path) -> Vec<(String, Observation)> {
 #[test]
 fn survival_and_medians_are_the_published_ones() {
     let Ok(data) = std::env::var("TIDEGATE_DATA") else {
-        println!("SKIPPED: set TIDEGATE_DATA to the directory that holds anonymous-bank/ to run this");
+        println!("SKIPPED: TIDEGATE_DATA names no directory with anonymous-bank/");
         return;
     };
     let waits = waits(Path::new(&data));

@@ -179,7 +179,7 @@ fn contradictions_are_kept_and_carried() {
     check(with(9, ""), ServedWithoutStart, &format!("ser_start_s: found nothing, expected when service began; {imputed}"));
     check(with(10, "0"), ServedForZero, &format!("ser_s: found “0”, expected a service of 1 s or more; {imputed}"));
     check(
-        "1999-05-16,PS,2,50,40244,6,40250,71,HANG,40320,5,",
+        "1999-05-16,PS,1,7,30000,4,30004,60,HANG,30064,5,",
         HangUpWithService,
         "ser_start_s: found a service of 5 s, expected none where the outcome is HANG; none needed: the row counts as a hang-up",
     );
