@@ -1,4 +1,4 @@
-//! The twin: the bank week through the whole tenant machine, and a log's replay, on one thread.
+//! The twin: the generated bank week through the whole tenant machine, and a log's replay, on one thread.
 //!
 //! Printed: the week's wall and CPU time with contacts and inputs a second (bound: 1 s), the same with its plan and reading of
 //! the file, a replay of its log, a replay of twenty tenants' weeks in one log (over a million inputs), and beside them what
@@ -52,8 +52,7 @@ fn main() {
 }
 
 fn bank_week() -> Script {
-    let path: PathBuf =
-        [env!("CARGO_MANIFEST_DIR"), "..", "examples", "bank-1999", "anonymous_bank_1999-05-16_to_23.csv.gz"].iter().collect();
+    let path: PathBuf = [env!("CARGO_MANIFEST_DIR"), "..", "examples", "bank-1999", "generated-week.csv.gz"].iter().collect();
     let streams = Streams::seeded(1999);
     let prepare = || {
         let rows = read_file(&path, Mode::Lenient, Limits::default()).expect("the sample is readable").rows;

@@ -1,5 +1,6 @@
 //! Integration tests of `tidegate-sim`, built as one binary.
 
+mod bank_generated;
 mod bank_mapping;
 mod calendar_order;
 mod calibrate_bands;
@@ -25,6 +26,7 @@ mod patience_published;
 mod rng_streams;
 mod support;
 mod trace_bad_input;
+mod trace_original;
 mod twin_arrival;
 mod twin_bank;
 mod twin_explain;

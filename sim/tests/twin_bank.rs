@@ -2,35 +2,35 @@
 //!
 //! The record decides what may be compared exactly: rows, phantoms, those who leave with the bot and those who ask are the
 //! same whatever the router does; who is served is the router's doing, so it is compared within bounds only. Every run's log
-//! replays to the same decisions. Figures are printed (`--nocapture`).
+//! replays to the same decisions. Figures are printed (`--nocapture`). Tests run on the generated week, and on the real one where
+//! `TIDEGATE_DATA` has it.
 
-use std::path::PathBuf;
+use crate::support::data;
+use std::path::Path;
 use tidegate_core::Ledger;
 use tidegate_core::ledger::exit_slugs;
 use tidegate_model::TenantId;
 use tidegate_sim::bank::{BankDay, BankWeek, Between, Course, DeskHabits, STORM_DAY, Script, WrapUp, fit_head_start, policy};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::report::{Origin, Summary, figures_table};
-use tidegate_sim::trace::{Limits, Mode, TraceRow, read_file};
+use tidegate_sim::trace::TraceRow;
 use tidegate_sim::twin::bank::{BankRun, Play, WITHIN_MS, play};
 use tidegate_sim::twin::{Keep, Replay};
 
-fn rows() -> Vec<TraceRow> {
-    let path: PathBuf =
-        [env!("CARGO_MANIFEST_DIR"), "..", "examples", "bank-1999", "anonymous_bank_1999-05-16_to_23.csv.gz"].iter().collect();
-    read_file(&path, Mode::Lenient, Limits::default()).expect("the sample is readable").rows
+fn rows(path: &Path) -> Vec<TraceRow> {
+    data::read(path).rows
 }
 
-fn week() -> BankWeek {
-    BankWeek::plan(&rows(), &Streams::seeded(1999)).expect("the sample has rows")
+fn week(path: &Path) -> BankWeek {
+    BankWeek::plan(&rows(path), &Streams::seeded(1999)).expect("the sample has rows")
 }
 
-fn script_of(days: &[BankDay]) -> Script {
-    Script::of(days, &Between::of(&rows()), &Streams::seeded(1999))
+fn script_of(path: &Path, days: &[BankDay]) -> Script {
+    Script::of(days, &Between::of(&rows(path)), &Streams::seeded(1999))
 }
 
-fn run(days: &[BankDay], options: Play) -> BankRun {
-    play(&script_of(days), options).expect("the bank's policy is sound")
+fn run(path: &Path, days: &[BankDay], options: Play) -> BankRun {
+    play(&script_of(path, days), options).expect("the bank's policy is sound")
 }
 
 fn exits(ledger: &Ledger, slug: &str) -> u64 {
@@ -62,60 +62,67 @@ fn check_replay(what: &str, run: &BankRun) {
 
 #[test]
 fn each_day_alone_keeps_its_ledger_and_replays() {
-    for day in &week().days {
-        let run = run(std::slice::from_ref(day), Play::default());
-        let what = day.day.to_string();
-        check_against_rows(&what, &run.tenant.ledger, std::slice::from_ref(day));
-        check_replay(&what, &run);
-        assert_eq!(run.days[0].passages.len() as u64, day.counts.rows, "{what}");
-        assert_eq!(run.days[0].summary.offered, day.counts.asked, "{what}");
-        assert_eq!(run.tenant.policy_hash, Some(policy::policy_hash()));
-    }
+    data::on_both_weeks(|path| {
+        for day in &week(path).days {
+            let run = run(path, std::slice::from_ref(day), Play::default());
+            let what = day.day.to_string();
+            check_against_rows(&what, &run.tenant.ledger, std::slice::from_ref(day));
+            check_replay(&what, &run);
+            assert_eq!(run.days[0].passages.len() as u64, day.counts.rows, "{what}");
+            assert_eq!(run.days[0].summary.offered, day.counts.asked, "{what}");
+            assert_eq!(run.tenant.policy_hash, Some(policy::policy_hash()));
+        }
+    });
 }
 
 #[test]
 fn the_whole_week_keeps_its_ledger_and_replays() {
-    let week = week();
-    let run = run(&week.days, Play::default());
-    check_against_rows("week", &run.tenant.ledger, &week.days);
-    check_replay("week", &run);
-    for (ran, planned) in run.days.iter().zip(&week.days) {
-        assert_eq!((ran.day, ran.passages.len() as u64), (planned.day, planned.counts.rows));
-        assert_eq!(ran.summary.exits_of("refused"), planned.counts.phantoms, "{}", ran.day);
-        assert_eq!(ran.summary.exits_of("abandoned_with_bot"), planned.counts.left_in_bot, "{}", ran.day);
-        assert_eq!(ran.summary.offered, planned.counts.asked, "{}", ran.day);
-    }
-    println!("week: {} entries, {} of them ticks, {} decisions", run.log.len(), run.ticks, run.tenant.digests.decision_count);
+    data::on_both_weeks(|path| {
+        let week = week(path);
+        let run = run(path, &week.days, Play::default());
+        check_against_rows("week", &run.tenant.ledger, &week.days);
+        check_replay("week", &run);
+        for (ran, planned) in run.days.iter().zip(&week.days) {
+            assert_eq!((ran.day, ran.passages.len() as u64), (planned.day, planned.counts.rows));
+            assert_eq!(ran.summary.exits_of("refused"), planned.counts.phantoms, "{}", ran.day);
+            assert_eq!(ran.summary.exits_of("abandoned_with_bot"), planned.counts.left_in_bot, "{}", ran.day);
+            assert_eq!(ran.summary.offered, planned.counts.asked, "{}", ran.day);
+        }
+        println!("week: {} entries, {} of them ticks, {} decisions", run.log.len(), run.ticks, run.tenant.digests.decision_count);
+    });
 }
 
 /// Recorded and twin side by side on the storm day. The bounds say "the same kind of day", not "the same day": the record's
 /// agents had breaks that nobody wrote down, and who is served next differs.
 #[test]
 fn the_storm_day_is_a_storm_in_the_twin_too() {
-    let week = week();
-    let day = week.day(STORM_DAY).expect("the storm day");
-    let twin = run(std::slice::from_ref(day), Play::default());
-    let recorded = Summary::of(&day.recorded_passages(), WITHIN_MS);
-    let summary = &twin.days[0].summary;
-    println!("{}", figures_table(&[(Origin::Recorded, &recorded), (Origin::Twin, summary)]));
-    let abandoned = |summary: &Summary| summary.abandoned_of_offered().expect("somebody asked");
-    assert!((abandoned(summary) - abandoned(&recorded)).abs() < 0.15, "{} for {}", abandoned(summary), abandoned(&recorded));
-    assert!(summary.wait.mean_ms > 0.3 * recorded.wait.mean_ms && summary.wait.mean_ms < 3.0 * recorded.wait.mean_ms);
-    // Agents are there as planned, and longer only to serve a contact to its end.
-    let planned: u64 = script_of(std::slice::from_ref(day)).presences().iter().map(|p| p.until_ms - p.from_ms).sum();
-    let there: u64 = twin.days[0].presences.iter().map(|p| p.until_ms - p.from_ms).sum();
-    assert!(there >= planned && there < planned + planned / 10, "{there} for {planned}");
+    data::on_both_weeks(|path| {
+        let week = week(path);
+        let day = week.day(STORM_DAY).expect("the storm day");
+        let twin = run(path, std::slice::from_ref(day), Play::default());
+        let recorded = Summary::of(&day.recorded_passages(), WITHIN_MS);
+        let summary = &twin.days[0].summary;
+        println!("{}", figures_table(&[(Origin::Recorded, &recorded), (Origin::Twin, summary)]));
+        let abandoned = |summary: &Summary| summary.abandoned_of_offered().expect("somebody asked");
+        assert!((abandoned(summary) - abandoned(&recorded)).abs() < 0.15, "{} for {}", abandoned(summary), abandoned(&recorded));
+        assert!(summary.wait.mean_ms > 0.3 * recorded.wait.mean_ms && summary.wait.mean_ms < 3.0 * recorded.wait.mean_ms);
+        // Agents are there as planned, and longer only to serve a contact to its end.
+        let planned: u64 = script_of(path, std::slice::from_ref(day)).presences().iter().map(|p| p.until_ms - p.from_ms).sum();
+        let there: u64 = twin.days[0].presences.iter().map(|p| p.until_ms - p.from_ms).sum();
+        assert!(there >= planned && there < planned + planned / 10, "{there} for {planned}");
+    });
 }
 
 /// Same script, same habits, same bytes; other habits, another log.
 #[test]
 fn a_run_is_a_function_of_script_and_habits() {
-    let week = week();
+    let path = &data::generated_week();
+    let week = week(path);
     let day = std::slice::from_ref(&week.days[0]);
-    let first = run(day, Play::default());
-    assert_eq!(first, run(day, Play::default()));
+    let first = run(path, day, Play::default());
+    assert_eq!(first, run(path, day, Play::default()));
     let slower = Play { habits: DeskHabits { accept_ms: 5_000, wrap_up: WrapUp::Fixed(20_000) }, ..Play::default() };
-    let other = run(day, slower);
+    let other = run(path, day, slower);
     assert_ne!(first.tenant.digests.decisions, other.tenant.digests.decisions);
     check_against_rows("slow desks", &other.tenant.ledger, day);
     check_replay("slow desks", &other);
@@ -124,10 +131,11 @@ fn a_run_is_a_function_of_script_and_habits() {
 /// Desks so slow that every offer expires: seats go NotResponding and come back, nobody is lost.
 #[test]
 fn desks_that_answer_too_late_lose_nobody() {
-    let week = week();
+    let path = &data::generated_week();
+    let week = week(path);
     let day = std::slice::from_ref(&week.days[6]);
     let hopeless = Play { habits: DeskHabits { accept_ms: 700_000, wrap_up: WrapUp::AsRecorded }, ..Play::default() };
-    let run = run(day, hopeless);
+    let run = run(path, day, hopeless);
     let ledger = run.tenant.ledger;
     assert_eq!((ledger.open(), ledger.exited()), (0, ledger.offered));
     assert_eq!(exits(&ledger, "served"), 0, "an offer lives ten minutes, these desks take longer");
@@ -137,7 +145,8 @@ fn desks_that_answer_too_late_lose_nobody() {
 
 #[test]
 fn head_start_is_in_the_data() {
-    let found = fit_head_start(&rows()).expect("pairs that can be compared");
+    let Some(path) = &data::real_week() else { return };
+    let found = fit_head_start(&rows(path)).expect("pairs that can be compared");
     println!("{found:?}");
     assert_eq!((found.from_s, found.to_s), (89, 90));
     assert_eq!((found.pairs, found.inversions, found.inversions_without), (2_107, 143, 568));
@@ -150,8 +159,9 @@ fn head_start_is_in_the_data() {
 /// The method finds a head start that was put in: rows made from a line that took by virtual arrival.
 #[test]
 fn the_method_finds_what_was_put_in() {
+    let path = &data::generated_week();
     for planted_s in [0_u32, 30, 200] {
-        let template = rows().into_iter().find(|row| row.q_start_s.is_some() && row.agent.is_some()).expect("a served row");
+        let template = rows(path).into_iter().find(|row| row.q_start_s.is_some() && row.agent.is_some()).expect("a served row");
         let mut made: Vec<TraceRow> = (0..400_u32)
             .map(|n| {
                 let began_s = 36_000 + n * 7 + n * n % 5;
@@ -173,7 +183,8 @@ fn the_method_finds_what_was_put_in() {
 /// The gaps through which somebody waited; the figures were counted once by another program from the text columns.
 #[test]
 fn pauses_between_services_are_in_the_data() {
-    let rows = rows();
+    let Some(path) = &data::real_week() else { return };
+    let rows = rows(path);
     let between = Between::of(&rows);
     let storm = rows.iter().map(|row| row.day).max().expect("rows");
     let mean_s = |gaps: &[u64]| gaps.iter().sum::<u64>() as f64 / gaps.len() as f64 / 1_000.0;
@@ -191,8 +202,9 @@ fn pauses_between_services_are_in_the_data() {
 
 #[test]
 fn a_script_holds_every_contact_and_shift_once_in_order() {
-    let week = week();
-    let script = script_of(&week.days);
+    let path = &data::generated_week();
+    let week = week(path);
+    let script = script_of(path, &week.days);
     let acts = script.acts();
     assert!(acts.is_sorted_by_key(|(at_ms, _)| *at_ms));
     let asked = script.visits.iter().filter(|visit| matches!(visit.course, Course::Asks { .. })).count() as u64;
@@ -200,7 +212,7 @@ fn a_script_holds_every_contact_and_shift_once_in_order() {
     assert_eq!(asked, week.days.iter().map(|day| day.counts.asked).sum::<u64>());
     let last = week.days.len() - 1;
     assert_eq!(script.days[last].1, 7 * 86_400_000, "eight days without a gap");
-    let one = script_of(&week.days[last..]);
+    let one = script_of(path, &week.days[last..]);
     let expected: Vec<_> = week.days[last].agents.iter().flat_map(|agent| agent.presences()).collect();
     assert_eq!(one.presences(), expected);
     assert_eq!(Script::wall(86_400_000, 480).as_secs(), 180);

@@ -1,25 +1,26 @@
 //! Every decision of recorded days is found again by looking at everybody: winner, terms and runner-up.
 //!
-//! The bank's week of the sample goes through the whole tenant machine; its log is handled once more before somebody who explains
+//! The generated week, and the bank's real one, goes through the whole tenant machine; its log is handled once more before somebody who explains
 //! each decision and holds it against its record. Synthetic storms and planted faults: `router/core/tests/core/explain.rs`.
 
-use std::path::PathBuf;
+use crate::support::data;
 use tidegate_core::explain::Proof;
 use tidegate_core::{Guard, Tenant};
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, Input};
 use tidegate_sim::bank::{BankWeek, Between, Script};
 use tidegate_sim::kernel::Streams;
-use tidegate_sim::trace::{Limits, Mode, read_file};
+use tidegate_sim::trace::TraceRow;
 use tidegate_sim::twin::bank::{Play, play};
 
 #[test]
 fn every_decision_of_the_bank_s_week_is_found_again() {
-    let path: PathBuf =
-        [env!("CARGO_MANIFEST_DIR"), "..", "examples", "bank-1999", "anonymous_bank_1999-05-16_to_23.csv.gz"].iter().collect();
-    let rows = read_file(&path, Mode::Lenient, Limits::default()).expect("the sample is readable").rows;
-    let week = BankWeek::plan(&rows, &Streams::seeded(1999)).expect("the sample has rows");
-    let script = Script::of(&week.days, &Between::of(&rows), &Streams::seeded(1999));
+    data::on_both_weeks(|path| explain_every_decision(&data::read(path).rows));
+}
+
+fn explain_every_decision(rows: &[TraceRow]) {
+    let week = BankWeek::plan(rows, &Streams::seeded(1999)).expect("the sample has rows");
+    let script = Script::of(&week.days, &Between::of(rows), &Streams::seeded(1999));
     let run = play(&script, Play::default()).expect("the bank's policy is sound");
     let (mut proof, mut tenant) = (Proof::default(), None);
     for entry in run.log.iter() {

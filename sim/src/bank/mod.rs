@@ -5,12 +5,14 @@
 //! in every contact ([`PatienceSource`], [`HandleSource`]). [`MAPPING`] says in words how rows become contacts.
 //!
 //! A [`Script`] lists the acts of some days for a player, [`policy`] holds the desk's rules and the names in which contacts ask.
+//! [`generated_week`] is the trace that the demo plays when it is given none.
 //!
 //! It refuses to know: the router's state and outputs, channels, clocks. Drive it so: [`crate::trace::read_file`], then
 //! [`BankWeek::plan`], then [`BankWeek::day`] and [`Script::of`]. Times are milliseconds after midnight, local to the bank.
 
 mod between;
 mod contact;
+mod generate;
 mod impute;
 pub mod policy;
 mod recorded;
@@ -20,6 +22,7 @@ mod seniority;
 
 pub use between::Between;
 pub use contact::{Handle, HandleSource, Intent, Patience, PatienceSource, PlannedContact, Recorded};
+pub use generate::generated_week;
 pub use impute::{ClassFigures, CurveUse, Imputation, MIN_CELL, MIN_HANG_UPS};
 pub use policy::Asking;
 pub use recorded::{DayCounts, HourFigures, PHANTOM_REASON};
@@ -36,20 +39,20 @@ use thiserror::Error;
 /// The busiest day of the year in the record: an evening storm of repeated attempts with six, four and three agents there.
 pub const STORM_DAY: &str = "1999-05-23";
 
-/// Rows that asked for an agent on the storm day; every rate of that day is over these.
+/// Rows that asked for an agent on the storm day of the real record; every rate of that day is over these.
 pub const STORM_DAY_ASKED: u64 = 2_729;
 
 /// How rows become contacts, for people: what the row says, what the contact does.
 pub const MAPPING: [(&str, &str); 9] = [
-    ("PHANTOM", "Refused (phantom record): never offered, out of every rate"),
-    ("HANG, no wait of a second or more", "AbandonedWithBot: leaves in the VRU, out of every rate"),
-    ("HANG after a wait", "AbandonedWaiting: its patience is the recorded wait"),
-    ("AGENT", "waits; patience drawn once from its class's Kaplan-Meier curve, given survival past the recorded wait"),
-    ("AGENT without service start, or with 0 s", "handle time is the class median, flagged imputed"),
-    ("not served in the record", "handle time drawn from served contacts of its class and hour, flagged imputed"),
-    ("VRU time below zero", "arrives where its queue begins"),
-    ("agents", "present from first to last service of the day; a gap over 30 minutes is a break; skills as served that day"),
-    ("wrap-up", "not recorded: drawn from the gaps between an agent's services through which somebody waited"),
+    ("PHANTOM", "refused as a phantom record; counts in no rate"),
+    ("HANG without a wait", "leaves during self-service (the voice response unit); counts in no rate"),
+    ("HANG after a wait", "abandons the queue; its patience is the recorded wait"),
+    ("AGENT", "waits; its patience is drawn from the Kaplan-Meier curve of its type, and exceeds the recorded wait"),
+    ("AGENT without a service start, or with 0 s", "its handle time is the median of its type"),
+    ("not answered in the trace", "its handle time is drawn from answered calls of the same type and hour"),
+    ("negative time in the voice response unit", "arrives when its wait begins"),
+    ("agents", "work from their first to their last call, with the skills they used; a gap over 30 minutes is a break"),
+    ("wrap-up", "is not recorded; drawn from the gaps between an agent's calls while a customer was waiting"),
 ];
 
 /// All days of a trace, planned.

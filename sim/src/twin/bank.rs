@@ -456,6 +456,6 @@ fn conversation(place: usize) -> ConversationId {
     ConversationId(u128::from(mix(number)) << 64 | u128::from(number))
 }
 
-fn place_of(conversation: ConversationId) -> usize {
+pub(crate) fn place_of(conversation: ConversationId) -> usize {
     (conversation.0 as u64 - 1) as usize
 }

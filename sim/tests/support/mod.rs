@@ -2,6 +2,7 @@
 //!
 //! `TIDEGATE_SEED` replays one seed (1999 otherwise, so that two runs are the same), `TIDEGATE_NIGHTLY=1` raises the count.
 
+pub mod data;
 pub mod pool;
 
 use proptest::strategy::Strategy;
