@@ -103,52 +103,55 @@ pub enum Api {
 /// `tidegate demo`.
 #[derive(Debug, Args)]
 pub struct Demo {
-    /// An AI agent beside people instead: customers write in two languages, some are handed over, and every conversation is reviewed.
+    /// Run the AI demo instead: an AI agent answers in English and Chinese, and hands some customers over to human agents.
     #[arg(long, conflicts_with_all = ["week", "day", "speed", "hours", "trace", "strict", "open"])]
     pub ai: bool,
-    /// All eight days (10,034 rows) instead of one.
+    /// Play every day of the trace (eight days in the built-in one).
     #[arg(long, conflicts_with = "day")]
     pub week: bool,
-    /// Which day of the record.
+    /// The day to play, as YYYY-MM-DD. The built-in trace has 1999-05-16 to 1999-05-23.
     #[arg(long, default_value = tidegate_sim::bank::STORM_DAY)]
     pub day: String,
-    /// Log seconds in one second of yours; 480 for a day, 2,880 for the week.
+    /// How many times faster than real time to play [default: 480, or 2880 with --week].
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=20_000))]
     pub speed: Option<u32>,
-    /// Only what comes between these hours of the day, as FROM-TO.
+    /// Play only these hours, as FROM-TO (for example 20-22).
     #[arg(long, value_parser = hours)]
     pub hours: Option<(u64, u64)>,
-    /// Where the node keeps its log; a temporary directory otherwise. It must not hold a log yet.
+    /// Keep the log in this directory, which must be empty [default: a temporary directory].
     #[arg(long)]
     pub dir: Option<PathBuf>,
-    /// Where the picture goes.
+    /// Where to write the chart (SVG).
     #[arg(long, default_value = "tidegate-demo.svg")]
     pub picture: PathBuf,
-    /// Another trace than the built-in one, in the same columns.
+    /// Play this file instead of the generated week: one of the bank's original monthly files, or a 12-column CSV. May be gzipped.
     #[arg(long)]
     pub trace: Option<PathBuf>,
-    /// Stop at the first finding in the trace.
+    /// Stop at the first defect in the trace.
     #[arg(long)]
     pub strict: bool,
-    /// Seed of imputed patience and handle times.
+    /// Random seed for the patience, handle and wrap-up times that the trace does not record.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Show the day live on a large page: its address is printed, and opened where the system can.
+    /// Watch the run on the live wallboard in a browser.
     #[arg(long)]
     pub open: bool,
-    /// On so many nodes of a cluster, each a process of its own.
+    /// Run on a local cluster of this many nodes (3 to 7), one process each.
     #[arg(long, value_name = "NODES", conflicts_with_all = ["ai", "week", "open"], value_parser = clap::value_parser!(u16).range(3..=7))]
     pub cluster: Option<u16>,
-    /// Kill the node that leads three times in the day; it comes back a moment later.
+    /// Kill the leader three times during the run, and restart it each time.
     #[arg(long, requires = "cluster")]
     pub kill: bool,
-    /// One node of it, as its configuration says.
+    /// Run as one node of the demo cluster, with this configuration file.
     #[arg(long, hide = true)]
     pub node: Option<PathBuf>,
-    /// When it began, in milliseconds of the wall clock.
+    /// When the cluster demo started, in Unix milliseconds.
     #[arg(long, hide = true, default_value_t = 0)]
     pub since: u64,
-    /// Figures as JSON on stdout.
+    /// Also print technical details: defects in the trace, latency by stage and the full metrics table.
+    #[arg(long)]
+    pub verbose: bool,
+    /// Print the results as JSON.
     #[arg(long)]
     pub json: bool,
 }
