@@ -69,7 +69,7 @@ fn limits_of_the_demonstration() {
 #[test]
 fn a_day_that_the_trace_lacks_names_those_it_has() {
     mistake(&["demo", "--day", "2001-01-01"], 3, &["no rows of 2001-01-01", "1999-05-16", "1999-05-23", "choose one of these"]);
-    mistake(&["demo", "--hours", "3-4"], 3, &["nobody comes in these hours", "--hours"]);
+    mistake(&["demo", "--hours", "3-4"], 3, &["no contacts arrive in these hours", "--hours"]);
 }
 
 #[test]
@@ -78,10 +78,10 @@ fn a_trace_that_cannot_be_read_is_named() {
     let dir = tempdir().expect("a temporary directory");
     let path = dir.path().join("broken.csv");
     let head = "day,type,priority,customer,vru_entry_s,vru_s,q_start_s,q_s,outcome,ser_start_s,ser_s,agent";
-    let good = "1999-05-23,PS,0,0,867,23,,0,HANG,,0,";
+    let good = "1999-05-23,PS,0,0,600,10,,0,HANG,,0,";
     fs::write(&path, format!("{head}\n{good}\n1999-05-23,PS,0,0,noon,23,,0,HANG,,0,\n")).expect("written");
     mistake(&["demo", "--strict", "--trace", text(&path)], 3, &["broken.csv:3", "vru_entry_s", "noon"]);
-    fs::write(&path, format!("{head}\n{good}\n1999-05-23,PS,0,0,867,23,,0,ANSWERED,,0,\n")).expect("written");
+    fs::write(&path, format!("{head}\n{good}\n1999-05-23,PS,0,0,600,10,,0,ANSWERED,,0,\n")).expect("written");
     mistake(&["demo", "--strict", "--trace", text(&path)], 3, &["broken.csv:3", "outcome", "ANSWERED"]);
     fs::write(&path, "when,who\n1,2\n").expect("written");
     mistake(&["demo", "--strict", "--trace", text(&path)], 3, &["broken.csv:1", "when,who", "expected the header day,type"]);
