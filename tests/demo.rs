@@ -1,34 +1,47 @@
-//! `tidegate demo` on slices of the real day, by the real binary: its figures, its keys, and its refusals.
+//! `tidegate demo` on single hours, by the real binary: its figures, its keys, its summary and its refusals.
 //!
-//! The whole day is `./verify`'s part `demo`. Expected rows were counted in the trace by awk, not by the reader under test:
-//! `zcat … | awk -F, '$1 == "1999-05-23" { print int($5 / 3600) }' | sort -n | uniq -c`.
+//! The whole day is `./verify`'s part `demo`.
 
 use crate::support::run::{Ran, tidegate};
+use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Rows of 23 May 1999 that enter the voice response unit between 20:00 and 21:00: the storm's first hour.
-const ROWS_20_21: u64 = 281;
+/// Rows of the generated 23 May in one hour, counted in the example file without the reader under test.
+fn rows_in(hour: u64) -> u64 {
+    let file = std::fs::File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/bank-1999/generated-week.csv.gz"));
+    let text = std::io::read_to_string(GzDecoder::new(file.expect("the example file"))).expect("gzip");
+    let entries = text.lines().filter(|line| line.starts_with("1999-05-23")).filter_map(|line| line.split(',').nth(4));
+    entries.filter(|seconds| seconds.parse::<u64>().expect("seconds") / 3_600 == hour).count() as u64
+}
 
 fn slice(hours: &str, dir: &Path, more: &[&str]) -> Ran {
+    play(hours, dir, &[&["--json"], more].concat())
+}
+
+fn play(hours: &str, dir: &Path, more: &[&str]) -> Ran {
     let (picture, log) = (dir.join("day.svg"), dir.join("log"));
     let paths = ["--picture", picture.to_str().expect("UTF-8"), "--dir", log.to_str().expect("UTF-8")];
-    tidegate([&["demo", "--hours", hours, "--speed", "500", "--json"], &paths[..], more].concat())
+    tidegate([&["demo", "--hours", hours, "--speed", "500"], &paths[..], more].concat())
 }
 
 #[test]
 fn the_storms_first_hour_holds_every_promise() {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let ran = slice("20-21", dir.path(), &[]).ends(0, &["1999-05-23: 281 rows"]);
+    let ran = slice("20-21", dir.path(), &[]).ends(0, &["generated traffic", &format!("1999-05-23: {} contacts", rows_in(20))]);
     let figures: Value = serde_json::from_str(&ran.out).expect("nothing but JSON on standard output");
-    assert_eq!(figures["rows"], ROWS_20_21);
+    assert_eq!((&figures["rows"], &figures["source"]), (&json!(rows_in(20)), &json!("generated")));
     for key in ["lost", "double_assignments", "over_capacity", "unowned"] {
         assert_eq!(figures[key], 0, "{key}");
     }
     assert_eq!(figures["parity"]["mismatches"], 0);
     assert!(figures["parity"]["decisions"].as_u64() > Some(100), "{}", figures["parity"]);
     let exits = figures["exits"].as_object().expect("exits");
-    assert_eq!(exits.values().filter_map(Value::as_u64).sum::<u64>(), ROWS_20_21, "each row leaves by exactly one exit: {exits:?}");
+    assert_eq!(
+        exits.values().filter_map(Value::as_u64).sum::<u64>(),
+        rows_in(20),
+        "each row leaves by exactly one exit: {exits:?}"
+    );
     for key in ["offer_ms", "commit_ms"] {
         for quantile in ["p50", "p99"] {
             assert!(figures[key][quantile].is_number(), "{key}.{quantile} in {}", figures[key]);
@@ -55,6 +68,7 @@ fn the_storms_first_hour_holds_every_promise() {
     tidegate(["journal", "verify", log]).ends(0, &[]);
     let picture = std::fs::read_to_string(dir.path().join("day.svg")).expect("a picture");
     assert!(picture.starts_with("<svg") && picture.trim_end().ends_with("</svg>"), "{}", &picture[..80.min(picture.len())]);
+    assert!(picture.contains("Generated traffic") && picture.contains("Mandelbaum"));
 
     // One byte of it changed on the disk, in the middle of what was acknowledged: found by name, and never passed over.
     let first = dir.path().join("log/wal-00000001.seg");
@@ -80,7 +94,7 @@ fn the_hour_goes_on_while_leaders_die() {
     for key in ["lost", "double_assignments", "over_capacity", "unowned"] {
         assert_eq!(figures[key], 0, "{key}");
     }
-    assert_eq!((&figures["rows"], &figures["parity"]["mismatches"]), (&json!(ROWS_20_21), &json!(0)));
+    assert_eq!((&figures["rows"], &figures["parity"]["mismatches"]), (&json!(rows_in(20)), &json!(0)));
     assert!(figures["parity"]["decisions"].as_u64() > Some(100), "{}", figures["parity"]);
 }
 
@@ -110,9 +124,47 @@ fn an_ai_agent_and_people_serve_everybody() {
 #[test]
 fn a_quiet_hour_in_chinese() {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let ran = slice("7-8", dir.path(), &["--lang", "zh"]).ends(0, &["每一行是一个真实连接"]);
+    let ran = slice("7-8", dir.path(), &["--lang", "zh"]).ends(0, &["模拟生成的话务"]);
     let figures: Value = serde_json::from_str(&ran.out).expect("JSON");
-    assert_eq!((&figures["rows"], &figures["lost"]), (&json!(47), &json!(0)));
+    assert_eq!((&figures["rows"], &figures["lost"]), (&json!(rows_in(7)), &json!(0)));
+}
+
+#[test]
+fn the_summary_is_short_and_details_need_verbose() {
+    let printed = |more: &[&str]| play("7-8", tempfile::tempdir().expect("a temporary directory").path(), more).ends(0, &[]).out;
+    let english = ["generated", "Abandonment rate", "Service level", "(ASA)", "All checks passed", "Mandelbaum"];
+    let chinese = ["模拟生成", "放弃率", "服务水平", "平均应答时长", "全部检查通过", "Mandelbaum"];
+    for (lang, contacts, words) in [("en", "Contacts", english), ("zh", "会话总数", chinese)] {
+        let out = printed(&["--lang", lang]);
+        assert!(words.iter().all(|word| out.contains(word)) && out.lines().count() <= 20, "{out}");
+        assert!(!["{", "p99", "Commit", "abandoned_"].iter().any(|detail| out.contains(detail)), "{out}");
+        let rows = rows_in(7).to_string();
+        assert!(out.lines().any(|line| line.split_whitespace().eq([contacts, &rows, &rows, &rows])), "{out}");
+    }
+    let out = printed(&["--verbose"]);
+    assert!(["p99", "Commit", "digest", "All checks passed"].iter().all(|word| out.contains(word)), "{out}");
+}
+
+#[test]
+fn the_ai_summary_counts_who_completed_each_conversation() {
+    let out = tidegate(["demo", "--ai"]).ends(0, &[]).out;
+    let lines = ["14  conversations", "3  completed by the AI agent", "8  completed by a human agent", "3  left after"];
+    assert!(lines.iter().all(|line| out.contains(line)) && out.contains("All checks passed"), "{out}");
+    assert!(!out.contains(['{', '_']), "{out}");
+}
+
+/// The bank's own file. awk counts 281 rows in this hour: `$6 == 990523 && $7 ~ /^20:/`.
+#[test]
+fn the_real_storms_first_hour_plays_from_the_original_file() {
+    let path = std::env::var_os("TIDEGATE_DATA").map(|root| Path::new(&root).join("anonymous-bank/may.txt.gz"));
+    let Some(path) = path.filter(|path| path.exists()) else {
+        return println!("SKIPPED: TIDEGATE_DATA names no directory with anonymous-bank/may.txt.gz");
+    };
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let ran = slice("20-21", dir.path(), &["--trace", path.to_str().expect("UTF-8")]).ends(0, &["1999-05-23: 281 contacts"]);
+    assert!(!ran.err.contains("generated") && !ran.err.contains("skipped"), "{}", ran.err);
+    let figures: Value = serde_json::from_str(&ran.out).expect("JSON");
+    assert_eq!([&figures["rows"], &figures["lost"], &figures["parity"]["mismatches"]], [281, 0, 0]);
 }
 
 #[test]
@@ -130,7 +182,7 @@ fn a_bad_row_is_named_and_the_others_are_played() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let trace = dir.path().join("day.csv");
     let head = "day,type,priority,customer,vru_entry_s,vru_s,q_start_s,q_s,outcome,ser_start_s,ser_s,agent";
-    std::fs::write(&trace, format!("{head}\n1999-05-23,PS,0,0,867,23,,0,HANG,,0,\n1999-05-23,PS,0,0,noon,23,,0,HANG,,0,\n"))
+    std::fs::write(&trace, format!("{head}\n1999-05-23,PS,0,0,600,10,,0,HANG,,0,\n1999-05-23,PS,0,0,noon,23,,0,HANG,,0,\n"))
         .expect("written");
     let ran = slice("0-1", dir.path(), &["--trace", trace.to_str().expect("UTF-8")]).ends(0, &["day.csv:3", "vru_entry_s"]);
     assert_eq!(serde_json::from_str::<Value>(&ran.out).expect("JSON")["rows"], 1);

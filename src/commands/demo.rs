@@ -10,7 +10,7 @@ pub fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
     if args.ai {
         return runtime()?.block_on(demo::talks::run(args, lang));
     }
-    let plan = demo::Plan::read(args).map_err(Failure::Input)?;
+    let plan = demo::Plan::read(args, lang).map_err(Failure::Input)?;
     let runtime = runtime()?;
     if let Some(file) = &args.node {
         return runtime.block_on(demo::cluster::node(&plan, file, args.since));

@@ -4,6 +4,7 @@
 //! millisecond after midnight, so that both clocks mean the same moment to within a timer's grain (1 ms of yours is `speed`
 //! ms of the day).
 
+use crate::say::Lang;
 use std::time::Duration;
 use tidegate_model::{Millis, Timestamp};
 use tokio::time::Instant;
@@ -38,9 +39,13 @@ impl Scaled {
     }
 
     /// The day's time now, for people.
-    pub fn time_of_day(&self) -> String {
+    pub fn time_of_day(&self, lang: Lang) -> String {
         let since = Instant::now().saturating_duration_since(self.first_at) * self.speed;
         let secs = self.first_ms / 1_000 + since.as_secs();
-        format!("day {} {:02}:{:02}", secs / 86_400 + 1, secs / 3_600 % 24, secs / 60 % 60)
+        let (day, hour, minute) = (secs / 86_400 + 1, secs / 3_600 % 24, secs / 60 % 60);
+        match lang {
+            Lang::En => format!("day {day} {hour:02}:{minute:02}"),
+            Lang::Zh => format!("第 {day} 天 {hour:02}:{minute:02}"),
+        }
     }
 }

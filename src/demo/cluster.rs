@@ -46,17 +46,18 @@ fn log_time(since_ms: u64, speed: u32) -> Timestamp {
 /// One node, until it is told to end: what this program does when it starts itself.
 pub async fn node(plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure> {
     // Whoever started it ends it, and does so by dying, too.
-    set_parent_process_death_signal(Some(Signal::TERM)).context("the end of the parent")?;
+    set_parent_process_death_signal(Some(Signal::TERM)).context("cannot tie the node to its parent process")?;
     let checked = config::read_with(file, &Environment::new()).map_err(Failure::Input)?;
-    let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster]", file.display()))?;
+    let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster] section", file.display()))?;
     let mut floor = floor_config(plan, None)?;
     let cell = &mut floor.cells[0];
     cell.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     cell.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
     (floor.listen, floor.secret, floor.admins) = (checked.listen, membership.secret.clone(), checked.tokens);
     floor.cluster = Some(membership);
-    std::fs::create_dir_all(&checked.data_dir).with_context(|| format!("{} cannot be made", checked.data_dir.display()))?;
-    let mut end = signal(SignalKind::terminate()).context("signals")?;
+    std::fs::create_dir_all(&checked.data_dir)
+        .with_context(|| format!("cannot create the directory {}", checked.data_dir.display()))?;
+    let mut end = signal(SignalKind::terminate()).context("cannot install a signal handler")?;
     let floor = Floor::start(floor, &checked.data_dir).await?;
     end.recv().await;
     floor.drain().await?;
@@ -86,7 +87,7 @@ impl Nodes {
         let port = free_ports(many)?;
         let files = begin(dir, many, 1, port)?;
         let bases = (port..port + many).map(|port| format!("http://127.0.0.1:{port}")).collect();
-        let token = std::fs::read_to_string(dir.join("admin.token")).context("the administration token")?.trim().to_owned();
+        let token = std::fs::read_to_string(dir.join("admin.token")).context("cannot read the admin token")?.trim().to_owned();
         let mut arguments = vec![
             "demo".to_owned(),
             format!("--day={}", args.day),
@@ -106,11 +107,15 @@ impl Nodes {
 
     fn run(&mut self, at: usize) -> anyhow::Result<()> {
         let file = &self.files[at];
-        let log = std::fs::File::options().create(true).append(true).open(file.with_extension("log")).context("a node's log")?;
-        let mut command = Command::new(std::env::current_exe().context("this program")?);
+        let log = std::fs::File::options()
+            .create(true)
+            .append(true)
+            .open(file.with_extension("log"))
+            .context("cannot open a node's log file")?;
+        let mut command = Command::new(std::env::current_exe().context("cannot find the tidegate executable")?);
         command.args(&self.arguments).arg(format!("--node={}", file.display()));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        self.running[at] = Some(command.spawn().context("a node did not start")?);
+        self.running[at] = Some(command.spawn().context("cannot start a node")?);
         Ok(())
     }
 
@@ -138,24 +143,24 @@ impl Nodes {
                 None => sleep(Duration::from_millis(100)).await,
             }
         }
-        Err(anyhow!("no node leads; what they say is in {}", self.files[0].with_extension("log").display()))
+        Err(anyhow!("the cluster did not elect a leader; see {}", self.files[0].with_extension("log").display()))
     }
 
     /// Ends all of them gracefully.
     async fn end(&mut self) -> anyhow::Result<()> {
         for child in self.running.iter().flatten() {
-            let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw).context("a process without a number")?;
-            kill_process(pid, Signal::TERM).context("a node cannot be told to end")?;
+            let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw).context("a node has an invalid process id")?;
+            kill_process(pid, Signal::TERM).context("cannot send SIGTERM to a node")?;
         }
         let within = Instant::now() + REST;
         for (child, file) in self.running.iter_mut().zip(&self.files) {
             while let Some(process) = child {
-                match process.try_wait().context("a node's end")? {
+                match process.try_wait().context("cannot wait for a node to stop")? {
                     Some(status) => {
-                        ensure!(status.success(), "a node ended badly; see {}", file.with_extension("log").display());
+                        ensure!(status.success(), "a node exited with an error; see {}", file.with_extension("log").display());
                         *child = None;
                     }
-                    None if Instant::now() > within => return Err(anyhow!("a node does not end")),
+                    None if Instant::now() > within => return Err(anyhow!("a node did not stop in time")),
                     None => sleep(Duration::from_millis(50)).await,
                 }
             }
@@ -168,23 +173,26 @@ impl Nodes {
 fn free_ports(many: u16) -> anyhow::Result<u16> {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok();
     for _ in 0..100 {
-        let first = TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).context("no free port")?.port();
+        let first =
+            TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).context("cannot find a free port")?.port();
         if first.checked_add(many).is_some_and(|end| (first..end).all(is_free)) {
             return Ok(first);
         }
     }
-    Err(anyhow!("no {many} free ports in a row"))
+    Err(anyhow!("cannot find {many} consecutive free ports"))
 }
 
 /// Plays the plan on `many` nodes and judges it.
 pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), Failure> {
-    let (dir, _kept) = directory(args.dir.as_deref()).map_err(Failure::Input)?;
-    super::announce(&plan, &dir, lang);
+    let (dir, _kept) = directory(args.dir.as_deref(), lang).map_err(Failure::Input)?;
+    super::announce(args, &plan, &dir, lang);
     let since_ms = wall_ms();
     let mut nodes = Nodes::start(args, &plan, &dir, many, since_ms)?;
     nodes.leader().await?;
-    let membership = config::read_with(&nodes.files[0], &Environment::new())?.cluster.context("a cluster")?;
-    let keys = KeyRing::new(vec![Key::new("k1", membership.secret)]).context("the key of tokens")?;
+    let membership = config::read_with(&nodes.files[0], &Environment::new())?
+        .cluster
+        .context("the node's configuration has no [cluster] section")?;
+    let keys = KeyRing::new(vec![Key::new("k1", membership.secret)]).context("the cluster secret is not a valid token key")?;
     let authority = Arc::new(TokenAuthority::new(keys, tidegate_channels::auth::system_clock()));
     let clock = Scaled::new(log_time(since_ms, plan.speed), plan.speed, plan.first_ms(), LEAD);
     let histories = Arc::new(Histories::default());
@@ -206,17 +214,17 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
         }
         let leader = nodes.leader().await?;
         if let Some(mut child) = nodes.running[leader].take() {
-            child.kill().and_then(|()| child.wait()).context("a node cannot be killed")?;
+            child.kill().and_then(|()| child.wait()).context("cannot kill a node")?;
         }
         let killed = lang.say("the leader was killed: node", "主节点已被强制终止：节点");
-        progress.suspend(|| eprintln!("{}  {killed} {}", clock.time_of_day(), leader + 1));
+        progress.suspend(|| eprintln!("{}  {killed} {}", clock.time_of_day(lang), leader + 1));
         sleep(AWAY).await;
         nodes.run(leader)?;
     }
-    (&mut came).await.context("the customers' player ended by a panic")?;
+    (&mut came).await.context("the simulated customers crashed")?;
     let rest = Instant::now() + REST;
     while let Ok(Some(shift)) = tokio::time::timeout_at(rest, players.join_next()).await {
-        shift.context("an agent's player ended by a panic")?;
+        shift.context("a simulated agent crashed")?;
     }
     players.shutdown().await;
     progress.finish_and_clear();
@@ -224,7 +232,7 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
     nodes.end().await?;
 
     let logs: Vec<Log> = nodes.files.iter().map(|file| Log::of(&file.with_extension(""))).collect::<Result<_, _>>()?;
-    let (first, others) = logs.split_first().ok_or_else(|| anyhow!("no node"))?;
+    let (first, others) = logs.split_first().ok_or_else(|| anyhow!("the cluster has no nodes"))?;
     let live = verdict::Live::told_by(others.iter().map(AsRef::as_ref), TENANT)?;
     verdict::judge(args, &plan, &live, &histories, first.as_ref(), clock, lang)
 }

@@ -62,7 +62,7 @@ impl Arrivals {
         let conversation = ids::conversation(bank::ACCOUNT, &format!("bank-1999-row-{:06}", visit.row), true);
         let grant = CustomerGrant { tenant: TENANT, account: bank::ACCOUNT, conversation, customer: visit.customer };
         let minted = self.floor.mint_customer(&grant, TOKEN_S);
-        let token = minted.map_err(|error| ClientError::Protocol { what: format!("no token: {error:?}") })?;
+        let token = minted.map_err(|error| ClientError::Protocol { what: format!("cannot sign a customer's token: {error:?}") })?;
         let mut page = WebClient::among(&turned(&self.bases, visit.row as usize), &token, 0).await?;
         history.conversation = page.conversation().to_owned();
         let done = self.talk(&mut page, visit, history).await;

@@ -124,7 +124,7 @@ impl Shift {
     ) -> anyhow::Result<Self> {
         let shift = plan.script.shifts[place].clone();
         let token = authority.mint_agent(&AgentGrant { tenant: TENANT, seat: shift.seat }, 86_400);
-        let token = token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}"))?;
+        let token = token.map_err(|error| anyhow::anyhow!("cannot sign an agent's token: {error:?}"))?;
         let day_ms = plan.script.days[shift.day].1;
         Ok(Self { node: node.cloned(), token, clock, day_ms, shift, habits: habits(plan.speed), needs: plan.needs() })
     }
@@ -142,7 +142,7 @@ impl Shift {
         if let Some(node) = &self.node {
             let profile = payload::agent(&self.shift.profile);
             let roster = node.submit(TENANT, &Input::Admin(Admin::Agent { seat: self.shift.seat, profile: &profile })).await;
-            roster.map_err(|error| ClientError::Protocol { what: format!("the roster: {error:?}") })?;
+            roster.map_err(|error| ClientError::Protocol { what: format!("cannot update the roster: {error:?}") })?;
         }
 
         super::until(self.clock.wall(self.shift.sign_in_ms)).await;

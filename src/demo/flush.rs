@@ -43,6 +43,6 @@ impl Flushes {
     /// What each write with its sync took.
     pub fn end(self) -> io::Result<Vec<Duration>> {
         drop(self.goes_on);
-        self.thread.join().unwrap_or_else(|_| Err(io::Error::other("its thread ended by a panic")))
+        self.thread.join().unwrap_or_else(|_| Err(io::Error::other("the measuring thread panicked")))
     }
 }

@@ -1,9 +1,10 @@
-//! The demonstration: a real call-centre day through a live node over real connections, proved against its twin.
+//! The demonstration: a call-centre day through a live node over real connections, proved against its twin.
 //!
 //! Each row of the trace is a WebSocket of its own at its own time; each agent of that day signs in at a real desk. The day is
 //! compressed: log time is start + speed × elapsed, so spans of the policy mean what they say. What was lost, doubled or left
 //! without an owner is judged from the clients' own histories ([`history`]), never from the node's counters; parity replays the
-//! node's log in the twin from its first entry. It is a telephone trace mapped to web chat, and it says so.
+//! node's log in the twin from its first entry. The trace is the generated week unless `--trace` names a file; its calls are
+//! played as web chats.
 
 mod clock;
 pub mod cluster;
@@ -12,6 +13,7 @@ mod desk;
 mod flush;
 mod history;
 mod plan;
+mod summary;
 pub mod talks;
 mod verdict;
 
@@ -53,15 +55,15 @@ const REST: Duration = Duration::from_secs(30);
 
 /// Plays the plan and judges it.
 pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
-    let (dir, _kept) = directory(args.dir.as_deref()).map_err(Failure::Input)?;
-    announce(&plan, &dir, lang);
+    let (dir, _kept) = directory(args.dir.as_deref(), lang).map_err(Failure::Input)?;
+    announce(args, &plan, &dir, lang);
     // Whoever watches needs a token; one that reads figures is drawn for this run.
     let viewer = if args.open { Some(random_token()?) } else { None };
     let floor = Floor::start(floor_config(&plan, viewer.as_deref())?, &dir).await?;
     if let Some(token) = &viewer {
         wall(&format!("{}/wall/#token={token}", floor.base()), lang);
     }
-    let flushes = flush::Flushes::begin(&dir).context("the disk cannot be measured")?;
+    let flushes = flush::Flushes::begin(&dir).context("cannot measure disk latency in the data directory")?;
     let clock = Scaled::new(floor.cells.first().cell().log_time(), plan.speed, plan.first_ms(), LEAD);
     let base = floor.base();
     let histories = Arc::new(Histories::default());
@@ -81,35 +83,42 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     loop {
         tokio::select! {
             done = &mut came => {
-                done.context("the customers' player ended by a panic")?;
+                done.context("the simulated customers crashed")?;
                 break;
             }
-            _ = beat.tick() => show(&floor, &progress, &histories, clock, all).await,
+            _ = beat.tick() => show(&floor, &progress, &histories, clock, all, lang).await,
         }
     }
     let rest = Instant::now() + REST;
     while let Ok(Some(shift)) = tokio::time::timeout_at(rest, players.join_next()).await {
-        shift.context("an agent's player ended by a panic")?;
+        shift.context("a simulated agent crashed")?;
     }
     // Players hold the node: all of them must be gone before it can let go of its log.
     players.shutdown().await;
     progress.finish_and_clear();
 
-    let live = verdict::Live::of(&floor, flushes.end().context("the disk cannot be measured")?).await?;
+    let live = verdict::Live::of(&floor, flushes.end().context("cannot measure disk latency in the data directory")?).await?;
     floor.drain().await?;
     verdict::judge(args, &plan, &live, &histories, &dir, clock, lang)
 }
 
-fn directory(named: Option<&Path>) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
+fn directory(named: Option<&Path>, lang: Lang) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
     match named {
         Some(path) => {
-            std::fs::create_dir_all(path).with_context(|| format!("{} cannot be made", path.display()))?;
+            std::fs::create_dir_all(path)
+                .with_context(|| format!("{} {}", lang.say("cannot create the directory", "无法创建目录"), path.display()))?;
             let taken = std::fs::read_dir(path).with_context(|| path.display().to_string())?.next().is_some();
-            anyhow::ensure!(!taken, "{} is not empty; name an empty directory, or none for a temporary one", path.display());
+            let remedy = lang.say(
+                "is not empty; name an empty directory, or leave out --dir to use a temporary one",
+                "不是空目录；请指定一个空目录，或去掉 --dir 以使用临时目录",
+            );
+            anyhow::ensure!(!taken, "{} {remedy}", path.display());
             Ok((path.to_owned(), None))
         }
         None => {
-            let dir = tempfile::tempdir().context("no temporary directory")?;
+            let dir = tempfile::tempdir().context(
+                lang.say("cannot create a temporary directory; name one with --dir", "无法创建临时目录；请用 --dir 指定目录"),
+            )?;
             Ok((dir.path().to_owned(), Some(dir)))
         }
     }
@@ -117,10 +126,10 @@ fn directory(named: Option<&Path>) -> anyhow::Result<(PathBuf, Option<tempfile::
 
 /// Prints the address of the large page, and asks the system to open it; a system without a browser is no fault.
 fn wall(address: &str, lang: Lang) {
-    eprintln!("{} {address}", lang.say("the day, live:", "实时大屏："));
+    eprintln!("{} {address}", lang.say("Live wallboard:", "实时大屏："));
     let opened = Command::new("xdg-open").arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     if let Err(error) = opened {
-        eprintln!("{} ({error})", lang.say("open it in a browser", "请在浏览器中打开"));
+        eprintln!("{} ({error})", lang.say("Open this address in a browser.", "请在浏览器中打开此地址。"));
     }
 }
 
@@ -184,32 +193,41 @@ fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<FloorConfig
     })
 }
 
-fn announce(plan: &Plan, dir: &Path, lang: Lang) {
+fn announce(args: &Demo, plan: &Plan, dir: &Path, lang: Lang) {
+    match &args.trace {
+        Some(path) => eprintln!("{}{}", lang.say("Playing the calls in ", "正在回放话务文件："), path.display()),
+        None => eprintln!(
+            "{}",
+            lang.say(
+                "Playing generated traffic, modelled on a bank's call centre in May 1999.",
+                "正在回放模拟生成的话务，原型是 1999 年 5 月某银行的呼叫中心。"
+            )
+        ),
+    }
     eprintln!(
         "{}",
         lang.say(
-            "A bank's telephone trace of 1999, mapped to web chat: every row a real connection, every agent a real desk.",
-            "1999 年某银行的电话记录，映射为网页聊天：每一行是一个真实连接，每位坐席是一个真实工作台。"
+            "Each call becomes a web chat. Every customer and agent has a real connection to the router.",
+            "每通来电转为一个网页会话，每位客户和坐席都通过真实连接接入路由器。"
         )
     );
-    for (recorded, becomes) in tidegate_sim::bank::MAPPING {
-        eprintln!("  {recorded} → {becomes}");
+    if args.verbose {
+        for (recorded, becomes) in tidegate_sim::bank::MAPPING {
+            eprintln!("  {recorded} → {becomes}");
+        }
+        eprintln!("{}{}", lang.say("Data directory: ", "数据目录："), dir.display());
     }
     for line in &plan.findings {
-        eprintln!("  {line}");
+        eprintln!("{line}");
     }
-    eprintln!(
-        "{}: {} {}, {} {}; {} {} (~{:.0} s); {}",
-        plan.title,
-        plan.script.visits.len(),
-        lang.say("rows", "行"),
-        plan.seats(),
-        lang.say("agents", "位坐席"),
-        lang.say("speed", "速度"),
-        plan.speed,
-        (LEAD + plan.span()).as_secs_f64(),
-        dir.display(),
-    );
+    let (title, contacts, agents, speed) = (&plan.title, plan.script.visits.len(), plan.seats(), plan.speed);
+    let seconds = (LEAD + plan.span()).as_secs_f64().round();
+    match lang {
+        Lang::En => {
+            eprintln!("{title}: {contacts} contacts, {agents} agents. At {speed} times real speed this takes about {seconds} s.")
+        }
+        Lang::Zh => eprintln!("{title}：{contacts} 个会话，{agents} 位坐席。以 {speed} 倍速回放，约需 {seconds} 秒。"),
+    }
 }
 
 fn progress(plan: &Plan, lang: Lang) -> ProgressBar {
@@ -217,7 +235,7 @@ fn progress(plan: &Plan, lang: Lang) -> ProgressBar {
         return ProgressBar::hidden();
     }
     let bar = ProgressBar::new(plan.script.visits.len() as u64);
-    let template = format!("{{elapsed_precise}} [{{bar:30}}] {{pos}}/{{len}} {} {{msg}}", lang.say("contacts", "联络"));
+    let template = format!("{{elapsed_precise}} [{{bar:30}}] {{pos}}/{{len}} {} {{msg}}", lang.say("contacts", "个会话"));
     if let Ok(style) = ProgressStyle::with_template(&template) {
         bar.set_style(style);
     }
@@ -225,21 +243,20 @@ fn progress(plan: &Plan, lang: Lang) -> ProgressBar {
 }
 
 /// The state of the floor, once a second on a terminal, every ten seconds elsewhere.
-async fn show(floor: &Floor, progress: &ProgressBar, histories: &Histories, clock: Scaled, all: u64) {
+async fn show(floor: &Floor, progress: &ProgressBar, histories: &Histories, clock: Scaled, all: u64, lang: Lang) {
     let Ok(ledger) = floor.cells.first().query(TENANT, |machine| machine.ledger()).await else { return };
-    let line = format!(
-        "{}  waiting {}  in service {}  served {}  abandoned {}",
-        clock.time_of_day(),
-        ledger.waiting + ledger.in_offer,
-        ledger.in_service,
-        ledger.exits[0],
-        ledger.exits[1],
-    );
+    let counts = [
+        (lang.say("waiting", "排队"), ledger.waiting + ledger.in_offer),
+        (lang.say("with an agent", "接待中"), ledger.in_service),
+        (lang.say("handled", "已完成"), ledger.exits[0]),
+        (lang.say("abandoned", "已放弃"), ledger.exits[1]),
+    ];
+    let line = format!("{}  {}", clock.time_of_day(lang), counts.map(|(name, count)| format!("{name} {count}")).join("  "));
     if !progress.is_hidden() {
         return progress.set_message(line);
     }
     if histories.beat() {
-        eprintln!("{line}  ({} of {all} done)", histories.visits_done());
+        eprintln!("{line}  ({}/{all})", histories.visits_done());
     }
 }
 

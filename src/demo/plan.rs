@@ -1,16 +1,18 @@
 //! What is played: the trace, read and mapped, cut to the hours asked for, with its speed.
 
 use crate::cli::Demo;
+use crate::say::Lang;
 use anyhow::anyhow;
 use std::collections::BTreeSet;
 use std::time::Duration;
-use tidegate_sim::bank::{BankDay, BankWeek, Between, Script};
+use tidegate_sim::bank::{BankDay, BankWeek, Between, Script, generated_week};
 use tidegate_sim::kernel::Streams;
-use tidegate_sim::trace::{self, Limits, Mode, Report};
+use tidegate_sim::trace::{self, Limits, Mode, Report, Severity};
 
-/// The real sample, built in so that the demonstration runs from any directory.
-const TRACE: &[u8] = include_bytes!("../../examples/bank-1999/anonymous_bank_1999-05-16_to_23.csv.gz");
-const TRACE_NAME: &str = "examples/bank-1999/anonymous_bank_1999-05-16_to_23.csv.gz";
+/// Findings kept with their text: more than any of the bank's months has.
+const FINDINGS_MAX: usize = 50_000;
+/// Unreadable parts of a trace that are listed one by one.
+const LISTED_MAX: usize = 20;
 const HOUR_MS: u64 = 3_600_000;
 /// Speeds that bring a day, and the week, to some three minutes and some four.
 const DAY_SPEED: u32 = 480;
@@ -36,16 +38,17 @@ impl Plan {
     ///
     /// # Errors
     /// A trace that cannot be read, a day that it does not have, hours without a contact.
-    pub fn read(args: &Demo) -> anyhow::Result<Self> {
+    pub fn read(args: &Demo, lang: Lang) -> anyhow::Result<Self> {
         let mode = if args.strict { Mode::Strict } else { Mode::Lenient };
+        let limits = Limits { findings: FINDINGS_MAX, ..Limits::default() };
         let report = match &args.trace {
-            Some(path) => trace::read_file(path, mode, Limits::default()),
-            None => trace::parse(TRACE, TRACE_NAME, mode, Limits::default()),
+            Some(path) => trace::read_file(path, mode, limits),
+            None => trace::parse(generated_week()?.as_bytes(), "the built-in week", mode, limits),
         }?;
         if report.rows.is_empty()
             && let Some(first) = report.findings.first()
         {
-            return Err(anyhow!("the trace gave no row; its first finding: {first}"));
+            return Err(anyhow!("{} {first}", lang.say("the trace has no readable row:", "话务文件中没有可读取的行：")));
         }
         let streams = Streams::seeded(args.seed);
         let week = BankWeek::plan(&report.rows, &streams)?;
@@ -56,12 +59,18 @@ impl Plan {
             }
         }
         if days.iter().all(|day| day.contacts.is_empty()) {
-            return Err(anyhow!("nobody comes in these hours; choose others with --hours"));
+            return Err(anyhow!(lang.say(
+                "no contacts arrive in these hours; choose others with --hours",
+                "这个时段没有会话；请用 --hours 选择其他时段"
+            )));
         }
-        let title = if args.week { "1999-05-16 … 1999-05-23".to_owned() } else { args.day.clone() };
+        let title = match days.as_slice() {
+            [first, .., last] => format!("{} … {}", first.day, last.day),
+            one => one[0].day.to_string(),
+        };
         let speed = args.speed.unwrap_or(if args.week { WEEK_SPEED } else { DAY_SPEED });
         let script = Script::of(&days, &Between::of(&report.rows), &streams);
-        Ok(Self { title, days, script, speed, findings: findings(&report) })
+        Ok(Self { title, days, script, speed, findings: findings(&report, args.verbose, lang) })
     }
 
     /// When the first act happens, in milliseconds after the script's midnight.
@@ -94,11 +103,31 @@ fn cut(day: &mut BankDay, from_ms: u64, to_ms: u64) {
     day.agents.retain(|agent| agent.sign_in_ms < agent.sign_out_ms);
 }
 
-fn findings(report: &Report) -> Vec<String> {
-    let mut lines: Vec<String> = report.counts.iter().map(|(problem, count)| format!("{problem:?}: {count}")).collect();
-    if report.rejected > 0 {
-        lines.push(format!("{} of {} lines gave no row", report.rejected, report.lines));
-        lines.extend(report.findings.iter().take(20).map(ToString::to_string));
+/// Everything that could not be read, and a count of the defects that were worked around.
+fn findings(report: &Report, verbose: bool, lang: Lang) -> Vec<String> {
+    let mut lines = Vec::new();
+    let (skipped, all) = (report.rejected, report.lines);
+    if skipped > 0 {
+        lines.push(match lang {
+            Lang::En => format!("Warning: {skipped} of {all} lines in the trace cannot be read and are skipped."),
+            Lang::Zh => format!("警告：话务文件的 {all} 行中有 {skipped} 行无法读取，已跳过。"),
+        });
+    }
+    let unread = report.findings.iter().filter(|finding| finding.severity() == Severity::Rejected);
+    lines.extend(unread.take(LISTED_MAX).map(|finding| format!("  {finding}")));
+    let kept = report.counts.iter().filter(|(problem, _)| problem.severity() == Severity::Kept);
+    let defects: u64 = kept.clone().map(|(_, count)| count).sum();
+    if defects > 0 {
+        lines.push(match lang {
+            Lang::En => format!("Minor defects in the trace: {defects}. Those rows are still used; --verbose shows each kind."),
+            Lang::Zh => format!("话务文件有 {defects} 处小缺陷，相关的行仍会使用；加 --verbose 可查看各类缺陷。"),
+        });
+    }
+    if verbose {
+        for (problem, count) in kept {
+            let example = report.findings.iter().find(|finding| finding.problem == *problem);
+            lines.extend(example.map(|finding| format!("  {count} × {finding}")));
+        }
     }
     lines
 }

@@ -2,6 +2,7 @@
 
 use super::clock::Scaled;
 use super::history::{Findings, Histories};
+use super::summary::Closing;
 use super::{Plan, TENANT, desk};
 use crate::cli::Demo;
 use crate::failure::Failure;
@@ -17,7 +18,7 @@ use tidegate_core::Ledger;
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::cell::StageSummary;
-use tidegate_sim::bank::{Presence, STORM_DAY};
+use tidegate_sim::bank::{BankDay, Presence};
 use tidegate_sim::report::{DayPicture, DaySeries, Origin, Passage, PictureColumn, Summary, figures_table};
 use tidegate_sim::twin::bank::{BankRun, Play, WITHIN_MS, passage, play};
 use tidegate_sim::twin::{Keep, Parity, TenantReport, journal, parity};
@@ -41,7 +42,7 @@ impl Live {
             .first()
             .query(TENANT, |machine| (machine.ledger(), machine.check(), machine.digests().decisions))
             .await
-            .map_err(|error| anyhow!("the node does not answer: {error:?}"))?;
+            .map_err(|error| anyhow!("the node did not respond: {error:?}"))?;
         Ok(Self {
             decisions: floor.cells.first().cell().decisions(TENANT),
             decisions_digest: digest,
@@ -58,13 +59,14 @@ impl Live {
     pub fn told_by<'a>(logs: impl Iterator<Item = &'a Path>, tenant: TenantId) -> anyhow::Result<Self> {
         let mut live: Option<Self> = None;
         for log in logs {
-            let mut replayed = journal::replay_dir(log, Keep::DecisionDigests).context("a node's log cannot be replayed")?;
+            let mut replayed = journal::replay_dir(log, Keep::DecisionDigests).context("cannot replay a node's log")?;
             anyhow::ensure!(
                 replayed.unreadable_total == 0,
                 "part of a node's log cannot be read: {:?}",
                 replayed.unreadable.first()
             );
-            let told = replayed.tenants.remove(&tenant).ok_or_else(|| anyhow!("a node's log does not know the tenant"))?;
+            let told =
+                replayed.tenants.remove(&tenant).ok_or_else(|| anyhow!("a node's log has no entries for the demo tenant"))?;
             let told = Self {
                 decisions: told.decision_digests,
                 decisions_digest: told.digests.decisions,
@@ -74,10 +76,10 @@ impl Live {
                 flushes: Vec::new(),
             };
             let same = live.as_ref().is_none_or(|other| other.decisions == told.decisions);
-            anyhow::ensure!(same, "two nodes decided differently");
+            anyhow::ensure!(same, "two nodes made different routing decisions");
             live = Some(told);
         }
-        live.ok_or_else(|| anyhow!("no log"))
+        live.ok_or_else(|| anyhow!("there is no log to compare"))
     }
 }
 
@@ -92,51 +94,110 @@ pub fn judge(
     lang: Lang,
 ) -> Result<(), Failure> {
     let found = histories.read(plan.script.visits.iter().map(|v| v.row));
-    let replayed = journal::replay_dir(dir, Keep::Everything).context("the log cannot be replayed")?;
-    let tenant = replayed.tenants.get(&TENANT).ok_or_else(|| anyhow!("the log does not know the tenant"))?;
+    let replayed = journal::replay_dir(dir, Keep::Everything).context("cannot replay the log")?;
+    let tenant = replayed.tenants.get(&TENANT).ok_or_else(|| anyhow!("the log has no entries for the demo tenant"))?;
     let proof = parity(&live.decisions, &tenant.decision_digests);
-    let twin = play(&plan.script, Play { habits: desk::habits(plan.speed), ..Play::default() }).context("the twin")?;
+    let twin =
+        play(&plan.script, Play { habits: desk::habits(plan.speed), ..Play::default() }).context("cannot simulate the trace")?;
 
     let speeds = Latencies::of(histories, tenant, &live.flushes);
     let figures = Figures::of(plan, tenant, &twin, clock);
-    std::fs::write(&args.picture, figures.picture(plan))
-        .with_context(|| format!("{} cannot be written", args.picture.display()))?;
+    std::fs::write(&args.picture, figures.picture(plan, args.trace.is_none())).with_context(|| {
+        let what =
+            lang.say("cannot write the chart; choose another path with --picture:", "无法写入图表，请用 --picture 另选路径：");
+        format!("{what} {}", args.picture.display())
+    })?;
 
-    let value = report(plan, live, &found, &proof, &speeds, &figures, tenant);
+    let faults = faults(plan, live, &found, &proof, tenant, replayed.unreadable_total, lang);
     if args.json {
+        let mut value = report(plan, live, &found, &proof, &speeds, &figures, tenant);
+        value["source"] = json!(args.trace.as_ref().map_or("generated".to_owned(), |path| path.display().to_string()));
         println!("{value:#}");
     } else {
-        print(&value, live, &found, &speeds, &figures, args, lang);
+        if args.verbose {
+            print_details(live, &found, &proof, &speeds, &figures, lang);
+        }
+        let closing = Closing {
+            title: &plan.title,
+            generated: args.trace.is_none(),
+            totals: &totals(plan, tenant, &twin, clock),
+            decisions: proof.decisions,
+            offer_ms_p99: (!speeds.offer.is_empty()).then(|| speeds.offer.value_at_quantile(0.99) as f64 / 1_000.0),
+            passed: faults.is_empty(),
+        };
+        println!("\n{}", closing.lines(lang).join("\n"));
+        println!("{}{}", lang.say("Chart: ", "图表："), args.picture.display());
     }
-    let faults = faults(plan, live, &found, &proof, tenant, replayed.unreadable_total);
     if faults.is_empty() { Ok(()) } else { Err(Failure::check(faults.join("; "))) }
 }
 
 /// Everything that must hold, and does not.
-fn faults(plan: &Plan, live: &Live, found: &Findings, proof: &Parity, tenant: &TenantReport, unreadable: u64) -> Vec<String> {
-    let rows = plan.script.visits.len() as u64;
+fn faults(
+    plan: &Plan,
+    live: &Live,
+    found: &Findings,
+    proof: &Parity,
+    tenant: &TenantReport,
+    unreadable: u64,
+    lang: Lang,
+) -> Vec<String> {
+    let (rows, ledger) = (plan.script.visits.len() as u64, &live.ledger);
     let mut faults = Vec::new();
-    let mut must = |holds: bool, what: String| {
+    let mut must = |holds: bool, english, chinese, detail: String| {
         if !holds {
-            faults.push(what);
+            faults.push(format!("{}: {detail}", lang.say(english, chinese)));
         }
     };
+    for (count, english, chinese) in [
+        (found.double_assignments, "contacts assigned to two agents at once", "同时分配给两位坐席的会话"),
+        (found.over_capacity, "times an agent was over capacity", "坐席超出接待上限的次数"),
+        (found.unowned, "contacts with no queue or agent for over 5 s", "超过 5 秒既未排队也无坐席的会话"),
+        (found.ended_twice, "contacts that ended twice", "结束了两次的会话"),
+        (unreadable, "unreadable parts of the log", "日志中无法读取的部分"),
+    ] {
+        must(count == 0, english, chinese, count.to_string());
+    }
+    let lost = format!("{} {:?}", found.lost.len(), first(&found.lost));
+    must(found.lost.is_empty(), "lost contacts (count, first trace lines)", "丢失的会话（数量、最先几个行号）", lost);
+    must(found.faults.is_empty(), "connections failed", "连接失败", first(&found.faults).join(", "));
     must(
-        found.lost.is_empty(),
-        format!("{} customer(s) never learned how it ended, rows {:?}", found.lost.len(), first(&found.lost)),
+        live.sound.is_ok(),
+        "an internal consistency check failed",
+        "内部一致性检查失败",
+        live.sound.err().unwrap_or_default().to_owned(),
     );
-    must(found.double_assignments == 0, format!("{} contact(s) had two agents at once", found.double_assignments));
-    must(found.over_capacity == 0, format!("{} time(s) a desk held more than it can", found.over_capacity));
-    must(found.unowned == 0, format!("{} contact(s) were nobody's for over 5 s", found.unowned));
-    must(found.ended_twice == 0, format!("{} contact(s) ended twice", found.ended_twice));
-    must(found.faults.is_empty(), format!("connections failed: {:?}", first(&found.faults)));
-    must(live.sound.is_ok(), format!("an invariant is broken: {:?}", live.sound));
-    must(live.ledger.balanced() && live.ledger.open() == 0, format!("the ledger does not close: {:?}", live.ledger));
-    must(live.ledger.offered == rows, format!("{} contacts came in of {rows} rows", live.ledger.offered));
-    must(proof.holds(), format!("parity fails: {} of {} decisions differ", proof.mismatches, proof.decisions));
-    must(tenant.digests.decisions == live.decisions_digest, "the replayed digest differs from the live one".into());
-    must(unreadable == 0, format!("{unreadable} part(s) of the log cannot be read"));
+    must(
+        ledger.balanced() && ledger.open() == 0,
+        "contacts in and out do not balance",
+        "进入与结束的会话数不符",
+        format!("{ledger:?}"),
+    );
+    must(
+        ledger.offered == rows,
+        "contacts received and contacts sent differ",
+        "收到与发出的会话数不符",
+        format!("{} / {rows}", ledger.offered),
+    );
+    let differing = format!("{} / {}", proof.mismatches, proof.decisions);
+    must(proof.holds(), "routing decisions that differ on replay", "重放后不一致的路由决策", differing);
+    let (replayed, digest) = (tenant.digests.decisions, live.decisions_digest);
+    must(
+        replayed == digest,
+        "the replayed and live digests differ",
+        "重放与实时运行的摘要不一致",
+        format!("{replayed:016x} / {digest:016x}"),
+    );
     faults
+}
+
+/// Totals of the trace, the live run and the simulation over all days played; [`Figures`] has the last day only.
+fn totals(plan: &Plan, tenant: &TenantReport, twin: &BankRun, clock: Scaled) -> [Summary; 3] {
+    let passages: [Vec<Passage>; 3] = [
+        plan.days.iter().flat_map(BankDay::recorded_passages).collect(),
+        tenant.contacts.iter().map(|contact| passage(contact, clock.midnight)).collect(),
+        twin.days.iter().flat_map(|day| day.passages.clone()).collect(),
+    ];
+    passages.map(|passages| Summary::of(&passages, WITHIN_MS))
 }
 
 fn first<T: Clone>(list: &[T]) -> Vec<T> {
@@ -202,7 +263,7 @@ impl Figures {
     fn of(plan: &Plan, tenant: &TenantReport, twin: &BankRun, clock: Scaled) -> Self {
         // With several days the picture shows the last one: the storm.
         let (day, offset) = plan.script.days.last().copied().unwrap_or((plan.script.origin, 0));
-        let recorded = plan.days.last().map(tidegate_sim::bank::BankDay::recorded_passages).unwrap_or_default();
+        let recorded = plan.days.last().map(BankDay::recorded_passages).unwrap_or_default();
         let midnight = clock.midnight + Millis(offset);
         let on_day = |at: tidegate_model::Timestamp| at >= midnight && at < midnight + Millis(86_400_000);
         let live: Vec<Passage> = tenant.contacts.iter().filter(|c| on_day(c.began_at)).map(|c| passage(c, midnight)).collect();
@@ -222,7 +283,9 @@ impl Figures {
         }
     }
 
-    fn picture(&self, plan: &Plan) -> String {
+    fn picture(&self, plan: &Plan, generated: bool) -> String {
+        let source =
+            if generated { "Generated traffic, not real calls · 模拟生成的话务，并非真实来电. " } else { "" };
         let columns = self.columns.iter().map(|(origin, passages, presences, summary)| PictureColumn {
             origin: *origin,
             series: DaySeries::of(passages, presences, DaySeries::QUARTER_MS),
@@ -230,7 +293,10 @@ impl Figures {
         });
         DayPicture {
             day: plan.days.last().map_or_else(String::new, |d| d.day.to_string()),
-            caption: format!("telephone trace mapped to web chat; live and twin at speed {}", plan.speed),
+            caption: format!(
+                "{source}Calls played as web chats at {} times real speed; the grey area is the input trace.",
+                plan.speed
+            ),
             columns: columns.collect(),
         }
         .to_svg()
@@ -290,34 +356,22 @@ fn report(
     })
 }
 
-fn print(value: &Value, live: &Live, found: &Findings, speeds: &Latencies, figures: &Figures, args: &Demo, lang: Lang) {
-    println!("{}", lang.say("Ledger (from the clients' own histories)", "总账（由客户端自己的记录得出）"));
-    println!("  {} {}  {:?}", lang.say("rows", "行数"), value["rows"], found.exits);
-    println!(
-        "  {} {}  {} {}  {} {}  {} {}",
-        lang.say("lost", "丢失"),
-        found.lost.len(),
-        lang.say("double assignments", "重复分配"),
-        found.double_assignments,
-        lang.say("over capacity", "超出容量"),
-        found.over_capacity,
-        lang.say("unowned over 5 s", "无主超过 5 秒"),
-        found.unowned,
-    );
-    println!("{}", lang.say("Parity (the log replayed in the twin from its first entry)", "一致性（日志在孪生中从头重放）"));
-    println!(
-        "  {} {}  {} {}",
-        lang.say("decisions", "决策"),
-        value["parity"]["decisions"],
-        lang.say("mismatches", "不一致"),
-        value["parity"]["mismatches"]
-    );
+/// What `--verbose` adds before the summary.
+fn print_details(live: &Live, found: &Findings, proof: &Parity, speeds: &Latencies, figures: &Figures, lang: Lang) {
+    println!("{}", lang.say("How contacts ended, as customers saw it", "会话的结束方式（据客户端记录）"));
+    for (exit, count) in &found.exits {
+        println!("  {exit}: {count}");
+    }
+    println!("{}", lang.say("The log replayed in the simulator", "在仿真器中重放日志"));
+    println!("  {}: {}", lang.say("routing decisions", "路由决策"), proof.decisions);
+    println!("  {}: {}", lang.say("mismatches", "不一致"), proof.mismatches);
+    println!("  {}: {:016x}", lang.say("digest", "摘要"), live.decisions_digest);
     println!("{}", lang.say("Latency, ms", "延迟（毫秒）"));
     for (name, h) in [
-        (lang.say("asked to offer on the wire, idle agent there", "请求到坐席端可见（有空闲坐席）"), &speeds.offer),
+        (lang.say("request to offer, with an agent free", "请求到坐席端可见（有空闲坐席）"), &speeds.offer),
         (lang.say("acceptance to its acknowledgement", "接受到确认"), &speeds.accept),
         (lang.say("request to its acknowledgement", "请求到确认"), &speeds.acknowledged),
-        (lang.say("the limit: a bare write and fdatasync beside them", "下限：同期一次裸写入加 fdatasync"), &speeds.flush),
+        (lang.say("disk baseline: one write and fdatasync", "磁盘基准：一次写入加 fdatasync"), &speeds.flush),
     ] {
         if h.is_empty() {
             continue;
@@ -328,10 +382,6 @@ fn print(value: &Value, live: &Live, found: &Findings, speeds: &Latencies, figur
     for s in &live.stages {
         println!("  {:?}: p50 {:.3}  p99 {:.3}  n {}", s.stage, s.p50_us / 1e3, s.p99_us / 1e3, s.count);
     }
-    println!("{}", figures.table());
-    if value["trace"] == STORM_DAY {
-        println!("{}", lang.say("The storm of 23 May 1999: nobody knows its cause.", "1999 年 5 月 23 日的来电风暴：原因不明。"));
-    }
-    println!("{} {}", lang.say("picture:", "图："), args.picture.display());
-    println!("{} {}", lang.say("digest:", "摘要："), value["digest"].as_str().unwrap_or(""));
+    println!("{}", lang.say("Metrics of the last day played", "最后一天的指标"));
+    print!("{}", figures.table());
 }

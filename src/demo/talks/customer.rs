@@ -24,6 +24,11 @@ impl Visit {
     pub fn exit(&self) -> &str {
         self.items.iter().rfind(|item| item.kind == "ended").map_or("", |item| &item.exit)
     }
+
+    /// Whether a human agent wrote to the customer.
+    pub fn met_a_human(&self) -> bool {
+        self.items.iter().any(|item| item.kind == "agent" && !item.ai)
+    }
 }
 
 /// Plays a story.
@@ -32,7 +37,7 @@ pub async fn play(base: String, story: Story) -> Visit {
     let fault = match timeout(PATIENCE, follow(&base, story, &mut visit)).await {
         Ok(Ok(())) => None,
         Ok(Err(error)) => Some(error.to_string()),
-        Err(_) => Some("nobody came".to_owned()),
+        Err(_) => Some("timed out waiting for a reply".to_owned()),
     };
     Visit { fault, ..visit }
 }

@@ -9,6 +9,7 @@ mod person;
 mod stories;
 
 use super::directory;
+use super::summary::{FAILED, FAILED_ZH};
 use crate::ai::trust;
 use crate::cli::Demo;
 use crate::commands::outcomes;
@@ -39,17 +40,17 @@ const RULES: &str = include_str!("../../../examples/review/rules.toml");
 
 /// Plays all stories at once and judges them.
 pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
-    let (dir, _kept) = directory(args.dir.as_deref()).map_err(Failure::Input)?;
+    let (dir, _kept) = directory(args.dir.as_deref(), lang).map_err(Failure::Input)?;
     let checked = config::demonstration(Some(None))?;
-    let tenant = checked.tenants.first().context("the example has a tenant")?.id;
+    let tenant = checked.tenants.first().context("the built-in example has no tenant")?.id;
     let names = trust::by_symbol(&checked.ai);
     let people: Vec<_> = checked.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, _)| *seat)).collect();
     let people: Vec<_> = people.into_iter().filter(|seat| checked.ai.iter().all(|ai| ai.seat != *seat)).collect();
     eprintln!(
         "{}",
         lang.say(
-            "customers in two languages, an AI agent with two FAQs, two people; all over real connections",
-            "两种语言的客户、带两份常见问题的智能助手、两位人工坐席，全部走真实连接"
+            "Customers write in English and Chinese to an AI agent and two human agents, over real connections.",
+            "客户用中英文咨询，由一个智能助手和两位人工坐席接待，全部通过真实连接。"
         )
     );
     let floor = Floor::start(floor_config(checked)?, &dir).await?;
@@ -66,22 +67,22 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
     }
     let mut visits: Vec<(usize, Visit)> = Vec::new();
     while let Some(visit) = customers.join_next().await {
-        visits.push(visit.context("a customer's player ended by a panic")?);
+        visits.push(visit.context("a simulated customer crashed")?);
     }
     visits.sort_by_key(|(at, _)| *at);
     let _ = over.send(true);
     let mut faults: Vec<String> = Vec::new();
     while let Some(agent) = agents.join_next().await {
-        if let Err(error) = agent.context("an agent's player ended by a panic")? {
+        if let Err(error) = agent.context("a simulated agent crashed")? {
             faults.push(format!("an agent's desk failed: {error}"));
         }
     }
     let asked = floor.cells.first().query(tenant, |machine| (machine.ledger(), machine.check())).await;
-    let (ledger, sound) = asked.map_err(|error| anyhow!("the node does not answer: {error:?}"))?;
+    let (ledger, sound) = asked.map_err(|error| anyhow!("the node did not respond: {error:?}"))?;
     let decisions = floor.cells.first().cell().decisions(tenant);
     floor.drain().await?;
-    let replayed = journal::replay_dir(&dir, Keep::DecisionDigests).context("the log cannot be replayed")?;
-    let twin = replayed.tenants.get(&tenant).ok_or_else(|| anyhow!("the log does not know the tenant"))?;
+    let replayed = journal::replay_dir(&dir, Keep::DecisionDigests).context("cannot replay the log")?;
+    let twin = replayed.tenants.get(&tenant).ok_or_else(|| anyhow!("the log has no entries for the demo tenant"))?;
     let proof = parity(&decisions, &twin.decision_digests);
     let review = reviewed(&dir, RULES)?;
 
@@ -89,12 +90,15 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
 
     let found = Found { visits, desks: desks.seen(), ledger, proof, review, outcomes };
     faults.extend(found.faults());
-    faults.extend(sound.err().map(|what| format!("an invariant is broken: {what}")));
-    let value = found.json(&faults);
+    faults.extend(sound.err().map(|what| format!("an internal consistency check failed: {what}")));
     if args.json {
-        println!("{value:#}");
+        println!("{:#}", found.json(&faults));
     } else {
-        print(&value, &told, lang, args.dir.as_deref());
+        print_conversations(&found, args.verbose, lang);
+        if args.verbose {
+            print_details(&found, &told, lang);
+        }
+        print_summary(&found, faults.is_empty(), args.dir.as_deref(), lang);
     }
     if faults.is_empty() { Ok(()) } else { Err(Failure::check(faults.join("; "))) }
 }
@@ -160,25 +164,30 @@ impl Found {
             must(visit.fault.is_none(), visit.fault.as_deref().unwrap_or_default());
             let said_by_ai = || visit.items.iter().filter(|item| item.ai && item.kind == "agent");
             let is_labelled = |text: &str| LABELS.iter().any(|label| text.starts_with(label));
-            must(said_by_ai().all(|item| is_labelled(&item.text)), "an AI agent's words are not marked");
-            must(visit.items.iter().all(|item| item.kind != "whisper"), "a customer reads what is said among agents");
+            must(said_by_ai().all(|item| is_labelled(&item.text)), "a message from the AI agent is not labelled as such");
+            must(visit.items.iter().all(|item| item.kind != "whisper"), "the customer saw an internal note");
             let exit = visit.exit();
             match story.end {
-                End::Confirms => must(exit == "served" && said_by_ai().count() > 1, "the answer did not come, or not the end"),
-                End::Leaves => must(exit == "customer_left" && said_by_ai().count() > 0, "the answer did not come"),
+                End::Confirms => {
+                    must(exit == "served" && said_by_ai().count() > 1, "the AI agent did not answer and close the conversation")
+                }
+                End::Leaves => must(exit == "customer_left" && said_by_ai().count() > 0, "the AI agent did not answer"),
                 End::Person(reason) => {
                     must(
                         served.summary.lines().next().is_some_and(|line| line.ends_with(reason)),
-                        "the summary names another reason",
+                        "the handover summary gives the wrong reason",
                     );
-                    must(story.says.iter().all(|text| served.summary.contains(text)), "the summary lacks what the customer wrote");
-                    must(reason != "mood" || served.alert == "angry", "nobody was told that the customer is angry");
+                    must(
+                        story.says.iter().all(|text| served.summary.contains(text)),
+                        "the handover summary lacks the customer's messages",
+                    );
+                    must(reason != "mood" || served.alert == "angry", "no alert was raised for an angry customer");
                     must(reason != "approval" || !served.draft.is_empty(), "there was no draft to approve");
-                    must(exit == "served", "no person served to the end");
+                    must(exit == "served", "no human agent completed the conversation");
                 }
                 End::Elder => {
-                    must(visit.items.iter().all(|item| !item.ai), "an elder met the machine");
-                    must(exit == "served", "no person served to the end");
+                    must(visit.items.iter().all(|item| !item.ai), "an elderly customer was routed to the AI agent");
+                    must(exit == "served", "no human agent completed the conversation");
                 }
             }
         }
@@ -188,13 +197,22 @@ impl Found {
                 faults.push(what);
             }
         };
-        must(self.ledger.balanced() && self.ledger.open() == 0, format!("the ledger does not close: {:?}", self.ledger));
-        must(self.ledger.offered == customers, format!("{} contacts came in of {customers} customers", self.ledger.offered));
-        must(self.proof.holds(), format!("parity fails: {} of {} decisions differ", self.proof.mismatches, self.proof.decisions));
-        must(self.review["conversations"] == customers, format!("{} conversations were reviewed", self.review["conversations"]));
+        must(self.ledger.balanced() && self.ledger.open() == 0, format!("contacts in and out do not balance: {:?}", self.ledger));
+        must(
+            self.ledger.offered == customers,
+            format!("{} contacts were received from {customers} customers", self.ledger.offered),
+        );
+        must(
+            self.proof.holds(),
+            format!("{} of {} routing decisions differ on replay", self.proof.mismatches, self.proof.decisions),
+        );
+        must(
+            self.review["conversations"] == customers,
+            format!("{} of {customers} conversations were reviewed", self.review["conversations"]),
+        );
         let solved = self.visits.iter().filter(|(at, _)| STORIES[*at].solved() == Some(true)).count();
         let confirmed = &self.outcomes["all"]["confirmed"];
-        must(*confirmed == solved, format!("{solved} customers said that it is solved, and the log has {confirmed}"));
+        must(*confirmed == solved, format!("{solved} customers confirmed a resolution, but the log has {confirmed}"));
         faults
     }
 
@@ -224,48 +242,65 @@ impl Found {
     }
 }
 
-fn print(value: &Value, outcomes: &str, lang: Lang, dir: Option<&Path>) {
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    for talk in value["talks"].as_array().into_iter().flatten() {
-        let wrote: Vec<String> = talk["wrote"].as_array().into_iter().flatten().map(text).collect();
-        println!("{:<22} {}", text(&talk["exit"]), wrote.join(" / "));
-        let summary = text(&talk["summary"]);
-        summary.lines().for_each(|line| println!("{:<24} {line}", ""));
-        for (name, what) in [("alert", lang.say("alert:", "警报：")), ("draft", lang.say("the agent's draft was", "坐席对草稿："))]
-        {
-            if !text(&talk[name]).is_empty() {
-                println!("{:<24} {what} {}", "", text(&talk[name]));
+/// One line for each conversation; with `verbose`, also what the human agent was shown.
+fn print_conversations(found: &Found, verbose: bool, lang: Lang) {
+    for (story, visit, served) in found.stories() {
+        let result = match (visit.exit(), visit.met_a_human()) {
+            ("served", true) => lang.say("Human agent  ", "人工接待"),
+            ("served", false) => lang.say("AI agent     ", "智能助手"),
+            ("customer_left", _) => lang.say("Customer left", "客户离开"),
+            _ => lang.say("Not completed", "未能完成"),
+        };
+        println!("  {result}  {}", story.says.join(" / "));
+        if verbose {
+            served.summary.lines().for_each(|line| println!("      {line}"));
+            for (name, text) in
+                [(lang.say("alert", "警报"), served.alert.as_str()), (lang.say("suggested reply", "建议回复"), served.draft)]
+            {
+                if !text.is_empty() {
+                    println!("      {name}: {text}");
+                }
             }
         }
     }
-    let count = |counts: &Value| -> String {
-        let counts = counts.as_object().into_iter().flatten().filter(|(_, count)| **count != json!(0));
-        counts.map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
-    };
-    println!(
-        "\n{} {}; {}; {} {}",
-        lang.say("customers", "客户"),
-        value["customers"],
-        count(&value["exits"]),
-        lang.say("open", "未结束"),
-        value["open"]
-    );
-    print!("{outcomes}");
-    println!("{} {}", lang.say("drafts:", "草稿："), count(&value["drafts"]));
-    let findings = value["review"]["findings"].as_array().cloned().unwrap_or_default();
-    println!("{} {}", lang.say("findings of the review:", "质检发现："), findings.len());
-    for finding in &findings {
-        println!("  {:<10} {:<16} {}", text(&finding["severity"]), text(&finding["rule"]), text(&finding["conversation"]));
+}
+
+fn print_details(found: &Found, outcomes: &str, lang: Lang) {
+    print!("\n{outcomes}");
+    println!("{}", lang.say("Quality review findings", "质检发现"));
+    for finding in found.review["findings"].as_array().into_iter().flatten() {
+        let text = |name: &str| finding[name].as_str().unwrap_or_default();
+        println!("  {:<10} {:<16} {}", text("severity"), text("rule"), text("conversation"));
     }
-    println!(
-        "{} {} ({} {})",
-        lang.say("decisions repeated by the twin:", "孪生复现的决策："),
-        value["parity"]["decisions"],
-        value["parity"]["mismatches"],
-        lang.say("differ", "处不同")
-    );
+}
+
+fn print_summary(found: &Found, passed: bool, dir: Option<&Path>, lang: Lang) {
+    let ended = |exit: &str, human: bool| {
+        found.visits.iter().filter(|(_, visit)| visit.exit() == exit && visit.met_a_human() == human).count()
+    };
+    println!("\n{}", lang.say("Results", "演示结果"));
+    for (english, chinese, count) in [
+        ("conversations", "会话总数", found.visits.len()),
+        ("completed by the AI agent", "由智能助手完成", ended("served", false)),
+        ("completed by a human agent", "由人工坐席完成", ended("served", true)),
+        (
+            "left after the AI agent's answer, not counted as resolved",
+            "智能助手答复后客户离开，不计为已解决",
+            ended("customer_left", false),
+        ),
+        ("quality review findings", "质检发现", found.review["findings"].as_array().map_or(0, Vec::len)),
+    ] {
+        println!("  {count:>3}  {}", lang.say(english, chinese));
+    }
+    let decisions = found.proof.decisions;
+    match (passed, lang) {
+        (true, Lang::En) => println!("All checks passed. Replaying the log reproduced all {decisions} routing decisions."),
+        (true, Lang::Zh) => println!("全部检查通过。重放日志后，{decisions} 次路由决策全部一致。"),
+        (false, _) => println!("{}", lang.say(FAILED, FAILED_ZH)),
+    }
     if let Some(dir) = dir {
-        println!("tidegate outcomes {}", dir.display());
-        println!("tidegate review {} --rules examples/review/rules.toml", dir.display());
+        println!("{}", lang.say("For the full reports, run:", "如需完整报告，请运行："));
+        println!("  tidegate outcomes {}", dir.display());
+        println!("  tidegate review {} --rules examples/review/rules.toml", dir.display());
     }
 }

@@ -126,7 +126,7 @@ fn first(summary: &str) -> &str {
 
 fn greeting(summary: &str) -> &'static str {
     if summary.starts_with("handed over") {
-        "Hello, I have read what you wrote, and look into it now."
+        "Hello, I have read your messages and am looking into it now."
     } else {
         "您好，您写的内容我都看到了，马上为您处理。"
     }
