@@ -6,7 +6,7 @@
 //! one is sent. The calm stretch of the same run is what the others are held against. Before a figure is printed the nodes' states are compared.
 //! Last, in a new cluster of two cells, a growing tenant is moved from one to the other.
 //!
-//! `MIMALLOC_PURGE_DELAY=0 cargo bench -p tidegate-benches --bench cluster`, as the service runs (decision 0096); `TIDEGATE_BENCH_ROUNDS` (default 20
+//! `MIMALLOC_PURGE_DELAY=0 cargo bench -p tidegate-benches --bench cluster`, as the service runs (docs/internals/node.md); `TIDEGATE_BENCH_ROUNDS` (default 20
 //! lost leaders, and as many moves), `TIDEGATE_BENCH_RATE` (default 2,000 messages a second).
 
 #![forbid(unsafe_code)]

@@ -83,7 +83,7 @@ pub fn variable(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|v| v.parse().ok()).unwrap_or(default)
 }
 
-/// Turns transparent huge pages off for this process, as the binary does (decision 0019), unless `TIDEGATE_BENCH_HUGE=1`.
+/// Turns transparent huge pages off for this process, as the binary does (docs/internals/node.md), unless `TIDEGATE_BENCH_HUGE=1`.
 ///
 /// # Panics
 /// When the kernel does not know the request.

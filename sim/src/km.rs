@@ -203,7 +203,7 @@ mod tests {
 
     use ObservationEnd::{Censored, Happened};
 
-    /// Worked by hand: 1 falls of 6; a tie of an event and a censored at 3 (5 at risk, the censored still counts); 5 of 2.
+    /// A worked example: 1 falls of 6; a tie of an event and a censored at 3 (5 at risk, the censored still counts); 5 of 2.
     #[test]
     fn hand_worked_example() {
         let km = fit(&[(1, Happened), (3, Happened), (3, Censored), (4, Censored), (5, Happened), (7, Censored)]);

@@ -27,7 +27,7 @@ fn the_floor_is_the_exact_one() {
         let found = wape_floor(volume) * 100.0;
         assert!((found - percent).abs() <= 0.05 + 1e-9, "{volume}: {found}, published {percent}");
     }
-    // Worked by hand for a mean of 1: shares 0.3679 and 0.7358 at most 0 and 1.
+    // A worked example for a mean of 1: shares 0.3679 and 0.7358 at most 0 and 1.
     assert!(
         (poisson_cdf(1.0, 0.0) - libm::exp(-1.0)).abs() < 1e-14 && (poisson_cdf(1.0, 1.0) - 2.0 * libm::exp(-1.0)).abs() < 1e-14
     );

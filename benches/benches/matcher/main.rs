@@ -4,7 +4,7 @@
 //! [`scale`]: 100,000 agents and a million waiting against vector scans, with every limit that is asked at that size.
 //!
 //! `cargo bench -p tidegate-benches --bench matcher [-- --quick] [PART]`. Exit code 1 when an answer differs from a peer's or a limit
-//! is missed. Figures and machine: `docs/benchmarks/matcher.md`.
+//! is missed. Figures and machine: `docs/reference/performance.md`.
 
 mod kit;
 mod parallel;

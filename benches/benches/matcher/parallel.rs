@@ -1,4 +1,4 @@
-//! Searches dealt to two cores by crossbeam-deque, against one core: what decision 0037 rests on.
+//! Searches dealt to two cores by crossbeam-deque, against one core: what docs/internals/matcher.md rests on.
 //!
 //! The state stands still and a batch of freed seats looks for contacts, which is the most that could ever be done in parallel: a
 //! real decision changes what the next one sees. Each answer goes into a sum that does not depend on who found it, and sums must

@@ -98,7 +98,7 @@ impl Synonyms {
 }
 
 /// What a likeness is worth: fitted on the example FAQs with questions that they were not written with, and on banking77 and CLINC150 with three
-/// phrasings an intent, the hardest FAQs there are (docs/decisions/0057-answers.md).
+/// phrasings an intent, the hardest FAQs there are (docs/internals/ai.md).
 const USUAL: Judge = Judge::given([0.186, -13.356, 3.85, -1.924, 4.541], 0.76);
 
 impl Answers {

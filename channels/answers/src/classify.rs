@@ -80,7 +80,7 @@ pub struct Classifier {
     held_out: Confusion,
 }
 
-/// Weights for too few texts to be tried with: fitted on slices of banking77 and CLINC150 (docs/decisions/0057-answers.md).
+/// Weights for too few texts to be tried with: fitted on slices of banking77 and CLINC150 (docs/internals/ai.md).
 const UNTRIED: Judge = Judge::given([-1.0, 3.0, 3.0, -1.0, 0.0], 0.85);
 
 impl Classifier {

@@ -10,7 +10,7 @@
 //!
 //! How to drive it: `Journal::open(disk, Options::default())`, look at the [`Recovery`], take `journal.writer()`, append,
 //! sync, acknowledge only what a sync has returned. The promises and their tests stand in docs/concepts/guarantees.md and
-//! docs/contributing/testing.md; the reason for a log of our own in docs/decisions.
+//! docs/contributing/testing.md; the reason for a log of our own in docs/internals/storage.md.
 //!
 //! ```
 //! use tidegate_journal::{FaultyDisk, Journal, Options, Position, Record, Scanned};

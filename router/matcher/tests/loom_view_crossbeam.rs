@@ -1,7 +1,7 @@
 //! loom, nightly only: the views over crossbeam-epoch itself, by that crate's own loom switch.
 //!
 //! The switch is outside crossbeam's stability promise, so `./verify` relies on `loom_view` (over a stand-in) and this file
-//! runs apart: `RUSTFLAGS="--cfg loom --cfg crossbeam_loom" cargo test --release --test loom_view_crossbeam`. A reader
+//! runs apart: `./verify loom-deep`. A reader
 //! against three publications, each of which also lets the collector move on.
 #![cfg(all(loom, crossbeam_loom))]
 

@@ -1,4 +1,4 @@
-//! Opening hours: local midnight, weekdays, days that differ, clock changes; all by hand.
+//! Opening hours: local midnight, weekdays, days that differ, clock changes.
 
 use tidegate_model::Timestamp;
 use tidegate_model::hours::Hours;

@@ -3,7 +3,7 @@
 //! Each customer that has to wait is told an interval on arrival; coverage is the share whose true wait was within the 0.9
 //! quantile. In steady state it must be near 0.9; through a ramp of arrivals it must stay so, because what is observed is how
 //! fast the floor empties a backlog, and that does not change; when half the agents leave it falls, for as long as the window
-//! remembers the fuller floor, and comes back. The figures stand in docs/decisions/0015. A queue's own departures, exponential
+//! remembers the fuller floor, and comes back. The figures stand in docs/reference/performance.md. A queue's own departures, exponential
 //! services, first come first served: what a real floor does beyond that is not simulated here.
 
 use super::pace::Pace;

@@ -1,6 +1,6 @@
 //! The event journal is the log's own: equal to what a replay derives, after any cut, with every gap named.
 //!
-//! Sources: decision 0012; the same discipline as I14. Log and events stand on disks of their own, so that each may lose what
+//! Sources: docs/internals/api.md; the same discipline as I14. Log and events stand on disks of their own, so that each may lose what
 //! the other kept. Default 25 power cuts, 500 with `TIDEGATE_NIGHTLY=1`.
 
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, seed};

@@ -1,6 +1,6 @@
 //! The cell, judged from outside: parity, kills, failing disks, limits, queues, time, transcripts.
 //!
-//! One binary, so that the support is compiled once; `cargo test -p tidegate-router --test cell parity::` runs one part.
+//! One binary, so that the support is compiled once; `cargo xtask test tidegate-router cell::parity::` runs one part.
 //! `TIDEGATE_NIGHTLY=1` raises the counts to the issue's own, `TIDEGATE_SEED` replays a run.
 
 mod events;

@@ -5,7 +5,7 @@
 //! anybody was told must be what the replay says (`judge`). Each planted fault (in the cell, in its doorbells, in its log)
 //! must be noticed. Shuttle is sequentially consistent: orderings are loom's business, whole protocols are this file's.
 //!
-//! `RUSTFLAGS="--cfg shuttle" cargo test -p tidegate-router --release --test shuttle`; `TIDEGATE_NIGHTLY=1` raises the counts,
+//! `./verify shuttle`; `TIDEGATE_NIGHTLY=1` raises the counts,
 //! `TIDEGATE_SEED` replays a random run.
 #![cfg(shuttle)]
 

@@ -9,7 +9,7 @@
 //! - [`ServiceLevelKind`]: the three meanings of "service level", each with a name.
 //!
 //! Everything is a pure function of its arguments through the pinned `libm`: the same bits on every machine. It refuses to know
-//! skills, days and scenarios. What is ours and what is borrowed stands in docs/concepts/matching.md.
+//! skills, days and scenarios. What is ours and what is borrowed stands in docs/internals/simulator.md.
 
 pub(crate) mod dd;
 mod demand;

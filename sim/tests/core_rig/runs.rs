@@ -92,7 +92,7 @@ impl fmt::Display for Failure {
         let places: Vec<String> = kept.iter().map(|(place, _)| place.to_string()).collect();
         write!(
             f,
-            "again: TIDEGATE_SEED={seed} TIDEGATE_FAULTS={} cargo test -p tidegate-sim --test core_rig nothing_breaks",
+            "again: TIDEGATE_SEED={seed} TIDEGATE_FAULTS={} cargo xtask test tidegate-sim core_rig::nothing_breaks",
             if places.is_empty() { "none".into() } else { places.join(",") }
         )
     }

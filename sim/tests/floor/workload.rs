@@ -1,4 +1,4 @@
-//! Each thing that customers and agents do has its effect: days with fixed times, worked out by hand.
+//! Each thing that customers and agents do has its effect: days with fixed times, with model-labelled results.
 
 use crate::floor::kit::{policy, run, setup};
 use tidegate_sim::floor::DemandOutcome;

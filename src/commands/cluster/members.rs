@@ -1,6 +1,6 @@
 //! `tidegate cluster join|remove|upgrade`: nodes that come, go or are replaced, without the mistakes that stop a cluster.
 //!
-//! The group follows the list in the configurations (decision 0077), so `join` and `remove` write that list, comments kept, and only when
+//! The group follows the list in the configurations (docs/internals/cluster.md), so `join` and `remove` write that list, comments kept, and only when
 //! every file given is good afterwards. `remove` and `upgrade` first ask whether the others can do without the node. Nothing here signals or
 //! stops a process: that is its supervisor's matter.
 

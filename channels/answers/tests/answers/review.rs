@@ -1,4 +1,4 @@
-//! The review's rules on conversations worked out by hand: each shape kept and broken, with the messages that show it.
+//! The review's rules on model-labelled conversations: each shape kept and broken, with the messages that show it.
 //!
 //! A story is written as lines `seconds side text`; expected is the list of findings as `rule:messages`. The example rules are tried with
 //! the same stories, so that what users copy is known to work.

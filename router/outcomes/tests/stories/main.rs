@@ -144,7 +144,7 @@ fn every_figure_of_every_story_is_what_was_worked_out_by_hand() {
         let expected: BTreeMap<&str, String> = story.expected.iter().map(|(name, figures, _)| (*name, (*figures).into())).collect();
         assert!(story.expected.iter().all(|(.., reason)| reason.len() > 2), "{}: a reason is missing", story.title);
         if found != expected {
-            wrong.push(format!("{}\n  by hand {expected:?}\n  found   {found:?}", story.title));
+            wrong.push(format!("{}\n  expected {expected:?}\n  found   {found:?}", story.title));
         }
     }
     assert!(wrong.is_empty(), "{} of {} stories\n{}", wrong.len(), stories.len(), wrong.join("\n"));

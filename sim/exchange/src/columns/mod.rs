@@ -5,7 +5,7 @@
 //!
 //! [`Columns`] gives lines of text to whoever reads a CSV; only columns that are wanted are read, and a thousand rows are held at a
 //! time. Values are decoded and files written by the crate `parquet`; what it would believe of a hostile file is checked before
-//! (`docs/decisions/0036-parquet.md`). It refuses to know what the rows are for.
+//! (`docs/internals/calibration.md`). It refuses to know what the rows are for.
 
 mod cells;
 mod footer;
