@@ -1,35 +1,51 @@
-//! Nodes that are replaced one after the other while customers write: by this release, and by way of an older one when there is one.
-//!
-//! TIDEGATE_OLD_RELEASE names the program of the release before, which `./verify --nightly upgrade` builds. Without it all nodes are this
-//! release's from the beginning, which proves the restart alone.
+//! Rolling restart and rolling upgrade: three nodes are replaced one after the other while customers write.
 
 use super::crowd::Crowd;
 use super::stand::Stand;
-use std::path::PathBuf;
+use tokio::task::{block_in_place, spawn_blocking};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_lost_while_one_node_after_the_other_is_replaced() {
-    let old = std::env::var_os("TIDEGATE_OLD_RELEASE").map(PathBuf::from);
-    println!("from {}", old.as_ref().map_or("this release".into(), |old| old.display().to_string()));
-    let mut stand = Stand::of(old);
+async fn a_rolling_restart_loses_nothing() {
+    replace_every_node(Stand::new()).await;
+}
+
+mod nightly {
+    use super::{Stand, replace_every_node};
+    use std::path::PathBuf;
+
+    /// `./verify --nightly upgrade` builds the last release and names its binary in `TIDEGATE_OLD_RELEASE`.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_rolling_upgrade_from_the_last_release_loses_nothing() {
+        let old = std::env::var_os("TIDEGATE_OLD_RELEASE").map(PathBuf::from);
+        let old = old.expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
+        let old_bytes = std::fs::read(&old).unwrap_or_else(|error| panic!("TIDEGATE_OLD_RELEASE={}: {error}", old.display()));
+        let is_same = old_bytes == std::fs::read(env!("CARGO_BIN_EXE_tidegate")).expect("the binary under test");
+        assert!(!is_same, "TIDEGATE_OLD_RELEASE={} is the binary under test: name the last release", old.display());
+        replace_every_node(Stand::of(Some(old))).await;
+    }
+}
+
+/// Stops each node in turn and starts the binary under test in its place. Every acknowledged message must end up on every node,
+/// once and in order.
+async fn replace_every_node(mut stand: Stand) {
     stand.leader();
     let crowd = Crowd::begin(&stand).await;
     stand.renew();
     for at in 0..3 {
         crowd.speaks().await;
-        let spared = tokio::task::block_in_place(|| stand.cluster(&["upgrade", "--json"], &[], Some(at))).ends(0, &[]);
+        let spared = block_in_place(|| stand.cluster(&["upgrade", "--json"], &[], Some(at))).ends(0, &[]);
         assert!(spared.out.contains("\"may_stop\": true"), "{}", spared.out);
         let node = stand.nodes[at].take().expect("it runs");
-        let (status, said) = tokio::task::spawn_blocking(move || node.terminate()).await.expect("joined");
+        let (status, said) = spawn_blocking(move || node.terminate()).await.expect("joined");
         assert_eq!(status.code(), Some(0), "node {at}: {said}");
-        tokio::task::block_in_place(|| {
+        block_in_place(|| {
             stand.restart(at);
             stand.until(at, "the new node to serve", |status| status["ready"] == true);
         });
     }
     crowd.speaks().await;
-    tokio::task::block_in_place(|| stand.leader());
-    let told = tokio::task::block_in_place(|| stand.cluster(&["upgrade"], &[], Some(0))).ends(0, &[]).out;
+    block_in_place(|| stand.leader());
+    let told = block_in_place(|| stand.cluster(&["upgrade"], &[], Some(0))).ends(0, &[]).out;
     assert_eq!(told.matches(concat!("release ", env!("CARGO_PKG_VERSION"), ", knows version")).count(), 3, "{told}");
     let (messages, _) = crowd.ends(&stand).await;
     println!("{messages} messages acknowledged, each there once and in order at every node");
