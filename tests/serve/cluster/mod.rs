@@ -15,7 +15,7 @@ mod restored;
 mod rig;
 mod rolling;
 mod stale;
-mod stand;
+pub mod stand;
 mod tokens;
 mod traces;
 mod webhooks;

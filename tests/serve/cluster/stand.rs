@@ -32,7 +32,7 @@ pub struct Stand {
 }
 
 /// The first of so many ports in a row that are free for TCP and UDP. No two calls look at the same ones.
-fn free_ports(count: u16) -> u16 {
+pub fn free_ports(count: u16) -> u16 {
     static CALLS: AtomicU16 = AtomicU16::new(0);
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok();
     // Below the ports that the system hands out by itself: one of those may be taken while its node is down.
