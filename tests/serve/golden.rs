@@ -3,6 +3,13 @@
 //! A later version must start on them, decide what was decided then, and go on. Each `tests/golden/v*/node` was written by
 //! `tidegate demo --hours 7-9 --dir`, stopped, and packed; `replay.json` is what `tidegate replay --json` said then. A change
 //! that breaks these is a change of format or of decisions: it needs a `SemVersion` and a new golden directory beside this one.
+//!
+//! The submodules do the same for whole data directories, and for the messages between nodes: see `docs/contributing/golden-data.md`.
+
+mod deployment;
+mod protocol;
+mod read_back;
+mod record;
 
 use crate::support::golden::unpack;
 use crate::support::node::Serve;
