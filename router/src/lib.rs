@@ -49,3 +49,6 @@ pub mod traces;
 pub mod transcript;
 #[cfg(not(shuttle))]
 pub mod webhook;
+
+#[cfg(all(test, not(shuttle)))]
+mod golden_tests;

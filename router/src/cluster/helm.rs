@@ -33,7 +33,7 @@ pub struct Passed {
 
 /// What is passed on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-enum Errand {
+pub(super) enum Errand {
     /// A provider's callback.
     Callback(Passed),
     /// Something that is wanted of webhooks, as whoever answers it writes it.

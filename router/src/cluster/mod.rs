@@ -501,3 +501,6 @@ async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, n
     }
     true
 }
+
+#[cfg(test)]
+mod golden_tests;

@@ -115,7 +115,7 @@ impl Placement {
 /// What is asked; the answer is the other one's placement.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Asked {
+pub(super) enum Asked {
     Placement,
     /// Record this, unless you know better.
     Place(Placement),

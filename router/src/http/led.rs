@@ -32,7 +32,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// What the node that leads tells the one that was asked.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-struct Told {
+pub(super) struct Told {
     status: u16,
     is_repeat: bool,
     /// Of an answer or of a problem: JSON.

@@ -239,3 +239,6 @@ fn shown(answer: idempotency::Answer, is_repeat: bool) -> Response {
     }
     response
 }
+
+#[cfg(test)]
+mod golden_tests;
