@@ -1,0 +1,39 @@
+//! Uses every public item of the last release as a dependent crate would. The check is that this type-checks.
+//!
+//! The files in `api/` are generated; see `docs/contributing/compatibility.md`. Only clippy reads them, so test builds pay
+//! nothing. No code here ever runs.
+#![forbid(unsafe_code)]
+#![cfg(clippy)]
+// Generated code has no docs and builds its names from those of the items. Deprecating an item is not a break.
+#![allow(missing_docs, non_snake_case, non_camel_case_types, deprecated)]
+#![allow(clippy::style, clippy::complexity, clippy::perf, clippy::suspicious, clippy::disallowed_methods, clippy::disallowed_types)]
+
+/// Each binding refers to exactly this type. The tuple prevents coercion.
+macro_rules! types {
+    ($($binding:ident: $type:ty),*) => {
+        $(let found = ($binding,); let _: (&$type,) = found;)*
+    };
+}
+
+/// A type without parameters meets these bounds.
+macro_rules! implements {
+    ($type:ty: $($bounds:tt)*) => {
+        const _: () = { const fn need<T: ?Sized + $($bounds)*>() {} need::<$type>() };
+    };
+}
+
+/// Casting each variant gives this number.
+macro_rules! discriminants {
+    ($enum:ident: $($variant:ident = $value:literal),*) => {
+        $(const _: () = assert!($enum::$variant as i128 == $value);)*
+    };
+}
+
+macro_rules! crates {
+    ($($name:ident),*) => {
+        $(pub mod $name { include!(concat!("../api/", stringify!($name), ".in")); })*
+    };
+}
+
+crates!(ai, answers, channels, cipher, console, core, exchange, journal, matcher, model);
+crates!(model_client, outcomes, plan, replica, report, rig, router, sim, wire);
