@@ -1,0 +1,93 @@
+//! The `--json` output of the main commands keeps its released keys.
+
+use super::facts::Facts;
+use super::schema::{elements, entries};
+use crate::serve::talk::{meet, soon};
+use serde_json::{Value, json};
+use std::fs;
+use std::path::Path;
+
+const INPUTS: [&str; 7] = [
+    "tests/compat/scenario.toml",
+    "examples/intervals/desks.csv",
+    "examples/intervals/night.csv",
+    "examples/faq/shop.en.toml",
+    "examples/review/rules.toml",
+    "examples/serve/policy.toml",
+    "examples/serve/tidegate.toml",
+];
+
+/// Each command's name in the baseline, and its arguments. `data` is the directory of a stopped node.
+const COMMANDS: [(&str, &str); 20] = [
+    ("simulate", "scenario.toml --reps 4"),
+    ("plan", "scenario.toml"),
+    ("compare", "scenario.toml scenario.toml --reps 4"),
+    ("forecast", "desks.csv --queue sales --days 1"),
+    ("intervals convert", "night.csv converted.csv --zone Europe/Berlin"),
+    ("erlang a", "--arrivals 4/min --aht 5min --patience 2min --target 80/20s"),
+    ("erlang b", "--arrivals 10/h --aht 1h --max-block 2%"),
+    ("erlang c", "--arrivals 4/min --aht 5min --target 80/20s"),
+    ("answers check", "shop.en.toml"),
+    ("answers ask", "shop.en.toml where is my parcel"),
+    ("config check", "tidegate.toml"),
+    ("config explain", "tidegate.toml"),
+    ("cluster init", "cluster"),
+    ("journal verify", "data"),
+    ("replay", "data"),
+    ("outcomes", "data"),
+    ("review", "data --rules rules.toml"),
+    ("audit verify", "data"),
+    ("backup", "data copy"),
+    ("restore", "copy restored"),
+];
+
+fn keys(facts: &mut Facts, subject: &str, value: &Value) {
+    // A numeric key is data, such as a histogram's bucket.
+    for (key, value) in entries(value).filter(|(key, _)| key.parse::<u64>().is_err()) {
+        facts.add(subject, key);
+        keys(facts, &format!("{subject}.{key}"), value);
+    }
+    for element in elements(value) {
+        keys(facts, &format!("{subject}[]"), element);
+    }
+}
+
+#[tokio::test]
+async fn released_json_keys_are_still_printed() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    for input in INPUTS.map(|input| Path::new(env!("CARGO_MANIFEST_DIR")).join(input)) {
+        fs::copy(&input, dir.path().join(input.file_name().expect("a file"))).expect("copied");
+    }
+    let mut facts = Facts::default();
+    let node = super::serve(dir.path(), "--dir data");
+    keys(&mut facts, "serve", &node.line);
+    let (mut page, mut desk) = (node.customer().await, node.desk("Lin").await);
+    let claim = meet(&mut page, &mut desk).await;
+    soon("a message", page.send_text("hello")).await;
+    soon("the end", desk.end(&claim.claim)).await;
+    drop((page, desk));
+    assert!(node.terminate().0.success());
+
+    let explain = format!("{} --dir data", claim.contact);
+    for (name, arguments) in COMMANDS.into_iter().chain([("explain", explain.as_str())]) {
+        let mut output = super::json(dir.path(), &format!("{name} --json {arguments}"));
+        // Its keys are data: the kinds of entry that this run happened to log.
+        if let Some(kinds) = output.get_mut("kinds") {
+            kinds.take();
+        }
+        keys(&mut facts, name, &output);
+    }
+    facts.assert_compatible("json");
+}
+
+#[test]
+fn a_planted_key_rename_fails_and_additions_pass() {
+    let of = |output: Value| {
+        let mut facts = Facts::default();
+        keys(&mut facts, "plan", &output);
+        facts
+    };
+    let released = of(json!({"rows": [{"agents": 1}]}));
+    assert_eq!(of(json!({"rows": [{"seats": 1}]})).breaks(&released), ["plan.rows[]: lost `agents`"]);
+    assert_eq!(of(json!({"rows": [{"agents": 2, "seats": 1}], "cost": 3})).breaks(&released), [""; 0]);
+}
