@@ -10,6 +10,8 @@ mod backup;
 mod cli;
 mod cluster;
 mod commands;
+#[cfg(test)]
+mod compat_tests;
 mod config;
 mod demo;
 mod failure;

@@ -3,6 +3,7 @@
 mod answers;
 mod api;
 mod cli;
+mod compat;
 mod config;
 mod demo;
 mod erlang;

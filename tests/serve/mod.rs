@@ -45,7 +45,7 @@ mod life;
 mod monitoring;
 mod outcomes;
 mod reload;
-mod talk;
+pub mod talk;
 mod traces;
 mod trust;
 mod tuned;
