@@ -48,7 +48,7 @@ mod monitoring;
 mod outcomes;
 mod providers;
 mod reload;
-mod talk;
+pub mod talk;
 mod traces;
 mod trust;
 mod tuned;
