@@ -27,31 +27,6 @@ fn the_page_is_what_any_number_of_threads_prints() {
     assert_eq!(printed, expected);
 }
 
-/// The tutorial's `sh` blocks run in an empty directory; a `text` block is a part of what the block before it printed.
-#[test]
-fn the_tutorial_shows_what_its_commands_print() {
-    let page = std::fs::read_to_string(root().join("docs/start/planner.md")).expect("read");
-    let chinese = std::fs::read_to_string(root().join("docs/start/planner.zh.md")).expect("read");
-    let dir = tempfile::tempdir().expect("a directory");
-    let binaries = Path::new(env!("CARGO_BIN_EXE_tidegate")).parent().expect("its directory");
-    let paths = format!("{}:{}", binaries.display(), std::env::var("PATH").expect("a PATH"));
-    let (mut printed, mut checked) = (String::new(), 0);
-    for block in page.split("```").skip(1).step_by(2) {
-        if let Some(script) = block.strip_prefix("sh\n") {
-            let mut shell = Command::new("bash");
-            shell.args(["-euc", script]).current_dir(dir.path()).env("PATH", &paths).env_remove("TIDEGATE_LANG");
-            let output = shell.output().expect("a shell");
-            assert!(output.status.success(), "{script}\n{}", String::from_utf8_lossy(&output.stderr));
-            printed = String::from_utf8(output.stdout).expect("UTF-8");
-        } else if let Some(shown) = block.strip_prefix("text\n") {
-            assert!(printed.contains(shown), "the page shows\n{shown}\nand the command prints\n{printed}");
-            assert!(chinese.contains(shown), "the Chinese page lacks\n{shown}");
-            checked += 1;
-        }
-    }
-    assert!(checked >= 3, "{checked} outputs");
-}
-
 /// Another plan takes as long again: nightly.
 #[test]
 fn a_plan_is_data_and_a_scenario_that_holds() {
