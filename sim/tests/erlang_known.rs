@@ -224,7 +224,7 @@ fn the_square_root_rule_is_right_in_the_limit() {
 fn limits_and_nonsense_are_refused_in_words() {
     Agents::new(AGENTS_MAX).expect("at the limit");
     for past in [AGENTS_MAX + 1.0, AGENTS_MAX * 10.0] {
-        assert!(Agents::new(past).expect_err("past it").to_string().contains("expected 0 to 50000; larger pools"));
+        assert!(Agents::new(past).expect_err("past it").to_string().contains("expected 0 to 50000; simulate a larger pool"));
     }
     for nonsense in [0.0, -1.0, f64::NAN, f64::INFINITY] {
         for text in [
