@@ -4,7 +4,7 @@
 //! makes it export every metric of the release.
 
 use super::facts::Facts;
-use crate::serve::talk::meet;
+use crate::serve::talk::{meet, soon};
 use crate::support::node::PATIENCE;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -52,7 +52,9 @@ async fn released_metrics_are_still_exported() {
     assert_eq!(created.status, 201, "{}", created.text);
     let _equal_agents = tokio::join!(node.desk("agent101"), node.desk("agent102"));
     let (mut page, mut desk) = (node.customer().await, node.desk("Lin").await);
-    meet(&mut page, &mut desk).await;
+    let claim = meet(&mut page, &mut desk).await;
+    soon("the end", desk.end(&claim.claim)).await;
+    soon("the wrap-up", desk.wrap_up(&claim.claim, "sold")).await;
 
     let scrape = || node.admin_request("GET", "/metrics", token.trim(), "", "").text;
     let (mut text, deadline) = (scrape(), Instant::now() + PATIENCE);
@@ -60,6 +62,7 @@ async fn released_metrics_are_still_exported() {
         tokio::time::sleep(Duration::from_millis(20)).await;
         text = scrape();
     }
+    assert!(LATE.iter().all(|name| text.contains(name)), "one of {LATE:?} is not exported:\n{text}");
     metrics(&text).assert_compatible("metrics");
 }
 
