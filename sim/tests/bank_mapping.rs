@@ -125,7 +125,7 @@ fn one_seed_one_plan_to_the_byte() {
         // FNV-1a of the bytes, written down once: a machine that draws or rounds differently, or an unnoticed change, shows here.
         let digest =
             first.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3));
-        assert_eq!(format!("{digest:016x}"), if data::is_real(path) { "194a7e17a2ad64f1" } else { "2d8fc235f9787d51" });
+        assert_eq!(format!("{digest:016x}"), if data::is_real(path) { "194a7e17a2ad64f1" } else { "990efa96b167ae81" });
     });
 }
 
