@@ -20,6 +20,8 @@ pub struct Closing<'a> {
     pub decisions: u64,
     /// The 99th percentile from a request to its offer when an agent was free, if that ever happened.
     pub offer_ms_p99: Option<f64>,
+    /// How many times faster than real time the live run was.
+    pub speed: u32,
     /// Whether every check passed.
     pub passed: bool,
 }
@@ -49,6 +51,14 @@ impl Closing<'_> {
             Lang::En => format!("When an agent was free, 99% of contacts were offered within {ms:.1} ms."),
             Lang::Zh => format!("有空闲坐席时，99% 的会话在 {ms:.1} 毫秒内送达坐席。"),
         }));
+        // The speed multiplies every delay of the machine; past the service-level threshold, the live column measures the machine.
+        if self.offer_ms_p99.is_some_and(|ms| ms * f64::from(self.speed) > self.totals[1].service_level.within_ms as f64) {
+            let note = lang.say(
+                "This machine fell behind, which makes the live run look worse. Try a lower --speed.",
+                "本机未能跟上回放速度，实时运行的指标因此偏差。可调低 --speed 后重试。",
+            );
+            lines.push(note.to_owned());
+        }
         lines.push(String::new());
         if self.generated {
             let note = lang.say(
@@ -106,12 +116,23 @@ mod tests {
         let served = [10, 20, 60].map(|seconds| waited(seconds, Exit::Served));
         let some = Summary::of(&[&served[..], &[waited(5, Exit::AbandonedWaiting), self_service]].concat(), 20_000);
         let totals = [some.clone(), some, Summary::of(&[], 20_000)];
-        let closing =
-            Closing { title: "1999-05-23", generated: false, totals: &totals, decisions: 3, offer_ms_p99: None, passed: false };
+        let closing = Closing {
+            title: "1999-05-23",
+            generated: false,
+            totals: &totals,
+            decisions: 3,
+            offer_ms_p99: None,
+            speed: 480,
+            passed: false,
+        };
         let text = closing.lines(Lang::En).join("\n").split_whitespace().collect::<Vec<_>>().join(" ");
         let table = "Contacts 5 5 0 Asked for an agent 4 4 0 Answered 3 3 0 Abandonment rate 25.0% 25.0% - \
              Service level (answered in 20 s) 50.0% 50.0% - Average speed of answer (ASA) 30 s 30 s - Some checks FAILED.";
         assert!(text.contains(table), "{text}");
         assert!(!text.contains("passed") && !text.contains("generated"), "{text}");
+        for (offer_ms, behind) in [(41.0, false), (42.0, true)] {
+            let lines = Closing { offer_ms_p99: Some(offer_ms), ..closing }.lines(Lang::En);
+            assert_eq!(lines.iter().any(|line| line.contains("fell behind")), behind, "{lines:?}");
+        }
     }
 }

@@ -123,6 +123,7 @@ pub fn judge(
             totals: &totals(plan, tenant, &twin, clock),
             decisions: proof.decisions,
             offer_ms_p99: (!speeds.offer.is_empty()).then(|| speeds.offer.value_at_quantile(0.99) as f64 / 1_000.0),
+            speed: plan.speed,
             passed: faults.is_empty(),
         };
         println!("\n{}", closing.lines(lang).join("\n"));
