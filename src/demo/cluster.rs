@@ -13,7 +13,7 @@ use crate::commands::cluster::begin;
 use crate::commands::log::Log;
 use crate::config::{self, Environment};
 use crate::failure::Failure;
-use crate::floor::{Floor, wall_ms};
+use crate::floor::{Floor, random, wall_ms};
 use crate::say::Lang;
 use anyhow::{Context, anyhow, ensure};
 use rustix::process::{Pid, Signal, kill_process, set_parent_process_death_signal};
@@ -143,7 +143,13 @@ impl Nodes {
                 None => sleep(Duration::from_millis(100)).await,
             }
         }
-        Err(anyhow!("the cluster did not elect a leader; see {}", self.files[0].with_extension("log").display()))
+        // A temporary directory is gone by the time the error is read, so the error quotes the logs.
+        let last_lines = self.files.iter().map(|file| {
+            let log = file.with_extension("log");
+            let text = std::fs::read_to_string(&log).unwrap_or_default();
+            format!("\n  {}: {}", log.display(), text.lines().rev().take(2).collect::<Vec<_>>().join(" | "))
+        });
+        Err(anyhow!("the cluster did not become ready; the last lines of each node's log:{}", last_lines.collect::<String>()))
     }
 
     /// Ends all of them gracefully.
@@ -173,8 +179,9 @@ impl Nodes {
 fn free_ports(many: u16) -> anyhow::Result<u16> {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok();
     for _ in 0..100 {
-        let first =
-            TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).context("cannot find a free port")?.port();
+        // Below the ephemeral range: an outgoing connection could take a port there while its node is starting or has been killed.
+        let bytes = random()?;
+        let first = 10_000 + u16::from_le_bytes([bytes[0], bytes[1]]) % 20_000;
         if first.checked_add(many).is_some_and(|end| (first..end).all(is_free)) {
             return Ok(first);
         }
