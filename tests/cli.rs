@@ -74,7 +74,7 @@ fn a_day_that_the_trace_lacks_names_those_it_has() {
 
 #[test]
 fn a_trace_that_cannot_be_read_is_named() {
-    mistake(&["demo", "--trace", "not-there.csv"], 3, &["not-there.csv: cannot be read", "name an existing file"]);
+    mistake(&["demo", "--trace", "not-there.csv"], 3, &["not-there.csv: cannot be read", "check the path"]);
     let dir = tempdir().expect("a temporary directory");
     let path = dir.path().join("broken.csv");
     let head = "day,type,priority,customer,vru_entry_s,vru_s,q_start_s,q_s,outcome,ser_start_s,ser_s,agent";
