@@ -121,6 +121,6 @@ fn a_recorded_day_needs_a_policy_that_knows_its_queues() {
     tidegate(["replay", &log, "--policy", &policy("examples/policies/double-11.toml")])
         .ends(3, &["double-11.toml does not fit the log", "unknown name"]);
     tidegate(["replay", &log, "--policy", &policy("examples/bank-1999/policy.toml"), "--tenant", "77"])
-        .ends(3, &["--tenant: the log holds tenants 1"]);
+        .ends(3, &["--tenant: the log contains tenants 1"]);
     tidegate(["replay", &log, "--reps", "10"]).ends(2, &["--policy"]);
 }

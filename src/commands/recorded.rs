@@ -77,7 +77,7 @@ fn recorded(args: &Replay) -> Result<Recorded, Failure> {
         None if tenants.len() == 1 => tenants.pop_first().map(|(_, recorded)| recorded),
         None => None,
     };
-    meant.ok_or_else(|| Failure::Input(anyhow!("--tenant: the log holds tenants {}; name one of them", known.join(", "))))
+    meant.ok_or_else(|| Failure::Input(anyhow!("--tenant: the log contains tenants {}; choose one", known.join(", "))))
 }
 
 /// The day under a policy. `text` is what its hash is taken of.

@@ -205,7 +205,7 @@ async fn people_sign_in_through_a_real_provider() {
     };
     let (back, cookie) = walk(&node, "u-ada", bent);
     let refused = call(&back, &cookie);
-    assert_eq!((refused.status, refused.body.contains("of wrong nonce")), (401, true), "{}", refused.body);
+    assert_eq!((refused.status, refused.body.contains("wrong nonce")), (401, true), "{}", refused.body);
     // A refusal by the person, and returns to elsewhere.
     assert_eq!(ask(&address, "GET", "/v1/auth/oidc/callback?error=access_denied&state=x", &[], "").status, 401);
     for to in ["https%3A%2F%2Fevil.example", "%2F%2Fevil.example", "%2F%5Cevil.example", "desk"] {

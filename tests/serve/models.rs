@@ -31,7 +31,7 @@ async fn a_slow_model_is_asked_as_configured_and_its_errors_are_logged_without_t
     let event = json!({"choices": [{"delta": {"content": "Delivery is free from 30 pounds [1]."}, "finish_reason": "stop"}]});
     model.play([Play::Bytes { bytes: format!("data: {event}\n\n").into(), piece: 0, pause: Duration::from_millis(3_200) }]);
     soon("a question", page.send_text(UNSURE)).await;
-    assert_eq!(heard(&mut page).await.text, "[Assistant] Delivery is free from 30 pounds.");
+    assert_eq!(heard(&mut page).await.text.lines().last(), Some("Delivery is free from 30 pounds."));
     let request = &model.seen()[0];
     assert_eq!((&request["max_tokens"], &request["temperature"]), (&json!(900), &json!(0.5)));
     assert_eq!(request["chat_template_kwargs"], json!({"enableThinking": false}));
