@@ -241,7 +241,8 @@ function Context({ chat }) {
   const unknown = t("context-unknown");
   const began = chat.items.filter((item) => item.kind === "began").length;
   const due = chat.items.findLast((item) => item.kind === "order")?.due;
-  const origin = transferredFrom(chat.items) ?? (about.returned && t("offer-returned"));
+  // In wrap-up the last transfer may be this agent's own.
+  const origin = !chat.wrapUntil && (transferredFrom(chat.items) ?? (about.returned && t("offer-returned")));
   const rows = [
     ["context-due", due && dueText(due)],
     ["context-customer", about.customer && visibleName(about.customer)],

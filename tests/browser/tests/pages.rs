@@ -45,10 +45,10 @@ async fn a_customer_is_served_by_an_agent_in_another_window() {
     browser.until("document.querySelector('.log [data-kind=customer]')").await;
     browser.keys("#field", &format!("Good morning! I am looking it up.{ENTER}")).await;
     browser.until("document.querySelector('.log [data-kind=agent][data-n]')").await;
-    picture(&browser, "desk-chat-en.png").await;
+    picture(&browser, "desk-served-en.png").await;
     browser.press("#language").await;
     browser.until("document.documentElement.lang === 'zh-CN'").await;
-    picture(&browser, "desk-chat-zh.png").await;
+    picture(&browser, "desk-served-zh.png").await;
     browser.keys("body", &format!("{CTRL}k")).await;
     browser.until("document.querySelector('.sheet[data-open=palette]')").await;
     picture(&browser, "desk-palette-zh.png").await;

@@ -3,7 +3,7 @@
 //! Each act is done on one page (or by a socket of its own) and read off the other one, and off the node. The provider of the
 //! sign-in is a server of somebody else's (`oidc-provider-mock` of PyPI); TIDEGATE_OIDC_PROVIDER names its program.
 
-use crate::support::{ALT, AWAKE, ENTER, ESCAPE, LIVE, chat, desk, picture, pictures, says, write};
+use crate::support::{ALT, AWAKE, ENTER, ESCAPE, LIVE, chat, desk, picture, pictures, says, shown, write};
 use serde_json::{Value, json};
 use std::process::Stdio;
 use tidegate_browser::{Browser, CONFIG, Cutter, Node, PATIENCE, Way, patient};
@@ -216,15 +216,58 @@ async fn a_colleague_who_is_invited_joins_the_conversation() {
     browser.end().await;
 }
 
+/// Also takes the README's pictures.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_desk_lists_three_chats_and_shows_one() {
+    let english = [
+        "Hello, my parcel SF-1042 has not arrived.",
+        "Sorry about that. It left our warehouse this morning and arrives tomorrow.",
+        "Could you deliver it after 6 pm?",
+        "Do you have the blue jacket in size M?",
+        "Can I change my delivery address?",
+    ];
+    let chinese = [
+        "你好，我的快递 SF-1042 还没到。",
+        "很抱歉让您久等，包裹今天上午已出库，明天送达。",
+        "可以晚上六点以后送吗？",
+        "蓝色外套有 M 码吗？",
+        "可以修改收货地址吗？",
+    ];
+    let browser = Browser::start(1280, 720, AWAKE).await;
+    for (lang, [question, reply, follow_up, second, third]) in [("en", english), ("zh", chinese)] {
+        let node = Node::start().await;
+        browser.go(&format!("{}/desk/?lang={lang}#token={}", node.base(), node.agent(0))).await;
+        browser.until(LIVE).await;
+        browser.press("#ready").await;
+        let mut tokens = Vec::new();
+        for text in [question, second, third] {
+            let token = waits(&node).await;
+            assert_eq!(post(&node, &token, "messages", &json!({"client_msg_id": "1", "text": text})).await.0, 200);
+            tokens.push(token);
+            browser.until("document.querySelector('.offer .accept:not(:disabled)')").await;
+            browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
+            browser.until(&says("nav", text)).await;
+        }
+        write(&browser, reply).await;
+        browser.until("document.querySelector('.log [data-kind=agent][data-n]')").await;
+        assert_eq!(post(&node, &tokens[0], "messages", &json!({"client_msg_id": "2", "text": follow_up})).await.0, 200);
+        browser.until(&says(".log", follow_up)).await;
+        let texts: Vec<_> = shown(&browser).await.into_iter().map(|(_, _, text)| text).collect();
+        assert_eq!(texts, [question, reply, follow_up]);
+        picture(&browser, &format!("desk-chat-{lang}.png")).await;
+    }
+    browser.end().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_desk_names_who_transferred_the_contact() {
     let node = Node::start().await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     served(&browser, &node, node.base()).await;
-    assert_eq!(browser.ask(&says(".context", "Transferred")).await, false);
     browser.keys("body", &format!("{ALT}t")).await;
-    browser.keys(".sheet input", &format!("2{ENTER}")).await;
-    browser.until("document.querySelector('main').dataset.chats === '0'").await;
+    browser.press(".sheet .choices li:nth-child(2) button").await;
+    browser.until("document.querySelector('.wrapup') && document.querySelector('.log [data-kind=transferred]')").await;
+    assert_eq!(browser.ask(&says(".context", "Transferred")).await, false, "the sender is not told");
     browser.another(false).await;
     desk(&browser, node.base(), node.agent(1)).await;
     browser.press("#ready").await;
