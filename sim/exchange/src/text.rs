@@ -69,7 +69,7 @@ pub fn read_text(bytes: impl Read, file: &str, reading: &Reading, sink: &mut dyn
         (false, _) => reading.columns.clone(),
         (true, true) => top,
         (true, false) if dialect == Dialect::Iex => {
-            return Err(refused(Problem::Header, "no header; name the columns with --columns"));
+            return Err(refused(Problem::Header, "no header; use --columns"));
         }
         (true, false) => dialect.layout().columns.iter().map(|column| column.name.to_owned()).collect(),
     };

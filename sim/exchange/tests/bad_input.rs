@@ -85,7 +85,7 @@ fn whole_files_are_refused_with_a_remedy() {
             "queue: found “interval_start,offered”, expected a column with this name",
         ),
         (b"queue,Queue,interval_start\n", reading(), "Queue: found “Queue”, expected only one such column"),
-        (b"11112026|09:30|x|1\n", Reading { dialect: Some(Dialect::Iex), ..reading() }, "name the columns with --columns"),
+        (b"11112026|09:30|x|1\n", Reading { dialect: Some(Dialect::Iex), ..reading() }, "“no header; use --columns”"),
         (b"queue,interval_start,interval_s\n\xcd\xcb,2026-11-11,900\n", gb, "f.csv:2: queue: found"),
     ] {
         let found = faults(text, &reading);

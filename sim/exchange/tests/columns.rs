@@ -64,7 +64,7 @@ fn files_of_four_programs_are_the_same_hour() {
     }
     let (account, _) = read(file("fastparquet.parquet"), &Reading::default()).expect("a file");
     let told = account.faults.first[0].to_string();
-    assert!(told.starts_with("file.parquet:2: interval_start: found “2026-11-11T09:00:00”, expected an offset"), "{told}");
+    assert!(told.starts_with("file.parquet:2: interval_start: found “2026-11-11T09:00:00”, expected a UTC offset"), "{told}");
 }
 
 /// Rows with every field, of several row groups.
