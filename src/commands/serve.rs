@@ -284,7 +284,7 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
         println!("  curl -s {base}/v1/web/sessions -H 'content-type: application/json' -d '{{\"inbox\":\"{inbox}\"}}'");
     }
     println!("  websocat {}/v1/web/ws", base.replace("http", "ws"));
-    println!("\n{}", lang.say("agent desk API (send hello with the agent's token):", "坐席（用令牌登录）："));
+    println!("\n{}", lang.say("agent desk API (send sign_in with the agent's token):", "坐席（用令牌登录）："));
     println!("  websocat {}/v1/desk/ws", base.replace("http", "ws"));
     for agent in agents {
         println!(

@@ -103,17 +103,17 @@ impl Contact<'_> {
         let with_machine = self.has == Has::Machine;
         let said = match about {
             About::Machine if with_machine => {
-                words.of("An automatic assistant writes to you here, no person.", "正在回复您的是智能助手，不是真人。")
+                words.of("You are chatting with an AI assistant, not a person.", "正在回复您的是智能助手，不是真人。")
             }
             About::Machine => {
                 words.of("This message is automatic: nobody has joined you yet.", "这是一条自动消息，目前还没有坐席接入。")
             }
             About::Wait if with_machine => words.of(
-                "The automatic assistant has you at the moment, and no person has been asked for yet.",
+                "The AI assistant is helping you. You are not in the queue for a person yet.",
                 "目前由智能助手为您服务，尚未请求人工。",
             ),
             About::Wait => words.of(
-                "You are in the queue: the next agent who can help you and has time takes over.",
+                "You are in the queue: the next available agent who can help will join you.",
                 "您正在排队：能处理您问题的坐席一有空就会接入。",
             ),
             About::HandOver => return self.passed_on(words),
@@ -124,7 +124,7 @@ impl Contact<'_> {
                 });
                 match last {
                     Some(true) => words.of(
-                        "The automatic assistant chose it, as the answer of this house that comes nearest to your question. It may be wrong: say it in other words, or ask for a person.",
+                        "The AI assistant chose the prepared answer that comes nearest to your question. It may be wrong: please rephrase, or ask for a person.",
                         "该回答由智能助手自动选出，是本公司已有答案中与您的问题最接近的一条，可能有误。您可以换个说法，或转人工。",
                     ),
                     Some(false) => words.of("A person wrote it.", "那是人工坐席写的。"),
@@ -148,43 +148,45 @@ impl Contact<'_> {
             }
         }
         let Some(passed) = passed else {
-            return words.of("Nobody has passed you on.", "没有人转接过您的会话。").to_owned();
+            return words.of("Your chat has not been transferred.", "没有人转接过您的会话。").to_owned();
         };
         let Some(why) = passed else {
-            return words.of("An agent passed you on to a colleague.", "坐席把您的会话转给了同事。").to_owned();
+            return words.of("An agent transferred you to a colleague.", "坐席把您的会话转给了同事。").to_owned();
         };
         let because = match why {
             HandOver::Asked => words.of("you asked for one", "您要求人工服务"),
-            HandOver::Marked => words.of("people alone serve you", "您由人工直接服务"),
-            HandOver::Topic => words.of("people look after what you wrote of", "您提到的事情须由人工处理"),
+            HandOver::Marked => words.of("you are always served by a person", "您由人工直接服务"),
+            HandOver::Topic => words.of("our staff handle this topic", "您提到的事情须由人工处理"),
             HandOver::Entry => words.of("people answer questions of this kind", "这类问题由人工回答"),
             HandOver::Approval => words.of("a person checks this answer before you get it", "这类答复须经人工确认"),
-            HandOver::Returned => words.of("the assistant had not been enough before", "智能助手此前未能解决您的问题"),
+            HandOver::Returned => words.of("the assistant could not help you last time", "智能助手此前未能解决您的问题"),
             HandOver::Mood => words.of("you did not seem satisfied", "您似乎不太满意"),
-            HandOver::Misses => words.of("the assistant had no sure answer", "智能助手没有把握回答"),
-            HandOver::Long => words.of("your talk with the assistant had become long", "您与智能助手的对话已较长"),
-            HandOver::Failure => words.of("the assistant does not work at the moment", "智能助手暂时无法工作"),
-            HandOver::Budget => words.of("the assistant has too many questions at the moment", "智能助手目前提问过多"),
+            HandOver::Misses => words.of("the assistant was not sure of the answer", "智能助手没有把握回答"),
+            HandOver::Long => words.of("the assistant had not solved this after several replies", "您与智能助手的对话已较长"),
+            HandOver::Failure => words.of("the assistant is unavailable", "智能助手暂时无法工作"),
+            HandOver::Budget => words.of("the assistant is busy", "智能助手目前提问过多"),
         };
         if words.chinese {
             format!("已为您转人工，因为{because}。")
         } else {
-            format!("You were passed on to a person because {because}.")
+            format!("You were transferred to a person because {because}.")
         }
     }
 
     /// Where he stands, and what he can do.
     fn place(&self, words: Words) -> String {
         match (self.has, self.standing) {
-            (Has::Machine, _) => words.of(" Write \"agent\" for a person at any time.", "随时输入“人工”即可转人工。").to_owned(),
+            (Has::Machine, _) => {
+                words.of(" Type \"agent\" at any time to talk to a person.", "随时输入“人工”即可转人工。").to_owned()
+            }
             (Has::Later, _) => words
-                .of(" You are answered later, as you wished, and keep your place.", "按您的要求稍后答复，您的位置保留。")
+                .of(" You keep your place, and we will reply later as you asked.", "按您的要求稍后答复，您的位置保留。")
                 .to_owned(),
             (Has::Nobody, None) => words.of(" You keep your place.", "您的位置保留。").to_owned(),
             (Has::Nobody, Some(Standing { position, waiting, wait, .. })) => {
                 let minutes = wait.map(|wait| (wait.p50.0 / 60_000, wait.p90.0.div_ceil(60_000)));
                 let span = match (minutes, words.chinese) {
-                    (None, false) => "We cannot say yet how long it takes.".to_owned(),
+                    (None, false) => "We cannot say yet how long it will take.".to_owned(),
                     (None, true) => "暂时还无法估计等待时间。".to_owned(),
                     (Some((_, ..=1)), false) => "Most likely within a minute.".to_owned(),
                     (Some((_, ..=1)), true) => "多半在一分钟以内。".to_owned(),
@@ -281,7 +283,7 @@ mod tests {
         assert_eq!(about, About::Machine);
         assert_eq!(
             said,
-            "[Assistant] An automatic assistant writes to you here, no person. Write \"agent\" for a person at any time."
+            "[Assistant] You are chatting with an AI assistant, not a person. Type \"agent\" at any time to talk to a person."
         );
         assert!(ask("Why did I get this answer?").expect("an answer").1.contains("comes nearest"));
         for text in ["how long does that take?", "转人工", "not a robot, get me an agent", "你是机器人吗，我要投诉到消协"]

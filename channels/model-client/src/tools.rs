@@ -215,9 +215,9 @@ mod tests {
         let named = |name: &str| vec![Tool { name: name.to_owned(), ..stock() }];
         assert_eq!(made(named(&"x".repeat(NAME_CHARS_MAX))), "");
         for name in ["", "handoff", "a b", "库存", &"x".repeat(NAME_CHARS_MAX + 1)] {
-            assert!(made(named(name)).starts_with(&format!("{name:?} is no name")), "{name}");
+            assert!(made(named(name)).starts_with(&format!("{name:?} is not a valid tool name")), "{name}");
         }
-        assert!(made(vec![stock(), stock()]).starts_with("\"stock\" is no name"));
+        assert!(made(vec![stock(), stock()]).starts_with("\"stock\" is not a valid tool name"));
         let bare = Tool { parameters: json!({}), ..stock() };
         assert_eq!(made(vec![bare]), "the tool `stock`: arguments: `type` has to be \"object\"");
         let many = |count: usize| (0..count).map(|at| Tool { name: format!("t{at}"), ..stock() }).collect();

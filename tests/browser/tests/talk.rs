@@ -323,7 +323,7 @@ async fn a_desk_offers_the_choices_of_its_policy() {
     // Reasons of a pause, chosen by number.
     browser.keys("body", &format!("{ALT}p")).await;
     browser.until("document.querySelector('.sheet[data-open=pause]')").await;
-    assert_eq!(browser.ask(choices).await, json!(["小休", "午餐", "培训"]));
+    assert_eq!(browser.ask(choices).await, json!(["休息", "午餐", "培训"]));
     picture(&browser, "desk-pause-zh.png").await;
     browser.keys("body", "2").await;
     browser.until("document.querySelector('.pill.presence')?.textContent.endsWith('午餐')").await;

@@ -35,7 +35,7 @@ fn mistakes_are_named_with_line_and_remedy() {
         ),
         (with("offer_timeout = \"1ms\"\n"), "queue \"sales\".offer_timeout: expected 100 ms to 2147483648 ms, found 1 ms"),
         (with("weight = \"-x\"\n"), "p.toml:9:10: queue.weight"),
-        (with("length_max = 0\n"), "queue \"sales\".length_max: at least 1"),
+        (with("length_max = 0\n"), "queue \"sales\".length_max: must be at least 1"),
         (with("[[queue.step]]\nname = \"a\"\nrequires = { saels = 1 }\n"), "unknown name \"saels\" (valid names: sales, english)"),
         (with("[[queue.step]]\nname = \"a\"\nrequires = { english = 1, englsh = 1 }\n"), "did you mean \"english\"?"),
         (with("[[queue.step]]\nname = \"a\"\nrequires = { sales = 11 }\n"), "level of \"sales\" must be 1 to 10, found 11"),
