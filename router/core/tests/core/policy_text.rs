@@ -87,7 +87,7 @@ fn mistakes_are_named_with_line_and_remedy() {
         ),
         (
             with("[[hours]]\nname = \"o\"\nzone = \"UTC\"\nexcept = { \"0001-01-01..9999-12-31\" = \"closed\" }\n"),
-            "more than 1000 days",
+            "more than 1000 exception days",
         ),
     ];
     for (text, expected) in cases {
