@@ -43,10 +43,10 @@ fn a_good_row_is_a_contact() {
 
 #[test]
 fn each_mistake_has_its_own_words() {
-    let moment = "expected a moment between 1900 and 2199, year first; write moments as 2026-11-11 09:30:00, with or without an offset, or as seconds since 1970";
+    let moment = "expected a timestamp between 1900 and 2199, year first; write timestamps as 2026-11-11 09:30:00, with or without an offset, or as seconds since 1970";
     check("yesterday,voice,served,12,180,A01,77,2", &format!("time: found “yesterday”, {moment}"));
     check("11/12/2026 09:30,voice,served,12,180,A01,77,2", &format!("time: found “11/12/2026 09:30”, {moment}"));
-    check(",voice,served,12,180,A01,77,2", "time: found nothing, expected a moment; fill the field, or delete the row");
+    check(",voice,served,12,180,A01,77,2", "time: found nothing, expected a timestamp; fill the field, or delete the row");
     check(
         "2026-11-11 09:30:00,voice,served,-12,180,A01,77,2",
         "wait_s: found “-12”, expected seconds from 0 to 2592000; correct the length; it cannot be below zero",
@@ -82,12 +82,12 @@ fn moments_out_of_order_are_found() {
     let text = "time,answered,ended\n2026-11-11 09:30:00,2026-11-11 09:29:00,2026-11-11 09:40:00\n2026-11-11 09:30:00,2026-11-11 09:31:00,2026-11-11 09:30:30\n";
     let (report, _) = read(text);
     let found: Vec<String> = report.findings.iter().map(ToString::to_string).collect();
-    let rest = "expected time, answered, ended in this order; correct the times; do they stand in one zone?";
+    let rest = "expected time, answered, ended in this order; correct the times; are they all in one time zone?";
     assert_eq!(
         found,
         [
-            format!("day.csv:2: answered: found a moment 60 s before the one it follows, {rest}"),
-            format!("day.csv:3: ended: found a moment 30 s before the one it follows, {rest}"),
+            format!("day.csv:2: answered: found a time 60 s before the preceding one, {rest}"),
+            format!("day.csv:3: ended: found a time 30 s before the preceding one, {rest}"),
         ]
     );
 }

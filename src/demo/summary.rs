@@ -62,7 +62,7 @@ impl Closing<'_> {
         lines.push(String::new());
         if self.generated {
             let note = lang.say(
-                "These contacts are generated from figures fitted to the data below. They are not real calls.",
+                "These contacts are generated from a model fitted to the data below. They are not real calls.",
                 "这些会话是根据下列数据的拟合参数模拟生成的，并非真实来电。",
             );
             lines.push(note.to_owned());

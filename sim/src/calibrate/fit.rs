@@ -268,19 +268,19 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         Some(patience) if patience.hang_ups > 0 && patience.unknown_share > 0.0 => say(
             "patience of the most patient",
             format!(
-                "nobody was seen to hang up after {:.0} s; {:.0} % of callers are more patient than that, by how much the record does not say",
+                "nobody abandoned after more than {:.0} s; {:.0} % of customers would wait longer, and the records do not show how long",
                 patience.known_until_s,
                 patience.unknown_share * 100.0
             ),
         ),
-        Some(patience) if patience.hang_ups == 0 => say("patience", "nobody hung up".to_owned()),
+        Some(patience) if patience.hang_ups == 0 => say("patience", "nobody abandoned".to_owned()),
         _ => {}
     }
     for class in &of.classes {
         if class.patience.is_none() {
             say(
                 &format!("patience of {}", class.name),
-                format!("fewer than {MIN_HANG_UPS} hang-ups; all classes' curve stands in"),
+                format!("fewer than {MIN_HANG_UPS} abandoned contacts; the curve of all classes is used instead"),
             );
         }
         match &class.handle {
@@ -310,9 +310,9 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         say("head start of priority customers", why);
     }
     match &of.redial {
-        None => say("redials", "no identified customer gave up".to_owned()),
+        None => say("redials", "no identified customer abandoned".to_owned()),
         Some(redial) if redial.time_constant_s.is_none() => {
-            say("time constant of redials", "giving up makes nobody come sooner, as far as an hour shows".to_owned());
+            say("time constant of redials", "customers who abandoned do not return sooner than others within an hour".to_owned());
         }
         _ => {}
     }
@@ -325,7 +325,7 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         Some(presence) => {
             say(
                 "sign-in and sign-out",
-                "presence runs from the first service to the last; idle time outside is guessed from the turns of others"
+                "presence runs from the first contact to the last; idle time outside that is estimated from other agents"
                     .to_owned(),
             );
             if presence.hidden_idle.is_none() {
@@ -361,7 +361,7 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         say(
             "contacts out of order",
             format!(
-                "{late} came after their day was closed: they count by themselves, not for presence, redials and head start; sort the file by time"
+                "{late} came after their day was closed: they are counted, but not used for presence, redials and head start; sort the file by time"
             ),
         );
     }

@@ -170,7 +170,7 @@ pub fn fit(machines: &Machines, slots: u64, named: impl Fn(ReasonName) -> String
     if !rare.is_empty() {
         let contacts: u64 = rare.iter().map(|intent| intent.contacts).sum();
         let what = format!("{} intents of an AI agent", rare.len());
-        say(what, format!("fewer than {MIN_CONTACTS} contacts each, {contacts} together; they are in the figures of all"));
+        say(what, format!("fewer than {MIN_CONTACTS} contacts each, {contacts} together; they count in the overall metrics"));
     }
     if all.containment.repeats.within_7d.of == 0 {
         say(

@@ -86,7 +86,7 @@ impl Returns {
     }
 }
 
-/// Fits days; `None` when no identified customer gave up. O(replicates · days).
+/// Fits days; `None` when no identified customer abandoned. O(replicates · days).
 pub fn fit(days: &[Returns], streams: Option<&Streams>) -> Option<Redial> {
     let all = days.iter().fold(Returns::default(), Returns::merge);
     if all.abandoned.n == 0 {

@@ -328,7 +328,7 @@ pub(super) fn factors(fitted: &Calibration) -> Vec<f64> {
 pub(super) fn whole(name: &str, policy: &str, demand: Vec<Demand>, group: Vec<Group>) -> Scenario {
     Scenario {
         name: name.to_owned(),
-        about: "fitted by calibrate; every figure's interval stands in its JSON".to_owned(),
+        about: "fitted by calibrate; its JSON has the confidence interval of each value".to_owned(),
         policy: None,
         policy_text: Some(policy.to_owned()),
         length: span(86_400.0),

@@ -258,7 +258,7 @@ impl Reading<'_> {
             return Err(self.found(line, "line", "line_too_long", found, expected, "check for a quotation mark that does not end"));
         }
         let began = self.moment(record, line, "time")?.ok_or_else(|| {
-            self.found(line, "time", "missing_field", "nothing".into(), "a moment".into(), "fill the field, or delete the row")
+            self.found(line, "time", "missing_field", "nothing".into(), "a timestamp".into(), "fill the field, or delete the row")
         })?;
         let wall = match self.zone.wall(began) {
             Ok(wall) => wall,
@@ -272,8 +272,9 @@ impl Reading<'_> {
         let over = self.moment(record, line, "ended")?.map(|at| wall.shows(at));
         for (role, at, before) in [("answered", answered, asked), ("ended", over, answered.unwrap_or(asked))] {
             if at.is_some_and(|at| at < before) {
-                let found = format!("a moment {} s before the one it follows", before.since(at.unwrap_or(before)) / 1_000);
-                let (expected, remedy) = ("time, answered, ended in this order", "correct the times; do they stand in one zone?");
+                let found = format!("a time {} s before the preceding one", before.since(at.unwrap_or(before)) / 1_000);
+                let (expected, remedy) =
+                    ("time, answered, ended in this order", "correct the times; are they all in one time zone?");
                 return Err(self.found(line, role, "out_of_order", found, expected.into(), remedy));
             }
         }
@@ -348,8 +349,8 @@ impl Reading<'_> {
         let (problem, expected, remedy) = match why {
             NoMoment::Text | NoMoment::Other => (
                 "bad_moment",
-                "a moment between 1900 and 2199, year first",
-                "write moments as 2026-11-11 09:30:00, with or without an offset, or as seconds since 1970",
+                "a timestamp between 1900 and 2199, year first",
+                "write timestamps as 2026-11-11 09:30:00, with or without an offset, or as seconds since 1970",
             ),
             NoMoment::Twice => (
                 "doubled_hour",
