@@ -84,7 +84,7 @@ const SHARE: &str = "as in 5% or 0.05";
 ///
 /// assert_eq!(span("1h30m"), Ok(5_400.0));
 /// assert_eq!(span(" 2 minutes "), Ok(120.0));
-/// assert_eq!(span("2").unwrap_err().to_string(), "2 of what? expected a unit, as in 20s, 2min or 1h30m");
+/// assert_eq!(span("2").unwrap_err().to_string(), "2 has no unit; add one, as in 20s, 2min or 1h30m");
 /// ```
 pub fn span(text: &str) -> Result<f64, UnitError> {
     span_of(text, SPAN)
