@@ -52,4 +52,5 @@ pub use tenant::{
 ///   The digest of outputs is a chain of their own digests.
 /// - 5: a file that was overtaken on its way says by how much, as a text does.
 /// - 6: a tenant can be exported, and imported into another log.
-pub const SEM_VERSION: u32 = 6;
+/// - 7: exclusions lapse, and no contact waits for ever beside a ready agent.
+pub const SEM_VERSION: u32 = 7;
