@@ -127,6 +127,9 @@ impl Tenant {
             chain.word(u64::from(*slot) << 16 | u64::from(*answers));
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
+        if self.keeps_live() {
+            chain.bytes(&postcard::to_extend(&(&self.liveness, self.policy_options()), alloc::vec::Vec::new()).unwrap_or_default());
+        }
         self.market.fold(&mut chain);
         chain.0
     }
