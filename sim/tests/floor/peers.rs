@@ -166,7 +166,7 @@ fn random_choice_is_even_and_has_no_memory() {
 #[test]
 fn random_choice_waits_by_erlang_c() {
     let policy = format!("selection = 'random'\n{}", kit::policy(&[("a", 0)]));
-    let rows = kit::run(&kit::setup(&text(&demand("a", 3.0, EXPONENTIAL, ""), 5, ""), &policy), 8, 3 * REPLICATIONS);
+    let rows = kit::run(&kit::setup(&text(&demand("a", 3.0, EXPONENTIAL, ""), 5, ""), &policy), 8, 8 * REPLICATIONS);
     let delayed: f64 = states(3.0, 5, 200)[5..].iter().sum();
     assert_meets(&rows, delayed * 60_000.0 / 2.0, |row| (row.demands[0].counts.wait_ms, row.demands[0].counts.offered));
 }
