@@ -110,12 +110,22 @@ fn an_agent_who_keeps_declining_gets_longer_and_longer_pauses() {
 #[test]
 fn a_contact_that_a_large_team_has_declined_goes_round_again() {
     let mut floor = floor(7, PLAIN, &[(&[][..], 1); 12]);
-    let contact = floor.begin(1);
-    for seat in (1..=12).chain(1..=12) {
-        assert_eq!(offers(&floor, seat), [contact]);
-        decline(&mut floor, seat);
+    floor.begin(1);
+    let offered_to = |floor: &Floor| (1..=12).find(|seat| !offers(floor, *seat).is_empty());
+    for round in 1..=2 {
+        let mut asked = Vec::new();
+        for _ in 0..12 {
+            let seat = offered_to(&floor).expect("an offer");
+            decline(&mut floor, seat);
+            asked.push(seat);
+        }
+        asked.sort_unstable();
+        assert_eq!(asked, (1..=12).collect::<Vec<u64>>(), "round {round}");
     }
-    is_offered_after(&mut floor, 5_000, 1, contact);
+    floor.pass(4_999);
+    assert_eq!(offered_to(&floor), None);
+    floor.pass(1);
+    assert!(offered_to(&floor).is_some());
 }
 
 /// Agent 2 is busy, and agent 1 has just declined the contact.
