@@ -182,10 +182,13 @@ fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool, lang: Lang
         outcome: &'a Outcome,
         #[serde(skip_serializing_if = "Option::is_none")]
         steady: Option<&'a Steady>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        blocking: Vec<tidegate_sim::run::Blocking>,
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     if json {
-        let written = serde_json::to_writer_pretty(&mut out, &Both { outcome, steady }).map_err(std::io::Error::from);
+        let both = Both { outcome, steady, blocking: outcome.blocking() };
+        let written = serde_json::to_writer_pretty(&mut out, &both).map_err(std::io::Error::from);
         return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
     }
     heard(table(outcome, steady, lang, &mut out).and_then(|()| out.flush()))
@@ -203,6 +206,13 @@ fn table(outcome: &Outcome, steady: Option<&Steady>, lang: Lang, out: &mut impl 
     for demand in report.demands.iter().chain((!alone).then_some(&report.all)) {
         writeln!(out, "\n{} ({intervals})", demand.name)?;
         figures(demand, alone || demand.name != "all", lang, out)?;
+    }
+    for (i, row) in outcome.blocking().iter().take(if alone { 1 } else { usize::MAX }).enumerate() {
+        if i == 0 {
+            writeln!(out, "\n{}", lang.say("blocked: all trunks busy (not counted as offered)", "呼损：中继全忙（不计入人工请求量）"))?;
+        }
+        line(out, &format!("{}: {}", row.name, lang.say("blocked calls", "呼损量")), &row.blocked, 1.0, "")?;
+        line(out, &format!("{}: {}", row.name, lang.say("blocking rate", "呼损率")), &row.blocked_share, 100.0, "%")?;
     }
     for group in &report.groups {
         writeln!(out, "\n{}", group.name)?;

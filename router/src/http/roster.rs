@@ -50,7 +50,8 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
         let profile = read_agent(&ready.body)?;
         let bytes = payload::agent(&profile);
         admin(&ready.api, tenant, Admin::Agent { seat: SeatId(id), profile: &bytes }).await?;
-        Ok(Answer::of(StatusCode::OK, &json!({ "seat": id.to_string(), "name": profile.name })))
+        let written = json!({ "seat": id.to_string(), "name": profile.name });
+        Ok(Answer::of(StatusCode::OK, &super::names::warn_of_agent(&ready.api, tenant, &profile, written).await))
     };
     ready.once(&format!("{}/agents/{id}", tenant.0), act).await
 }
@@ -63,7 +64,8 @@ pub(super) async fn account(Path((tenant, id)): Path<(String, String)>, sent: Se
         let profile = read_account(&ready.body)?;
         let bytes = payload::account(&profile);
         admin(&ready.api, tenant, Admin::Account { account: AccountId(id), profile: &bytes }).await?;
-        Ok(Answer::of(StatusCode::OK, &json!({ "account": id, "name": profile.name })))
+        let written = json!({ "account": id, "name": profile.name });
+        Ok(Answer::of(StatusCode::OK, &super::names::warn_of_account(&ready.api, tenant, &profile.queue, written).await))
     };
     ready.once(&format!("{}/accounts/{id}", tenant.0), act).await
 }
@@ -100,12 +102,13 @@ async fn admin(api: &Api, tenant: TenantId, admin: Admin<'_>) -> Result<Outcome,
 
 /// What a written agent is answered with.
 pub(super) fn agent_written() -> RefOr<Schema> {
-    shape::open_object(&[("seat", shape::any_text()), ("name", shape::any_text())])
+    super::names::with_warnings(shape::open_object(&[("seat", shape::any_text()), ("name", shape::any_text())]))
 }
 
 /// What a written account is answered with.
 pub(super) fn account_written() -> RefOr<Schema> {
-    shape::open_object(&[("account", shape::integer(1, u64::from(u32::MAX))), ("name", shape::any_text())])
+    let fields = [("account", shape::integer(1, u64::from(u32::MAX))), ("name", shape::any_text())];
+    super::names::with_warnings(shape::open_object(&fields))
 }
 
 /// An agent of the roster.
@@ -114,7 +117,8 @@ pub(super) struct Agent {
     /// The agent's seat, as a decimal string.
     seat: String,
     name: String,
-    /// Level by skill, 1 to 10. A skill that the active policy does not name is shown as `#` and hexadecimal digits.
+    /// Level by skill, 1 to 10. A skill whose name an older release did not keep is shown as `#` and hexadecimal digits, and can
+    /// be written back in that form.
     skills: BTreeMap<String, u8>,
     units: u16,
     /// Cost of one contact, in milliseconds of virtual wait.
