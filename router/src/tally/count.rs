@@ -9,6 +9,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_core::tenant::SeatView;
 use tidegate_model::fair::Fairness;
+use tidegate_model::hours::{CLOSED, QUEUE_FULL};
 use tidegate_model::ids::SeatId;
 use tidegate_model::level::LevelCounts;
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
@@ -29,6 +30,8 @@ pub const AGENTS_MAX: usize = 200_000;
 pub const CLASSES_MAX: usize = 64;
 /// Rules of a review whose findings are counted at most; further ones are counted under none.
 pub const RULES_MAX: usize = 1_024;
+/// Why contacts are refused: outside opening hours, by a full queue, by a rule of the policy.
+pub(crate) const REFUSALS: [&str; 3] = ["closed", "queue_full", "rule"];
 const BUCKET: Millis = Millis(60_000);
 const BUCKETS: usize = (WINDOW.0 / BUCKET.0) as usize;
 
@@ -97,6 +100,8 @@ pub(crate) struct Tally {
     classes: HashMap<ClassName, ClassTally>,
     findings: HashMap<ReasonName, Findings>,
     rules: HashMap<ReasonName, String>,
+    /// In the order of [`REFUSALS`].
+    refused: [u64; REFUSALS.len()],
 }
 
 impl Evenness {
@@ -134,6 +139,12 @@ impl Tally {
     /// A contact left.
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
+        match record.exit {
+            Exit::Refused(CLOSED) => self.refused[0] += 1,
+            Exit::Refused(QUEUE_FULL) => self.refused[1] += 1,
+            Exit::Refused(_) => self.refused[2] += 1,
+            _ => {}
+        }
         let full = self.queues.len() >= QUEUES_MAX && !self.queues.contains_key(&record.queue);
         let name = if full { QueueName::NONE } else { record.queue };
         let target = self.targets.get(&name).copied().unwrap_or_default();
@@ -209,6 +220,11 @@ impl Tally {
     /// The counts of a queue, if any contact of it has left.
     pub(crate) fn queue(&self, name: QueueName) -> Option<&QueueTally> {
         self.queues.get(&name)
+    }
+
+    /// Refused contacts, in the order of [`REFUSALS`].
+    pub(crate) fn refused(&self) -> [u64; REFUSALS.len()] {
+        self.refused
     }
 
     /// The target of a queue.
