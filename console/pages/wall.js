@@ -131,6 +131,7 @@ function Wall() {
       ${view.totals && html`<div><b data-figure="in-service">${view.totals.in_service}</b><span>${t("in-service")}</span></div>`}
       <div><b data-figure="served">${sum("served")}</b><span>${t("served")}</span></div>
       <div><b data-figure="abandoned">${sum("abandoned")}</b><span>${t("abandoned")}</span></div>
+      ${Object.entries(view.refused ?? {}).map(([why, count]) => count > 0 && html`<div key=${why} data-grade="warn"><b data-figure=${why}>${count}</b><span>${t(`refused-${why}`)}</span></div>`)}
     </section>
     <section class="line"><h2>${t("last-minutes", { minutes: 10 })}
       <span class="soft">${t("rates", { came: view.rates?.in_per_min ?? 0, left: view.rates?.out_per_min ?? 0 })}</span></h2><${Line} /></section>
