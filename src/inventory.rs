@@ -43,8 +43,6 @@ const WATCHED: [(&str, &str); 11] = [
 pub struct Inventory {
     /// The fingerprint of `token.key`; a cluster node has none.
     pub token_key: Option<String>,
-    /// The log itself cannot tell a deleted first segment from an expired one.
-    oldest_segment: Option<String>,
     /// Paths, each with the length that the file must have at least.
     files: BTreeMap<String, u64>,
 }
@@ -87,7 +85,7 @@ impl Inventory {
                 }
             }
         }
-        Ok(Self { token_key, oldest_segment: oldest_segment(dir), files })
+        Ok(Self { token_key, files })
     }
 
     /// Logs what is listed here and missing or shorter in `now`.
@@ -139,10 +137,11 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
         }
     }
     // As long as it has a segment or its watermark, a standalone log names what it lacks.
-    let (log, has_segment) = (log_directory(dir), oldest_segment(dir).is_some());
+    let log = if is_member { dir.join("cluster") } else { dir.to_owned() };
+    let has_segment = has_file(&log, "wal-");
     if is_member {
         // Snapshots refer to messages by their place in the log, and a refilled log has other places.
-        let has_snapshot = |cell| first_named(&home::of(dir, cell).join("cluster"), "snap-").is_some();
+        let has_snapshot = |cell| has_file(&home::of(dir, cell).join("cluster"), "snap-");
         ensure!(
             has_segment || !home::all(dir).into_iter().any(has_snapshot),
             "the log (wal-*.seg) in {} is missing; empty the data directory, and the other nodes refill it",
@@ -159,31 +158,16 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn log_directory(dir: &Path) -> PathBuf {
-    Some(dir.join("cluster")).filter(|log| log.is_dir()).unwrap_or_else(|| dir.to_owned())
-}
-
-fn oldest_segment(dir: &Path) -> Option<String> {
-    first_named(&log_directory(dir), "wal-")
-}
-
-/// The first name in a directory that starts with `prefix`.
-fn first_named(dir: &Path, prefix: &str) -> Option<String> {
-    let names = fs::read_dir(dir).ok()?.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-    names.filter(|name| name.starts_with(prefix)).min()
+/// Whether a directory has a file whose name starts with `prefix`.
+fn has_file(dir: &Path, prefix: &str) -> bool {
+    fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(prefix))
 }
 
 /// Logs the files that have gone since the node last ran, and the policy texts that no longer match their names.
 pub fn report(dir: &Path) -> anyhow::Result<()> {
     let now = Inventory::scan(dir, None).with_context(|| format!("{} cannot be read", dir.display()))?;
     match Inventory::read(dir) {
-        Some(before) => {
-            before.report_losses(&now, dir);
-            if let Some(segment) = before.oldest_segment.map(|name| log_directory(dir).join(name)).filter(|path| !path.exists()) {
-                let segment = segment.display();
-                tracing::error!("{segment} is missing: its messages are lost, unless it expired just before the node was killed");
-            }
-        }
+        Some(before) => before.report_losses(&now, dir),
         None if dir.join(FILE).exists() => tracing::warn!("{} is damaged and will be rebuilt", dir.join(FILE).display()),
         None => {}
     }

@@ -216,7 +216,7 @@ async fn a_deleted_first_segment_is_not_taken_for_an_expired_one() {
     fill_segments(&mut customers(&node).await, home.path()).await;
     assert!(node.terminate().0.success());
     std::fs::remove_file(home.path().join("data/wal-00000001.seg")).expect("removed");
-    serve(home.path()).start().says("wal-00000001.seg is missing");
+    assert!(refusal(serve(home.path())).contains("hole: wal-00000001.seg"));
 }
 
 #[test]
