@@ -20,6 +20,7 @@ use tidegate_model::{AccountId, ContactId, Level, QueueName, SeatId};
 pub(super) enum Change {
     Policy(Box<Plan>),
     Agent { seat: SeatId, profile: AgentProfile },
+    Access { seat: SeatId, change: super::AccessChange },
     Account { account: AccountId, profile: AccountProfile },
     Limits(Limits),
     Version(u32),
@@ -63,6 +64,9 @@ impl Tenant {
     }
 
     fn plan_agent(&self, seat: SeatId, bytes: &[u8]) -> Result<Change, Refusal> {
+        if let Some(planned) = self.plan_access(seat, bytes) {
+            return planned.map(|change| Change::Access { seat, change });
+        }
         let profile = payload::read_agent(bytes).ok_or(Refusal::Malformed)?;
         let levels = profile.skills.iter().all(|s| (Level(1)..=Level::MAX).contains(&s.level));
         let sound =
@@ -105,6 +109,7 @@ impl Tenant {
         match change {
             Change::Policy(plan) => self.activate(plan),
             Change::Agent { seat, profile } => self.put_agent(seat, &profile),
+            Change::Access { seat, change } => self.commit_access(seat, change),
             Change::Account { account, profile } => {
                 let row = Account {
                     id: account,

@@ -10,6 +10,7 @@
 //! delays decisions and never changes them. One file a small machine: `inbound` (conversations), `identity`, `seat`, `matching` (the
 //! distributor), `timing`, `outbox`, `admin`; and `residence`, by which the whole goes from one log into another.
 
+mod access;
 mod admin;
 mod beside;
 mod browse;
@@ -32,6 +33,7 @@ mod state;
 mod timing;
 mod views;
 
+pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
@@ -111,6 +113,7 @@ pub struct Tenant {
     held_back: HeldBack,
     beside: Beside,
     residence: Residence,
+    access: access::AccessTable,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -194,6 +197,7 @@ impl Tenant {
             held_back: HeldBack::default(),
             beside: Beside::default(),
             residence: Residence::default(),
+            access: access::AccessTable::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),

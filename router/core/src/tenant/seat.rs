@@ -75,6 +75,9 @@ impl Tenant {
     fn plan_seat_act(&self, slot: u32, act: &SeatAct<'_>) -> Result<Act, Refusal> {
         let seat = self.seats.get(slot).ok_or(Refusal::UnknownSeat)?;
         if let SeatAct::SignIn = act {
+            if self.seat_access(seat.id).disabled {
+                return Err(Refusal::UnknownSeat);
+            }
             if seat.market == NOWHERE && (self.market.seats_free() == 0 || self.market.class_free() == 0) {
                 return Err(Refusal::Limit(LimitKind::Classes));
             }
@@ -311,7 +314,7 @@ impl Tenant {
         }
     }
 
-    fn sign_out(&mut self, slot: u32) {
+    pub(super) fn sign_out(&mut self, slot: u32) {
         let Some(seat) = self.seats.get_mut(slot) else { return };
         seat.presence = Presence::SignedOut;
         seat.linked = false;

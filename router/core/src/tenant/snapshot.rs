@@ -95,6 +95,7 @@ impl Tenant {
         if has_moved {
             bytes = postcard::to_extend(&self.residence, bytes).unwrap_or_default();
         }
+        bytes = self.access.append(bytes);
         let length = (bytes.len() - length_at - 8) as u64;
         bytes[length_at..length_at + 8].copy_from_slice(&length.to_le_bytes());
         self.market.encode(&mut bytes);
@@ -128,6 +129,7 @@ impl Tenant {
         if version == VERSION_MOVED {
             tenant.residence = fields.next()?;
         }
+        tenant.access = super::access::AccessTable::read(&mut fields)?;
         Ok(tenant)
     }
 
