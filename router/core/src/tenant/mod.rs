@@ -10,6 +10,7 @@
 //! delays decisions and never changes them. One file a small machine: `inbound` (conversations), `identity`, `seat`, `matching` (the
 //! distributor), `timing`, `outbox`, `admin`; and `residence`, by which the whole goes from one log into another.
 
+mod access;
 mod admin;
 mod beside;
 mod browse;
@@ -35,6 +36,7 @@ mod state;
 mod timing;
 mod views;
 
+pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
@@ -117,6 +119,7 @@ pub struct Tenant {
     liveness: liveness::Liveness,
     names: names::Names,
     residence: Residence,
+    access: access::AccessTable,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -203,6 +206,7 @@ impl Tenant {
             liveness: liveness::Liveness::default(),
             names: names::Names::default(),
             residence: Residence::default(),
+            access: access::AccessTable::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),
