@@ -1,5 +1,6 @@
 //! Arguments of `calibrate`.
 
+use super::reading::CallLog;
 use clap::Args;
 use std::path::PathBuf;
 
@@ -9,35 +10,14 @@ pub struct Calibrate {
     /// Contact records in time order: files, or data directories of stopped nodes.
     #[arg(required = true)]
     pub records: Vec<PathBuf>,
-    /// Format of the records. By default a directory is a journal, Parquet is detected, and any other file is a bank trace.
-    #[arg(long, value_enum)]
-    pub format: Option<RecordFormat>,
-    /// Map CSV or Parquet columns as comma-separated NAME=COLUMN. Names: time class outcome wait_s answered handle_s ended agent
-    /// customer priority. Map cell values with served=VALUE|VALUE, abandoned=, left= and high=.
-    #[arg(long, value_parser = mapping, default_value = "", hide_default_value = true)]
-    pub map: tidegate_sim::calibrate::read::Mapping,
-    /// Encoding of a CSV file; detected by default.
-    #[arg(long, value_enum)]
-    pub encoding: Option<RecordEncoding>,
-    /// The contact centre's time zone, for converting UTC timestamps, such as Asia/Shanghai, Europe/Berlin or +08:00. Defaults to
-    /// UTC.
-    #[arg(long, allow_hyphen_values = true)]
-    pub zone: Option<tidegate_sim::calibrate::read::Zone>,
-    /// Which of the two repeated hours to keep when daylight saving time ends.
-    #[arg(long, value_enum, requires = "zone")]
-    pub hour: Option<CountedHour>,
+    #[command(flatten)]
+    pub log: CallLog,
     /// Interval length of the weekday profile, in minutes.
     #[arg(long, default_value_t = 30, value_parser = divisor)]
     pub interval: u32,
     /// Random seed for bootstrap confidence intervals.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Maximum data problems to list per file; all are counted.
-    #[arg(long, default_value_t = 20)]
-    pub findings: usize,
-    /// Exit with code 3 if any row is rejected.
-    #[arg(long)]
-    pub strict: bool,
     /// Write a scenario of a typical day, ready for `simulate`.
     #[arg(short, long, value_name = "SCENARIO")]
     pub output: Option<PathBuf>,
@@ -53,40 +33,6 @@ pub struct Calibrate {
     /// Print all fitted values as JSON.
     #[arg(long)]
     pub json: bool,
-}
-
-/// What a record is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum RecordFormat {
-    /// The bank call trace, in its original columns or Tidegate's.
-    Bank,
-    /// One contact per row; see --map.
-    Csv,
-    /// A stopped node's log.
-    Journal,
-}
-
-/// Which of two equal hours counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum CountedHour {
-    /// The hour before the clocks went back.
-    First,
-    /// The hour after.
-    Second,
-}
-
-/// How a CSV is encoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum RecordEncoding {
-    /// UTF-8.
-    #[value(name = "utf-8")]
-    Utf8,
-    /// GB18030, GBK or GB2312.
-    Gb18030,
-}
-
-fn mapping(text: &str) -> Result<tidegate_sim::calibrate::read::Mapping, String> {
-    tidegate_sim::calibrate::read::Mapping::parse([text]).map_err(|error| error.to_string())
 }
 
 fn weekday(text: &str) -> Result<usize, String> {
