@@ -1,5 +1,7 @@
 //! Arguments of `plan`.
 
+use super::reading::TableFile;
+use super::values;
 use clap::Args;
 use std::path::PathBuf;
 
@@ -8,6 +10,18 @@ use std::path::PathBuf;
 pub struct Plan {
     /// Scenario (TOML) with a `plan` table, or planning workbook (.xlsx) with targets.
     pub scenario: PathBuf,
+    /// Share of paid time that is not available for contacts, such as 30%; replaces every group's own shrinkage.
+    #[arg(long, value_name = "SHARE", value_parser = values::shrinkage)]
+    pub shrinkage: Option<f64>,
+    /// Highest occupancy in any interval, such as 85%.
+    #[arg(long, value_name = "SHARE", value_parser = values::share)]
+    pub max_occupancy: Option<f64>,
+    /// Paid hours a week of one FTE; defaults to the workbook's, or 40.
+    #[arg(long, value_name = "HOURS", value_parser = values::weekly_hours)]
+    pub fte_hours: Option<f64>,
+    /// Roster these people (a table: agent, group, min_hours, max_hours, weekdays, available, leave).
+    #[arg(long, value_name = "FILE")]
+    pub people: Option<PathBuf>,
     /// Random seed; defaults to the scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
@@ -27,7 +41,7 @@ pub struct Plan {
     /// Write the staffed scenario, ready for `simulate`. It includes shifts if the `plan` table defines shift types.
     #[arg(short, long, value_name = "SCENARIO")]
     pub output: Option<PathBuf>,
-    /// Evaluate another tool's roster instead of planning (CSV or Parquet: agent, group, activity, start, end).
+    /// Evaluate another tool's roster instead of planning (a table: agent, group, activity, start, end).
     #[arg(long, value_name = "FILE", conflicts_with = "need")]
     pub roster: Option<PathBuf>,
     /// Write need.json for other rostering tools: the marginal value of one more agent, by interval and skill set.
@@ -48,6 +62,8 @@ pub struct Plan {
     /// Print the plan and all its metrics as JSON.
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub table: TableFile,
 }
 
 fn times(text: &str) -> Result<f64, String> {
