@@ -17,7 +17,7 @@ use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::sheet::Book;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::text::{TextWriter, Writing, read_text};
-use tidegate_exchange::{calls, roster};
+use tidegate_exchange::{calls, intervals, roster};
 use tidegate_sim::calibrate::Tally;
 use tidegate_sim::calibrate::read::{Limits, Mapping};
 
@@ -51,7 +51,10 @@ pub fn interval_text(data: &[u8]) {
     let (written, _) = writer.finish().expect("memory holds it");
     let mut again = Vec::new();
     let reading = Reading { dialect: Some(Dialect::Generic), ..Reading::default() };
-    let read = read_text(written.as_slice(), "written", &reading, &mut again);
+    // A queue may be called “1,5” or “03/04/26”, which says nothing about our own numbers and dates.
+    let mut options = Options::default();
+    (options.decimal, options.dates, options.encoding) = ("point".parse().ok(), "ymd".parse().ok(), "utf-8".parse().ok());
+    let read = intervals::read(&mut Source::new(Cursor::new(written), "written"), &reading, &options, &mut again);
     assert!(rows.is_empty() || read.is_ok(), "what was written is not read");
     assert_eq!(again, rows, "a row changes on its way");
 }

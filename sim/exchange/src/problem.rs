@@ -169,6 +169,10 @@ problems! {
     Mapping: "unmapped_column", "a column with the date and time at which each contact was queued",
         "name it with --map time=COLUMN, or two columns with --map date=COLUMN,time=COLUMN",
         "记录每个会话入队日期和时间的列", "请用 --map time=COLUMN 指明；分为两列时用 --map date=COLUMN,time=COLUMN";
+    /// An interval file where a call log is needed.
+    NotCalls: "not_a_call_log", "a call log with one row per contact, but these are volumes by interval",
+        "use `tidegate staff` or `tidegate forecast`, or name the columns with --map",
+        "每行一个会话的话务记录，但这是分时段的会话量", "请使用 `tidegate staff` 或 `tidegate forecast`，或用 --map 指明各列";
     /// Two columns could be the same thing.
     Which: "which_column", "one column for this", "choose one with --map NAME=COLUMN, or delete the other", "唯一对应的列", "请用 --map NAME=COLUMN 选择其一，或删除另一列";
     /// A quoted field that does not end.

@@ -77,6 +77,7 @@ fn what_a_log_lacks_is_said() {
     for (text, expected) in [
         ("when,wait_s\n2026-04-13 09:00,5\n", "name it with --map time=COLUMN"),
         ("date,wait_s\n2026-04-13,5\n2026-04-13,6\n", "--map date=COLUMN,time=COLUMN"),
+        ("Date,Time,Calls\n2026-04-13,09:00,41\n", "these are volumes by interval"),
         ("time,wait_s\n03/04/2026 09:00,5\n", "--dates dmy"),
         ("time,handle_s\n2026-04-13 09:00,5\n", "no column for the wait"),
         ("Opened,Status\n2026-04-13 09:00,Closed\n", "every contact counts as answered"),

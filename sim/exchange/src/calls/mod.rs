@@ -8,6 +8,7 @@ mod headers;
 
 pub(crate) use headers::is_known;
 
+use crate::dialect::headers::has_volumes;
 use crate::intake::ReadError;
 use crate::moment::Written;
 use crate::problem::{Fault, Language, Problem};
@@ -76,7 +77,11 @@ pub fn read(
         log.read(&mut table, &mut contacts, sink)?;
         return Ok((contacts.finish()?, table.understood()));
     }
-    let columns = Columns::of(&mut table, mapping)?;
+    let columns = Columns::of(&mut table, mapping);
+    if options.map.is_empty() && has_volumes(&table) && !columns.as_ref().is_ok_and(Columns::has_waits) {
+        return Err(table.header_fault("", Problem::NotCalls).into());
+    }
+    let columns = columns?;
     let names = ROLES.map(|role| columns.of_role(role).map_or(role, |at| &table.names()[at].text).to_owned());
     let named: Vec<(&str, &str)> = ROLES.into_iter().zip(names.iter().map(String::as_str)).collect();
     let mut contacts = ContactRows::new(&file, &named, mapping, zone, limits);
