@@ -197,17 +197,20 @@ impl Work<'_> {
         self.watch(Stage::Rules);
         let rules = rules(&self.trial, &coming, &self.plan.target);
         let (rough, mut search, mut best) = self.searches(&coming, &rules[0])?;
-        let mut held_at = Vec::new();
+        let mut scales = Vec::new();
         for rule in rules.iter().chain(&generalists(&self.trial, &rules[2])) {
-            held_at.push(self.compete(&rough, rule, &mut best)?);
+            let mut scale = Vec::new();
+            let cost = self.compete(&rough, rule, &mut scale, &mut best)?;
+            scales.push(cost.map(|cost| (cost, scale)));
         }
         self.improve(&rough, &mut best, 0.2, ROUNDS_MAX)?;
         best = search.look(best.levels)?;
         self.improve(&search, &mut best, 0.05, FINE_ROUNDS)?;
-        for (rule, held_at) in rules.iter().zip(&mut held_at) {
-            if held_at.is_some_and(|cost| cost < CLOSE * best.cost) {
-                *held_at = self.compete(&search, rule, &mut best)?;
-            }
+        let mut held_at = Vec::new();
+        for (rule, rough) in rules.iter().zip(scales) {
+            // A rule that may beat the plan is scaled afresh. The others go on from where they seemed to hold.
+            let scale = rough.map(|(cost, scale)| if cost < CLOSE * best.cost { Vec::new() } else { scale });
+            held_at.push(scale.map(|mut scale| self.compete(&search, rule, &mut scale, &mut best)).transpose()?.flatten());
         }
         let mut judgement = 0;
         let verdict = loop {
@@ -243,7 +246,7 @@ impl Work<'_> {
         // Any plan near its targets says how lucky the search's customers are.
         let looks = self.trial.looks.get();
         let plain = search(part(looks, ROUGH), 0, vec![0.0; self.goals.len()]);
-        let levels = self.made_to_hold(&plain, rule)?.map_or_else(|| coming.ample.clone(), |found| found.levels);
+        let levels = self.made_to_hold(&plain, rule, &mut Vec::new())?.map_or_else(|| coming.ample.clone(), |found| found.levels);
         let look = |replications| self.trial.look(&self.goals, &levels, replications);
         // Where one night is hardly like another, few of them are overfitted: up to four times as many are played.
         let looks = self.replications(&look(looks)?, LOOK_ERROR).clamp(looks, 4 * looks);
@@ -258,8 +261,8 @@ impl Work<'_> {
     }
 
     /// Makes a rule hold and takes its plan if that is the better one; gives its cost.
-    fn compete(&self, search: &Search<'_>, rule: &Rule, best: &mut Found) -> Result<Option<f64>, Halt> {
-        let Some(found) = self.made_to_hold(search, rule)? else { return Ok(None) };
+    fn compete(&self, search: &Search<'_>, rule: &Rule, scale: &mut Vec<f64>, best: &mut Found) -> Result<Option<f64>, Halt> {
+        let Some(found) = self.made_to_hold(search, rule, scale)? else { return Ok(None) };
         let cost = found.cost;
         if search.missing(best) > 0.0 || cost < best.cost {
             *best = found;
@@ -368,7 +371,8 @@ impl Work<'_> {
     }
 
     /// The rule's plan with agents added, or taken off, until it holds: all alike, or where an interval falls short.
-    fn made_to_hold(&self, search: &Search<'_>, rule: &Rule) -> Result<Option<Found>, Halt> {
+    /// `scale` is left with each interval's factor. If it has factors already, agents are only added to those.
+    fn made_to_hold(&self, search: &Search<'_>, rule: &Rule, scale: &mut Vec<f64>) -> Result<Option<Found>, Halt> {
         let levers = self.trial.levers;
         let levels = |factors: &[f64]| -> Vec<u32> {
             let level = |(lever, level): (usize, &f64)| {
@@ -378,10 +382,11 @@ impl Work<'_> {
             rule.levels.iter().enumerate().map(level).collect()
         };
         let look = |factor: f64| search.look(levels(&vec![factor; levers.intervals]));
+        let afresh = scale.is_empty();
+        scale.resize(levers.intervals, 1.0);
         if self.goals.iter().any(|goal| goal.interval.is_some()) {
-            let mut factors = vec![1.0; levers.intervals];
             for _ in 0..24 {
-                let found = search.look(levels(&factors))?;
+                let found = search.look(levels(scale))?;
                 if search.missing(&found) <= 0.0 {
                     return Ok(Some(found));
                 }
@@ -395,20 +400,20 @@ impl Work<'_> {
                 }
                 places.sort_unstable();
                 places.dedup();
-                places.into_iter().for_each(|place| factors[place] *= 1.1);
+                places.into_iter().for_each(|place| scale[place] *= 1.1);
             }
             return Ok(None);
         }
-        let (mut low, mut high) = (0.0, 1.0);
+        let (mut low, mut high) = (0.0, scale[0]);
         let mut found = look(high)?;
         while search.missing(&found) > 0.0 {
             if high > 16.0 {
                 return Ok(None);
             }
-            (low, high) = (high, high * 1.3);
+            (low, high) = (high, high * if afresh || high > 1.2 * scale[0] { 1.3 } else { 1.02 });
             found = look(high)?;
         }
-        while high - low > 0.02 * high {
+        while (afresh || low > 0.0) && high - low > 0.02 * high {
             let middle = if low > 0.0 { 0.5 * (low + high) } else { 0.8 * high };
             let next = look(middle)?;
             if search.missing(&next) > 0.0 {
@@ -420,6 +425,7 @@ impl Work<'_> {
                 }
             }
         }
+        scale.fill(high);
         Ok(Some(found))
     }
 

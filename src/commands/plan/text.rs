@@ -149,7 +149,7 @@ pub fn held(scenario: &Scenario, held: &Held, lang: Lang) -> String {
     let at = match held.from_s {
         Some(from) if by_day => {
             let day = (u64::from(scenario.start.seconds()) + from as u64) / 86_400 + 1;
-            format!("{} {day}: ", lang.say("worst day, day", "最差的一天，日序"))
+            lang.say("worst on day #: ", "最差为第 # 天：").replace('#', &day.to_string())
         }
         Some(from) => format!("{} {}: ", lang.say("worst interval", "最差时段"), clock(scenario, from)),
         None => String::new(),
