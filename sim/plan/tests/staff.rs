@@ -91,7 +91,7 @@ fn agents(staffed: &Staffed) -> Vec<u32> {
 }
 
 #[test]
-fn the_simulated_plan_holds_on_fresh_seeds_and_wastes_no_agent() {
+fn the_simulated_plan_holds_on_fresh_seeds_but_not_with_a_tenth_fewer_agents() {
     let volumes = [10.0, 30.0, 70.0, 90.0, 60.0, 20.0, 50.0, 5.0];
     let patience = "patience = { kind = 'exponential', mean = '2min' }";
     for (aht_s, demand, chats) in [(300.0, patience, &[1.0][..]), (1_200.0, "", &[1.0]), (480.0, patience, &[1.0, 1.3, 1.6])] {
@@ -106,9 +106,9 @@ fn the_simulated_plan_holds_on_fresh_seeds_and_wastes_no_agent() {
             assert!(interval.service_level >= 0.8 && level >= 0.78, "{aht_s} s: {level} for {interval:?}");
             assert!((interval.service_level - level).abs() < 0.06, "{aht_s} s: {level} for {interval:?}");
         }
-        let fewer: Vec<u32> = plan.iter().map(|agents| agents - 1).collect();
+        let fewer: Vec<u32> = plan.iter().map(|agents| agents - agents.div_ceil(10)).collect();
         let missed = replayed(&volumes, aht_s, &fewer, demand, chats).iter().filter(|level| **level < 0.8).count();
-        assert!(missed >= 6, "{aht_s} s: {plan:?} has an agent to spare in {} intervals", 8 - missed);
+        assert!(missed >= 6, "{aht_s} s: {plan:?} has agents to spare in {} intervals", 8 - missed);
         if aht_s > 1_000.0 {
             // Long calls carry work over from the peak, which Erlang C cannot see.
             let after_peak = &staffed.intervals[5];

@@ -96,8 +96,8 @@ fn columns(staffed: &Staffed, lang: Lang) -> Vec<Column> {
     let (has_a, has_simulated) = (staffed.totals.erlang_a.is_some(), staffed.totals.simulated.is_some());
     vec![
         column("queue", "queue", "技能组", has_queues, |of| Cell::Text(&of.queue)),
-        column("start", "start", "开始", true, |of| Cell::Start(&of.start)),
-        column("interval_s", "interval s", "时段 秒", false, |of| count(of.interval_s)),
+        column("start", "start", "开始时间", true, |of| Cell::Start(&of.start)),
+        column("interval_s", "interval s", "时段长度 秒", false, |of| count(of.interval_s)),
         column("offered", "offered", "来量", true, |of| Cell::Number(of.offered, 1)),
         column("aht_s", "AHT s", "AHT 秒", true, |of| metric(of, Cell::Number(of.aht_s, 0))),
         column("shrinkage", "shrinkage", "损耗率", false, |of| Cell::Share(of.shrinkage)),
