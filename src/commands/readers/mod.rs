@@ -77,23 +77,21 @@ pub fn interval_file(
         .with_context(|| format!("{shown} cannot be read; check the path of the interval file"))
         .map_err(Failure::Input)?;
     let mut source = source(path)?;
-    match intervals::read(&mut source, &file.reading(), options, sink) {
-        Ok((account, understood)) => {
-            show(&understood, lang);
-            Ok(account)
-        }
-        Err(ReadError::Fault(fault))
-            if fault.problem == Problem::Header
-                && tidegate_exchange::kind(&mut source, options).is_ok_and(|kind| kind == Kind::Calls) =>
-        {
-            let words = lang.say(
-                "this is a call log with one row per contact, not volumes by interval; use `tidegate calibrate` or `tidegate staff`",
-                "这是每行一个会话的话务记录，而不是分时段的会话量；请使用 `tidegate calibrate` 或 `tidegate staff`",
-            );
-            Err(Failure::Input(anyhow!("{shown}: {words}")))
-        }
-        Err(error) => Err(told(error, lang)),
+    let read = intervals::read(&mut source, &file.reading(), options, sink);
+    let does_not_fit = match &read {
+        Ok((account, _)) => account.faults.total() > account.taken,
+        Err(error) => matches!(error, ReadError::Fault(fault) if fault.problem == Problem::Header),
+    };
+    if does_not_fit && tidegate_exchange::kind(&mut source, options).is_ok_and(|kind| kind == Kind::Calls) {
+        let words = lang.say(
+            "this is a call log with one row per contact, not volumes by interval; use `tidegate calibrate` or `tidegate staff`",
+            "这是每行一个会话的话务记录，而不是分时段的会话量；请使用 `tidegate calibrate` 或 `tidegate staff`",
+        );
+        return Err(Failure::Input(anyhow!("{shown}: {words}")));
     }
+    let (account, understood) = read.map_err(|error| told(error, lang))?;
+    show(&understood, lang);
+    Ok(account)
 }
 
 /// The failure of a file of which `--skip-bad` leaves nothing.
