@@ -7,8 +7,9 @@ pub mod intervals;
 pub mod plan;
 pub mod reading;
 mod tune;
+pub mod values;
 
-pub use calibrate::{Calibrate, CountedHour, RecordEncoding, RecordFormat};
+pub use calibrate::Calibrate;
 pub use cluster::{Asked, Cluster, Listed, Waits};
 pub use help::parse;
 pub use intervals::{Convert, Intervals};
@@ -38,6 +39,10 @@ pub enum Command {
     Demo(Demo),
     /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
+    /// Find the agents needed in each interval, from a forecast or a call log.
+    Staff(crate::commands::staff::Staff),
+    /// Check the simulator and Erlang C and A against your own call log.
+    Backtest(crate::commands::backtest::Backtest),
     /// Simulate a scenario: service level, waits and occupancy, with confidence intervals.
     Simulate(Simulate),
     /// Find the staffing and shifts that meet a scenario's service targets.
@@ -69,6 +74,8 @@ pub enum Command {
     Calibrate(Calibrate),
     /// Forecast contact volume by interval from history.
     Forecast(crate::commands::forecast::Forecast),
+    /// Plan weekly FTE and hiring for up to 18 months.
+    Capacity(crate::commands::capacity::Capacity),
     /// Convert interval files: Genesys, Calabrio, NICE IEX, Amazon Connect and others.
     #[command(subcommand)]
     Intervals(Intervals),

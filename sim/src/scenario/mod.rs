@@ -13,6 +13,7 @@ mod fair;
 mod file;
 mod groups;
 mod machines;
+mod mean;
 mod moment;
 mod peak;
 mod place;
