@@ -17,6 +17,7 @@ mod acts;
 mod away;
 mod contact;
 mod fair;
+mod hours;
 mod outcome;
 mod people;
 mod play;

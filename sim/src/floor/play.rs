@@ -173,8 +173,8 @@ impl<'s> Floor<'s> {
         let (set, mirrored) = if antithetic { (number / 2, number % 2 == 1) } else { (number, false) };
         let streams = Streams::new(Mrg32k3a::from_seed(seed), set);
         let stream = |purpose, entity: usize| Stream::new(streams.for_(purpose, entity as u64), mirrored);
-        let mut distributor =
-            Distributor::new(setup.limits, setup.policy.clone()).expect("the policy was checked when it was read");
+        let mut distributor = Distributor::new(setup.limits, super::hours::on_run_clock(&setup.policy, &setup.scenario))
+            .expect("the policy was checked when it was read");
         let coming: Vec<Coming> = setup
             .demands
             .iter()
