@@ -4,6 +4,10 @@
 //! runtimes. Data goes to stdout, everything else to stderr. Exit codes: 0 done, 1 a check failed, 2 wrong use, 3 bad input.
 #![forbid(unsafe_code)]
 
+// First, so that every module gets its macros.
+#[macro_use]
+mod print;
+
 mod accounts;
 mod ai;
 mod backup;
