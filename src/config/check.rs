@@ -64,6 +64,8 @@ pub struct Checked {
     pub inboxes: Vec<channels::Inbox>,
     /// Allow-lists of the inboxes that have one.
     pub allow: BTreeMap<(TenantId, AccountId), AllowList>,
+    /// Warnings about names in those lists, each with its place.
+    pub unknown_names: Vec<String>,
     /// A digest of all inboxes' identity keys.
     pub identity_keys: blake3::Hash,
     /// Limits of customers on the web.
@@ -115,7 +117,7 @@ pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Check
 /// As [`read_with`].
 pub fn read_text(path: &Path, text: &str, environment: &Environment) -> anyhow::Result<Checked> {
     let layers = layers(&path.display().to_string(), text, environment).map_err(|fault| anyhow!(fault))?;
-    let mut faults = Faults { places: &layers.places, found: Vec::new() };
+    let mut faults = Faults { places: &layers.places, found: Vec::new(), warnings: Vec::new() };
     let base = path.parent().unwrap_or(Path::new("."));
     let checked = check(base, layers.file, &mut faults);
     if faults.found.is_empty() {
@@ -213,6 +215,7 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         homes,
         inboxes,
         allow,
+        unknown_names: std::mem::take(&mut faults.warnings),
         identity_keys: identity_keys.finalize(),
         web: file.web,
         desk: file.desk,
@@ -234,9 +237,14 @@ pub(super) struct Faults<'a> {
     places: &'a Places,
     /// Each with where it stands, in bytes.
     found: Vec<(usize, String)>,
+    warnings: Vec<String>,
 }
 
 impl Faults<'_> {
+    pub(super) fn warn(&mut self, at: &Field, field: &str, problem: impl Display) {
+        self.warnings.push(format!("{}: {field}: {problem}", self.places.place(at)));
+    }
+
     pub(super) fn add(&mut self, at: &Field, field: &str, problem: impl Display) {
         let line = format!("{}: {field}: {problem}", self.places.place(at));
         self.found.push((self.places.order(at), line));

@@ -20,6 +20,7 @@ impl Checked {
             Lang::En => format!("AI agent at seat {seat}: `learns` has no effect without a `trust` file"),
             Lang::Zh => format!("坐席号 {seat} 的 AI 坐席：未设置 `trust` 文件时，`learns` 不起作用"),
         });
-        open.chain(idle).collect()
+        let unknown = self.unknown_names.iter().map(|line| crate::l10n::errors(line, lang));
+        open.chain(idle).chain(unknown).collect()
     }
 }

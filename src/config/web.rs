@@ -104,7 +104,7 @@ pub(super) fn allow_list(inbox: &Inbox) -> Option<AllowList> {
     Some(list)
 }
 
-/// Reports names in an allow-list that the policy does not have.
+/// Warns of names in an allow-list that the policy does not have. They allow nothing, and a policy activated later may have them.
 pub(super) fn check_allowed(inbox: &Inbox, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
     let Some(allow) = &inbox.allow else { return };
     let lists: [(_, _, Vec<&str>); 3] = [
@@ -115,7 +115,7 @@ pub(super) fn check_allowed(inbox: &Inbox, at: &Field, policy: &Policy, faults: 
     for (key, names, known) in lists {
         for (index, name) in names.iter().enumerate().filter(|(_, name)| *name != Names::ANY && !known.contains(&name.as_str())) {
             let field = format!("inbox \"{}\".allow.{key}", inbox.name);
-            faults.add(&at.then("allow").then(key).at(index), &field, unknown(name, &known));
+            faults.warn(&at.then("allow").then(key).at(index), &field, unknown(name, &known));
         }
     }
 }
