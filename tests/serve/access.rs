@@ -69,7 +69,7 @@ pub async fn is_closed(desk: &mut DeskClient) {
 
 /// Asserts that a token opens neither a desk nor a desk's HTTP routes.
 pub async fn is_refused(node: &Node, link: &str) {
-    let refused = DeskClient::sign_in(&node.base(), link).await.err().expect("the old link is refused");
+    let refused = DeskClient::sign_in(&node.base(), link).await.expect_err("the old link is refused");
     assert_eq!(refused.slug(), "unauthorised", "{refused}");
     for path in [format!("/v1/desk/history?conversation={:032x}", 1), format!("/v1/desk/files/{:064x}", 1)] {
         node.admin_request("GET", &path, link, "", "").problem(401, "unauthorised");
