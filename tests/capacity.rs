@@ -59,13 +59,13 @@ fn a_flat_history_needs_erlangs_agents() {
 
 #[test]
 fn hires_finish_training_in_time_and_none_is_spare() {
-    let plan = plan("--fte 130 --shrinkage 30% --attrition 4% --training-weeks 4 --class-every 2 --class-size 25");
+    let plan = plan("--fte 130 --shrinkage 30% --attrition 4% --training-weeks 2 --class-every 2 --class-size 5");
     let (required, hires) = (column(&plan, "required_fte"), column(&plan, "hires"));
     let stay = 0.96_f64.powf(7.0 * 12.0 / 365.2425);
     let supply = |hires: &[f64]| -> Vec<f64> {
         let mut trained = 130.0;
         let week = |week: usize| {
-            let now = trained + week.checked_sub(4).map_or(0.0, |class| hires[class] * stay.powi(4));
+            let now = trained + week.checked_sub(2).map_or(0.0, |class| hires[class] * stay.powi(2));
             trained = now * stay;
             now
         };
@@ -74,7 +74,7 @@ fn hires_finish_training_in_time_and_none_is_spare() {
     let is_covered = |hires: &[f64]| supply(hires).iter().zip(&required).all(|(have, need)| have + 1e-6 >= *need);
     assert!(is_covered(&hires));
     assert!(supply(&hires).iter().zip(column(&plan, "available_fte")).all(|(own, printed)| (own - printed).abs() < 1e-6));
-    assert!(hires.iter().enumerate().all(|(week, n)| *n <= 25.0 && (week % 2 == 0 || *n < 0.5)), "{hires:?}");
+    assert!(hires.iter().enumerate().all(|(week, n)| *n <= 5.0 && (week % 2 == 0 || *n < 0.5)), "{hires:?}");
     let classes: Vec<usize> = (0..hires.len()).filter(|week| hires[*week] > 0.0).collect();
     assert!(classes.len() >= 3, "{hires:?}");
     let mut fewer = hires.clone();

@@ -169,7 +169,8 @@ fn hire(plan: &mut [Week], workforce: &Workforce) {
     let start = workforce.fte.unwrap_or_else(|| plan.first().map_or(0.0, |week| (week.required_fte - week.temporary_fte).ceil()));
     let trained = |week: usize| 0..(week + 1).saturating_sub(workforce.training_weeks);
     let left_of = |plan: &[Week], classes: std::ops::Range<usize>, week: usize| -> f64 {
-        classes.map(|class| f64::from(plan[class].hires) * left_after(week - class)).sum()
+        // An empty `sum` is -0, which files would show.
+        classes.fold(0.0, |sum, class| sum + f64::from(plan[class].hires) * left_after(week - class))
     };
     let available = |plan: &[Week], week: usize| start * left_after(week) + left_of(plan, trained(week), week);
     for week in 0..plan.len() {
