@@ -1,12 +1,19 @@
 //! Arguments. The doc comments are the English help; the Chinese help is in `l10n/zh/help.ftl`.
 
+pub mod calibrate;
 mod cluster;
 mod help;
-mod reading;
+pub mod intervals;
+pub mod plan;
+pub mod reading;
 mod tune;
+pub mod values;
 
+pub use calibrate::Calibrate;
 pub use cluster::{Asked, Cluster, Listed, Waits};
 pub use help::parse;
+pub use intervals::{Convert, Intervals};
+pub use plan::Plan;
 pub use reading::{IntervalFile, TextEncoding};
 pub use tune::Tune;
 
@@ -32,6 +39,10 @@ pub enum Command {
     Demo(Demo),
     /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
+    /// Find the agents needed in each interval, from a forecast or a call log.
+    Staff(crate::commands::staff::Staff),
+    /// Check the simulator and Erlang C and A against your own call log.
+    Backtest(crate::commands::backtest::Backtest),
     /// Simulate a scenario: service level, waits and occupancy, with confidence intervals.
     Simulate(Simulate),
     /// Find the staffing and shifts that meet a scenario's service targets.
@@ -63,6 +74,8 @@ pub enum Command {
     Calibrate(Calibrate),
     /// Forecast contact volume by interval from history.
     Forecast(crate::commands::forecast::Forecast),
+    /// Plan weekly FTE and hiring for up to 18 months.
+    Capacity(crate::commands::capacity::Capacity),
     /// Convert interval files: Genesys, Calabrio, NICE IEX, Amazon Connect and others.
     #[command(subcommand)]
     Intervals(Intervals),
@@ -236,63 +249,6 @@ pub struct Simulate {
     /// Print metrics, distributions and replications as JSON.
     #[arg(long)]
     pub json: bool,
-}
-
-/// `tidegate plan`.
-#[derive(Debug, Args)]
-pub struct Plan {
-    /// Scenario (TOML) with a `plan` table, or planning workbook (.xlsx) with targets.
-    pub scenario: PathBuf,
-    /// Random seed; defaults to the scenario's.
-    #[arg(long)]
-    pub seed: Option<u64>,
-    /// Scale the scenario's promotion so that it peaks at this multiple of the usual rate, such as 3x, 5x or 8x.
-    #[arg(long, value_name = "TIMES", value_parser = times, conflicts_with = "roster")]
-    pub peak: Option<f64>,
-    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
-    pub threads: Option<u16>,
-    /// Break down the required agents by cause, for one interval (10:30), one group, or the whole plan if no value is given.
-    #[arg(long, value_name = "INTERVAL|GROUP", num_args = 0..=1, default_missing_value = "")]
-    pub why: Option<String>,
-    /// Apply the causes of --why in this order instead of averaging over all orders. Comma-separated: randomness, abandonment,
-    /// pooling, concurrency, variation, shrinkage. Unlisted causes come last.
-    #[arg(long, value_name = "CAUSES", value_delimiter = ',', value_parser = cause, requires = "why")]
-    pub order: Vec<tidegate_plan::apart::Cause>,
-    /// Write the staffed scenario, ready for `simulate`. It includes shifts if the `plan` table defines shift types.
-    #[arg(short, long, value_name = "SCENARIO")]
-    pub output: Option<PathBuf>,
-    /// Evaluate another tool's roster instead of planning (CSV or Parquet: agent, group, activity, start, end).
-    #[arg(long, value_name = "FILE", conflicts_with = "need")]
-    pub roster: Option<PathBuf>,
-    /// Write need.json for other rostering tools: the marginal value of one more agent, by interval and skill set.
-    #[arg(long, value_name = "FILE")]
-    pub need: Option<PathBuf>,
-    /// Write rules.json for other rostering tools: shift types, staff and limits.
-    #[arg(long, value_name = "FILE")]
-    pub rules: Option<PathBuf>,
-    /// Write the roster with one row per agent activity, as CSV, or as Parquet if the name ends in .parquet.
-    #[arg(long, value_name = "FILE")]
-    pub write_roster: Option<PathBuf>,
-    /// Write the roster as iCalendar, with one event per agent shift.
-    #[arg(long, value_name = "FILE")]
-    pub calendar: Option<PathBuf>,
-    /// Write a self-contained HTML report in the language of --lang; includes the breakdown of --why.
-    #[arg(long, value_name = "FILE.html", conflicts_with = "roster")]
-    pub report: Option<PathBuf>,
-    /// Print the plan and all its metrics as JSON.
-    #[arg(long)]
-    pub json: bool,
-}
-
-fn times(text: &str) -> Result<f64, String> {
-    text.strip_suffix(['x', 'X']).unwrap_or(text).parse().map_err(|_| "write a number, such as 3x or 3".to_owned())
-}
-
-fn cause(text: &str) -> Result<tidegate_plan::apart::Cause, String> {
-    let all = tidegate_plan::apart::Cause::ALL;
-    let found = all.into_iter().find(|cause| cause.slug() == text);
-    found.ok_or_else(|| format!("write one of {}", all.map(|cause| cause.slug()).join(", ")))
 }
 
 /// `tidegate merge`.
@@ -515,141 +471,6 @@ pub struct Faq {
     /// FAQ file: .toml, or .csv with the columns question and answer (问题, 答案).
     pub faq: PathBuf,
     /// Print the result as JSON.
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// `tidegate calibrate`.
-#[derive(Debug, Args)]
-pub struct Calibrate {
-    /// Contact records in time order: files, or data directories of stopped nodes.
-    #[arg(required = true)]
-    pub records: Vec<PathBuf>,
-    /// Format of the records. By default a directory is a journal, Parquet is detected, and any other file is a bank trace.
-    #[arg(long, value_enum)]
-    pub format: Option<RecordFormat>,
-    /// Map CSV or Parquet columns as comma-separated NAME=COLUMN. Names: time class outcome wait_s answered handle_s ended agent
-    /// customer priority. Map cell values with served=VALUE|VALUE, abandoned=, left= and high=.
-    #[arg(long, value_parser = mapping, default_value = "", hide_default_value = true)]
-    pub map: tidegate_sim::calibrate::read::Mapping,
-    /// Encoding of a CSV file; detected by default.
-    #[arg(long, value_enum)]
-    pub encoding: Option<RecordEncoding>,
-    /// The contact centre's time zone, for converting UTC timestamps, such as Asia/Shanghai, Europe/Berlin or +08:00. Defaults to
-    /// UTC.
-    #[arg(long, allow_hyphen_values = true)]
-    pub zone: Option<tidegate_sim::calibrate::read::Zone>,
-    /// Which of the two repeated hours to keep when daylight saving time ends.
-    #[arg(long, value_enum, requires = "zone")]
-    pub hour: Option<CountedHour>,
-    /// Interval length of the weekday profile, in minutes.
-    #[arg(long, default_value_t = 30, value_parser = divisor)]
-    pub interval: u32,
-    /// Random seed for bootstrap confidence intervals.
-    #[arg(long, default_value_t = 1)]
-    pub seed: u64,
-    /// Maximum data problems to list per file; all are counted.
-    #[arg(long, default_value_t = 20)]
-    pub findings: usize,
-    /// Exit with code 3 if any row is rejected.
-    #[arg(long)]
-    pub strict: bool,
-    /// Write a scenario of a typical day, ready for `simulate`.
-    #[arg(short, long, value_name = "SCENARIO")]
-    pub output: Option<PathBuf>,
-    /// Weekday of the scenario; defaults to the busiest.
-    #[arg(long, requires = "output", value_parser = weekday)]
-    pub weekday: Option<usize>,
-    /// Write a whole week, starting on Monday, instead of one day.
-    #[arg(long, requires = "output", conflicts_with = "weekday")]
-    pub week: bool,
-    /// Node configuration; its FAQs supply the names of AI intents in the log.
-    #[arg(long, value_name = "CONFIGURATION")]
-    pub config: Option<PathBuf>,
-    /// Print all fitted values as JSON.
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// What a record is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum RecordFormat {
-    /// The bank call trace, in its original columns or Tidegate's.
-    Bank,
-    /// One contact per row; see --map.
-    Csv,
-    /// A stopped node's log.
-    Journal,
-}
-
-/// Which of two equal hours counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum CountedHour {
-    /// The hour before the clocks went back.
-    First,
-    /// The hour after.
-    Second,
-}
-
-/// How a CSV is encoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum RecordEncoding {
-    /// UTF-8.
-    #[value(name = "utf-8")]
-    Utf8,
-    /// GB18030, GBK or GB2312.
-    Gb18030,
-}
-
-fn mapping(text: &str) -> Result<tidegate_sim::calibrate::read::Mapping, String> {
-    tidegate_sim::calibrate::read::Mapping::parse([text]).map_err(|error| error.to_string())
-}
-
-fn weekday(text: &str) -> Result<usize, String> {
-    let days = tidegate_sim::calibrate::contact::WEEKDAYS;
-    let found = days.iter().position(|day| day.eq_ignore_ascii_case(text));
-    found.ok_or_else(|| format!("write one of {}", days.join(", ")))
-}
-
-fn divisor(text: &str) -> Result<u32, String> {
-    let minutes = text.parse().ok().filter(|minutes| (1..=1_440).contains(minutes) && 1_440 % minutes == 0);
-    minutes.ok_or_else(|| "write whole minutes that divide a day, such as 15, 30 or 60".into())
-}
-
-/// `tidegate intervals`.
-#[derive(Debug, Subcommand)]
-pub enum Intervals {
-    /// Convert an interval file to another system's format.
-    Convert(Convert),
-}
-
-/// `tidegate intervals convert`.
-#[derive(Debug, Args)]
-pub struct Convert {
-    /// Input: a text file in any supported dialect, a workbook, or Parquet.
-    #[arg(value_name = "IN")]
-    pub from_file: PathBuf,
-    /// Output: .csv, .txt, .xlsx or .parquet, or - for standard output.
-    #[arg(value_name = "OUT")]
-    pub to_file: PathBuf,
-    #[command(flatten)]
-    pub read: IntervalFile,
-    /// Output dialect; defaults to generic.
-    #[arg(long, value_name = "DIALECT")]
-    pub to: Option<tidegate_exchange::dialect::Dialect>,
-    /// Output time zone, if it differs from the input's.
-    #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
-    pub to_zone: Option<tidegate_exchange::moment::Zone>,
-    /// Columns of an IEX output file, comma-separated.
-    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
-    pub to_columns: Vec<String>,
-    /// Encoding of text output.
-    #[arg(long, value_enum, value_name = "ENCODING")]
-    pub write_encoding: Option<TextEncoding>,
-    /// Round volumes to whole contacts if the dialect requires it, carrying the remainder to the next interval.
-    #[arg(long)]
-    pub round: bool,
-    /// Print a summary as JSON.
     #[arg(long)]
     pub json: bool,
 }

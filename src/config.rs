@@ -4,8 +4,8 @@
 //! listener and the data directory. [`mod@file`] says what may be written and is the source of the published schema; `layers`
 //! reads the file strictly and lays the environment over it; `check` looks at every value and every file that is named,
 //! and reports all faults at once, each with file, line, column, field and remedy; `explain` tells where each value comes
-//! from; `change` says what a reload would do. What is in the log wins over what is configured: a restart never undoes
-//! what an operator activated. Relative paths are relative to the file.
+//! from; `change` says what a reload would do. Policies, accounts and agents are compared with what is in force by
+//! `crate::floor`, so that a restart never undoes a change made over the API. Relative paths are relative to the file.
 
 mod ai;
 mod change;
@@ -14,17 +14,21 @@ mod cluster;
 mod demonstration;
 mod explain;
 pub mod file;
+mod http;
 mod layers;
 mod model;
 mod people;
 mod providers;
 mod traces;
+mod warnings;
+mod web;
 
 pub use change::{Change, change};
 pub use check::{Checked, address, read_text, read_with, unknown};
 pub use cluster::Membership;
 pub use demonstration::demonstration;
 pub use explain::{Origin, explain};
+pub use http::HttpSettings;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
 

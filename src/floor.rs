@@ -3,17 +3,22 @@
 //! One axum server carries customers and desks (`channels`) and administration, health and metrics (`router`). Tokens of
 //! customers and agents come from one authority; administration has tokens of its own.
 
+mod apply;
+mod record;
+
+pub use apply::{Applied, FromFile};
+
 use crate::accounts::Accounts;
 use crate::ai::learning::{self, Pupil};
 use crate::ai::{self, AiConfig, AiSeats, Beside};
 use crate::cluster;
-use crate::config::Membership;
+use crate::config::{HttpSettings, Membership};
 use crate::hearing::Hearing;
 use crate::home;
 use crate::keys;
+use crate::listener::{self, Admission};
 use crate::providers::ProviderConfig;
 use anyhow::Context;
-use axum::serve::ListenerExt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -24,7 +29,7 @@ use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, Token
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
-use tidegate_router::audit::Audit;
+use tidegate_router::audit::{Audit, AuditError};
 use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::http::{self, Security, SignIn};
@@ -68,6 +73,10 @@ pub struct FloorConfig {
     pub admins: Vec<(String, Role, String)>,
     /// How fast the API may be used.
     pub rates: http::RateLimits,
+    /// Connection limits and timeouts.
+    pub http: HttpSettings,
+    /// What comes from a configuration file; none for a built-in demonstration.
+    pub file: Option<FromFile>,
     /// Lets channels adjust.
     pub tune: fn(&mut Config),
 }
@@ -101,6 +110,7 @@ pub struct Floor {
     /// The audit of administrative acts.
     pub audit: Audit,
     api: http::Api,
+    applier: Option<Arc<apply::Applier>>,
     channels: Arc<channels::Handle>,
     providers: Accounts,
     ai: AiSeats,
@@ -141,15 +151,15 @@ impl Floor {
             oidc,
             admins,
             rates,
+            http: http_settings,
+            file,
             tune,
         } = config;
+        // First: the log holds a descriptor for each of its segments.
+        listener::raise_open_file_limit();
         ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
         let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
         let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
-        // Seats of people: AI agents keep theirs without a lease.
-        let is_person = |tenant: TenantId, seat: SeatId| !ai.iter().any(|ai| (ai.tenant, ai.seat) == (tenant, seat));
-        let people = |t: &TenantConfig| t.agents.iter().map(|(seat, _)| *seat).filter(|seat| is_person(t.id, *seat)).collect();
-        let tenants: Vec<(TenantId, Vec<SeatId>)> = configured.iter().map(|t| (t.id, people(t))).collect();
         let names = NameTable::new(names_of(&configured));
         ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
         let learnt = ai::learn(ai).await?;
@@ -165,10 +175,15 @@ impl Floor {
         config.channels = providers.iter().map(ProviderConfig::account).map(|a| ((a.tenant, a.account), a.name.clone())).collect();
         config.assistant = Beside::of(&learnt, dir)?;
         let (callbacks, providers) = Accounts::open(&providers, &machines, &cells, &blobs, dir)?;
+        if let Some(file) = &file {
+            file.web.apply(&mut config);
+            file.desk.apply(&mut config);
+        }
         tune(&mut config);
         let (customers, channels) =
             channels::router(config, Arc::new(cells.clone()), Arc::new(cells.clone()), authority.clone()).context("channels")?;
         let channels = Arc::new(channels);
+        channels.allow(file.as_ref().map(|file| file.allow.clone()).unwrap_or_default());
         for gauge in channels.gauges() {
             // Weak: the channels hold the node, and the node's gauges must not hold the channels in turn.
             let (name, handle) = (gauge.name, Arc::downgrade(&channels));
@@ -192,13 +207,12 @@ impl Floor {
             });
         }
         // In a cluster whoever leads does it, for the desks of all nodes.
-        for (tenant, seats) in tenants.into_iter().filter(|_| cluster.is_none()) {
-            // Seats that were signed in before a restart: their leases run from now.
-            let signed_in = cells.of(tenant).query(tenant, move |machine| signed_in(machine, &seats)).await.unwrap_or_default();
-            channels.adopt_seats(tenant, &signed_in);
+        for tenant in cells.first().residents().into_iter().filter(|_| cluster.is_none()) {
+            // Seats that were signed in before a restart: their leases run from now. AI agents keep theirs without one.
+            let mut seats = cells.of(tenant).query(tenant, signed_in).await.unwrap_or_default();
+            seats.retain(|seat| !machines.contains(&(tenant, *seat)));
+            channels.adopt_seats(tenant, &seats);
         }
-        let ai = AiSeats::start(learnt, &cells);
-        let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
         let hear = |cell| Hearing::start(cell, reviews.clone(), machines.clone(), providers.senders());
         let hearing = cells.all().iter().filter_map(hear).collect();
         let drain_wanted = Arc::new(Notify::new());
@@ -211,21 +225,23 @@ impl Floor {
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&admins)?, drain_wanted.clone(), rates, others).guarded(guard);
+        let applier = match file {
+            Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
+            None => None,
+        };
+        let ai = AiSeats::start(learnt, &cells);
+        let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
         let listener = TcpListener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
         let routes = customers.merge(callbacks).merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
-        let server = tokio::spawn(async move {
-            let shutdown = async {
-                let _ = stopped.await;
-            };
-            // Small frames both ways: waiting to fill a segment would cost tens of milliseconds.
-            let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
-            // The API counts by address.
-            let routes = routes.into_make_service_with_connect_info::<SocketAddr>();
-            axum::serve(listener, routes).with_graceful_shutdown(shutdown).await
-        });
+        let admission = Admission::start(http_settings)?;
+        admission.export(cells.first().gauges());
+        let shutdown = async {
+            let _ = stopped.await;
+        };
+        let server = tokio::spawn(listener::serve(listener, admission, routes, shutdown));
         Ok(Self {
             cells,
             authority,
@@ -233,6 +249,7 @@ impl Floor {
             drain_wanted,
             audit,
             api,
+            applier,
             channels,
             providers,
             ai,
@@ -332,7 +349,12 @@ async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::R
 /// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.
 fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
     let tokens = Tokens::open(&dir.join("tokens.json"), secret, wall_ms).context("API tokens")?;
-    let audit = Audit::open(&dir.join("audit"), audit_key(secret), wall_ms).context("the audit log")?;
+    let audit = Audit::open(&dir.join("audit"), audit_key(secret), wall_ms).map_err(|error| {
+        // When even the first record does not verify, the secret is the likelier cause.
+        let is_first = matches!(&error, AuditError::Broken { broken, .. } if broken.what.starts_with("record 1 was modified"));
+        let other_secret = "token.key (in a cluster, secret_file) may not be the one that wrote the audit log";
+        anyhow::Error::new(error).context(if is_first { other_secret } else { "the audit log" })
+    })?;
     Ok((tokens, audit))
 }
 
@@ -356,10 +378,9 @@ fn table(admins: &[(String, Role, String)]) -> anyhow::Result<Admins> {
     Ok(table)
 }
 
-fn signed_in(machine: &tidegate_core::Tenant, seats: &[SeatId]) -> Vec<SeatId> {
-    let there =
-        |seat: &SeatId| machine.seat_snapshot(*seat).is_some_and(|s| s.presence != tidegate_model::output::Presence::SignedOut);
-    seats.iter().copied().filter(there).collect()
+fn signed_in(machine: &tidegate_core::Tenant) -> Vec<SeatId> {
+    let seats = machine.seats().into_iter().filter(|seat| seat.presence != tidegate_model::output::Presence::SignedOut);
+    seats.map(|seat| seat.seat).collect()
 }
 
 /// Names that people read in transcripts and offers.

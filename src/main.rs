@@ -4,6 +4,10 @@
 //! runtimes. Data goes to stdout, everything else to stderr. Exit codes: 0 done, 1 a check failed, 2 wrong use, 3 bad input.
 #![forbid(unsafe_code)]
 
+// First, so that every module gets its macros.
+#[macro_use]
+mod print;
+
 mod accounts;
 mod ai;
 mod backup;
@@ -18,14 +22,17 @@ mod failure;
 mod floor;
 mod hearing;
 mod home;
+mod inventory;
 mod keys;
 mod l10n;
+mod listener;
 mod logs;
 mod panics;
 mod providers;
 mod reload;
 mod results;
 mod say;
+mod secret;
 mod standin;
 mod supervise;
 mod surveys;

@@ -1,17 +1,17 @@
 //! A reload of the configuration while the node serves: read, checked and compared as a whole, then done; or refused as a whole.
 //!
 //! Asked for by SIGHUP. A file with a fault, or one that wants what only a restart can do, changes nothing, and the log says
-//! every reason. Policies are tried dry first, so that a refusal comes before anything was written. It refuses to know where
-//! settings stand.
+//! every reason. An item that conflicts with a change made over the API is left out and named. It refuses to know where settings
+//! stand.
 
 use crate::config::{self, Change, Checked, Environment};
-use crate::floor::Floor;
+use crate::floor::{Applied, Floor, FromFile};
 use crate::logs::Logs;
+use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
-use tidegate_router::node::IfActive;
 
 /// Why a reload did not go through.
 #[derive(Debug, thiserror::Error)]
@@ -40,7 +40,7 @@ impl Reloader {
     /// Reads the configuration again and brings it into force; says what was done.
     ///
     /// # Errors
-    /// [`ReloadError`]; the configuration in force is still the one before.
+    /// [`ReloadError`].
     pub async fn reload(&mut self, floor: &Floor, logs: &Logs) -> Result<String, ReloadError> {
         // Recorded like any administrative act: asked for before it is done, and how it ended.
         let audit = floor.audit.clone();
@@ -62,21 +62,24 @@ impl Reloader {
     }
 
     async fn planned(&mut self, floor: &Floor, logs: &Logs) -> Result<String, ReloadError> {
-        let (next, change) = self.plan(floor).await.map_err(ReloadError::Refused)?;
+        let (next, change) = self.plan().await.map_err(ReloadError::Refused)?;
         self.apply(&change, &next, floor, logs).await.map_err(ReloadError::Halfway)?;
+        let applied = floor.apply(FromFile::of(&next)).await;
+        next.warnings(Lang::En).iter().for_each(|warning| tracing::warn!("{warning}"));
         self.current = next;
-        Ok(if change.is_nothing() { "nothing has changed".to_owned() } else { said(&change) })
+        let done = said(&change, &applied);
+        if applied.failures.is_empty() {
+            return Ok(done);
+        }
+        let failures = applied.failures.join("\n");
+        Err(ReloadError::Halfway(anyhow!("{failures}\nreload again to retry; of the rest: {done}")))
     }
 
-    async fn plan(&self, floor: &Floor) -> anyhow::Result<(Checked, Change)> {
+    async fn plan(&self) -> anyhow::Result<(Checked, Change)> {
         let (path, environment) = (self.path.clone(), self.environment.clone());
         let read = tokio::task::spawn_blocking(move || config::read_with(&path, &environment));
         let next = read.await.context("the configuration could not be read")??;
         let change = config::change(&self.current, &next).map_err(|reasons| anyhow!(reasons.join("\n")))?;
-        for (tenant, policy) in &change.policies {
-            let tried = floor.cells.of(*tenant).activate(*tenant, policy.clone(), IfActive::Any, true).await;
-            tried.with_context(|| format!("the policy of tenant {tenant}"))?;
-        }
         Ok((next, change))
     }
 
@@ -91,16 +94,6 @@ impl Reloader {
         if let Some(membership) = &change.nodes {
             floor.list(membership).await?;
         }
-        for (tenant, policy) in &change.policies {
-            let active = floor.cells.of(*tenant).activate(*tenant, policy.clone(), IfActive::Any, false).await;
-            active.with_context(|| format!("the policy of tenant {tenant}"))?;
-        }
-        for (tenant, account, profile) in &change.accounts {
-            floor.cells.of(*tenant).write_roster(*tenant, &[(*account, profile.clone())], &[]).await?;
-        }
-        for (tenant, seat, profile) in &change.agents {
-            floor.cells.of(*tenant).write_roster(*tenant, &[], &[(*seat, profile.clone())]).await?;
-        }
         if let Some(reviews) = &change.reviews {
             floor.review(reviews);
         }
@@ -109,17 +102,21 @@ impl Reloader {
     }
 }
 
-fn said(change: &Change) -> String {
+fn said(change: &Change, applied: &Applied) -> String {
     let count = |n: usize, what: &str| (n > 0).then(|| format!("{n} {what}"));
     let parts = [
-        count(change.policies.len(), "policies"),
-        count(change.accounts.len(), "accounts"),
-        count(change.agents.len(), "agents"),
+        change.allow.then(|| "the allow-lists of inboxes".to_owned()),
         count(change.trusted.len(), "AI agents' trust"),
         change.reviews.is_some().then(|| "the rules of reviews".to_owned()),
         change.tokens.then(|| "administration tokens".to_owned()),
         change.nodes.as_ref().map(|cluster| format!("the list of {} nodes", cluster.nodes.len())),
         change.level.as_ref().map(|level| format!("log level {level:?}")),
     ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).collect::<Vec<_>>().join(", ");
+    match (done.is_empty(), applied.conflicts.join("\n")) {
+        (true, conflicts) if conflicts.is_empty() => "nothing has changed".to_owned(),
+        (false, conflicts) if conflicts.is_empty() => done,
+        (true, conflicts) => format!("nothing was applied\n{conflicts}"),
+        (false, conflicts) => format!("{done}\n{conflicts}"),
+    }
 }

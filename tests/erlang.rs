@@ -175,3 +175,23 @@ fn chats_days_and_the_square_root_rule() {
     mistake("erlang c --arrivals 4/min --aht 5min --agents 30 --slow-down 1,2.5", 3, &["lower the cap"]);
     mistake("erlang b --arrivals 4/min --aht 5min --agents 30 --slow-down 1,1.2", 3, &["c or a"]);
 }
+
+#[test]
+fn shrinkage_and_an_occupancy_cap_give_scheduled_agents_and_fte() {
+    // 17.5 Erlangs at no more than 85 % need 21 agents, and 21 / 0.7 is exactly 30.
+    let base = "erlang c --arrivals 175/30min --aht 3min --target 50/20 --max-occupancy 85% --shrinkage 30%";
+    let week = figures(&format!("{base} --open-hours 75 --fte-hours 37.5"));
+    near(&week["agents"], 21.0);
+    near(&week["scheduled"], 30.0);
+    near(&week["fte"], 60.0);
+    near(&figures(base)["fte"], 30.0);
+    mistake("erlang c --arrivals 1/min --aht 3min --agents 5 --shrinkage 100%", 2, &["0% to 95%"]);
+
+    // Four hours with 14 agents at work and 20 scheduled are ten working days of eight hours.
+    let day = figures("erlang c --arrivals 200/h,200/h --interval 2h --aht 3min --target 80/20 --shrinkage 30%");
+    near(&day["intervals"][1]["scheduled"]["sipp"], 20.0);
+    near(&day["fte"]["sipp"], 10.0);
+
+    // Without a slow-down, 60 Erlangs fill 70 % of the slots of 28.6 agents who take three chats each.
+    near(&figures("erlang c --arrivals 10/min --aht 6min --slow-down 1,1,1 --target 80/30 --max-occupancy 70%")["agents"], 29.0);
+}

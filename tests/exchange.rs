@@ -25,7 +25,7 @@ fn tidegate(dir: &TempDir, arguments: &str) -> Ran {
 fn examples() -> TempDir {
     let dir = tempdir().expect("a directory");
     let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/intervals");
-    for name in ["night.csv", "mistakes.csv"] {
+    for name in ["night.csv", "mistakes.csv", "report.csv"] {
         fs::copy(from.join(name), dir.path().join(name)).expect("copied");
     }
     dir
@@ -60,7 +60,7 @@ fn a_file_is_whole_or_not_there() {
     let ran = tidegate(&dir, "intervals convert mistakes.csv out.csv --zone Europe/Berlin --skip-bad --lang zh");
     assert_eq!((ran.code, there("out.csv")), (Some(0), true), "{}", ran.err);
     assert!(ran.err.contains("内容为“-3”，应为不小于 0 的数字"), "{}", ran.err);
-    assert_eq!(fs::read_dir(dir.path()).expect("listed").count(), 3, "nothing unfinished is left");
+    assert_eq!(fs::read_dir(dir.path()).expect("listed").count(), 4, "nothing unfinished is left");
     for (arguments, code, words) in [
         ("intervals convert nowhere.csv out.csv", 3, "nowhere.csv cannot be read; check the path of the interval file"),
         ("intervals convert night.csv out.csv --to fax", 2, "unknown format “fax”; use one of generic"),

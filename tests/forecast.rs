@@ -37,7 +37,9 @@ fn number(of: &Value) -> f64 {
 
 fn examples() -> TempDir {
     let (dir, from) = (tempdir().expect("a directory"), Path::new(env!("CARGO_MANIFEST_DIR")).join("examples"));
-    for name in ["intervals/desks.csv", "intervals/events.csv", "scenarios/two-desks.toml"] {
+    for name in
+        ["intervals/desks.csv", "intervals/events.csv", "intervals/daily.csv", "intervals/sales.csv", "scenarios/two-desks.toml"]
+    {
         let place = dir.path().join(Path::new(name).file_name().expect("a name"));
         fs::copy(from.join(name), place).expect("copied");
     }
@@ -47,8 +49,7 @@ fn examples() -> TempDir {
 /// Each `$` line of the page is run in one directory; `[…]` stands for lines that the page leaves out.
 #[test]
 fn the_page_is_what_the_commands_print() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/planning/forecast.md");
-    let text = fs::read_to_string(page).expect("read");
+    let text = [include_str!("../docs/guides/planning/forecast.md"), include_str!("../docs/guides/planning/capacity.md")].concat();
     let (dir, mut runs) = (examples(), 0);
     for block in text.split("```console\n").skip(1) {
         for part in block.split("```").next().unwrap_or_default().split("$ tidegate ").skip(1) {
@@ -63,7 +64,7 @@ fn the_page_is_what_the_commands_print() {
             runs += 1;
         }
     }
-    assert!(runs >= 4, "{runs} transcripts");
+    assert!(runs >= 6, "{runs} transcripts");
 }
 
 /// The example was made with these factors (its README says so); Sundays have no rows.
@@ -206,7 +207,7 @@ fn mistakes_have_their_line_and_a_remedy() {
         ("forecast desks.csv --queue refunds", 3, "“refunds” is not a queue in the history, which has sales, service"),
         ("forecast desks.csv --events events2.csv", 3, "events2.csv:3: ds: found “soon”, expected a date"),
         ("forecast desks.csv --answer other.csv", 3, "other.csv: unique_id: calls: not in the history"),
-        ("forecast desks.csv --answer wrong.csv", 3, "wrong.csv:2: y: found “many”, expected a number of 0 or more"),
+        ("forecast desks.csv --answer wrong.csv", 3, "wrong.csv:2: y: found “many”, expected a number"),
         ("forecast desks.csv --begin soon", 2, "write a date as 2026-11-09"),
         ("forecast desks.csv --scenario two-desks.toml", 2, "--output"),
     ] {
@@ -214,4 +215,38 @@ fn mistakes_have_their_line_and_a_remedy() {
         assert_eq!((ran.code, ran.out.as_str()), (Some(code), ""), "{arguments}: {}", ran.err);
         assert!(ran.err.contains(words), "{arguments}: {}\nlacks {words}", ran.err);
     }
+}
+
+#[test]
+fn a_scenario_gets_the_historys_aht() {
+    let dir = examples();
+    let history = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/planner/history-aht-900.csv");
+    fs::copy(history, dir.path().join("history.csv")).expect("copied");
+    let aht_s = |more: &str| -> Vec<f64> {
+        let ran = tidegate(&dir, &format!("forecast history.csv --scenario two-desks.toml -o next.toml {more}"));
+        assert_eq!(ran.code, Some(0), "{}", ran.err);
+        let text = fs::read_to_string(dir.path().join("next.toml")).expect("read");
+        let demands = tidegate_sim::scenario::parse("next.toml", &text).expect("a scenario").demand;
+        demands.iter().map(|of| (of.handle.mean_ms() + of.wrap_up.as_ref().map_or(0.0, |it| it.mean_ms())) / 1_000.0).collect()
+    };
+    let (forecast, kept) = (aht_s(""), aht_s("--keep-aht"));
+    assert!(forecast.len() == 2 && forecast.iter().all(|aht_s| (aht_s - 900.0).abs() < 0.01), "{forecast:?}");
+    assert!(kept.iter().all(|aht_s| *aht_s < 500.0), "{kept:?}");
+}
+
+#[test]
+fn aht_is_forecast_by_interval_and_weighted_by_contacts() {
+    let dir = tempdir().expect("a directory");
+    let mut history = String::from("start,offered,aht_s\n");
+    for day in 1..=28 {
+        // One very long call in a quiet hour must not become that hour's forecast.
+        let quiet = if day == 27 { "1,5000" } else { "1,250" };
+        writeln!(history, "2026-02-{day:02} 09:00,900,200\n2026-02-{day:02} 10:00,900,300\n2026-02-{day:02} 11:00,{quiet}")
+            .expect("text");
+    }
+    fs::write(dir.path().join("history.csv"), history).expect("written");
+    let day = &json(&dir, "forecast history.csv --days 1 --json")["series"][0]["days"][0];
+    let aht_s = [0, 1, 2].map(|interval| number(&day["intervals"][interval]["aht_s"]));
+    assert!((aht_s[0] - 200.0).abs() < 2.0 && (aht_s[1] - 300.0).abs() < 2.0 && (250.0..280.0).contains(&aht_s[2]), "{aht_s:?}");
+    assert!((number(&day["aht_s"]) - 250.0).abs() < 2.0, "{day}");
 }

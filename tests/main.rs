@@ -2,6 +2,7 @@
 
 mod answers;
 mod api;
+mod capacity;
 mod cli;
 mod compat;
 mod config;
@@ -12,11 +13,14 @@ mod exchange;
 mod explain;
 mod forecast;
 mod plan;
+mod plan_cases;
+mod reading;
 mod report;
 mod security;
 mod serve;
 mod shifts;
 mod simulate;
+mod staff;
 mod support;
 mod tutorials;
 mod whatif;

@@ -56,9 +56,9 @@ fn a_wrong_roster_is_told_at_its_line() {
     let dir = tempfile::tempdir().expect("a directory");
     let wrong = OsString::from(dir.path().join("wrong.csv"));
     let good = std::fs::read_to_string(root().join("examples/scenarios/shifts-roster.csv")).expect("the example");
-    std::fs::write(&wrong, good.replacen("+08:00", "", 1)).expect("written");
+    std::fs::write(&wrong, good.replacen("T08:00", "T28:00", 1)).expect("written");
     let arguments: [OsString; 4] = ["plan".into(), shop(), "--roster".into(), wrong];
-    let ran = tidegate(arguments).ends(3, &["wrong.csv:2: start: ", "has no offset"]);
+    let ran = tidegate(arguments).ends(3, &["wrong.csv:2: start: ", "T28:00"]);
     assert_eq!(ran.out, "", "a mistake prints no data");
 }
 

@@ -129,3 +129,47 @@ fn the_page_of_steady_states_is_what_the_command_prints() {
     let from_root = |word: &str| word.replace("examples/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/"));
     assert_eq!(tidegate(line.split(' ').map(from_root)).ends(0, &[]).out, expected);
 }
+
+const CLOSED_AT_NIGHT: &str = include_str!("cases/planner/closed-hours.toml");
+
+/// The mean of the line about contacts that found the queue closed; 0 without one.
+fn refused(scenario: &str) -> f64 {
+    let dir = tempdir().expect("a temporary directory");
+    let printed = tidegate(["simulate", &put(&dir, "closed.toml", scenario)]).ends(0, &[]).out;
+    let line = printed.lines().find_map(|line| line.strip_prefix("  refused: closed  "));
+    line.map_or(0.0, |line| line.split_whitespace().next().expect("a mean").parse().expect("a number"))
+}
+
+#[test]
+fn contacts_refused_outside_opening_hours_have_a_line() {
+    let refused = refused(CLOSED_AT_NIGHT);
+    assert!((refused - 480.0).abs() < 25.0, "{refused}");
+}
+
+#[test]
+fn opening_hours_follow_the_scenarios_clock_and_date() {
+    let office_day =
+        CLOSED_AT_NIGHT.replace("\"24h\"", "\"8h\"").replace("00:00\"\ngrid", "09:00\"\ngrid").replace("\"9h\"", "\"0h\"");
+    let weekdays = office_day.replace("\"UTC\"", "\"America/New_York\"").replace("mon-sun", "mon-fri");
+    let on = |begins: &str| weekdays.replace("begins = \"2026-03-04T00:00+00:00\"", begins);
+    let holiday = |text: String| text.replace("open = {", "except = { 2026-07-03 = \"closed\" }\nopen = {");
+    for open in [on(""), on("begins = \"2026-03-04T09:00-05:00\""), holiday(on("begins = \"2026-07-02T09:00-04:00\""))] {
+        assert!(refused(&open) <= 0.0, "{open}");
+    }
+    for closed in [on("begins = \"2026-03-07T09:00-05:00\""), holiday(on("begins = \"2026-07-03T09:00-04:00\""))] {
+        assert!((refused(&closed) - 240.0).abs() < 20.0, "{closed}");
+    }
+}
+
+#[test]
+fn a_closed_pipe_is_no_panic_and_costs_no_file() {
+    let dir = tempdir().expect("a temporary directory");
+    let (log, fitted) =
+        (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/planner/no-agent-column.csv"), dir.path().join("fitted.toml"));
+    let (reader, closed) = std::io::pipe().expect("a pipe");
+    drop(reader);
+    let mut calibrate = Command::new(env!("CARGO_BIN_EXE_tidegate"));
+    calibrate.args(["calibrate", log, "-o"]).arg(&fitted).stdout(closed.try_clone().expect("a second end")).stderr(closed);
+    assert_eq!(calibrate.status().expect("it runs").code(), Some(0));
+    assert!(fitted.exists());
+}

@@ -4,7 +4,9 @@ The same floor as bench `kernel`: load 1, handle times of mean 1, patience of me
 examples write reneging (a request or a timeout, whichever comes first); Ciw has reneging of its own. A speed is printed only when
 the share that hung up is the exact one of Erlang A within four standard errors: a speed without its result means nothing.
 
-python_peers.py simpy|ciw SERVERS CUSTOMERS
+`tidegate` is the Python package, timed from the call to the returned frames.
+
+python_peers.py simpy|ciw|tidegate SERVERS CUSTOMERS
 """
 
 import importlib
@@ -57,9 +59,29 @@ def by_ciw(ciw, servers, customers):
     return sum(record.record_type == "renege" for record in records) / customers
 
 
+def by_tidegate(tidegate, servers, customers):
+    # A time unit is a minute, so that the simulator's millisecond is negligible.
+    scenario = {
+        "name": "M/M/s+M",
+        "length": f"{customers / servers}min",
+        "grid": "1h",
+        "policy_text": 'name = "one"\ndefault_queue = "q"\ndefault_class = "c"\n[[class]]\nname = "c"\n[[queue]]\nname = "q"\n',
+        "demand": [
+            {
+                "name": "q",
+                "arrivals": {"rate": f"{servers}/min"},
+                "handle": {"kind": "exponential", "mean": "1min"},
+                "patience": {"kind": "exponential", "mean": "2min"},
+            }
+        ],
+        "group": [{"name": "agents", "skills": {}, "staffing": {"agents": servers}}],
+    }
+    return tidegate.simulate(scenario, replications=1, threads=1).result["report"]["all"]["abandoned_share"]["mean"]
+
+
 def main():
     peer, servers, customers = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-    name, run = {"simpy": ("SimPy", by_simpy), "ciw": ("Ciw", by_ciw)}[peer]
+    name, run = {"simpy": ("SimPy", by_simpy), "ciw": ("Ciw", by_ciw), "tidegate": ("Tidegate", by_tidegate)}[peer]
     library = importlib.import_module(peer)
     name = f"{name} {library.__version__}"
     start = time.process_time()

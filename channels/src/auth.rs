@@ -1,7 +1,7 @@
 //! Tokens: JSON Web Tokens, HS256 and nothing else, checked by `jsonwebtoken` over the RustCrypto HMAC.
 //!
 //! Three kinds, kept apart by audience: a customer's (`tidegate-web`: tenant, account, conversation), an agent's
-//! (`tidegate-desk`: tenant, seat), and a site's signed identity (audience = the inbox's name, `sub` = the site's own user
+//! (`tidegate-desk`: tenant, seat, generation), and a site's signed identity (audience = the inbox's name, `sub` = the site's own user
 //! id), which a page presents to open a verified conversation. The algorithm is fixed by us and never by the header; `kid`
 //! picks one of at most two secrets, so that they can be rotated; `exp` is required; `crit`, `enc` and `zip` are refused;
 //! signatures are compared in constant time. The clock is passed in. No token, secret or subject is ever printed.
@@ -200,6 +200,9 @@ struct DeskClaims {
     exp: u64,
     tenant: u32,
     seat: String,
+    /// Left out while it is 0, so that nodes of the release before accept the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    generation: Option<u32>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -253,17 +256,12 @@ impl TokenAuthority {
         })
     }
 
-    /// An agent's token.
+    /// An agent's token, for a seat that was never disabled. For any seat, see [`DeskTokens::desk_token_of`].
     ///
     /// # Errors
     /// As [`Self::mint_customer`].
     pub fn mint_agent(&self, grant: &AgentGrant, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign(&DeskClaims {
-            aud: DESK.to_owned(),
-            exp: (self.clock)().saturating_add(life_s),
-            tenant: grant.tenant.0,
-            seat: format!("{:016x}", grant.seat.0),
-        })
+        self.desk_token_of(grant, 0, life_s)
     }
 
     fn in_time(&self, exp: u64) -> Result<(), AuthError> {
@@ -284,16 +282,30 @@ impl Authenticator for TokenAuthority {
     }
 
     fn agent(&self, token: &str) -> Result<AgentGrant, AuthError> {
+        self.agent_with_generation(token).map(|(grant, _)| grant)
+    }
+
+    fn agent_with_generation(&self, token: &str) -> Result<(AgentGrant, Option<u32>), AuthError> {
         let claims: DeskClaims = self.keys.check(token, DESK)?;
         self.in_time(claims.exp)?;
         let seat = SeatId(u64::try_from(hex(&claims.seat, 16)?).map_err(|_| AuthError::Malformed)?);
-        Ok(AgentGrant { tenant: TenantId(claims.tenant), seat })
+        Ok((AgentGrant { tenant: TenantId(claims.tenant), seat }, Some(claims.generation.unwrap_or(0))))
     }
 }
 
 impl DeskTokens for TokenAuthority {
     fn desk_token(&self, grant: &AgentGrant, life_s: u64) -> Result<String, AuthError> {
         self.mint_agent(grant, life_s)
+    }
+
+    fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<String, AuthError> {
+        self.keys.sign(&DeskClaims {
+            aud: DESK.to_owned(),
+            exp: (self.clock)().saturating_add(life_s),
+            tenant: grant.tenant.0,
+            seat: format!("{:016x}", grant.seat.0),
+            generation: (generation > 0).then_some(generation),
+        })
     }
 }
 

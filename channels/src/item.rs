@@ -9,6 +9,8 @@ use crate::names::NameTable;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
+use tidegate_model::hours::REASONS;
+use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::Exit;
@@ -187,7 +189,8 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             frame.kind = "ended";
             frame.exit = Some(exit.slug());
             if let Exit::Refused(reason) = exit {
-                frame.reason = names.text(reason.0);
+                let built_in = REASONS.into_iter().find(|text| ReasonName::of(text) == reason);
+                frame.reason = built_in.map(Arc::from).or_else(|| names.text(reason.0));
             }
         }
         _ => {}

@@ -14,6 +14,7 @@
 //! `client` the clients of both protocols for the demo, the drill and tests.
 #![forbid(unsafe_code)]
 
+pub mod allow;
 pub mod auth;
 #[cfg(feature = "client")]
 pub mod client;

@@ -1,21 +1,33 @@
 //! Names behind symbols: inputs and transcripts carry queues and reasons as 64-bit symbols, people read text.
 //!
-//! The table is filled from configuration, and grows a little by reasons that desks use, up to a limit. It refuses to guess:
+//! Names from the configuration stay. Others, such as the reasons that desks use, make room for new ones once the table is full, the
+//! least recently used first. It refuses to guess:
 //! an unknown symbol is shown as `#` and sixteen hexadecimal digits. It also knows which seats are AI agents', because whoever reads their words
 //! is told so. Lookups are for display only; no decision reads them.
 
 use dashmap::{DashMap, DashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::name::symbol;
 use tidegate_model::{SeatId, TenantId};
 
-/// Names that the table holds at most.
+/// Names that the table holds at most, beside those that it was made with.
 pub const NAMES_MAX: usize = 4_096;
+
+#[derive(Debug)]
+struct Learned {
+    text: Arc<str>,
+    /// The table's count of uses when it was last shown or learned.
+    used: AtomicU64,
+}
 
 /// Text of symbols.
 #[derive(Debug, Default)]
 pub struct NameTable {
-    names: DashMap<u64, Arc<str>>,
+    configured: HashMap<u64, Arc<str>>,
+    learned: DashMap<u64, Learned>,
+    uses: AtomicU64,
     ai: DashSet<(TenantId, SeatId)>,
 }
 
@@ -26,18 +38,37 @@ impl NameTable {
         I: IntoIterator<Item = S>,
         S: AsRef<str>,
     {
-        let table = Self::default();
-        for name in names {
-            table.learn(name.as_ref());
-        }
-        Arc::new(table)
+        let names = names.into_iter().filter(|name| !name.as_ref().is_empty());
+        let configured = names.map(|name| (symbol(name.as_ref()), Arc::from(name.as_ref()))).collect();
+        Arc::new(Self { configured, ..Self::default() })
     }
 
-    /// Adds a name; the empty one, and all past [`NAMES_MAX`], are passed over.
+    /// Adds a name; the empty one is passed over.
     pub fn learn(&self, name: &str) {
-        if !name.is_empty() && self.names.len() < NAMES_MAX {
-            self.names.entry(symbol(name)).or_insert_with(|| Arc::from(name));
+        if name.is_empty() || self.find(symbol(name)).is_some() {
+            return;
         }
+        if self.learned.len() >= NAMES_MAX {
+            self.make_room();
+        }
+        let used = self.uses.fetch_add(1, Ordering::Relaxed);
+        self.learned.insert(symbol(name), Learned { text: Arc::from(name), used: AtomicU64::new(used) });
+    }
+
+    /// Forgets the quarter of the learned names that were used longest ago.
+    fn make_room(&self) {
+        let mut uses: Vec<u64> = self.learned.iter().map(|name| name.used.load(Ordering::Relaxed)).collect();
+        uses.sort_unstable();
+        let oldest_kept = uses.get(uses.len() / 4).copied().unwrap_or(0);
+        self.learned.retain(|_, name| name.used.load(Ordering::Relaxed) >= oldest_kept);
+    }
+
+    fn find(&self, symbol: u64) -> Option<Arc<str>> {
+        self.configured.get(&symbol).cloned().or_else(|| {
+            let name = self.learned.get(&symbol)?;
+            name.used.store(self.uses.fetch_add(1, Ordering::Relaxed), Ordering::Relaxed);
+            Some(Arc::clone(&name.text))
+        })
     }
 
     /// The text of a symbol; `None` for "no name".
@@ -45,8 +76,7 @@ impl NameTable {
         if symbol == 0 {
             return None;
         }
-        let known = self.names.get(&symbol).map(|entry| Arc::clone(entry.value()));
-        Some(known.unwrap_or_else(|| Arc::from(format!("#{symbol:016x}").as_str())))
+        Some(self.find(symbol).unwrap_or_else(|| Arc::from(format!("#{symbol:016x}").as_str())))
     }
 
     /// A seat is an AI agent's.
@@ -61,12 +91,12 @@ impl NameTable {
 
     /// How many names it holds.
     pub fn len(&self) -> usize {
-        self.names.len()
+        self.configured.len() + self.learned.len()
     }
 
     /// Whether it holds none.
     pub fn is_empty(&self) -> bool {
-        self.names.is_empty()
+        self.len() == 0
     }
 }
 
@@ -83,6 +113,20 @@ mod tests {
         for i in 0..10 * NAMES_MAX {
             table.learn(&format!("n{i}"));
         }
-        assert_eq!(table.len(), NAMES_MAX);
+        assert!((NAMES_MAX / 2..=NAMES_MAX + 1).contains(&table.len()));
+    }
+
+    #[test]
+    fn a_full_table_learns_new_names_and_keeps_those_in_use() {
+        let table = NameTable::new(["retail"]);
+        table.learn("lunch");
+        for i in 0..3 * NAMES_MAX {
+            let name = format!("n{i}");
+            table.learn(&name);
+            assert_eq!(table.text(symbol(&name)).as_deref(), Some(name.as_str()));
+            assert_eq!(table.text(symbol("lunch")).as_deref(), Some("lunch"));
+            assert!(table.len() <= NAMES_MAX + 1);
+        }
+        assert_eq!(table.text(symbol("retail")).as_deref(), Some("retail"));
     }
 }

@@ -281,6 +281,25 @@ fn history() -> Route {
     }
 }
 
+fn hours() -> Route {
+    let flag = || ObjectBuilder::new().schema_type(Type::Boolean).build().into();
+    let time = || integer(0, i64::MAX);
+    let fields = [("open", true, flag()), ("at", false, time()), ("opens_at", false, time()), ("takes_messages", false, flag())];
+    Route {
+        method: HttpMethod::Get,
+        path: "/v1/web/hours",
+        tag: "web",
+        id: "webHours",
+        summary: "Check whether a queue is open",
+        says: "When closed, `opens_at` is the next opening and `takes_messages` says whether a contact waits for it or is refused.",
+        token: Some(SESSION),
+        body: None,
+        query: vec![("queue", Required::False, any_text(), "The queue's name. By default, the inbox's queue.")],
+        answer: (200, "Whether it is open now.", Some(("application/json", object(&fields, true)))),
+        problems: vec!["bad-parameter", "rate-limited", "log-failed", "unknown"],
+    }
+}
+
 fn routes() -> Vec<Route> {
     let session = object(
         &[
@@ -433,6 +452,7 @@ fn routes() -> Vec<Route> {
             answer: (200, "The inbox's public settings.", Some(("application/json", object(&[("inbox", true, any_text())], true)))),
             problems: vec!["bad-parameter", "unknown-inbox"],
         },
+        hours(),
         upload("/v1/web/files", "web", "webUpload", "Upload a file as a customer", SESSION),
         download("/v1/web/files/{file}", "web", "webDownload", "Download a file as a customer", SESSION),
         history(),
@@ -474,6 +494,10 @@ pub fn openapi() -> OpenApi {
         if let Some(scheme) = route.token {
             op = op.security(SecurityRequirement::new(scheme, Vec::<String>::new()));
             route.problems.extend(["unauthorised", "token-expired", "foreign-token"]);
+            if matches!(route.path, "/v1/web/begin" | "/v1/web/request_agent") {
+                // The inbox's allow-list.
+                route.problems.push("forbidden");
+            }
         } else {
             op = op.securities(Some(Vec::<SecurityRequirement>::new()));
             if route.body.is_some() {

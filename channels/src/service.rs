@@ -3,19 +3,21 @@
 //! It refuses to know who the router is: ports only. Mount the router on any listener; call [`Handle::drain`] before the
 //! listener is stopped, and read [`Handle::gauges`] and [`Handle::counters`] for metrics.
 
+use crate::allow::AllowList;
 use crate::bucket::Bucket;
 use crate::config::{Config, ConfigError, Inbox, origin_allowed};
 use crate::desk::seats::Seats;
 use crate::gauges::{Counters, Gauge, Level, bump};
 use crate::problem::Problem;
+use crate::web::CustomerAct;
 use crate::web::machine::Admission;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use axum::routing::{get, post};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_model::port::{Authenticator, Ingress, SeatPort};
+use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, Millis, SeatId, TenantId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -42,6 +44,7 @@ pub(crate) struct Shared {
     goes_down: AtomicBool,
     by_name: HashMap<String, usize>,
     by_account: HashMap<(TenantId, AccountId), usize>,
+    allow_lists: RwLock<BTreeMap<(TenantId, AccountId), AllowList>>,
     sessions: Mutex<Bucket>,
     started: Instant,
 }
@@ -134,6 +137,46 @@ impl Shared {
         Ok(Admission { grant, may_write })
     }
 
+    /// Checks what a customer asks for against the inbox's allow-list.
+    pub fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
+        let lists = self.allow_lists.read().unwrap_or_else(PoisonError::into_inner);
+        lists.get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(act))
+    }
+
+    /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
+    pub async fn admit_agent(&self, token: &str) -> Result<(AgentGrant, Option<u32>), Problem> {
+        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| {
+            bump(&self.counters.tokens_refused);
+            Problem::auth(error)
+        })?;
+        self.check_generation(&grant, generation).await?;
+        Ok((grant, generation))
+    }
+
+    /// Refuses a token from before its agent was disabled or removed.
+    pub async fn check_generation(&self, grant: &AgentGrant, generation: Option<u32>) -> Result<(), Problem> {
+        let Some(generation) = generation else { return Ok(()) };
+        let mut status = self.desk_port.status(grant.tenant, grant.seat).await;
+        // A busy cell, or a tenant on its way to another one, is no reason to close a desk.
+        for _ in 0..40 {
+            if !matches!(status, Err(PortError::Busy { .. } | PortError::AskAgain { .. })) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            status = self.desk_port.status(grant.tenant, grant.seat).await;
+        }
+        match status {
+            // A later generation is fine: this node has not seen it yet.
+            Ok(status) if generation < status.generation => {
+                bump(&self.counters.tokens_refused);
+                Err(Problem::of("unauthorised", "this agent was disabled or removed; ask an administrator for a new link"))
+            }
+            // The command that follows is refused if no node has the tenant.
+            Ok(_) | Err(PortError::Unknown) => Ok(()),
+            Err(error) => Err(Problem::port(&error)),
+        }
+    }
+
     /// Takes one opening of a session.
     pub fn take_session(&self) -> Result<(), Problem> {
         lock(&self.sessions).take(self.now()).map_err(Problem::rate)
@@ -187,11 +230,16 @@ impl Handle {
     }
 
     /// Starts the lease of seats that the router knows as signed in although no desk of this node serves them: after a
-    /// restart. A desk that signs in or resumes in time ends it.
+    /// restart. An agent who signs in or resumes in time, at a desk or over HTTP, ends it.
     pub fn adopt_seats(&self, tenant: TenantId, seats: &[SeatId]) {
         for seat in seats {
             crate::desk::rim::adopt(&self.shared, tenant, *seat);
         }
+    }
+
+    /// Replaces the allow-lists of all inboxes. The visitors of an inbox that has none may ask for anything.
+    pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
+        *self.shared.allow_lists.write().unwrap_or_else(PoisonError::into_inner) = lists;
     }
 
     /// Every queue and table with its length and its limit.
@@ -257,6 +305,7 @@ pub fn router(
         goes_down: AtomicBool::new(false),
         by_name,
         by_account,
+        allow_lists: RwLock::default(),
         sessions: Mutex::new(Bucket::new(web.sessions_per_second, web.sessions_per_second, Timestamp(0))),
         started: Instant::now(),
         config,
@@ -288,6 +337,7 @@ pub fn router(
         .route("/v1/web/answer", post(crate::web::http::answers))
         .route("/v1/web/typing", post(crate::web::http::typing))
         .route("/v1/web/inbox", get(crate::web::http::inbox))
+        .route("/v1/web/hours", get(crate::web::hours::hours))
         .route("/v1/web/transcript", get(crate::web::http::transcript))
         .route("/v1/web/events", get(crate::web::http::events))
         .route("/v1/web/ws", get(crate::web::http::websocket))

@@ -6,11 +6,25 @@
 import { html, render } from "./htm-preact.js";
 import { Link } from "./link.js";
 import { bytesText, charactersLeft, composing, fitting, freshId, limited, NAME_BYTES_MAX, spoken, visible, visibleName, waitWords } from "./text.js";
-import { chosen, clockText, dueText, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
+import { chosen, clockText, dueText, firstLanguage, known, language, openingText, speak, store, stored, t, whyText } from "./words.js";
 
 const asked = new URLSearchParams(location.search);
 const inbox = asked.get("inbox") ?? "shop";
-const mine = `chat.${inbox}`;
+/** A signed identity from the site, as `#identity=JWT`. Browsers send a fragment to nobody. */
+const identity = new URLSearchParams(location.hash.slice(1)).get("identity");
+// Two customers may share a browser: what one left unsent must not go out as the other's.
+const mine = identity ? `chat.${inbox}.as.${subject(identity)}` : `chat.${inbox}`;
+addEventListener("hashchange", () => location.reload());
+
+/** Whom an identity names, as part of a storage key; the node checks the signature. @param {string} token */
+function subject(token) {
+  try {
+    return encodeURIComponent(JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"))).sub);
+  } catch {
+    return "";
+  }
+}
+
 const api = (path) => new URL(`../v1/web/${path}`, location);
 /** Of so many attempts in a row, one takes events and posts. */
 const OTHER_PATH_EVERY = 3;
@@ -18,6 +32,7 @@ const TYPING_EVERY_MS = 2_000;
 const TYPING_SHOWN_MS = 5_000;
 /** Items in the page; a button brings earlier ones. */
 const ITEMS_SHOWN = 300;
+const HOURS_EVERY_MS = 60_000;
 
 const state = {
   items: [],
@@ -123,7 +138,7 @@ async function hello() {
     const answer = await fetch(api("sessions"), {
       method: "POST",
       headers: { "content-type": "application/json" },
-      body: JSON.stringify({ inbox, visitor }),
+      body: JSON.stringify(identity ? { inbox, identity } : { inbox, visitor }),
     });
     const said = await answer.json();
     if (!answer.ok) throw { final: answer.status < 500 && answer.status !== 429 };
@@ -147,6 +162,7 @@ function listen() {
     state.polling = true;
     link.live();
     flush();
+    hours();
   };
   events.addEventListener("item", take);
   events.addEventListener("frame", take);
@@ -166,6 +182,7 @@ function frame(said) {
       state.conversation = said.conversation;
       link.live();
       flush();
+      hours();
       break;
     case "item":
       return item(said);
@@ -204,8 +221,24 @@ function item(said) {
     state.outbox = state.outbox.filter((one) => !one.done || !one.shown);
   }
   if (["assigned", "ended", "transferred", "began"].includes(said.kind)) state.standing = null;
+  if (said.reason === "closed" || said.kind === "queued") hours();
   update();
 }
+
+let hoursTimer;
+/** Asks whether we are closed: once for a burst of items, and again and again while we are. @param {number} [after] Milliseconds. */
+function hours(after = 50) {
+  clearTimeout(hoursTimer);
+  hoursTimer = setTimeout(async () => {
+    const answer = await fetch(api("hours"), { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
+    state.closed = answer.open === false && answer;
+    if (state.closed) hours(Math.min(HOURS_EVERY_MS, (answer.opens_at ?? Infinity) - answer.at));
+    update();
+  }, after);
+}
+
+/** Whether the last contact was refused and the next would be, too. Sending is then off, and the text stays in the field. */
+const turnedAway = () => state.closed && !state.closed.takes_messages && stage() === "ended" && state.items.findLast((one) => one.kind === "ended").reason === "closed";
 
 const same_body = (body, said) => (body.file ? body.file === said.file?.file : body.text === said.text);
 
@@ -279,6 +312,7 @@ function Message({ said, own, status, onRetry }) {
 
 function eventText(said) {
   if (said.kind === "began") return t("began", { at: clockText(said.at) });
+  if (said.exit === "refused") return t(said.reason === "closed" ? "ended-closed" : said.reason === "queue full" ? "ended-full" : "ended-refused");
   if (said.kind === "ended") return t(said.exit === "served" ? "ended-served" : /left|abandoned/.test(said.exit) ? "ended-left" : "ended-other");
   if (said.kind === "order_made") return t("order-made", { due: dueText(said.due) });
   if (said.kind === "assigned" && said.ai) return t("assigned-ai");
@@ -317,31 +351,46 @@ function Pending({ entry }) {
   return html`<${Message} said=${said} own status=${status} onRetry=${entry.failed && again} />`;
 }
 
+/** The inbox's display name, if it has one, and its title. @returns {string} */
+function heading() {
+  const [name, title] = [state.facts.name?.[language()], state.facts.title?.[language()]];
+  return [name !== inbox && name, title ?? t("title")].filter(Boolean).map((text) => visibleName(text)).join(" · ");
+}
+
 function Page() {
   const at = stage();
   const open = ["bot", "waiting", "serving"].includes(at);
   const typing = state.typing > 0 && performance.now() - state.typing < TYPING_SHOWN_MS;
-  const title = state.facts.title?.[language()];
+  const bilingual = ["en", "zh"].every((one) => state.facts.languages?.includes(one) ?? true);
   const greeting = state.facts.greeting?.[language()];
   const link_state = link.state === "live" && state.polling ? "polling" : link.state;
   const pending = state.outbox.filter((one) => one.path === "message" && !one.shown);
-  const human = !open || at === "bot" || withMachine();
+  const human = !turnedAway() && (!open || at === "bot" || withMachine());
   const later = state.items.findLast((one) => ["began", "callback_asked"].includes(one.kind))?.kind === "callback_asked";
   const items = state.items.slice(-state.shown);
+  // A refusal is logged before the message that it answers.
+  for (let i = items.length - 2; i >= 0; i--) {
+    if (items[i].exit === "refused" && items[i + 1].kind === "customer" && items[i + 1].at === items[i].at) items.splice(i, 2, items[i + 1], items[i]);
+  }
+  const { closed } = state;
   const first = state.elder || state.facts.human_first;
   const human_button = human && html`<button class="human" onClick=${call}>${t("human")}</button>`;
   return html`<main class=${state.elder ? "elder" : ""} data-stage=${at} data-link=${link_state} data-n=${state.n}>
     ${first && human_button}
     <header>
-      <h1><bdi>${title ? visibleName(title) : t("title")}</bdi></h1>
-      <button class="plain" id="elder" aria-pressed=${state.elder} onClick=${elder}>${state.elder ? t("elder-off") : t("elder")}</button>
-      <button class="plain" id="language" onClick=${() => speakNow(language() === "zh" ? "en" : "zh")}>${t("language")}</button>
+      <h1><bdi>${heading()}</bdi></h1>
+      ${state.facts.elder_mode !== false && html`<button class="plain" id="elder" aria-pressed=${state.elder} onClick=${elder}>${state.elder ? t("elder-off") : t("elder")}</button>`}
+      ${bilingual && html`<button class="plain" id="language" onClick=${() => speakNow(language() === "zh" ? "en" : "zh")}>${t("language")}</button>`}
       ${open && html`<button class="plain" id="leave" onClick=${() => ((state.leaving = true), update())}>${t("leave")}</button>`}
     </header>
     <div class="link" data-state=${link_state} role="status">${t(`state-${link_state}`)}</div>
+    ${closed && at !== "serving" && html`<section class="closed" role="status">
+      <strong>${closed.opens_at ? t("closed-until", { time: openingText(closed.opens_at) }) : t("closed")}</strong>
+      <span>${t(closed.takes_messages ? "closed-leave-message" : "closed-come-back")}</span>
+    </section>`}
     ${at === "waiting" && html`<section class="standing" aria-live="polite">
       <strong>${state.standing ? t("waiting-position", { position: state.standing.position, waiting: state.standing.waiting }) : t("waiting")}</strong>
-      <span>${t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
+      <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
       ${later || html`<button class="plain" id="later" onClick=${() => say("call_back", {})}>${t("answer-later")}</button>`}
     </section>`}
     <ol role="log" aria-live="polite" aria-label=${t("log")} tabindex="0">
@@ -350,7 +399,7 @@ function Page() {
       ${items.map((said) => html`<${Item} key=${said.n} said=${said} />`)}
       ${pending.map((entry) => html`<${Pending} key=${entry.id} entry=${entry} />`)}
       ${typing && html`<li class="event typing"><i></i><i></i><i></i> ${t("agent")} ${t("typing")}</li>`}
-      ${at === "ended" && html`<li class="event">${t("again")}</li>`}
+      ${at === "ended" && !turnedAway() && html`<li class="event">${t("again")}</li>`}
     </ol>
     ${state.leaving && html`<div class="sure" role="alertdialog" aria-label=${t("leave-sure")}><b>${t("leave-sure")}</b>
       <button onClick=${() => ((state.leaving = false), say("leave"))}>${t("yes")}</button>
@@ -360,7 +409,7 @@ function Page() {
       ${!first && human_button}
       ${state.facts.file_bytes_max > 0 && html`<label class="attach" title=${t("attach")}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => attach(event.target)} /></label>`}
       <textarea id="field" ref=${bind} rows="1" placeholder=${t("placeholder")} aria-label=${t("field")} onKeyDown=${key} onInput=${input}></textarea>
-      <button id="send" onClick=${submit}>${t("send")}</button>
+      <button id="send" disabled=${turnedAway()} onClick=${submit}>${t("send")}</button>
       ${state.left < 200 && html`<small class="left">${t("left", { count: state.left })}</small>`}
     </form>
   </main>`;
@@ -369,6 +418,7 @@ function Page() {
 function bind(field) {
   if (!field || field.bound) return;
   field.bound = true;
+  field.value = stored(`${mine}.draft`) ?? "";
   limited(field, (kept) => note(t("cut", kept)));
 }
 
@@ -378,6 +428,7 @@ function input(event) {
   field.style.height = "auto";
   field.style.height = `${Math.min(field.scrollHeight, 160)}px`;
   state.left = charactersLeft(field.value);
+  store(`${mine}.draft`, field.value || null);
   if (stage() === "serving" && field.value && performance.now() - typed > TYPING_EVERY_MS) {
     typed = performance.now();
     if (state.polling) fetch(api("typing"), { method: "POST", headers: bearer(), body: "{}" }).catch(() => {});
@@ -396,8 +447,9 @@ function submit() {
   const field = document.getElementById("field");
   const text = field.value.trim();
   field.focus();
-  if (!text) return;
+  if (!text || turnedAway()) return;
   field.value = "";
+  store(`${mine}.draft`, null);
   field.style.height = "auto";
   state.left = undefined;
   // Elders say so before their first words.
@@ -421,7 +473,7 @@ function elder() {
 async function speakNow(to) {
   await speak("chat", to);
   chosen(to);
-  document.title = t("title");
+  document.title = heading();
   update();
 }
 
@@ -457,7 +509,7 @@ async function facts() {
   } catch {
     // Without them the page has its own words.
   }
-  update();
+  if (state.facts.elder_mode === false) state.elder = false;
 }
 
 const link = new Link("../v1/web/ws", {
@@ -469,6 +521,6 @@ const link = new Link("../v1/web/ws", {
   },
 });
 recall();
-await speakNow(firstLanguage());
-facts();
+await facts();
+await speakNow(firstLanguage(state.facts.languages));
 link.start();

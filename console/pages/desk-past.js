@@ -47,7 +47,7 @@ async function further(chat, one) {
 
 /** What stands above the words of a chat that is being served. */
 export function Past({ chat }) {
-  if (chat.wrapUntil) return null;
+  if (chat.wrapUntil || chat.ended) return null;
   const news = chat.items.filter((item) => item.kind === "linked" || item.kind === "unlinked").length;
   if (chat.news !== news) {
     Object.assign(chat, { news, past: chat.past ?? [] });

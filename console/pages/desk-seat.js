@@ -3,6 +3,7 @@
 // It draws nothing. Every command has an id of its own and stays in the outbox, over cuts and reloads, until it is answered: the
 // node takes it once. Time is the node's: log time is carried on by the browser's monotonic clock, never by its date.
 
+import { advises, leftovers, saveDrafts, savedDrafts } from "./desk-drafts.js";
 import { Link } from "./link.js";
 import { freshId } from "./text.js";
 
@@ -27,6 +28,9 @@ export class Seat {
   catalogue = PLAIN;
   offers = new Map();
   chats = new Map();
+  /** Chats that are no longer this agent's, and are still on screen or hold unsent text. */
+  ended = [];
+  made = 0;
   told = new Map();
   /** As what the seat takes part, by the number of the offer. */
   roles = new Map();
@@ -106,7 +110,12 @@ export class Seat {
     entry.done = true;
     entry.n = n;
     this.keep();
-    if (problem) this.hooks.refused(entry, problem);
+    if (problem) {
+      const { claim, text } = entry.frame;
+      if (text) (this.all().find((one) => one.claim === claim) ?? this.end(this.blank({ claim, contact: "" }))).unsent.push(text);
+      this.save();
+      this.hooks.refused(entry, problem);
+    }
     const chat = this.chats.get(entry.frame.claim);
     // A message is shown from here until its item comes.
     entry.over = problem || entry.frame.type !== "send" || !chat || n <= chat.n;
@@ -155,12 +164,12 @@ export class Seat {
         break;
       case "assigned":
         this.offers.delete(said.claim);
-        this.assigned(said).role = this.roles.get(said.claim) ?? null;
+        this.hooks.assigned(this.assigned({ ...said, role: this.roles.get(said.claim) }));
         this.roles.delete(said.claim);
         break;
       case "wrap_up": {
         const chat = this.chats.get(said.claim);
-        if (chat) Object.assign(chat, { wrapUntil: this.due(said.until, this.now()), parked: null });
+        if (chat) this.hooks.over(Object.assign(chat, { wrapUntil: this.due(said.until, this.now()), parked: null }));
         break;
       }
       case "invited":
@@ -172,11 +181,15 @@ export class Seat {
         if (chat) chat.parked = said.why ?? null;
         break;
       }
-      case "released":
+      case "released": {
+        const chat = this.chats.get(said.claim);
         this.chats.delete(said.claim);
+        if (chat) this.hooks.over(this.end(chat));
         break;
+      }
       case "item":
-        this.item(said);
+        // A customer who returns during the wrap-up has two chats.
+        for (const chat of this.chats.values()) if (chat.conversation === said.conversation) this.item(chat, said);
         break;
       case "hint":
         for (const chat of this.chats.values()) if (chat.conversation === said.conversation) chat.hint = said;
@@ -212,17 +225,20 @@ export class Seat {
 
   snapshot(said) {
     this.clock = { at: said.at, heard: performance.now() };
+    if (!this.restored) this.ended.push(...savedDrafts(this.seat).map((kept) => this.blank({ ...kept, ended: true })));
+    this.restored = true;
     Object.assign(this, { presence: said.presence, reason: said.reason ?? null });
     this.offers.clear();
     for (const offer of said.offers) this.offered({ ...offer, now: said.at });
-    const before = this.chats;
-    this.chats = new Map();
+    for (const chat of this.chats.values()) {
+      if (said.claims.some((one) => one.claim === chat.claim)) continue;
+      this.chats.delete(chat.claim);
+      this.end(chat);
+    }
     for (const claim of said.claims) {
-      const same = [...before.values()].find((chat) => chat.conversation === claim.conversation);
-      const chat = this.assigned(claim, same);
+      const chat = this.assigned(claim);
       chat.wrapUntil = claim.wrap_up_until ? this.due(claim.wrap_up_until, said.at) : null;
       chat.parked = claim.parked ?? null;
-      chat.role = claim.role ?? null;
     }
   }
 
@@ -236,22 +252,52 @@ export class Seat {
     if (channel?.auto_accept) this.command("accept", { offer: said.offer });
   }
 
-  assigned(said, same) {
-    const chat = same ?? this.chats.get(said.claim) ?? { items: [], n: 0, draft: "", unread: 0 };
-    Object.assign(chat, { claim: said.claim, contact: said.contact, conversation: said.conversation, wrapUntil: null });
-    this.chats.set(said.claim, chat);
+  assigned({ claim, contact, conversation, role = null }) {
+    // A contact that comes back, after a reload or a lost connection, gets its drafts back.
+    const back = this.ended.find((one) => one.contact === contact && one.conversation === conversation);
+    const chat = this.chats.get(claim) ?? back ?? this.blank({});
+    const twin = [...this.chats.values()].find((one) => one.conversation === conversation && one.n > chat.n);
+    if (twin) Object.assign(chat, { items: [...twin.items], n: twin.n });
+    if (advises(role)) chat.internal = true;
+    this.ended = this.ended.filter((one) => one !== chat);
+    this.chats.set(claim, Object.assign(chat, { claim, contact, conversation, role, wrapUntil: null, ended: false }));
     return chat;
   }
 
-  item(said) {
-    const chat = [...this.chats.values()].find((one) => one.conversation === said.conversation);
-    if (!chat || said.n <= chat.n) return;
+  /** @param {object} fields @returns {import("./desk-drafts.js").Chat} A chat with an id of its own, which outlasts its claim. */
+  blank(fields) {
+    return { id: ++this.made, items: [], n: 0, unread: 0, drafts: { reply: "", note: "" }, unsent: [], ...fields };
+  }
+
+  /** @param {import("./desk-drafts.js").Chat} chat A chat whose claim is gone. */
+  end(chat) {
+    this.ended.push(Object.assign(chat, { ended: true, wrapUntil: null, parked: null, typing: 0, unread: 0, hint: null }));
+    return chat;
+  }
+
+  /**
+   * Drops the ended chats that hold nothing, and numbers new ones. A chat keeps its number, whatever its place in the list.
+   * @param {import("./desk-drafts.js").Chat | null} shown The chat on screen, which stays.
+   */
+  tidy(shown) {
+    const sending = (chat) => this.outbox.some((one) => one.frame.claim === chat.claim && one.frame.text && !one.done);
+    this.ended = this.ended.filter((chat) => chat === shown || leftovers(chat).length || sending(chat));
+    const all = this.all();
+    for (const chat of all) chat.number ??= [1, 2, 3, 4, 5, 6, 7, 8, 9].find((n) => !all.some((one) => one.number === n));
+  }
+
+  save() {
+    if (this.restored) saveDrafts(this.seat, this.all());
+  }
+
+  item(chat, said) {
+    if (said.n <= chat.n) return;
     if (said.n > chat.n + 1) return void this.link.send({ type: "follow", conversation: chat.conversation, after: chat.n });
     chat.n = said.n;
     chat.items.push(said);
     this.heardTime(said.at);
     if (said.kind === "customer" || said.kind === "ended") chat.typing = 0;
-    if (said.kind === "customer") {
+    if (said.kind === "customer" && !chat.wrapUntil) {
       chat.unread += 1;
       this.hooks.alert("message", chat);
     }
@@ -268,7 +314,7 @@ export class Seat {
 
   /** How long the customer has been waiting for an answer, in milliseconds of log time; 0 when nobody waits. */
   unanswered(chat) {
-    if (chat.wrapUntil) return 0;
+    if (chat.wrapUntil || chat.ended) return 0;
     const answered = chat.items.findLastIndex((item) => item.kind === "agent");
     const oldest = chat.items.slice(answered + 1).find((item) => item.kind === "customer");
     return oldest ? Math.max(0, this.now() - oldest.at) : 0;
@@ -284,6 +330,9 @@ export class Seat {
     const rank = (chat) => (chat.wrapUntil ? -1 : this.unanswered(chat));
     return [...this.chats.values()].sort((a, b) => rank(b) - rank(a) || (a.claim < b.claim ? -1 : 1));
   }
+
+  /** The chat list: open chats by risk, then ended ones. */
+  all = () => [...this.ordered(), ...this.ended];
 
   isTyping = (chat) => chat.typing > 0 && performance.now() - chat.typing < TYPING_SHOWN_MS;
 

@@ -4,7 +4,8 @@
 // their end; what is further up comes at a press.
 
 import { html } from "./htm-preact.js";
-import { KEYS, act, choices, close, current, first, label, nameOf, open, queueName, seat, signIn, submit, ui, update, wrote, toast } from "./desk.js";
+import { KEYS, act, choices, close, current, label, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
+import { advises, draft, leftovers } from "./desk-drafts.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
 import { bytesText, charactersLeft, limited, spoken, visible, visibleName } from "./text.js";
@@ -43,7 +44,7 @@ export function Desk() {
     <${Chats} />
     <section class="middle">
       <${Offers} />
-      <${Chat} chat=${current()} />
+      <${Chat} key=${current()?.id} chat=${current()} />
     </section>
     <${Context} chat=${current()} />
     <${Sheet} />
@@ -89,21 +90,21 @@ function Chats() {
     <h2>${t("chats")} <small>${chats.length}</small>
       ${late > 0 && html`<button class="late" onClick=${act.overdue}>${t("overdue", { count: late })} <kbd>Alt J</kbd></button>`}</h2>
     ${chats.length === 0 && html`<p class="empty">${t("chats-none")}<br /><small>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</small></p>`}
-    <ul>${chats.map((chat, at) => html`<${Row} key=${chat.claim} chat=${chat} at=${at} />`)}</ul>
+    <ul>${seat.all().map((chat) => html`<${Row} key=${chat.id} chat=${chat} />`)}</ul>
   </nav>`;
 }
 
-function Row({ chat, at }) {
+function Row({ chat }) {
   const last = chat.items.findLast((item) => item.text || item.file);
   const waited = seat.unanswered(chat);
   const risk = seat.risk(chat);
-  const state = chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";
+  const state = chat.ended ? t(leftovers(chat).length ? "unsent" : "item-ended") : chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";
   return html`<li><button class="row" data-claim=${chat.claim} data-conversation=${chat.conversation} data-risk=${risk} data-n=${chat.n}
-      aria-current=${chat.claim === ui.active} onClick=${() => act.go(chat)}>
+      data-ended=${chat.ended} aria-current=${chat === ui.active} onClick=${() => act.go(chat)}>
     <span class="name"><bdi>${nameOf(chat)}</bdi>${chat.unread > 0 && html`<em>${chat.unread}</em>`}</span>
     <span class="when" data-wrap=${Boolean(chat.wrapUntil)}>${state}</span>
     <span class="last"><bdi>${seat.isTyping(chat) ? t("typing") : visibleName(last?.text ?? last?.file?.name ?? "").slice(0, 60)}</bdi></span>
-    ${at < 9 && html`<kbd>${at + 1}</kbd>`}
+    ${chat.number && html`<kbd>${chat.number}</kbd>`}
   </button></li>`;
 }
 
@@ -121,39 +122,63 @@ function Offer({ offer }) {
         ${offer.channel && html`<bdi class="tag">${visibleName(offer.channel)}</bdi>`}${offer.class && html`<bdi class="tag">${visibleName(offer.class)}</bdi>`}
         ${offer.returned && html`<span class="tag warm">${t("offer-returned")}</span>`}
         ${offer.customer && html`<bdi class="tag">${visibleName(offer.customer)}</bdi>`}
-        <span class="soft">${t("offer-waited", { time: span(offer.waited_ms ?? offer.now - offer.waiting_since) })}</span></span></div>
+        <span class="soft">${t("offer-waited", { time: span((offer.waited_ms ?? offer.now - offer.waiting_since) + performance.now() - offer.seen) })}</span></span></div>
     <strong class="count">${left > 0 ? Math.ceil(left / 1000) : "0"}</strong>
     <button class="accept" disabled=${asked || left === 0} onClick=${() => act.accept(offer)}>${left === 0 ? t("offer-expiring") : asked ? t("offer-accepting") : t("accept")} <kbd>Enter</kbd></button>
-    <button class="quiet decline" onClick=${() => open("decline")}>${t("decline")} <kbd>Esc</kbd></button>
+    <button class="quiet decline" onClick=${() => open("decline", offer)}>${t("decline")} <kbd>Esc</kbd></button>
   </article>`;
 }
 
 function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
   const items = written(chat.items).slice(-ui.shown);
-  const left = charactersLeft(chat.draft ?? "");
+  const live = serves(chat);
+  const unsent = live ? chat.unsent : [...chat.unsent, chat.drafts[chat.internal ? "reply" : "note"]].filter(Boolean);
   return html`<div class="chat" data-conversation=${chat.conversation}>
     <div class="bar"><h2><bdi>${nameOf(chat)}</bdi></h2><span class="grow"></span>
-      ${!chat.wrapUntil && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
-      ${!chat.wrapUntil && !chat.role && html`<button class="quiet" id="invite" onClick=${() => open("invite")}>${t("invite")} <kbd>Alt I</kbd></button>`}
-      ${!chat.wrapUntil && html`<button class="quiet" id="transfer" onClick=${() => open("transfer")}>${t("transfer")} <kbd>Alt T</kbd></button>
+      ${live && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
+      ${live && !chat.role && html`<button class="quiet" id="invite" onClick=${() => open("invite")}>${t("invite")} <kbd>Alt I</kbd></button>`}
+      ${live && html`<button class="quiet" id="transfer" onClick=${() => open("transfer")}>${t("transfer")} <kbd>Alt T</kbd></button>
         <button class="quiet" id="end" disabled=${seat.asked("end", "claim", chat.claim)} onClick=${act.end}>${t("end")} <kbd>Alt E</kbd></button>`}</div>
     <ol class="log" role="log" aria-live="polite" tabindex="0">
       <${Past} chat=${chat} />
       ${chat.items.length > ui.shown && html`<li class="event"><button class="quiet" onClick=${() => ((ui.shown += ITEMS_MORE), update())}>${t("earlier")}</button></li>`}
       ${items.map((item) => html`<${Item} key=${item.n} item=${item} />`)}
       ${seat.pending(chat).map((one) => html`<li class="mine pending" key=${one.id}><span class="who">${t("me")} · ${t("pending")}</span><p><bdi>${visible(one.frame.text ?? one.frame.name)}</bdi></p></li>`)}
+      ${unsent.map((text) => html`<li class="mine unsent"><span class="who">${t("unsent")}</span><p><bdi>${visible(text)}</bdi></p></li>`)}
       ${seat.isTyping(chat) && html`<li class="event typing">${t("customer")} ${t("typing")}</li>`}
     </ol>
-    ${chat.hint && !chat.wrapUntil && html`<${Hint} hint=${chat.hint} />`}
-    ${chat.wrapUntil ? html`<${WrapUp} chat=${chat} />` : html`<form class="compose" onSubmit=${(event) => event.preventDefault()}>
-      ${seat.catalogue.file_bytes_max > 0 && html`<label class="attach" title=${t("attach")}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>`}
-      <textarea id="field" rows="2" ref=${bind} placeholder=${t("placeholder")} aria-label=${t("field")} onInput=${(event) => wrote(event.target)}></textarea>
-      ${(chat.role || chat.items.some((item) => item.kind === "joined")) && html`<button class="quiet" id="whisper" title=${t("whisper-hint")} onClick=${() => whisper(chat, document.getElementById("field"))}>${t("whisper")}</button>`}
-      <button id="send" onClick=${() => submit(document.getElementById("field"))}>${t("send")} <kbd>Enter</kbd></button>
-      ${left < 200 && html`<small class="soft">${t("left", { count: left })}</small>`}
-    </form>`}
+    <div>
+      ${chat.hint && live && !chat.internal && html`<${Hint} hint=${chat.hint} />`}
+      ${chat.wrapUntil && html`<${WrapUp} chat=${chat} />`}
+      ${chat.ended && html`<div class="over" role="status"><span>${t("failure-claim-gone")}</span>
+        <button class="quiet" id="dismiss" onClick=${act.dismiss}>${t(leftovers(chat).length ? "discard" : "close")} <kbd>Alt E</kbd></button></div>`}
+    </div>
+    <${Compose} chat=${chat} />
   </div>`;
+}
+
+/**
+ * The text field. It stays in place, and keeps the focus, when the chat ends.
+ * @param {{ chat: import("./desk-drafts.js").Chat }} props
+ */
+function Compose({ chat }) {
+  const live = serves(chat);
+  const left = charactersLeft(draft(chat));
+  const to = !live ? "nobody" : undecided(chat) ? "undecided" : chat.internal ? "colleagues" : "customer";
+  const shared = chat.role || chat.internal !== undefined || chat.items.some((item) => item.kind === "joined");
+  return html`<form class="compose" data-to=${to} onSubmit=${(event) => event.preventDefault()}>
+    <div class="readers" hidden=${!live || !shared}>
+      <button type="button" class="quiet" id="reply" aria-pressed=${to === "customer"} disabled=${advises(chat.role)} onClick=${() => act.writeTo(false)}>${t("reply")}</button>
+      <button type="button" class="quiet" id="whisper" aria-pressed=${to === "colleagues"} onClick=${() => act.writeTo(true)}>${t("whisper")}</button>
+      <kbd>Alt N</kbd><span class="soft">${to === "colleagues" ? t("whisper-hint") : to === "undecided" && t("choose-reader")}</span>
+    </div>
+    <label class="attach" title=${t("attach")} hidden=${to !== "customer" || !(seat.catalogue.file_bytes_max > 0)}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>
+    <textarea id="field" key=${chat.internal ? "note" : "reply"} rows="2" ref=${bind} aria-label=${chat.internal ? t("whisper") : t("field")} onInput=${(event) => wrote(event.target)}
+      placeholder=${!live ? t("failure-not-open") : chat.internal ? t("whisper") : t("placeholder")}></textarea>
+    <button id="send" disabled=${!live} onClick=${submit}>${chat.internal ? t("whisper-send") : t("send")} <kbd>Enter</kbd></button>
+    <small class="soft" hidden=${!(left < 200)}>${left < 200 && t("left", { count: left })}</small>
+  </form>`;
 }
 
 /** What a machine would answer, for the agent to send, change or dismiss; and what asks for care. */
@@ -169,18 +194,10 @@ function Hint({ hint }) {
   </section>`;
 }
 
-/** To the agents of this contact alone. */
-function whisper(chat, field) {
-  const text = field.value.trim();
-  if (!text) return;
-  seat.command("whisper", { claim: chat.claim, text });
-  field.value = "";
-  wrote(field);
-}
-
 function bind(field) {
   if (!field || field.bound) return;
   field.bound = true;
+  field.value = draft(current());
   limited(field, (kept) => toast(t("cut", kept)));
 }
 
@@ -214,10 +231,10 @@ export function Item({ item }) {
 
 function WrapUp({ chat }) {
   const left = Math.max(0, Math.ceil((chat.wrapUntil - performance.now()) / 1000));
-  return html`<div class="wrapup" role="group" aria-label=${t("wrap-up")}>
+  return html`<div class="wrapup" tabindex="-1" role="group" aria-label=${t("wrap-up")}>
     <h3>${t("wrap-up")} <span class="count">${t("wrap-up-left", { seconds: left })}</span></h3>
-    <div class="codes">${seat.wrapUps(chat).map((one, at) => html`<button class="quiet" data-code=${one.code} onClick=${() => act.wrapUp(one.code)}>${at < 9 && html`<kbd>${at + 1}</kbd>`} ${label(one, "wrap")}</button>`)}</div>
-    <small class="soft">${t("wrap-up-lead")}</small>
+    <div class="codes">${seat.wrapUps(chat).map((one, at) => html`<button class="quiet" data-code=${one.code} onClick=${() => act.wrapUp(one.code)}>${at < 9 && ui.choosing && html`<kbd>${at + 1}</kbd>`} ${label(one, "wrap")}</button>`)}</div>
+    <small class="soft">${ui.choosing ? t("wrap-up-lead") : t("wrap-up-keys")}</small>
     ${chat.summary && html`<section class="draft" id="summed"><small>${t("summed")}</small><p><bdi>${visible(chat.summary)}</bdi></p>
       <div><button class="quiet" onClick=${() => navigator.clipboard?.writeText(chat.summary)}>${t("summed-copy")}</button></div></section>`}
   </div>`;
@@ -242,7 +259,7 @@ function Context({ chat }) {
   const began = chat.items.filter((item) => item.kind === "began").length;
   const due = chat.items.findLast((item) => item.kind === "order")?.due;
   // In wrap-up the last transfer may be this agent's own.
-  const origin = !chat.wrapUntil && (transferredFrom(chat.items) ?? (about.returned && t("offer-returned")));
+  const origin = serves(chat) && (transferredFrom(chat.items) ?? (about.returned && t("offer-returned")));
   const rows = [
     ["context-due", due && dueText(due)],
     ["context-customer", about.customer && visibleName(about.customer)],
@@ -280,6 +297,7 @@ function Sheet() {
     <div class="sheet" role="dialog" aria-modal="true" aria-label=${title} data-open=${ui.open} lang=${language() === "zh" ? "zh-CN" : "en"}>
       <h2>${title}<button class="quiet" onClick=${close}>${t("close")} <kbd>Esc</kbd></button></h2>
       ${ui.open === "help" ? html`<p class="soft">${t("help-lead")}</p><dl class="keys">${KEYS.map(([keys, id]) => html`<dt><kbd>${keys}</kbd></dt><dd>${t(id)}</dd>`)}</dl>` : null}
+      <p class="soft" role="status" hidden=${!outdated()}>${outdated()}</p>
       ${ui.open === "palette" && html`<input type="text" value=${ui.search} onInput=${search} aria-label=${t("palette")} placeholder=${t("palette-hint")} />`}
       <ul class="choices">${choices().map((one, at) => html`<li><button class=${at === ui.picked ? "quiet picked" : "quiet"} onClick=${one.run}>
         ${ui.open !== "palette" && at < 9 && html`<kbd>${at + 1}</kbd>`} <span>${one.text}</span>${one.key && html`<kbd class="end">${one.key}</kbd>`}</button></li>`)}</ul>

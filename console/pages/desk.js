@@ -2,8 +2,12 @@
 //
 // The seat (desk-seat.js) says what is so, the view (desk-view.js) draws it; this file holds what is open on the screen and
 // what a key means at the moment. No key is taken while an input method is composing.
+//
+// Only the agent changes where keys go. What the node says never switches the chat, moves the focus, changes who reads the field or
+// closes a dialog, unless it completes what the agent asked for and nothing was typed since (`ui.awaited`).
 
 import { html, render } from "./htm-preact.js";
+import { advises, draft, forgetDrafts, inConsult, leftovers, setDraft } from "./desk-drafts.js";
 import { Seat } from "./desk-seat.js";
 import { Desk, SignIn } from "./desk-view.js";
 import { bytesText, composing, fitting, NAME_BYTES_MAX, visible, visibleName } from "./text.js";
@@ -17,7 +21,16 @@ const ITEMS_SHOWN = 200;
 
 /** What is open on the screen. */
 export const ui = {
+  /** The chat on screen, also when it has ended. */
   active: null,
+  /** The offer that the agent accepted, or the claim that they are closing. Its answer may move the focus. */
+  awaited: null,
+  /** Whether number keys choose a disposition. */
+  choosing: false,
+  /** The offer that the decline dialog is about. */
+  declining: null,
+  /** The palette's commands, fixed when it opens. */
+  commands: [],
   /** help, palette, pause, canned, decline, transfer, invite, order; one at a time. */
   open: null,
   picked: 0,
@@ -33,7 +46,11 @@ export let seat = null;
 // --- Acts.
 
 export const act = {
-  accept: (offer = first()) => offer && !seat.asked("accept", "offer", offer.offer) && seat.command("accept", { offer: offer.offer }),
+  accept(offer = first()) {
+    if (!offer || seat.asked("accept", "offer", offer.offer)) return;
+    if (!current() || current().ended) ui.awaited = offer.offer;
+    seat.command("accept", { offer: offer.offer });
+  },
   decline(offer, code) {
     close();
     seat.command("decline", { offer: offer.offer, reason: code });
@@ -45,31 +62,43 @@ export const act = {
     leave();
   },
   go(chat) {
-    const field = document.getElementById("field");
-    const before = current();
-    if (before && field) before.draft = field.value;
-    ui.active = chat?.claim ?? null;
-    ui.shown = ITEMS_SHOWN;
+    Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null });
     if (chat) chat.unread = 0;
     close();
-    after(() => {
-      const next = document.getElementById("field");
-      if (next) next.value = chat?.draft ?? "";
-      next?.focus();
-      scrollDown();
-    });
+    scrollDown();
   },
   step(by) {
-    const chats = seat.ordered();
+    const chats = seat.all();
     if (!chats.length) return;
-    const at = chats.findIndex((chat) => chat.claim === ui.active);
-    act.go(chats[(at + by + chats.length) % chats.length]);
+    act.go(chats[(chats.indexOf(current()) + by + chats.length) % chats.length]);
   },
-  overdue: () => act.go(seat.ordered()[0]),
+  overdue: () => act.go(seat.ordered()[0] ?? current()),
+  /** Closes an ended chat and discards its unsent text. */
+  dismiss() {
+    seat.ended = seat.ended.filter((chat) => chat !== current());
+    seat.save();
+    act.go(seat.ordered()[0]);
+  },
+  /** @param {boolean} internal Whether the field is for colleagues from now on, or for the customer. */
+  writeTo(internal) {
+    const chat = current();
+    if (!serves(chat) || (!internal && advises(chat.role))) return;
+    // Text that was held back for this choice goes along.
+    if (internal && undecided(chat)) chat.drafts = { reply: "", note: chat.drafts.reply };
+    chat.internal = internal;
+    seat.save();
+    close();
+  },
+  /** Hands the keys to the dispositions. */
+  choose() {
+    if (!current()?.wrapUntil) return;
+    Object.assign(ui, { choosing: true, open: null });
+    after(() => document.querySelector(".wrapup").focus());
+  },
+  /** Sends a reply to the customer. */
   send(text) {
     const chat = current();
-    if (!chat || chat.wrapUntil || !text.trim()) return;
-    chat.draft = "";
+    if (!serves(chat) || !text.trim()) return;
     // What was made of a draft is told: it becomes a better one.
     const draft = chat.hint && chat.editing === chat.hint.n ? { draft: chat.editing } : {};
     seat.command("send", { claim: chat.claim, text: text.trim(), ...draft });
@@ -92,27 +121,25 @@ export const act = {
     chat.hint = null;
     update();
   },
-  end: () => current() && !current().wrapUntil && seat.command("end", { claim: current().claim }),
-  wrapUp: (code) => current()?.wrapUntil && seat.command("wrap_up", { claim: current().claim, code }),
+  end: () => serves(current()) && finish("end"),
+  wrapUp: (code) => current()?.wrapUntil && finish("wrap_up", { code }),
   transfer(to) {
-    const chat = current();
     close();
-    if (chat) seat.command("transfer", { claim: chat.claim, to });
+    if (serves(current())) finish("transfer", { to });
   },
   /** A colleague is asked without the customer's notice (consult), or takes part (conference). */
   invite(colleague, role) {
     const chat = current();
     close();
-    if (chat) seat.command("invite", { claim: chat.claim, seat: Number(colleague).toString(16), role });
+    if (!serves(chat)) return;
+    seat.command("invite", { claim: chat.claim, seat: Number(colleague).toString(16), role });
+    if (role === "consult") act.writeTo(true);
   },
   /** What stands in the field becomes the order's note. */
   order(kind, urgency) {
-    const [chat, field] = [current(), document.getElementById("field")];
+    const chat = current();
     close();
-    if (!chat || !field) return;
-    seat.command("order", { claim: chat.claim, kind, urgency, text: field.value.trim() || undefined });
-    field.value = "";
-    wrote(field);
+    if (serves(chat)) seat.command("order", { claim: chat.claim, kind, urgency, text: take() || undefined });
   },
   sound() {
     ui.sound = !ui.sound;
@@ -169,15 +196,34 @@ export const act = {
     });
   },
   keepReply() {
-    const text = current()?.draft?.trim();
+    const text = current() && draft(current()).trim();
     close();
     if (text) store("desk.canned", JSON.stringify([...ownReplies(), text].slice(-20)));
   },
 };
 
+/** @param {string} type A command that closes the chat on screen. @param {object} [fields] */
+function finish(type, fields) {
+  ui.awaited = current().claim;
+  seat.command(type, { claim: ui.awaited, ...fields });
+}
+
+/** @param {import("./desk-drafts.js").Chat} chat It went into wrap-up or was released. */
+function over(chat) {
+  if (chat !== current() || chat.claim !== ui.awaited) return;
+  ui.awaited = null;
+  if (chat.wrapUntil) act.choose();
+  else if (!leftovers(chat).length) act.go(seat.ordered()[0]);
+}
+
+/** @param {import("./desk-drafts.js").Chat | null} chat @returns {boolean} Whether messages can be sent in it. */
+export const serves = (chat) => Boolean(chat) && !chat.wrapUntil && !chat.ended;
+/** @param {import("./desk-drafts.js").Chat} chat @returns {boolean} Whether a consult began without the agent choosing whom to write to. */
+export const undecided = (chat) => chat.internal === undefined && inConsult(chat);
+
 const ownReplies = () => JSON.parse(stored("desk.canned") ?? "[]");
 export const replies = () => [1, 2, 3, 4, 5].map((n) => t(`canned-${n}`)).concat(ownReplies());
-export const current = () => seat?.chats.get(ui.active);
+export const current = () => ui.active;
 export const first = () => [...seat.offers.values()][0];
 /** A choice's words: the node's in the language spoken, else ours by its code, else the code. */
 export const label = (choice, group) => visibleName(choice[language()] ?? (known(`${group}-${choice.code}`) ? t(`${group}-${choice.code}`) : choice.code));
@@ -188,26 +234,25 @@ export const nameOf = (chat) => {
   return name ? visibleName(name) : t("customer-n", { contact: chat.contact });
 };
 
-export function open(what) {
-  Object.assign(ui, { open: what, picked: 0, search: "" });
-  update();
+export function open(what, offer = first()) {
+  Object.assign(ui, { open: what, picked: 0, search: "", awaited: null, declining: offer, commands: acts() });
   after(() => ["input[type=text]", ".picked", "input", "button"].map((what) => document.querySelector(`.sheet ${what}`)).find(Boolean)?.focus());
 }
 
 export function close() {
-  ui.open = null;
-  update();
+  Object.assign(ui, { open: null, choosing: false });
   after(() => document.getElementById("field")?.focus());
 }
 
 /** Everything that can be done now, for the palette. */
 export function acts() {
   const chat = current();
-  const list = seat.ordered().map((one) => ({ text: t("go-to", { name: nameOf(one) }), run: () => act.go(one) }));
-  if (first()) list.push({ text: t("accept"), key: "Enter", run: () => act.accept() }, { text: t("decline"), key: "Esc", run: () => open("decline") });
+  const offer = first();
+  const list = seat.all().map((one) => ({ text: t("go-to", { name: nameOf(one) }), run: () => act.go(one) }));
+  if (offer) list.push({ text: t("accept"), key: "Enter", run: () => act.accept(offer) }, { text: t("decline"), key: "Esc", run: () => open("decline", offer) });
   if (seat.presence !== "ready") list.push({ text: t("go-ready"), key: "Alt R", run: act.ready });
   for (const choice of seat.catalogue.pause) list.push({ text: `${t("pause")}: ${label(choice, "pause")}`, run: () => act.pause(choice.code) });
-  if (chat && !chat.wrapUntil) {
+  if (serves(chat)) {
     list.push({ text: t("transfer"), key: "Alt T", run: () => open("transfer") }, { text: t("end"), key: "Alt E", run: act.end });
     if (!chat.role) list.push({ text: t("invite-to"), key: "Alt I", run: () => open("invite") });
     list.push({ text: t("canned"), key: "/", run: () => open("canned") });
@@ -226,21 +271,27 @@ export function acts() {
   return list;
 }
 
+/** @returns {string | false} Why the open dialog has nothing left to act on. It stays open, or its keys would go elsewhere. */
+export function outdated() {
+  if (ui.open === "decline") return !seat.offers.has(ui.declining?.offer) && t("failure-offer-gone");
+  return ["transfer", "invite", "order"].includes(ui.open) && !serves(current()) && t("failure-claim-gone");
+}
+
 /** What the open sheet lists: words and what choosing does. */
 export function choices() {
-  const offer = first();
+  if (outdated()) return [];
   switch (ui.open) {
     case "palette": {
       const wanted = ui.search.toLowerCase();
-      return acts().filter((one) => one.text.toLowerCase().includes(wanted));
+      return ui.commands.filter((one) => one.text.toLowerCase().includes(wanted)).map((one) => ({ ...one, run: () => (close(), one.run()) }));
     }
     case "pause":
       return seat.catalogue.pause.map((one) => ({ text: label(one, "pause"), run: () => act.pause(one.code) }));
     case "decline":
-      return offer ? seat.catalogue.decline.map((one) => ({ text: label(one, "decline"), run: () => act.decline(offer, one.code) })) : [];
+      return seat.catalogue.decline.map((one) => ({ text: label(one, "decline"), run: () => act.decline(ui.declining, one.code) }));
     case "canned": {
       const list = replies().map((text) => ({ text: visible(text), run: () => act.insert(text) }));
-      if (current()?.draft?.trim().length > 1) list.push({ text: t("canned-keep"), run: act.keepReply });
+      if (current() && draft(current()).trim().length > 1) list.push({ text: t("canned-keep"), run: act.keepReply });
       return list;
     }
     case "order":
@@ -271,7 +322,8 @@ export const KEYS = [
   ["Alt T", "key-transfer"],
   ["Alt I", "invite-to"],
   ["Alt E", "key-end"],
-  ["1–9", "key-wrap"],
+  ["Alt N", "key-internal"],
+  ["Alt W, 1–9", "key-wrap"],
   ["F1 · ?", "key-help"],
   ["Esc", "key-close"],
 ];
@@ -279,9 +331,11 @@ export const KEYS = [
 const ALT = {
   KeyR: () => act.ready(),
   KeyP: () => open("pause"),
-  KeyT: () => current() && !current().wrapUntil && open("transfer"),
-  KeyI: () => current() && !current().wrapUntil && !current().role && open("invite"),
-  KeyE: () => act.end(),
+  KeyT: () => serves(current()) && open("transfer"),
+  KeyI: () => serves(current()) && !current().role && open("invite"),
+  KeyE: () => (current()?.ended ? act.dismiss() : act.end()),
+  KeyN: () => act.writeTo(!current()?.internal),
+  KeyW: () => act.choose(),
   KeyJ: () => act.overdue(),
   ArrowDown: () => act.step(1),
   ArrowUp: () => act.step(-1),
@@ -298,26 +352,30 @@ function meaning(event) {
   if (event.ctrlKey || event.metaKey) return null;
   if (ui.open) return inSheet(event, field);
   if (event.altKey) {
+    // Held down, it would end the next chat too.
+    if (event.code === "KeyE" && event.repeat) return () => {};
     if (event.key === "Enter") return offer && (() => act.accept(offer));
     const digit = event.code.match(/^Digit([1-9])$/)?.[1];
-    const chat = digit && seat.ordered()[digit - 1];
+    const chat = digit && seat.all().find((one) => one.number === Number(digit));
     return chat ? () => act.go(chat) : ALT[event.code];
   }
   if (event.key === "Escape") return offer && (() => open("decline"));
   if (event.key === "Enter" && !event.shiftKey) {
-    if (field?.id === "field" && writing) return () => submit(field);
+    if (field?.id === "field" && writing) return submit;
     if (event.target.closest?.("button, a")) return null;
     return settled ? () => act.accept(offer) : field?.id === "field" ? () => {} : null;
   }
   if (writing) return null;
   const chat = current();
-  if (event.key === "/" && chat && !chat.wrapUntil) return () => open("canned");
+  if (event.key === "/" && serves(chat)) return () => open("canned");
   if (field) return null;
   if (event.key === "?") return () => open("help");
-  if (/^[1-9]$/.test(event.key) && chat?.wrapUntil) {
+  if (/^[1-9]$/.test(event.key) && ui.choosing && chat?.wrapUntil && !event.repeat) {
     const choice = seat.wrapUps(chat)[event.key - 1];
     return choice && (() => act.wrapUp(choice.code));
   }
+  // Whoever types words is not choosing a disposition: they go into the field, and so do the digits among them.
+  if (ui.choosing && /^\p{L}$/u.test(event.key)) close();
   return null;
 }
 
@@ -349,19 +407,33 @@ function onKey(event) {
   does();
 }
 
-export function submit(field) {
-  const text = field.value;
+/** @returns {string} The text of the field, which is emptied. */
+function take() {
+  const field = document.getElementById("field");
+  const text = field.value.trim();
   field.value = "";
-  act.send(text);
-  update();
+  wrote(field);
+  return text;
+}
+
+/** Sends the field to whom it is for. What cannot be sent stays in it. */
+export function submit() {
+  const chat = current();
+  if (!serves(chat)) return toast(t("failure-not-open"));
+  if (undecided(chat)) return toast(t("choose-reader"));
+  const text = take();
+  if (!chat.internal) act.send(text);
+  else if (text) seat.command("whisper", { claim: chat.claim, text });
 }
 
 let typed = -TYPING_EVERY_MS;
 export function wrote(field) {
   const chat = current();
   if (!chat) return;
-  chat.draft = field.value;
-  if (field.value && performance.now() - typed > TYPING_EVERY_MS) {
+  setDraft(chat, field.value);
+  seat.save();
+  Object.assign(ui, { awaited: null, choosing: false });
+  if (field.value && serves(chat) && !chat.internal && !undecided(chat) && performance.now() - typed > TYPING_EVERY_MS) {
     typed = performance.now();
     seat.typing(chat.claim);
   }
@@ -389,7 +461,7 @@ function beep(high = true) {
 }
 
 function alertAgent(kind, chat) {
-  const looking = document.visibilityState === "visible" && (kind === "offer" || chat?.claim === ui.active);
+  const looking = document.visibilityState === "visible" && (kind === "offer" || chat === ui.active);
   if (chat && looking) chat.unread = 0;
   if (!looking || kind === "offer") beep(kind === "offer");
   // Never a customer's words in a notice: it shows on locked screens.
@@ -409,8 +481,8 @@ export function toast(text) {
 // --- Drawing.
 
 let drawing = null;
-let afters = [];
-const after = (what) => (afters.push(what), update());
+/** Draws at once, so that the next key already finds the new screen. */
+const after = (what) => (draw(), what());
 
 export function update() {
   // A hidden page gets no frames, and its title must still call: whichever comes first draws, once.
@@ -421,24 +493,14 @@ function draw() {
   cancelAnimationFrame(drawing?.frame);
   clearTimeout(drawing?.timer);
   drawing = null;
-  if (seat && (ui.active !== null || seat.chats.size) && !seat.chats.has(ui.active)) {
-    ui.active = seat.ordered()[0]?.claim ?? null;
-    const chat = current();
-    if (chat) chat.unread = 0;
-    after(() => {
-      const field = document.getElementById("field");
-      if (field) field.value = chat?.draft ?? "";
-      scrollDown();
-    });
-  }
-  if (ui.open === "decline" && !first()) ui.open = null;
+  // With nothing on screen a chat is shown, but it does not take the focus.
+  ui.active ??= seat?.ordered()[0] ?? null;
+  if (ui.active && document.visibilityState === "visible") ui.active.unread = 0;
+  seat?.tidy(ui.active);
   const log = document.querySelector(".log");
   const low = !log || log.scrollHeight - log.scrollTop - log.clientHeight < 80;
   render(html`<${seat ? Desk : SignIn} />`, document.getElementById("page"));
   if (low) scrollDown();
-  const due = afters;
-  afters = [];
-  for (const one of due) one();
   const waits = seat ? seat.offers.size + [...seat.chats.values()].filter((chat) => chat.unread).length : 0;
   document.title = waits ? `(${waits}) ${t("title")}` : t("title");
 }
@@ -457,15 +519,22 @@ export function signIn(token) {
     change: update,
     alert: alertAgent,
     rescinded: (why) => known(`rescinded-${why}`) && toast(t(`rescinded-${why}`)),
-    refused: (entry, problem) => toast(t("failed", { why: whyText(problem.type) })),
+    assigned: (chat) => chat.claim === ui.awaited && act.go(chat),
+    over,
+    refused: (entry, problem) => {
+      ui.awaited = null;
+      toast(t("failed", { why: whyText(problem.type) }));
+    },
   });
-  ui.active = null;
+  Object.assign(ui, { active: null, awaited: null, choosing: false, open: null });
   seat.link.start();
   update();
 }
 
 function leave() {
   sessionStorage.removeItem(TOKEN);
+  forgetDrafts();
+  ui.active = null;
   const old = seat;
   // Its last command must still go out.
   setTimeout(() => old.link.finish("refused"), 300);

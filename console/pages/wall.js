@@ -114,6 +114,7 @@ function Wall() {
     [t("served"), (queue) => queue.served],
     [t("abandoned"), (queue) => queue.abandoned],
   ].filter(([, value]) => view.queues.some((queue) => known(value(queue))));
+  const refused = Object.entries(view.refused ?? {}).filter(([, count]) => count > 0);
   const wraps = (view.wrap_ups ?? []).slice(0, WRAPS_SHOWN);
   const classes = [...(view.classes ?? [])].sort((a, b) => b.n - a.n).slice(0, WRAPS_SHOWN);
   const queues = [...view.queues].sort((a, b) => b.waiting - a.waiting).slice(0, QUEUES_SHOWN);
@@ -137,6 +138,7 @@ function Wall() {
     <section class="queues"><table><thead><tr><th>${t("queue")}</th>${columns.map(([words]) => html`<th>${words}</th>`)}</tr></thead>
       <tbody>${queues.map((queue) => html`<tr key=${queue.name} data-queue=${queue.name}><td><bdi>${called(queue)}</bdi></td>
         ${columns.map(([, value, graded]) => html`<td data-grade=${graded ? grade(share(queue.service_level), queue.service_level?.target_percent) : ""}>${known(value(queue)) ? value(queue) : UNKNOWN}</td>`)}</tr>`)}</tbody></table>
+      ${refused.length > 0 && html`<p class="refused" data-grade="warn">${refused.map(([why, count]) => html`<span key=${why}>${t(`refused-${why}`)} <b data-figure=${why}>${count}</b></span>`)}</p>`}
       ${view.counted_since && html`<p class="soft">${t("counted", { since: clockText(view.counted_since), minutes: 60 })}</p>`}</section>
     <section class="agents"><h2>${t("agents")}</h2><div class="bars">${there.map((one) => html`<i class=${one} key=${one} style=${{ flexGrow: (view.agents[one] ?? 0) / all }}></i>`)}</div>
       <dl>${there.map((one) => html`<div key=${one}><dt><i class=${one}></i>${t(one)}</dt><dd data-agents=${one}>${view.agents[one] ?? 0}</dd></div>`)}</dl>

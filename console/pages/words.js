@@ -6,10 +6,13 @@ const LOCALES = { en: "en", zh: "zh-CN" };
 const bundles = {};
 let spoken = "en";
 
-/** The language to begin with: asked for in the address, chosen last time, or the browser's. */
-export function firstLanguage() {
+/**
+ * The language to begin with: asked for in the address, chosen last time, or the browser's; otherwise the first one offered.
+ * @param {string[]} [offered]
+ */
+export function firstLanguage(offered = ["en", "zh"]) {
   const asked = new URLSearchParams(location.search).get("lang") ?? stored("lang") ?? navigator.language;
-  return asked?.toLowerCase().startsWith("zh") ? "zh" : "en";
+  return offered.find((one) => asked?.toLowerCase().startsWith(one)) ?? offered[0] ?? "en";
 }
 
 /** What this browser remembers; nothing where storage is forbidden. */
@@ -78,3 +81,4 @@ const time = { hour: "2-digit", minute: "2-digit" };
 export const dayText = moment({ dateStyle: "medium" });
 export const dueText = moment({ weekday: "short", ...time });
 export const clockText = moment(time);
+export const openingText = moment({ weekday: "long", month: "long", day: "numeric", ...time, timeZoneName: "short" });

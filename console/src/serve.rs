@@ -35,16 +35,18 @@ const PAGES: &[(&str, &str)] = &[("/", "start.html"), ("/chat/", "chat.html"), (
 /// A file, ready to be answered.
 struct Ready {
     file: File,
+    plain: Bytes,
     packed: Option<Bytes>,
     tag: HeaderValue,
 }
 
 impl Ready {
     fn of(file: File) -> Arc<Self> {
-        let hash = Sha256::digest(file.bytes);
+        let plain = Bytes::from(file.served());
+        let hash = Sha256::digest(&plain);
         let tag: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
         let tag = HeaderValue::from_str(&format!("\"{tag}\"")).unwrap_or(HeaderValue::from_static("\"\""));
-        Arc::new(Self { file, packed: pack(file.bytes), tag })
+        Arc::new(Self { file, packed: pack(&plain), plain, tag })
     }
 
     fn answer(&self, asked: &HeaderMap) -> Response {
@@ -74,7 +76,7 @@ impl Ready {
                 headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
                 Body::from(packed.clone())
             }
-            _ => Body::from(self.file.bytes),
+            _ => Body::from(self.plain.clone()),
         };
         (headers, body).into_response()
     }

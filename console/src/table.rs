@@ -43,6 +43,23 @@ pub struct File {
     pub bytes: &'static [u8],
 }
 
+impl File {
+    /// What browsers receive: a module without its comment lines. Line numbers stay.
+    pub fn served(&self) -> Vec<u8> {
+        if self.kind != Kind::Module {
+            return self.bytes.to_vec();
+        }
+        let mut in_block = false;
+        let lines = self.bytes.split(|byte| *byte == b'\n').map(|line| {
+            let text = line.trim_ascii();
+            let is_block = in_block || text.starts_with(b"/**");
+            in_block = is_block && !text.ends_with(b"*/");
+            if is_block || text.starts_with(b"//") { &[][..] } else { line }
+        });
+        lines.collect::<Vec<_>>().join(&b'\n')
+    }
+}
+
 macro_rules! files {
     ($($kind:ident $name:literal $path:literal;)*) => {
         &[$(File { name: $name, kind: Kind::$kind, bytes: include_bytes!(concat!("../", $path)) }),*]
@@ -58,6 +75,7 @@ pub const FILES: &[File] = files! {
     Module "start.js" "pages/start.js";
     Module "chat.js" "pages/chat.js";
     Module "desk.js" "pages/desk.js";
+    Module "desk-drafts.js" "pages/desk-drafts.js";
     Module "desk-order.js" "pages/desk-order.js";
     Module "desk-past.js" "pages/desk-past.js";
     Module "desk-seat.js" "pages/desk-seat.js";

@@ -94,7 +94,7 @@ fn loaded(page: &str) -> BTreeSet<String> {
 }
 
 fn weight(page: &str) -> usize {
-    loaded(page).iter().map(|name| packed(file(name).bytes)).sum()
+    loaded(page).iter().map(|name| packed(&file(name).served())).sum()
 }
 
 #[test]
@@ -106,6 +106,16 @@ fn pages_stay_within_their_budget() {
     }
     // The walk finds what it should: a page whose modules it missed would weigh nothing.
     assert!(loaded("chat").contains("fluent-bundle.js") && loaded("desk").contains("desk-view.js"));
+}
+
+#[test]
+fn modules_are_served_with_all_their_code_and_no_comment_lines() {
+    let source = b"// Head.\n/**\n * Block.\n */\nlet a = 1; // Kept.\n  /** Line. */\nlet b = 2\n  * 3;\n";
+    let served = File { name: "a.js", kind: Kind::Module, bytes: source }.served();
+    assert_eq!(served, b"\n\n\n\nlet a = 1; // Kept.\n\nlet b = 2\n  * 3;\n");
+    for vendored in ["htm-preact.js", "fluent-bundle.js"] {
+        assert_eq!(file(vendored).served(), file(vendored).bytes);
+    }
 }
 
 type Words = BTreeMap<String, String>;

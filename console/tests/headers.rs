@@ -56,7 +56,7 @@ async fn every_file_has_its_headers() {
         let framed = if file.name == "chat.html" { "frame-ancestors 'self'" } else { "frame-ancestors 'none'" };
         assert!(policy.ends_with(framed), "{}: {policy}", file.name);
         assert_eq!(header(&answer, "content-encoding"), "");
-        assert_eq!(bytes(answer).await, file.bytes);
+        assert_eq!(bytes(answer).await, file.served());
     }
 }
 
@@ -67,7 +67,7 @@ async fn packed_for_those_who_ask() {
     assert_eq!(header(&answer, "vary"), "accept-encoding");
     let mut plain = Vec::new();
     GzDecoder::new(&bytes(answer).await[..]).read_to_end(&mut plain).expect("gzip");
-    assert_eq!(plain, FILES.iter().find(|file| file.name == "desk.js").expect("it").bytes);
+    assert_eq!(plain, FILES.iter().find(|file| file.name == "desk.js").expect("it").served());
     for refused in ["gzip;q=0", "br", "xgzip"] {
         assert_eq!(header(&ask("/console/desk.js", &[("accept-encoding", refused)]).await, "content-encoding"), "", "{refused}");
     }

@@ -491,6 +491,19 @@ const INTERVALS: &[(&str, u8, &str)] = &[
         "QueueName,QueueId,ChannelType,TimeStamp,IntervalDuration,IncomingContactVolume,AverageHandleTime\n\
          a,1,VOICE,2026-11-11T09:30:00Z,15mins,12,180.5\na,1,VOICE,2026-11-12T00:00:00Z,daily,12,180\n",
     ),
+    (
+        "report",
+        0,
+        "sep=;\r\nReport\r\n\r\nDate;Slot;Calls;AHT (min)\r\n4/13/26;9:00-9:30 AM;1.234;4,5\r\n13 Apr 2026;09:30;3;4:10\r\nTotal;;9;\r\n",
+    ),
+    ("calls", 0, "Day,Clock,Picked up,Ring seconds,Talk,End\n2026-04-06,09:06:18,Y,16,4m 3s,09:11\n46118,0.4,N,,-,\n"),
+    (
+        "queue-log",
+        0,
+        "1775466000|1.1|a|NONE|ENTERQUEUE||555|1\n1775466009|1.1|a|b|CONNECT|9|2|3\n1775466099|1.1|a|b|COMPLETEAGENT|9|90|1\n",
+    ),
+    ("cdr", 0, ",555,1,in,x,PJSIP/t-01,PJSIP/b-02,Queue,a,2026-04-06 09:00:00,,2026-04-06 09:01:39,99,90,ANSWERED,DOCUMENTATION\n"),
+    ("roster", 0, "Name,Team,Date,From,To\nA1,day,13.04.2026,22:00,06:00\n"),
     ("forecast", 0, "unique_id,ds,path_id,y\na,2026-11-11 09:30:00,1,12.25\na,2026-11-11 09:30:00,2,9\n"),
 ];
 

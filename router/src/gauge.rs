@@ -24,7 +24,11 @@ pub struct Reading {
 #[derive(Clone, Default)]
 pub struct Gauges {
     list: Arc<Mutex<Vec<Registered>>>,
+    exported: Arc<Mutex<Vec<Exported>>>,
 }
+
+/// A metric's name, its help text and how to read it.
+type Exported = (&'static str, &'static str, Box<dyn Fn() -> u64 + Send>);
 
 struct Registered {
     name: String,
@@ -84,6 +88,18 @@ impl Gauges {
     pub fn register(&self, name: &str, limit: u64, length: impl Fn() -> Option<u64> + Send + 'static) {
         let mut list = self.list.lock().unwrap_or_else(PoisonError::into_inner);
         list.push(Registered { name: name.to_owned(), limit, length: Box::new(length) });
+    }
+
+    /// Adds a metric that is kept outside the router, such as by the listener. A name that ends in `_total` is a counter.
+    pub fn export(&self, name: &'static str, help: &'static str, value: impl Fn() -> u64 + Send + 'static) {
+        self.exported.lock().unwrap_or_else(PoisonError::into_inner).push((name, help, Box::new(value)));
+    }
+
+    /// Name, help text and value of each metric given to [`Self::export`].
+    #[must_use]
+    pub fn exported(&self) -> Vec<(&'static str, &'static str, u64)> {
+        let exported = self.exported.lock().unwrap_or_else(PoisonError::into_inner);
+        exported.iter().map(|(name, help, value)| (*name, *help, value())).collect()
     }
 
     /// All queues, in order of registration; those that are gone are left out and forgotten. Queues of one name (one a

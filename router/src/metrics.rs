@@ -124,6 +124,15 @@ fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
         gauge!("tidegate_queue_length", "queue" => queue.name.clone()).set(queue.length as f64);
         gauge!("tidegate_queue_limit", "queue" => queue.name).set(queue.limit as f64);
     }
+    for (name, help, value) in node.gauges().exported() {
+        if name.ends_with("_total") {
+            describe_counter!(name, help);
+            counter!(name).absolute(value);
+        } else {
+            describe_gauge!(name, help);
+            gauge!(name).set(value as f64);
+        }
+    }
     cell(node);
     live(node);
     if let Some(counts) = node.file_counts() {
@@ -345,6 +354,11 @@ fn floor(node: &NodeHandle, figures: &TenantFigures) {
     for gravity in Gravity::ALL {
         let of = found.iter().flatten().filter(|found| found.gravity == gravity).map(|found| found.count).sum();
         counter!("tidegate_findings_total", "tenant" => tenant.clone(), "severity" => gravity.slug()).absolute(of);
+    }
+    describe_counter!("tidegate_contacts_refused_total", "Contacts refused outside opening hours, by a full queue or by a rule");
+    let refused = node.live().tallies().read(figures.id, |tally| tally.refused()).unwrap_or_default();
+    for (reason, count) in crate::tally::REFUSALS.into_iter().zip(refused) {
+        counter!("tidegate_contacts_refused_total", "tenant" => tenant.clone(), "reason" => reason).absolute(count);
     }
     let oldest = node.live().oldest(figures.id);
     for (name, ..) in &figures.queues {

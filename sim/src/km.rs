@@ -37,6 +37,9 @@ pub struct KaplanMeier {
     happened: u64,
     censored: u64,
     exposure_ms: u64,
+    /// How many were at risk at the first and at the last fall.
+    first_at_risk: u64,
+    last_at_risk: u64,
 }
 
 /// One fall of the curve.
@@ -96,17 +99,18 @@ impl KaplanMeier {
         }
         let mut at_risk = happened + censored;
         let (mut survival, mut greenwood) = (1.0, 0.0);
-        let mut steps = Vec::new();
+        let (mut steps, mut first_at_risk, mut last_at_risk) = (Vec::new(), 0, 0);
         for (&at, &(events, gone)) in at_time {
             if events > 0 {
                 let (risk, stay) = (at_risk as f64, (at_risk - events) as f64);
                 survival *= stay / risk;
                 greenwood += events as f64 / (risk * stay);
                 steps.push(Step { at: Millis(at), survival, greenwood });
+                (first_at_risk, last_at_risk) = (first_at_risk.max(at_risk), at_risk);
             }
             at_risk -= events + gone;
         }
-        Self { steps, happened, censored, exposure_ms }
+        Self { steps, happened, censored, exposure_ms, first_at_risk, last_at_risk }
     }
 
     /// The falls of the curve.
@@ -135,11 +139,16 @@ impl KaplanMeier {
     /// The 95 % interval of survival at `at`: Greenwood's variance on the log-log scale, where it stays between 0 and 1
     /// (Kalbfleisch & Prentice 1980). Before the first fall, and once nobody is left, the data give no width. O(log n).
     pub fn survival_interval(&self, at: Millis) -> [f64; 2] {
-        let Some(step) = self.steps.partition_point(|step| step.at <= at).checked_sub(1).map(|place| self.steps[place]) else {
-            return [1.0, 1.0];
+        // Greenwood's variance is zero before the first fall and undefined after a fall to zero. There the interval is the exact
+        // binomial one for no event among those at risk.
+        let none_of = |at_risk: u64| libm::pow(0.025, 1.0 / at_risk.max(1) as f64);
+        let fallen = self.steps.partition_point(|step| step.at <= at);
+        let Some(step) = fallen.checked_sub(1).map(|place| self.steps[place]) else {
+            return [none_of(self.first_at_risk), 1.0];
         };
         if step.survival <= 0.0 {
-            return [0.0, 0.0];
+            let before = fallen.checked_sub(2).map_or(1.0, |place| self.steps[place].survival);
+            return [0.0, before * (1.0 - none_of(self.last_at_risk))];
         }
         let log = libm::log(step.survival);
         let width = libm::exp(1.959_963_984_540_054 * step.greenwood.sqrt() / log);

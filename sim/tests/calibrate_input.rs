@@ -64,8 +64,8 @@ fn each_mistake_has_its_own_words() {
         "outcome: found “perhaps”, expected a word for served, abandoned or left; name it, as --map served=WORD|WORD",
     );
     check(
-        "2026-11-11 09:30:00,voice,abandoned,,,A01,77,2",
-        "wait_s: found nothing, expected a wait: wait_s, or answered, or ended of an abandoned one; map one of these columns",
+        "2026-11-11 09:30:00,voice,served,,180,A01,77,2",
+        "wait_s: found nothing, expected the wait of an answered contact; fill it in, or map the time of answer as answered",
     );
     check(
         "2026-11-11 09:30:00,voice,served,12,180,A01,77",
@@ -75,6 +75,27 @@ fn each_mistake_has_its_own_words() {
         "2026-11-11 09:30:00,voice,served,NaN,180,A01,77,2",
         "wait_s: found “NaN”, expected seconds from 0 to 2592000; correct the length; is it in milliseconds?",
     );
+}
+
+#[test]
+fn line_numbers_count_crlf_and_blank_lines() {
+    for (end, last) in [("\n", ""), ("\r\n", ""), ("\n", "\n"), ("\r\n", "\r\n")] {
+        let bad = GOOD.replace("served", "perhaps");
+        let (report, _) = read([HEADER, GOOD, &bad, "", &bad].join(end) + last);
+        assert_eq!(report.findings.iter().map(|finding| finding.line).collect::<Vec<_>>(), [3, 5], "{end:?} {last:?}");
+    }
+}
+
+#[test]
+fn missing_waits_of_abandoned_contacts_do_not_lengthen_patience() {
+    let patience = |wait: &str| {
+        let rows = ["served,60,180", "served,60,180", "abandoned,30,", &format!("abandoned,{wait},")];
+        let rows: String = rows.iter().map(|row| format!("2026-11-11 09:30:00,{row}\n")).collect();
+        let (report, tally) = read(format!("time,outcome,wait_s,handle_s\n{rows}"));
+        calibrate(tally, 1_800, report, &Streams::seeded(1)).expect("contacts").patience.expect("waits")
+    };
+    assert_eq!(patience("").hang_ups, 2);
+    assert_eq!(patience(""), patience("30"));
 }
 
 #[test]

@@ -7,6 +7,7 @@ use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top};
 use crate::home;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -25,7 +26,7 @@ const TRIES: usize = 5;
 pub fn copy(dir: &Path, backup: &Path, holds: Holds, began_ms: u64, bar: &ProgressBar) -> anyhow::Result<Manifest> {
     let mut copier = Copier { from: dir, to: backup.join(DATA), bar, manifest: Manifest::new(holds, began_ms) };
     if holds == Holds::Keys {
-        copier.below(KEYS)?;
+        copier.keys()?;
     } else {
         copier.everything()?;
     }
@@ -133,9 +134,20 @@ impl Copier<'_> {
         for path in files(self.from, "")? {
             let (top, name) = (top(&path), home::within(&path).strip_prefix(log));
             let is_copied = CURSORS.contains(&top) || top == EVENTS || name.is_some_and(|name| !name.contains('/') && is_log(name));
-            let is_apart = top == KEYS && self.manifest.holds == Holds::AllButKeys;
-            if !is_copied && !is_apart {
+            if !is_copied && top != KEYS {
                 self.file(&path)?;
+            }
+        }
+        if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
+    }
+
+    /// The keys of each cell. A file that was copied may speak of a next one that was added meanwhile.
+    fn keys(&mut self) -> anyhow::Result<()> {
+        let mut copied = BTreeSet::new();
+        for below in of_each_cell(self.from, KEYS) {
+            while let Some(path) = files(self.from, &below)?.into_iter().find(|path| !copied.contains(path)) {
+                self.file(&path)?;
+                copied.insert(path);
             }
         }
         Ok(())

@@ -9,17 +9,19 @@
 
 mod check;
 mod copy;
+mod keys;
 mod manifest;
 mod place;
 mod restore;
 mod taken;
 
 pub use copy::{copy, copy_log, needed, standing};
+pub use keys::{check_keys, check_replaceable};
 pub use manifest::{Holds, Manifest};
 pub use place::{Place, free, is_empty};
 pub use restore::{Part, refuse_unfinished, restore};
 
-use crate::home;
+use crate::{home, inventory};
 use std::path::{Path, PathBuf};
 
 /// Where the copied directory lies in a backup.
@@ -47,7 +49,7 @@ fn of_each_cell(dir: &Path, name: &str) -> Vec<String> {
 
 /// Whether a name is of something that a start clears away or makes anew.
 fn is_passing(name: &str) -> bool {
-    const NAMES: [&str; 4] = ["lock", "unfinished", "lost+found", restore::UNFINISHED];
+    const NAMES: [&str; 6] = ["lock", "unfinished", "lost+found", restore::UNFINISHED, inventory::FILE, inventory::ACCEPT_LOSS];
     const BEGINS: [&str; 3] = ["spare-", "trust-copy-", "tmp-"];
     const ENDS: [&str; 2] = [".tmp", ".new"];
     NAMES.contains(&name) || BEGINS.iter().any(|begin| name.starts_with(begin)) || ENDS.iter().any(|end| name.ends_with(end))

@@ -55,6 +55,16 @@ impl Place {
         Ok(Room { needed, free: if is_shared { free / 2 } else { free } })
     }
 
+    /// The backup that the next one replaces, if any: the one in this place, or one that a killed backup had moved aside.
+    pub fn replaced(&self) -> anyhow::Result<Option<PathBuf>> {
+        for place in [self.to.clone(), self.named(".former")] {
+            if self.may_hold && !is_empty(&place)? {
+                return Ok(Some(place));
+            }
+        }
+        Ok(None)
+    }
+
     /// Has a backup made, and gives it its name.
     pub fn fill<T>(&self, make: impl FnOnce(&Path) -> anyhow::Result<T>) -> anyhow::Result<T> {
         let unfinished = self.named(".unfinished");

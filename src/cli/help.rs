@@ -21,7 +21,22 @@ const GROUPS: [(&str, &str, &[&str]); 3] = [
     (
         "plan",
         "Plan staffing:",
-        &["example", "simulate", "plan", "compare", "tune", "calibrate", "forecast", "erlang", "intervals", "workbook", "merge"],
+        &[
+            "staff",
+            "example",
+            "simulate",
+            "plan",
+            "compare",
+            "tune",
+            "calibrate",
+            "backtest",
+            "forecast",
+            "capacity",
+            "erlang",
+            "intervals",
+            "workbook",
+            "merge",
+        ],
     ),
 ];
 

@@ -1,8 +1,43 @@
-//! How a file of intervals is read: what every command asks that takes one.
+//! How a table is read: the options that every command shares which takes an interval file, a call log or another table.
 
+use crate::failure::Failure;
 use clap::Args;
 use tidegate_exchange::intake::{Encoding, Reading};
 use tidegate_exchange::moment::Hour;
+use tidegate_exchange::table::{Charset, DateOrder, Decimal, Options};
+use tidegate_sim::calibrate::read::{self, Mapping};
+
+/// What any table may leave open.
+#[derive(Clone, Debug, Default, Args)]
+pub struct TableFile {
+    /// Sheet of a workbook; by default the one whose header fits best.
+    #[arg(long, value_name = "NAME")]
+    pub sheet: Option<String>,
+    /// Order of dates such as 03/04/2026: dmy, mdy or ymd. Not needed if the file's dates settle it.
+    #[arg(long, value_name = "ORDER")]
+    pub dates: Option<DateOrder>,
+    /// Decimal mark of numbers such as 1,234 or 1.234: point or comma. Not needed if the file's numbers settle it.
+    #[arg(long, value_name = "MARK")]
+    pub decimal: Option<Decimal>,
+    /// Encoding of text input, such as utf-8, utf-16, gb18030, big5 or windows-1252; detected by default.
+    #[arg(long)]
+    pub encoding: Option<Charset>,
+}
+
+impl TableFile {
+    /// The same for the reader.
+    pub fn options(&self) -> Options {
+        let mut options = Options::default();
+        options.sheet.clone_from(&self.sheet);
+        (options.dates, options.decimal, options.encoding) = (self.dates, self.decimal, self.encoding);
+        options
+    }
+
+    /// The options that also apply to a command's second file.
+    pub fn for_another_file(&self) -> Self {
+        Self { dates: self.dates, decimal: self.decimal, ..Self::default() }
+    }
+}
 
 /// What an interval file does not say of itself.
 #[derive(Debug, Args)]
@@ -21,11 +56,13 @@ pub struct IntervalFile {
     #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u32).range(1..=1_440))]
     pub interval: Option<u32>,
     /// Comma-separated column names, if the file has no header or different names; use - to skip a column.
-    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', allow_hyphen_values = true)]
     pub columns: Vec<String>,
-    /// Encoding of text input; detected by default.
-    #[arg(long, value_enum)]
-    pub encoding: Option<TextEncoding>,
+    /// Name columns that are not recognised, as comma-separated NAME=COLUMN, such as offered=Inbound,aht=Mean.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair)]
+    pub map: Vec<(String, String)>,
+    #[command(flatten)]
+    pub table: TableFile,
     /// Skip invalid rows instead of stopping.
     #[arg(long)]
     pub skip_bad: bool,
@@ -35,19 +72,98 @@ pub struct IntervalFile {
 }
 
 impl IntervalFile {
-    /// The same for the reader.
+    /// The same for the reader of intervals.
     pub fn reading(&self) -> Reading {
         Reading {
             dialect: self.from,
             zone: self.zone.clone(),
             hour: self.hour.map_or_else(Default::default, Into::into),
             interval_s: self.interval.map(|minutes| minutes * 60),
-            columns: self.columns.clone(),
-            encoding: self.encoding.map_or(Encoding::Detect, Into::into),
             faults: self.faults,
             ..Reading::default()
         }
     }
+
+    /// The same for the reader of tables.
+    pub fn options(&self) -> Options {
+        let mut options = self.table.options();
+        options.columns.clone_from(&self.columns);
+        options.map.clone_from(&self.map);
+        options
+    }
+
+    /// The same for a file that turned out to be a call log.
+    pub fn call_log(&self) -> Result<CallLog, Failure> {
+        let pairs: Vec<String> = self.map.iter().map(|(name, column)| format!("{name}={column}")).collect();
+        let map = Mapping::parse(pairs.iter().map(String::as_str)).map_err(|error| Failure::Input(error.into()))?;
+        let hour = match self.hour {
+            Some(DoubledHour::First) => Some(CountedHour::First),
+            Some(DoubledHour::Second) => Some(CountedHour::Second),
+            Some(DoubledHour::Both) | None => None,
+        };
+        let zone = self.zone.as_ref().and_then(|zone| zone.to_string().parse().ok());
+        let (columns, table) = (self.columns.clone(), self.table.clone());
+        Ok(CallLog { format: None, map, columns, table, zone, hour, findings: self.faults, strict: false })
+    }
+}
+
+fn pair(text: &str) -> Result<(String, String), String> {
+    let pair = text.split_once('=').map(|(name, column)| (name.trim().to_owned(), column.trim().to_owned()));
+    pair.filter(|(name, column)| !name.is_empty() && !column.is_empty()).ok_or_else(|| "write NAME=COLUMN".to_owned())
+}
+
+/// What a call log does not say of itself.
+#[derive(Debug, Args)]
+pub struct CallLog {
+    /// Format of the records; detected by default.
+    #[arg(long, value_enum)]
+    pub format: Option<RecordFormat>,
+    /// Name columns that are not recognised, as comma-separated NAME=COLUMN. Names: time date class outcome wait_s answered handle_s
+    /// talk_s hold_s wrap_s ended agent customer priority. Map cell values with served=VALUE|VALUE, abandoned=, left= and high=.
+    #[arg(long, value_parser = mapping, default_value = "", hide_default_value = true)]
+    pub map: Mapping,
+    /// Comma-separated column names, if the file has no header or different names; use - to skip a column.
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', allow_hyphen_values = true)]
+    pub columns: Vec<String>,
+    #[command(flatten)]
+    pub table: TableFile,
+    /// The contact centre's time zone, for converting UTC timestamps, such as Asia/Shanghai, Europe/Berlin or +08:00. Defaults to
+    /// UTC.
+    #[arg(long, allow_hyphen_values = true)]
+    pub zone: Option<read::Zone>,
+    /// Which of the two repeated hours to keep when daylight saving time ends.
+    #[arg(long, value_enum, requires = "zone")]
+    pub hour: Option<CountedHour>,
+    /// Maximum data problems to list per file; all are counted.
+    #[arg(long, default_value_t = 20)]
+    pub findings: usize,
+    /// Exit with code 3 if any row is rejected.
+    #[arg(long)]
+    pub strict: bool,
+}
+
+/// What a record is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum RecordFormat {
+    /// The bank call trace, in its original columns or Tidegate's.
+    Bank,
+    /// A table: CSV, XLSX or Parquet with one contact per row, or Asterisk's queue_log or CDR.
+    Csv,
+    /// A stopped node's log.
+    Journal,
+}
+
+/// Which of two equal hours counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum CountedHour {
+    /// The hour before the clocks went back.
+    First,
+    /// The hour after.
+    Second,
+}
+
+fn mapping(text: &str) -> Result<Mapping, String> {
+    Mapping::parse([text]).map_err(|error| error.to_string())
 }
 
 /// Which of two equal hours.

@@ -3,7 +3,7 @@
 //! What is copied in which order stands in [`crate::backup`]. Here: arguments, room, progress, and what is told.
 
 use super::{heard, print_json};
-use crate::backup::{Holds, Manifest, Part, Place, copy, free, is_empty, needed, restore};
+use crate::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed, restore};
 use crate::failure::Failure;
 use crate::floor::wall_ms;
 use crate::say::Lang;
@@ -63,6 +63,8 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
     // The keys last: they must open what the log holds.
     for (to, holds, may_hold) in whole.into_iter().chain(args.keys.as_deref().map(|to| (to, Holds::Keys, true))) {
         let place = Place::new(to, data, may_hold).map_err(Failure::Input)?;
+        let former = place.replaced().map_err(Failure::Input)?;
+        former.as_deref().map(check_replaceable).transpose().map_err(Failure::Input)?;
         let bytes = needed(data, holds)?;
         let room = place.room(bytes, data)?;
         room.check(to).map_err(Failure::Input)?;
@@ -72,7 +74,13 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
             Lang::Zh => eprintln!("{}：约需 {takes} MiB，可用 {free} MiB", to.display()),
         }
         let bar = bar(bytes, lang.say("copying", "复制"));
-        let copied = place.fill(|unfinished| copy(data, unfinished, holds, wall_ms(), &bar));
+        let copied = place.fill(|unfinished| {
+            let manifest = copy(data, unfinished, holds, wall_ms(), &bar)?;
+            if holds != Holds::AllButKeys {
+                check_keys(unfinished, former.as_deref(), data)?;
+            }
+            Ok(manifest)
+        });
         bar.finish_and_clear();
         made.push((to, copied?));
     }

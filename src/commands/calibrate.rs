@@ -3,19 +3,16 @@
 //! Several files are one record, in the order given. Findings go to stderr, figures to stdout: a text by default, `--json` whole.
 
 use super::columns::{left, right};
+use super::print_json;
 use super::readers::Readers;
-use super::{intervals, print_json};
 use crate::ai::{AiConfig, trust};
-use crate::cli::{Calibrate, CountedHour, RecordEncoding, RecordFormat};
+use crate::cli::Calibrate;
 use crate::config::{self, Environment};
 use crate::failure::Failure;
 use crate::say::Lang;
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use std::fmt::Write;
-use std::fs::File;
-use std::path::Path;
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
-use tidegate_sim::calibrate::read::{self, Encoding, Hour, Limits, ReadError, ReadReport};
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, Estimate, FittedClass, Tally, calibrate};
 use tidegate_sim::kernel::Streams;
@@ -27,26 +24,8 @@ pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<()
     let mut watch = Watch::default();
     let interval_s = args.interval * 60;
     let mut tally = Tally::new(interval_s);
-    let mut report = ReadReport::default();
     let readers = Readers::of(&args.records);
-    for path in &args.records {
-        let one = read_one(path, args, &readers, &mut tally, &mut watch)?;
-        for finding in &one.findings {
-            readers.says(&finding.to_string());
-        }
-        let told = one.findings.len() as u64;
-        let all: u64 = one.problems.values().sum();
-        if all > told {
-            readers.says(&format!("{}: {} {}", path.display(), all - told, lang.say("more problems", "个其他问题")));
-        }
-        report.merge(one, Limits { findings: args.findings, ..Limits::default() });
-    }
-    if args.strict && report.rejected > 0 {
-        return Err(Failure::Input(anyhow!(
-            "{} row(s) rejected with --strict; correct them, or omit --strict to skip them",
-            report.rejected
-        )));
-    }
+    let report = readers.calls(&args.records, &args.log, &mut tally, &mut watch, lang)?;
     readers.fits();
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
     drop(readers);
@@ -84,48 +63,6 @@ fn requests_per_minute(agents: &[AiConfig]) -> u32 {
 fn busiest(fitted: &Calibration) -> usize {
     let total = |mean: &[f64]| mean.iter().sum::<f64>();
     fitted.arrivals.rates.iter().max_by(|a, b| total(&a.mean).total_cmp(&total(&b.mean))).map_or(0, |rates| rates.weekday)
-}
-
-fn read_one(path: &Path, args: &Calibrate, readers: &Readers, tally: &mut Tally, watch: &mut Watch) -> Result<ReadReport, Failure> {
-    let limits = Limits { findings: args.findings, ..Limits::default() };
-    let shown = path.display().to_string();
-    let format = args.format.unwrap_or(if path.is_dir() { RecordFormat::Journal } else { RecordFormat::Bank });
-    let encoding = match args.encoding {
-        None => Encoding::Detect,
-        Some(RecordEncoding::Utf8) => Encoding::Utf8,
-        Some(RecordEncoding::Gb18030) => Encoding::Gb18030,
-    };
-    let zone = &args.zone.clone().unwrap_or_default().with_hour(match args.hour {
-        None => Hour::Refuse,
-        Some(CountedHour::First) => Hour::First,
-        Some(CountedHour::Second) => Hour::Second,
-    });
-    let input = |error: ReadError| Failure::Input(error.into());
-    // Findings are in English, and so is what a Parquet file is told.
-    if let Some(mut columns) = intervals::columns(path, &|column| args.map.wants(column), Lang::En)? {
-        readers.begins(path);
-        let read = read::read_csv_from(&mut columns, &shown, &args.map, Encoding::Utf8, zone, limits, tally);
-        readers.ended(path);
-        columns.ended().map_err(|error| intervals::told(error, Lang::En))?;
-        return read.map_err(input);
-    }
-    if format == RecordFormat::Journal {
-        readers.begins(path);
-        let read = read::read_journal_before(super::log::Log::of(path)?.as_ref(), zone, tally, watch);
-        readers.ended(path);
-        return read.map_err(|error| match error {
-            // A cluster's log is read from a copy, which nobody knows.
-            ReadError::Empty { .. } => input(ReadError::Empty { file: shown }),
-            error => input(error),
-        });
-    }
-    let opened = File::open(path).map_err(|source| input(ReadError::File { file: shown.clone(), source }))?;
-    let bytes = readers.file(path, opened);
-    let read = match format {
-        RecordFormat::Csv => read::read_csv_from(bytes, &shown, &args.map, encoding, zone, limits, tally),
-        _ => read::read_bank_from(bytes, &shown, limits, tally),
-    };
-    read.map_err(input)
 }
 
 /// `format!` with one template for each language.
@@ -182,6 +119,15 @@ fn text(of: &Calibration, lang: Lang) -> String {
             shown(&busyness.interval_variance, 1.0, 4),
             shown(&busyness.interval_correlation, 1.0, 2),
             busyness.dispersion
+        ));
+    }
+    if let Some(patience) = of.patience.as_ref().filter(|patience| patience.hang_ups > 0) {
+        line(localized!(
+            lang,
+            "abandonment  {} % of the contacts offered; {} abandoned",
+            "放弃率       人工请求的 {} %；共放弃 {} 个",
+            shown(&patience.abandoned, 100.0, 1),
+            patience.hang_ups
         ));
     }
     if let Some(presence) = &of.presence {

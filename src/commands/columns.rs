@@ -10,7 +10,21 @@ pub fn right(text: &str, width: usize) -> String {
     format!("{}{text}", padding(text, width))
 }
 
+/// Rows of equal length as lines. The first `labels` columns are aligned left, the others right.
+pub fn aligned(rows: &[Vec<String>], labels: usize) -> String {
+    let widest = |column: usize| rows.iter().map(|row| width_of(&row[column])).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..rows.first().map_or(0, Vec::len)).map(widest).collect();
+    let line = |row: &Vec<String>| {
+        let pad = |(i, cell): (usize, &String)| if i < labels { left(cell, widths[i]) } else { right(cell, widths[i]) };
+        row.iter().enumerate().map(pad).collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
+    };
+    rows.iter().map(line).collect()
+}
+
 fn padding(text: &str, width: usize) -> String {
-    let taken: usize = text.chars().map(|c| if c >= '\u{2e80}' { 2 } else { 1 }).sum();
-    " ".repeat(width.saturating_sub(taken))
+    " ".repeat(width.saturating_sub(width_of(text)))
+}
+
+fn width_of(text: &str) -> usize {
+    text.chars().map(|c| if c >= '\u{2e80}' { 2 } else { 1 }).sum()
 }

@@ -16,8 +16,11 @@ pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<()
             if *json {
                 return print_json(&json!({
                     "file": file, "good": true, "tenants": checked.tenants.len(), "agents": agents,
-                    "inboxes": checked.inboxes.len(), "tokens": checked.tokens.len(),
+                    "inboxes": checked.inboxes.len(), "tokens": checked.tokens.len(), "warnings": checked.warnings(lang),
                 }));
+            }
+            for warning in checked.warnings(lang) {
+                eprintln!("{}{warning}", lang.say("warning: ", "警告："));
             }
             let (file, tenants) = (file.display(), checked.tenants.len());
             heard(match lang {

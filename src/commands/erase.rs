@@ -172,8 +172,7 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     if threads.is_empty() {
         return Err(Failure::Input(anyhow!("{shown}: {}", EraseError::Unknown)));
     }
-    let secret =
-        std::fs::read(dir.join("token.key")).context("the node's secret, which keys the audit log").map_err(Failure::Input)?;
+    let secret = crate::secret::open(dir).map_err(Failure::Input)?;
     let audit = Audit::open(&dir.join("audit"), audit_key(&secret), wall_ms).context("the audit log")?;
     let details = [("count", threads.len().to_string()), ("conversation", format!("{:032x}", threads[0].0))];
     let actor = Actor { name: "command line".to_owned(), ..Actor::node() };

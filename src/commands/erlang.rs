@@ -4,7 +4,9 @@
 //! printed as a table, or as one JSON document whose keys are stable. A mistake in a word is wrong use (2); words that contradict
 //! each other, a target that nobody reaches and a broken table are bad input (3); a value off the table is a failed check (1).
 
+use super::columns::aligned;
 use super::{heard, print_json};
+use crate::cli::values;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::anyhow;
@@ -12,6 +14,7 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use tidegate_plan::staff::scheduled;
 use tidegate_sim::erlang::units::{self, Goal};
 use tidegate_sim::erlang::varying::{Approach, Handling, Profile, staff};
 use tidegate_sim::erlang::{
@@ -43,7 +46,7 @@ pub struct Erlang {
         long,
         value_name = "FACTORS",
         value_delimiter = ',',
-        conflicts_with_all = ["of", "max_asa", "max_abandon", "max_block", "max_occupancy", "max_waiting"]
+        conflicts_with_all = ["of", "max_asa", "max_abandon", "max_block", "max_waiting"]
     )]
     slow_down: Vec<f64>,
     /// Average handle time (AHT) including wrap-up, such as 2min, 90s or 1h30m.
@@ -59,7 +62,7 @@ pub struct Erlang {
     #[arg(long, value_parser = units::span)]
     awt: Option<f64>,
     /// Service level target to staff for, such as 80/20s.
-    #[arg(long, value_parser = units::goal)]
+    #[arg(long, value_parser = values::target)]
     target: Option<Goal>,
     /// Service level definition for --target.
     #[arg(long, value_enum, default_value = "served-within-of-offered", requires = "target")]
@@ -77,19 +80,47 @@ pub struct Erlang {
     #[arg(long, value_parser = units::share)]
     max_block: Option<f64>,
     /// Maximum occupancy, such as 85%.
-    #[arg(long, value_parser = units::share)]
+    #[arg(long, value_parser = values::share)]
     max_occupancy: Option<f64>,
+    /// Share of scheduled time in which agents are not available, such as 30%; adds scheduled agents and FTE.
+    #[arg(long, value_parser = values::shrinkage)]
+    shrinkage: Option<f64>,
+    /// Hours a week for which these agents are needed, for FTE; defaults to --fte-hours.
+    #[arg(long, value_name = "HOURS", value_parser = values::weekly_hours, conflicts_with = "interval")]
+    open_hours: Option<f64>,
+    /// Paid hours a week of one full-time agent [default: 40].
+    #[arg(long, value_name = "HOURS", value_parser = values::weekly_hours)]
+    fte_hours: Option<f64>,
     /// Instead of calculating, check the formulas against a table of reference values and show each column's largest error.
     #[arg(
         long,
         value_name = "CSV",
         conflicts_with_all = ["model", "arrivals", "aht", "agents", "patience", "awt", "target", "max_asa", "max_abandon", "max_block", "max_occupancy",
-            "max_waiting", "interval", "slow_down"]
+            "max_waiting", "interval", "slow_down", "shrinkage", "open_hours", "fte_hours"]
     )]
     check: Option<PathBuf>,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
+}
+
+impl Erlang {
+    /// Whether the table shows scheduled agents and FTE; the JSON always has them.
+    fn shows_fte(&self) -> bool {
+        self.shrinkage.or(self.open_hours).or(self.fte_hours).is_some()
+    }
+
+    fn scheduled(&self, agents: f64) -> u32 {
+        scheduled(agents, self.shrinkage.unwrap_or(0.0))
+    }
+
+    fn fte_hours(&self) -> f64 {
+        self.fte_hours.unwrap_or(40.0)
+    }
+
+    fn fte(&self, agents: f64) -> f64 {
+        f64::from(self.scheduled(agents)) * self.open_hours.map_or(1.0, |hours| hours / self.fte_hours())
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -173,8 +204,16 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
     };
     let need = match (&chat, args.target) {
         _ if targets.is_empty() => None,
-        (Some((slowdown, patience)), Some(goal)) => {
-            let agents = chat_agents_for(arrivals, slowdown, *patience, goal.share, goal.within_s).map_err(refused)?;
+        (Some((slowdown, patience)), goal) => {
+            let for_goal = goal.map(|goal| chat_agents_for(arrivals, slowdown, *patience, goal.share, goal.within_s));
+            let mut agents = for_goal.transpose().map_err(refused)?.unwrap_or(1);
+            while let Some(cap) = args.max_occupancy {
+                match chats(agents, arrivals, slowdown, *patience) {
+                    Ok(solved) if solved.occupancy() <= cap => break,
+                    Ok(_) | Err(ErlangError::Unstable { .. }) => agents += 1,
+                    Err(error) => return Err(refused(error)),
+                }
+            }
             Some(Need { agents, fractional: f64::from(agents) })
         }
         _ => Some(agents_for(formula, demand, &targets).map_err(refused)?),
@@ -205,7 +244,7 @@ pub fn run(args: &Erlang, lang: Lang) -> Result<(), Failure> {
     if let (Some(p_wait), Formula::Queue(patience)) = (args.max_waiting, formula) {
         figures.square_root = Some(square_root_agents(p_wait, demand, patience).map_err(refused)?);
     }
-    if args.json { print_json(&document(model, &figures, need)) } else { print(model, &figures, need, lang) }
+    if args.json { print_json(&document(args, model, &figures, need)) } else { print(args, model, &figures, need, lang) }
 }
 
 /// Agents for each interval of a day, by three approaches; handle times are exponential.
@@ -221,11 +260,31 @@ fn day(args: &Erlang, interval_s: f64, aht: f64, formula: Formula, targets: &[Ta
     let rows = args.arrivals.iter().enumerate().map(|(at, rate)| {
         (at as f64 * interval_s, rate * interval_s, needs.each_ref().map(|needs| needs[at].map_or(0, |need| need.agents)))
     });
+    let scheduled = |agents: [u32; 3]| agents.map(|agents| args.scheduled(agents.into()));
+    // As in `staff`: a day is a fifth of a working week, and five to seven days are a whole one.
+    let days = (args.arrivals.len() as f64 * interval_s / 86_400.0).ceil();
+    let fte_s = args.fte_hours() * 3_600.0 * days / days.clamp(5.0, 7.0);
+    let fte = [0, 1, 2].map(|i| rows.clone().map(|(.., agents)| f64::from(scheduled(agents)[i]) * interval_s).sum::<f64>() / fte_s);
     if args.json {
-        let row = |(from_s, contacts, [sipp, lagged, mol]): (f64, f64, [u32; 3])| json!({"from_s": from_s, "contacts": contacts, "agents": {"sipp": sipp, "lagged_sipp": lagged, "mol": mol}});
-        return print_json(&json!({ "intervals": rows.map(row).collect::<Vec<_>>() }));
+        let by_approach = |[sipp, lagged, mol]: [Value; 3]| json!({"sipp": sipp, "lagged_sipp": lagged, "mol": mol});
+        let row = |(from_s, contacts, agents): (f64, f64, [u32; 3])| {
+            let [agents, scheduled] = [agents, scheduled(agents)].map(|each| by_approach(each.map(Value::from)));
+            json!({"from_s": from_s, "contacts": contacts, "agents": agents, "scheduled": scheduled})
+        };
+        return print_json(&json!({ "intervals": rows.map(row).collect::<Vec<_>>(), "fte": by_approach(fte.map(Value::from)) }));
     }
     let mut out = std::io::stdout().lock();
+    if args.shows_fte() {
+        let head = [lang.say("from min", "起始分钟"), lang.say("contacts", "呼入量"), "SIPP", lang.say("lagged", "滞后"), "MOL"];
+        let mut table = vec![head.map(str::to_owned).to_vec()];
+        for (from_s, contacts, agents) in rows {
+            let both = agents.into_iter().zip(scheduled(agents)).map(|(agents, scheduled)| format!("{agents} ({scheduled})"));
+            table.push([(from_s / 60.0).to_string(), format!("{contacts:.1}")].into_iter().chain(both).collect());
+        }
+        table.push(["FTE".to_owned(), String::new()].into_iter().chain(fte.map(|fte| format!("{fte:.1}"))).collect());
+        let legend = lang.say("Scheduled agents are in brackets.", "括号内为排班人数。");
+        return heard(writeln!(out, "{}{legend}", aligned(&table, 0)));
+    }
     heard(writeln!(
         out,
         "{}",
@@ -344,7 +403,7 @@ fn of_queue(waiting: &Waiting, agents: f64, load: f64, awt_s: f64) -> Result<Fig
     })
 }
 
-fn document(model: Model, figures: &Figures, need: Option<Need>) -> Value {
+fn document(args: &Erlang, model: Model, figures: &Figures, need: Option<Need>) -> Value {
     let levels: serde_json::Map<_, _> =
         figures.service_level.iter().map(|(kind, share)| (kind.slug().to_owned(), json!(share))).collect();
     let quantiles: serde_json::Map<_, _> =
@@ -352,6 +411,8 @@ fn document(model: Model, figures: &Figures, need: Option<Need>) -> Value {
     json!({
         "model": format!("{model:?}").to_lowercase(),
         "agents": figures.agents,
+        "scheduled": args.scheduled(figures.agents),
+        "fte": args.fte(figures.agents),
         "load": figures.load,
         "p_wait": figures.p_wait,
         "p_block": figures.p_block,
@@ -369,7 +430,7 @@ fn document(model: Model, figures: &Figures, need: Option<Need>) -> Value {
     })
 }
 
-fn print(model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Result<(), Failure> {
+fn print(args: &Erlang, model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     let say = |en, zh| lang.say(en, zh);
     let percent = |share: f64| format!("{:.2} %", share * 100.0);
@@ -383,6 +444,10 @@ fn print(model: Model, figures: &Figures, need: Option<Need>, lang: Lang) -> Res
         rows.push((say("square-root staffing rule", "按平方根法则").to_owned(), format!("{agents:.2}")));
     }
     rows.push((say("agents", "坐席数").to_owned(), figures.agents.to_string()));
+    if args.shows_fte() {
+        rows.push((say("agents scheduled", "排班人数").to_owned(), args.scheduled(figures.agents).to_string()));
+        rows.push((say("FTE", "全职人力（FTE）").to_owned(), format!("{:.1}", args.fte(figures.agents))));
+    }
     rows.push((say("occupancy", "占用率").to_owned(), percent(figures.occupancy)));
     if model == Model::B {
         rows.push((say("blocking rate", "呼损率").to_owned(), percent(figures.p_block)));

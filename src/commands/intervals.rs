@@ -4,7 +4,7 @@
 //! others are left out. What was wrong, what was noticed and what the other dialect has no column for goes to stderr, a summary for
 //! programs to stdout with `--json`.
 
-use super::print_json;
+use super::{print_json, readers};
 use crate::cli::{Convert, Intervals};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -12,14 +12,14 @@ use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{BufReader, BufWriter, Read, Seek, Write};
+use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
-use tidegate_exchange::columns::{ColumnWriter, Columns, MAGIC, read_columns};
+use tidegate_exchange::columns::ColumnWriter;
 use tidegate_exchange::dialect::Dialect;
-use tidegate_exchange::intake::{Account, Encoding, ReadError, Reading, Sink};
+use tidegate_exchange::intake::{Account, Encoding, ReadError, Sink};
 use tidegate_exchange::problem::{Complaint, Fault, Language, Place};
-use tidegate_exchange::sheet::{Book, SheetWriter};
-use tidegate_exchange::text::{TextWriter, Writing, read_text};
+use tidegate_exchange::sheet::SheetWriter;
+use tidegate_exchange::text::{TextWriter, Writing};
 
 impl Lang {
     /// The language in which an interval file's mistakes are told.
@@ -67,6 +67,9 @@ pub fn run(command: &Intervals, lang: Lang) -> Result<(), Failure> {
     } else {
         eprintln!("{}: {} / {}", lang.say("valid rows / rows read", "有效行数 / 读取行数"), account.taken, account.rows);
     }
+    if account.taken == 0 && args.read.skip_bad {
+        return Err(readers::no_valid_row(&args.from_file, account.rows, lang));
+    }
     if total > 0 && !args.read.skip_bad {
         let words = lang.say(
             "errors, so nothing was written; correct them, or skip these rows with --skip-bad",
@@ -81,7 +84,7 @@ pub fn run(command: &Intervals, lang: Lang) -> Result<(), Failure> {
 type LeftOut = BTreeMap<&'static str, u64>;
 
 fn convert(args: &Convert, lang: Lang) -> Result<(Account, LeftOut), Failure> {
-    let reading = args.read.reading();
+    let read = |sink: &mut dyn Sink| readers::interval_file(&args.from_file, &args.read, &args.read.options(), sink, lang);
     let writing = Writing {
         zone: args.to_zone.clone().or_else(|| args.read.zone.clone()),
         round: args.round,
@@ -98,7 +101,7 @@ fn convert(args: &Convert, lang: Lang) -> Result<(Account, LeftOut), Failure> {
     let dialect = args.to.unwrap_or(Dialect::Generic);
     if args.to_file.as_os_str() == "-" {
         let mut writer = TextWriter::new(std::io::stdout().lock(), dialect, &writing).map_err(refused)?;
-        let account = read(&args.from_file, &reading, &mut writer, lang)?;
+        let account = read(&mut writer)?;
         let (mut out, left_out) = writer.finish().context("standard output cannot be written")?;
         super::heard(out.flush())?;
         return Ok((account, left_out));
@@ -113,54 +116,27 @@ fn convert(args: &Convert, lang: Lang) -> Result<(Account, LeftOut), Failure> {
             )));
         }
         let mut writer = SheetWriter::new().with_context(failed)?;
-        let account = read(&args.from_file, &reading, &mut writer, lang)?;
+        let account = read(&mut writer)?;
         writer.finish(&mut to).with_context(failed)?;
         to.flush().with_context(failed)?;
         (account, LeftOut::new())
     } else if has_end("parquet") {
         let mut writer = ColumnWriter::new(to, dialect, &writing).map_err(refused)?;
-        let account = read(&args.from_file, &reading, &mut writer, lang)?;
+        let account = read(&mut writer)?;
         let (mut to, left_out) = writer.finish().with_context(failed)?;
         to.flush().with_context(failed)?;
         (account, left_out)
     } else {
         let mut writer = TextWriter::new(to, dialect, &writing).map_err(refused)?;
-        let account = read(&args.from_file, &reading, &mut writer, lang)?;
+        let account = read(&mut writer)?;
         let (mut to, left_out) = writer.finish().with_context(failed)?;
         to.flush().with_context(failed)?;
         (account, left_out)
     };
-    if account.faults.total() == 0 || args.read.skip_bad {
+    if account.faults.total() == 0 || args.read.skip_bad && account.taken > 0 {
         beside.take_place()?;
     }
     Ok((account, left_out))
-}
-
-/// Reads a file of any kind, told by its first bytes.
-pub fn read(path: &Path, reading: &Reading, sink: &mut dyn Sink, lang: Lang) -> Result<Account, Failure> {
-    let file = path.display().to_string();
-    let opened = File::open(path).with_context(|| format!("{file} cannot be read; check the path of the interval file"));
-    let mut bytes = BufReader::new(opened.map_err(Failure::Input)?);
-    let mut magic = Vec::new();
-    bytes.by_ref().take(4).read_to_end(&mut magic).with_context(|| format!("{file} cannot be read"))?;
-    bytes.rewind().with_context(|| format!("{file} cannot be read twice; give a file, not a pipe"))?;
-    let read = match magic.as_slice() {
-        b"PK\x03\x04" => Book::open(bytes, &file).and_then(|mut book| {
-            let sheet = book.intervals_sheet().unwrap_or_default();
-            book.read_rows(&sheet, reading, sink)
-        }),
-        MAGIC => read_columns(bytes, &file, reading, sink),
-        _ => read_text(bytes, &file, reading, sink),
-    };
-    read.map_err(|error| told(error, lang))
-}
-
-/// A file that begins as Parquet does, as the CSV that it would be; none for any other, which its own reader judges.
-pub fn columns(path: &Path, wanted: &dyn Fn(&str) -> bool, lang: Lang) -> Result<Option<Columns<File>>, Failure> {
-    let mut magic = Vec::new();
-    let begins = |file: &File| file.take(MAGIC.len() as u64).read_to_end(&mut magic).is_ok() && magic == MAGIC;
-    let Some(file) = File::open(path).ok().filter(begins) else { return Ok(None) };
-    Columns::open(file, &path.display().to_string(), wanted).map(Some).map_err(|error| told(error, lang))
 }
 
 /// A file's failure in the reader's language.

@@ -3,8 +3,10 @@
 mod answers;
 mod api;
 mod audit;
+pub mod backtest;
 pub mod backup;
 mod calibrate;
+pub mod capacity;
 pub mod cluster;
 mod columns;
 mod compare;
@@ -30,6 +32,7 @@ pub mod review;
 mod said;
 mod serve;
 mod simulate;
+pub mod staff;
 mod tune;
 pub mod wechat_sim;
 mod workbook;
@@ -56,12 +59,15 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     match cli.command {
         Command::Demo(args) => demo::run(&args, lang),
         Command::Serve(_) => Ok(()),
+        Command::Staff(args) => staff::run(&args, lang),
+        Command::Backtest(args) => backtest::run(&args, lang),
         Command::Simulate(args) => simulate::run(&args, lang),
         Command::Plan(args) => plan::run(&args, lang),
         Command::Merge(args) => merge::run(&args, lang),
         Command::Compare(args) => compare::run(&args, lang),
         Command::Calibrate(args) => calibrate::run(&args, &environment, lang),
         Command::Forecast(args) => forecast::run(&args, lang),
+        Command::Capacity(args) => capacity::run(&args, lang),
         Command::Intervals(command) => intervals::run(&command, lang),
         Command::Workbook(command) => workbook::run(&command, lang),
         Command::Tune(args) => tune::run(&args, lang),

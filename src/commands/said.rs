@@ -110,7 +110,7 @@ impl Witness for Reader<'_> {
     fn entry(&mut self, entry: &Entry<'_>) {
         let body = match entry.input {
             _ if self.is_left_out(entry.tenant) => return,
-            Input::Admin(Admin::Agent { seat, profile }) => {
+            Input::Admin(Admin::Agent { seat, profile }) if payload::read_agent(profile).is_some() => {
                 let is_machine =
                     payload::read_agent(profile).is_some_and(|agent| agent.skills.iter().any(|one| one.skill == AI_SKILL));
                 let seat = (entry.tenant, seat);

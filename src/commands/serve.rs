@@ -8,11 +8,13 @@ use crate::backup;
 use crate::cli::Serve;
 use crate::config::{self, Checked, Environment};
 use crate::failure::Failure;
-use crate::floor::{Floor, FloorConfig, random, random_token};
+use crate::floor::{Floor, FloorConfig, random_token};
 use crate::home;
+use crate::inventory::{self, Tracker};
 use crate::logs::Logs;
 use crate::reload::{ReloadError, Reloader};
 use crate::say::Lang;
+use crate::secret;
 use crate::standin::Platform;
 use crate::supervise;
 use anyhow::{Context, anyhow};
@@ -83,13 +85,18 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
     };
     std::fs::create_dir_all(dir.path()).with_context(|| format!("{} cannot be created", dir.path().display()))?;
     backup::refuse_unfinished(dir.path()).map_err(Failure::Input)?;
+    if checked.cluster.is_none() {
+        // Says so if this is a cluster node's directory, which has other files.
+        crate::cluster::log_directory(dir.path(), false)?;
+    }
+    inventory::check(dir.path(), checked.cluster.is_some())?;
     let drawn = if checked.tokens.is_empty() { Some(random_token()?) } else { None };
     let own: Vec<_> = drawn.iter().map(|token| ("local".to_owned(), Role::Admin, token.clone())).collect();
     let admins = checked.tokens.iter().chain(&own).cloned().collect();
     // Nodes of a cluster believe the same tokens.
     let secret = match &checked.cluster {
         Some(membership) => membership.secret.clone(),
-        None => secret(dir.path())?,
+        None => secret::open(dir.path())?,
     };
     let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
     let cells = (1..=count).map(|cell| cell_of(&checked, dir.path(), CellId(cell))).collect();
@@ -113,6 +120,8 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
         oidc,
         admins,
         rates,
+        http: checked.http,
+        file: args.config.is_some().then(|| crate::floor::FromFile::of(&checked)),
         tune: |_| {},
     };
     let path = args.config.clone().unwrap_or_default();
@@ -154,25 +163,6 @@ fn name_of(checked: &Checked) -> String {
     own.map_or_else(|| "tidegate".to_owned(), |node| node.name.clone())
 }
 
-/// The secret of tokens, kept beside the log so that they outlive a restart; readable by the owner alone.
-fn secret(dir: &Path) -> anyhow::Result<Vec<u8>> {
-    use std::io::Write;
-    use std::os::unix::fs::OpenOptionsExt;
-    let path = dir.join("token.key");
-    if let Ok(bytes) = std::fs::read(&path) {
-        return Ok(bytes);
-    }
-    let bytes = random()?.to_vec();
-    let mut file = std::fs::OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(&path)
-        .with_context(|| format!("{} cannot be written", path.display()))?;
-    file.write_all(&bytes).and_then(|()| file.sync_all()).context("the token signing key cannot be written")?;
-    Ok(bytes)
-}
-
 async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> anyhow::Result<()> {
     let Prepared { floor: config, platform, dir, drawn, mut reloader } = prepared;
     let machines: Vec<_> = config.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
@@ -182,18 +172,24 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
     let tenants = config.tenants().map(|t| t.id).collect();
     let mut terminate = signal(SignalKind::terminate()).context("signals")?;
     let mut hang_up = signal(SignalKind::hangup()).context("signals")?;
+    let token_key = config.cluster.is_none().then(|| secret::fingerprint(&config.secret));
+    inventory::report(dir.path())?;
+    if args.config.is_some() {
+        reloader.current.warnings(lang).iter().for_each(|warning| tracing::warn!("{warning}"));
+    }
     let floor = Floor::start(config, dir.path()).await?;
+    let tracker = Tracker::start(dir.path(), token_key)?;
     let base = floor.base();
     if let Some(platform) = &platform {
         platform.introduce(&base).await?;
     }
     let phone = platform.as_ref().map(|platform| format!("{}/?who=wang", platform.address));
-    let agents: Vec<_> = seats
-        .iter()
-        .map(|(tenant, seat, name)| {
-            Ok(json!({"seat": format!("{:016x}", seat.0), "name": name, "token": floor.agent_token(*tenant, *seat)?}))
-        })
-        .collect::<anyhow::Result<_>>()?;
+    let mut agents = Vec::new();
+    for (tenant, seat, name) in &seats {
+        if let Some(token) = floor.configured_agent_token(*tenant, *seat).await? {
+            agents.push(json!({"seat": format!("{:016x}", seat.0), "name": name, "token": token}));
+        }
+    }
     if args.json {
         let line = json!({
             "address": base, "data_dir": dir.path(), "recovered": recovered(&floor),
@@ -222,7 +218,9 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
     }
     supervise::stopping();
     eprintln!("{}", lang.say("draining", "正在下线"));
-    floor.drain().await?;
+    let drained = floor.drain().await;
+    tracker.stop().await;
+    drained?;
     if let Some(watchdog) = watchdog {
         watchdog.abort();
     }

@@ -14,8 +14,13 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use sha2::{Digest, Sha256};
 use std::io::Write;
+use std::ops::Range;
 use std::path::Path;
-use tidegate_sim::floor::Setup;
+use tidegate_core::ledger::exit_place;
+use tidegate_model::ReasonName;
+use tidegate_model::policy::{Closed, Policy, Queue};
+use tidegate_model::record::Exit;
+use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
 use tidegate_sim::run::{
     Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
 };
@@ -70,7 +75,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     let in_book = if into_book { workbook::put(&args.scenario, &outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
     let written = page.map(|page| results::write_page(page, &outcome, setup.scenario(), &args.scenario, lang)).transpose();
-    print_with(&outcome, steady.as_ref(), args.json, lang)?;
+    print_with(&outcome, Some(setup.policy()), steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -172,26 +177,35 @@ pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
 
 /// Prints an outcome, for programs or for people.
 pub fn print(outcome: &Outcome, json: bool, lang: Lang) -> Result<(), Failure> {
-    print_with(outcome, None, json, lang)
+    print_with(outcome, None, None, json, lang)
 }
 
-fn print_with(outcome: &Outcome, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
+fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Both<'a> {
         #[serde(flatten)]
         outcome: &'a Outcome,
         #[serde(skip_serializing_if = "Option::is_none")]
         steady: Option<&'a Steady>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        blocking: Vec<tidegate_sim::run::Blocking>,
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     if json {
-        let written = serde_json::to_writer_pretty(&mut out, &Both { outcome, steady }).map_err(std::io::Error::from);
+        let both = Both { outcome, steady, blocking: outcome.blocking() };
+        let written = serde_json::to_writer_pretty(&mut out, &both).map_err(std::io::Error::from);
         return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
     }
-    heard(table(outcome, steady, lang, &mut out).and_then(|()| out.flush()))
+    heard(table(outcome, policy, steady, lang, &mut out).and_then(|()| out.flush()))
 }
 
-fn table(outcome: &Outcome, steady: Option<&Steady>, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+fn table(
+    outcome: &Outcome,
+    policy: Option<&Policy>,
+    steady: Option<&Steady>,
+    lang: Lang,
+    out: &mut impl Write,
+) -> std::io::Result<()> {
     let report = &outcome.report;
     let run = lang.say("replications, seed", "次重复，种子");
     writeln!(out, "{}: {} {run} {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
@@ -200,9 +214,18 @@ fn table(outcome: &Outcome, steady: Option<&Steady>, lang: Lang, out: &mut impl 
         1 => lang.say("one replication, so no confidence intervals", "只重复一次，没有置信区间"),
         _ => lang.say("mean and 95 % confidence interval", "均值与 95 % 置信区间"),
     };
-    for demand in report.demands.iter().chain((!alone).then_some(&report.all)) {
+    let each = report.demands.iter().enumerate().map(|(at, demand)| (at..at + 1, demand));
+    for (demands, demand) in each.chain((!alone).then_some((0..report.demands.len(), &report.all))) {
         writeln!(out, "\n{} ({intervals})", demand.name)?;
-        figures(demand, alone || demand.name != "all", lang, out)?;
+        let unserved = unserved(outcome, demands, policy, lang);
+        figures(demand, &unserved, alone || demand.name != "all", lang, out)?;
+    }
+    for (i, row) in outcome.blocking().iter().take(if alone { 1 } else { usize::MAX }).enumerate() {
+        if i == 0 {
+            writeln!(out, "\n{}", lang.say("blocked: all trunks busy (not counted as offered)", "呼损：中继全忙（不计入人工请求量）"))?;
+        }
+        line(out, &format!("{}: {}", row.name, lang.say("blocked calls", "呼损量")), &row.blocked, 1.0, "")?;
+        line(out, &format!("{}: {}", row.name, lang.say("blocking rate", "呼损率")), &row.blocked_share, 100.0, "%")?;
     }
     for group in &report.groups {
         writeln!(out, "\n{}", group.name)?;
@@ -269,7 +292,27 @@ fn held(goal: &GoalReport, lang: Lang, out: &mut impl Write) -> std::io::Result<
     writeln!(out, "  {name} {found:>12}{unit}, {bound} {}{unit}: {held}", goal.asked)
 }
 
-fn figures(demand: &DemandReport, one: bool, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+/// Contacts of some demands that were neither answered nor abandoned, by cause.
+fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, lang: Lang) -> [(&'static str, Figure); 2] {
+    let count = |of: &dyn Fn(&DemandOutcome) -> u64| outcome.ratio(|row| (row.demands[demands.clone()].iter().map(of).sum(), 1));
+    let left_by = |demand: &DemandOutcome, exit| demand.counts.exits[exit_place(exit)];
+    // Refusals are counted without their reason, but the policy shows which reasons are possible.
+    let contacts = |row: &Replication| row.demands.iter().map(|demand| demand.counts.contacts + demand.open).sum::<u64>();
+    let most = outcome.replications.iter().map(contacts).max().unwrap_or(0);
+    let any = |is: &dyn Fn(&Queue) -> bool| policy.is_none_or(|policy| policy.queues.iter().any(is));
+    let closes = any(&|queue| queue.hours.is_some() && queue.closed == Closed::Refuse);
+    let refused = match (closes, any(&|queue| u64::from(queue.length_max) < most)) {
+        (true, false) => lang.say("refused: closed", "被拒绝：非服务时间"),
+        (false, _) => lang.say("refused: queue full", "被拒绝：排队已满"),
+        (true, true) => lang.say("refused: closed or queue full", "被拒绝：非服务时间或排队已满"),
+    };
+    [
+        (refused, count(&|demand| left_by(demand, Exit::Refused(ReasonName::NONE)) - demand.blocked())),
+        (lang.say("timed out in queue", "排队超时"), count(&|demand| left_by(demand, Exit::TimedOut))),
+    ]
+}
+
+fn figures(demand: &DemandReport, unserved: &[(&str, Figure)], one: bool, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     line(out, lang.say("offered", "人工请求量"), &demand.offered, 1.0, "")?;
     line(out, lang.say("answered", "接通量"), &demand.served, 1.0, "")?;
     line(out, lang.say("abandonment rate", "放弃率"), &demand.abandoned_share, 100.0, "%")?;
@@ -280,7 +323,8 @@ fn figures(demand: &DemandReport, one: bool, lang: Lang, out: &mut impl Write) -
         (lang.say("AI handoffs: rate limit", "AI 限流转人工"), &demand.over_budget),
         (lang.say("callbacks accepted", "接受回呼"), &demand.callbacks),
     ];
-    for (name, figure) in optional.into_iter().filter(|(_, figure)| figure.mean.is_some_and(|mean| mean > 0.0)) {
+    let optional = unserved.iter().map(|(name, figure)| (*name, figure)).chain(optional);
+    for (name, figure) in optional.filter(|(_, figure)| figure.mean.is_some_and(|mean| mean > 0.0)) {
         line(out, name, figure, 1.0, "")?;
     }
     if demand.late_share.mean.is_some_and(|mean| mean > 0.0) {

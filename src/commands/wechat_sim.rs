@@ -4,7 +4,9 @@
 //! `tidegate serve --wechat-sim` starts it as a child with secrets made for that run.
 
 use super::{print_json, runtime};
+use crate::config::HttpSettings;
 use crate::failure::Failure;
+use crate::listener::{self, Admission};
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::{Args, ValueEnum};
@@ -151,6 +153,8 @@ fn secrets(args: &WechatSim) -> anyhow::Result<(String, Key)> {
 }
 
 async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script::Step>>, lang: Lang) -> Result<(), Failure> {
+    listener::raise_open_file_limit();
+    let admission = Admission::start(HttpSettings::default())?;
     let listener = tokio::net::TcpListener::bind(&args.listen).await;
     let listener = listener.with_context(|| format!("cannot listen on {}; is it in use?", args.listen))?;
     let address = format!("http://{}", listener.local_addr().context("the listener has no address")?);
@@ -164,7 +168,7 @@ async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script
         );
     }
     let routes = http::routes(Arc::clone(&standin));
-    let server = tokio::spawn(async move { axum::serve(listener, routes).await });
+    let server = tokio::spawn(listener::serve(listener, admission, routes, std::future::pending()));
     match (steps, args.load) {
         (Some(steps), _) => standin.play(steps).await,
         (None, Some(load)) => standin.load(load).await,

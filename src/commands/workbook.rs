@@ -11,10 +11,12 @@ use std::fs::File;
 use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
 use tidegate_exchange::book::graft::put_sheets;
-use tidegate_exchange::book::plan::{PlanError, Planned, scenario};
+use tidegate_exchange::book::plan::{Contents, PlanError, contents};
 use tidegate_exchange::book::results::tables;
+use tidegate_exchange::book::table::Table;
 use tidegate_exchange::book::template::template;
 use tidegate_exchange::intake::Reading;
+use tidegate_exchange::moment::Moment;
 use tidegate_exchange::sheet::Book;
 use tidegate_sim::run::Outcome;
 
@@ -44,13 +46,14 @@ pub fn is_one(path: &Path) -> bool {
     path.extension().is_some_and(|end| end.eq_ignore_ascii_case("xlsx") || end.eq_ignore_ascii_case("xlsm"))
 }
 
-fn planned(path: &Path, lang: Lang) -> Result<Planned, Failure> {
+/// What the workbook says.
+pub fn read(path: &Path, lang: Lang) -> Result<Contents, Failure> {
     let file = path.display().to_string();
     let opened = File::open(path).with_context(|| format!("{file} cannot be read; `tidegate workbook new {file}` creates one"));
     let mut book = Book::open(BufReader::new(opened.map_err(Failure::Input)?), &file).map_err(|error| told(error, lang))?;
     let name = path.file_stem().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let reading = Reading { faults: FAULTS, ..Reading::default() };
-    scenario(&mut book, &name, &reading).map_err(|error| match error {
+    contents(&mut book, &name, &reading).map_err(|error| match error {
         PlanError::Read(error) => told(error, lang),
         PlanError::Faults(faults) => {
             let lines: Vec<String> = faults.first.iter().map(|fault| fault.told(lang.language())).collect();
@@ -63,14 +66,20 @@ fn planned(path: &Path, lang: Lang) -> Result<Planned, Failure> {
 
 /// The scenario that a workbook means, as the text of a scenario's file.
 pub fn text(path: &Path, lang: Lang) -> Result<String, Failure> {
-    let planned = planned(path, lang)?;
+    let Contents { planned, understood, .. } = read(path, lang)?;
+    let notes = understood.iter().filter(|sheet| !sheet.is_plain()).flat_map(|sheet| sheet.lines(lang.language()));
+    notes.for_each(|line| eprintln!("{line}"));
     Ok(planned.scenario.to_toml().context("the scenario of a workbook cannot be written")?)
 }
 
 /// Puts results into sheets of the workbook.
 pub fn put(path: &Path, outcome: &Outcome, lang: Lang) -> Result<(), Failure> {
-    let planned = planned(path, lang)?;
-    let tables = tables(outcome, planned.start, None, lang.language());
+    put_tables(path, |start| tables(outcome, start, None, lang.language()), lang)
+}
+
+/// Puts tables into the workbook; `tables` is told when its first interval begins.
+pub fn put_tables(path: &Path, tables: impl FnOnce(Moment) -> Vec<Table>, lang: Lang) -> Result<(), Failure> {
+    let tables = tables(read(path, lang)?.planned.start);
     let beside = Beside::new(path)?;
     let from = File::open(path).with_context(|| format!("{} cannot be read", path.display()))?;
     let mut to = BufWriter::new(beside.create()?);

@@ -44,6 +44,7 @@ pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy,
             faults.add(&at.then("silence_minutes"), &field(ai, "silence_minutes"), problem);
         }
         check_skills(&ai.skills, policy, &at, |part| field(ai, part), faults);
+        super::check::check_cost(ai.cost_ms, &at, &field(ai, "cost_ms"), faults);
         check_queues(ai, &at, policy, faults);
         found.push(AiConfig {
             tenant: TenantId(tenant.id),

@@ -1,45 +1,32 @@
 //! What a reload would do: the difference of two checked configurations, or why it needs a restart.
 //!
-//! A reload is all or nothing. What a running node can take is a new log level, other administration tokens, policies whose
-//! text changed, agents and accounts that are new or changed, rules of reviews, and what AI agents are trusted with; everything else (listener, directory, log files, tenants
-//! and inboxes that come or go, the pages that may speak to an inbox, an agent who left) is named and refused as a whole,
-//! so that nobody believes half of a file. A policy is compared with the file as it was last read and not with what is
-//! active: a reload for another reason must not undo what an operator activated over the API.
+//! What a running node can take is a new log level, other administration tokens, rules of reviews, the list of nodes and what AI
+//! agents are trusted with. Policies, accounts, agents and allow-lists are `crate::floor`'s to compare and apply. Everything else is
+//! named and refused as a whole, so that nobody believes half of a file.
 
-use super::{Checked, Membership};
+use super::{Checked, Membership, SingleSignOn};
 use crate::ai::AiConfig;
 use std::collections::BTreeMap;
 use tidegate_answers::dialogue::Mode;
-use tidegate_model::policy::{AccountProfile, AgentProfile};
-use tidegate_model::{AccountId, SeatId, TenantId};
-use tidegate_router::node::{PolicyText, TenantConfig};
+use tidegate_channels::Inbox;
+use tidegate_model::{SeatId, TenantId};
+use tidegate_router::node::TenantConfig;
 
 /// What a reload does.
-#[derive(Debug, Default, PartialEq)]
+#[derive(Debug)]
 pub struct Change {
     /// The log level, when it changed.
     pub level: Option<String>,
     /// Whether administration tokens changed.
     pub tokens: bool,
-    /// Policies whose text changed.
-    pub policies: Vec<(TenantId, PolicyText)>,
-    /// Accounts that changed.
-    pub accounts: Vec<(TenantId, AccountId, AccountProfile)>,
-    /// Agents that are new or changed.
-    pub agents: Vec<(TenantId, SeatId, AgentProfile)>,
+    /// Whether an inbox's allow-list changed.
+    pub allow: bool,
     /// The cluster, when its list of nodes changed.
     pub nodes: Option<Membership>,
     /// Rules of all reviews, when any of them changed.
     pub reviews: Option<BTreeMap<TenantId, String>>,
     /// AI agents that are trusted with other things than before.
     pub trusted: Vec<(TenantId, SeatId, BTreeMap<String, Mode>)>,
-}
-
-impl Change {
-    /// Whether there is nothing to do.
-    pub fn is_nothing(&self) -> bool {
-        *self == Self::default()
-    }
 }
 
 /// The difference from `old` to `new`.
@@ -59,6 +46,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("retain_gib", old.retain != new.retain);
     differs("files, or an inbox's media_types,", old.files != new.files);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
+    differs("[http]", old.http != new.http);
     differs("[events]", old.events != new.events);
     differs("[webhooks]", old.webhooks != new.webhooks);
     differs("log.format", old.log.1 != new.log.1);
@@ -69,7 +57,15 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
         "[cluster] (other than its list of nodes), or a file that it names,",
         fixed_part(&old.cluster) != fixed_part(&new.cluster),
     );
-    differs("[oidc] or an agent's login", old.oidc != new.oidc);
+    let without_logins = |oidc: &Option<SingleSignOn>| {
+        oidc.clone().map(|mut oidc| {
+            oidc.config.logins.clear();
+            oidc
+        })
+    };
+    differs("[oidc]", without_logins(&old.oidc) != without_logins(&new.oidc));
+    differs("[web]", old.web != new.web);
+    differs("[desk]", old.desk != new.desk);
     differs("a provider account, or a file that it names,", old.providers != new.providers);
     differs("an AI agent, or a FAQ that it names,", fixed(&old.ai) != fixed(&new.ai));
     let (before, after) = (by_id(&old.tenants), by_id(&new.tenants));
@@ -81,7 +77,12 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
         checked.inboxes.iter().map(|i| (i.name.clone(), i.tenant, i.account, i.origins.clone())).collect()
     };
     differs("an inbox's name, account or origins, or the list of inboxes,", pages(old) != pages(new));
-    let mut found = Change {
+    let differs_in = |part: fn(&Inbox, &Inbox) -> bool| old.inboxes.iter().zip(&new.inboxes).any(|(old, new)| part(old, new));
+    differs("an inbox's face", differs_in(|old, new| old.face != new.face));
+    let identities_differ = old.identity_keys != new.identity_keys || differs_in(|old, new| old.verified_only != new.verified_only);
+    differs("an inbox's verified_only or identity keys", identities_differ);
+    let found = Change {
+        allow: old.allow != new.allow,
         level: (old.log.0 != new.log.0).then(|| new.log.0.clone()),
         tokens: old.tokens != new.tokens,
         nodes: new.cluster.clone().filter(|_| old.cluster != new.cluster),
@@ -92,24 +93,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
             .filter(|ai| !old.ai.iter().any(|was| (was.tenant, was.seat, &was.trusted) == (ai.tenant, ai.seat, &ai.trusted)))
             .map(|ai| (ai.tenant, ai.seat, ai.trusted.clone()))
             .collect(),
-        ..Change::default()
     };
-    for (id, tenant) in &after {
-        let Some(was) = before.get(id) else { continue };
-        if tenant.policy.as_ref().map(|p| &p.text) != was.policy.as_ref().map(|p| &p.text) {
-            found.policies.extend(tenant.policy.clone().map(|policy| (*id, policy)));
-        }
-        let known: BTreeMap<_, _> = was.accounts.iter().map(|(id, profile)| (*id, profile)).collect();
-        let changed = tenant.accounts.iter().filter(|(id, profile)| known.get(id) != Some(&profile));
-        found.accounts.extend(changed.map(|(account, profile)| (*id, *account, profile.clone())));
-        let known: BTreeMap<_, _> = was.agents.iter().map(|(id, profile)| (*id, profile)).collect();
-        let changed = tenant.agents.iter().filter(|(seat, profile)| known.get(seat) != Some(&profile));
-        found.agents.extend(changed.map(|(seat, profile)| (*id, *seat, profile.clone())));
-        for (seat, profile) in &was.agents {
-            let gone = !tenant.agents.iter().any(|(other, _)| other == seat);
-            differs(&format!("agent \"{}\" (seat {}) was removed: the roster", profile.name, seat.0), gone);
-        }
-    }
     restart.dedup();
     if restart.is_empty() { Ok(found) } else { Err(restart) }
 }

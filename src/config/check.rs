@@ -5,7 +5,10 @@
 //! is started here, and no token is ever part of a message.
 
 use super::cluster::Membership;
-use super::file::{Admin, Agent, EventSettings, Face, File, Files, Inbox, LogFormat, Role, Tenant, WebhookSettings};
+use super::file::{
+    Admin, Agent, DeskSettings, EventSettings, File, Files, Inbox, LogFormat, OnConflict, Role, Tenant, WebSettings,
+    WebhookSettings,
+};
 use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
 use crate::floor::FileSettings;
@@ -16,6 +19,7 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tidegate_answers::review::Reviewer;
+use tidegate_channels::allow::AllowList;
 use tidegate_channels::{self as channels, MediaType};
 use tidegate_core::policy;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
@@ -44,6 +48,8 @@ pub struct Checked {
     pub retain: Retain,
     /// Memory written ahead at the start, in bytes.
     pub prefault_bytes: u64,
+    /// Connection limits and timeouts.
+    pub http: super::HttpSettings,
     /// The journal of events.
     pub events: EventSettings,
     /// Webhooks.
@@ -56,6 +62,20 @@ pub struct Checked {
     pub homes: BTreeMap<TenantId, CellId>,
     /// Web inboxes.
     pub inboxes: Vec<channels::Inbox>,
+    /// Allow-lists of the inboxes that have one.
+    pub allow: BTreeMap<(TenantId, AccountId), AllowList>,
+    /// Warnings about names in those lists, each with its place.
+    pub unknown_names: Vec<String>,
+    /// A digest of all inboxes' identity keys.
+    pub identity_keys: blake3::Hash,
+    /// Limits of customers on the web.
+    pub web: WebSettings,
+    /// Limits of desks.
+    pub desk: DeskSettings,
+    /// Human agents as the file has them.
+    pub people: BTreeMap<(TenantId, SeatId), Agent>,
+    /// Which of two conflicting changes counts.
+    pub on_conflict: OnConflict,
     /// Files: limits of the store, and kinds by inbox.
     pub files: FileSettings,
     /// Administration tokens with whose they are and what they permit.
@@ -97,7 +117,7 @@ pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Check
 /// As [`read_with`].
 pub fn read_text(path: &Path, text: &str, environment: &Environment) -> anyhow::Result<Checked> {
     let layers = layers(&path.display().to_string(), text, environment).map_err(|fault| anyhow!(fault))?;
-    let mut faults = Faults { places: &layers.places, found: Vec::new() };
+    let mut faults = Faults { places: &layers.places, found: Vec::new(), warnings: Vec::new() };
     let base = path.parent().unwrap_or(Path::new("."));
     let checked = check(base, layers.file, &mut faults);
     if faults.found.is_empty() {
@@ -156,12 +176,18 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
     let mut ai = Vec::new();
     let mut reviews = BTreeMap::new();
     let mut ids = BTreeSet::new();
+    let (mut allow, mut people, mut identity_keys) = (BTreeMap::new(), BTreeMap::new(), blake3::Hasher::new());
+    super::web::check_limits(&file.web, &file.desk, faults);
     for (index, tenant) in file.tenant.iter().enumerate() {
         let at = Field::key("tenant").at(index);
         if tenant.id == 0 || !ids.insert(tenant.id) {
             faults.add(&at.then("id"), "tenant.id", "must be at least 1 and unique among tenants");
         }
-        read_inboxes(tenant, &at, &mut inboxes, faults);
+        let id = TenantId(tenant.id);
+        read_inboxes(base, tenant, &at, &mut inboxes, &mut identity_keys, faults);
+        allow
+            .extend(tenant.inbox.iter().filter_map(|inbox| Some(((id, AccountId(inbox.account)), super::web::allow_list(inbox)?))));
+        people.extend(tenant.agent.iter().map(|agent| ((id, SeatId(agent.seat)), agent.clone())));
         read_media_types(tenant, &at, &mut files, faults);
         super::providers::read(base, tenant, &at, &mut providers, faults);
         reviews.extend(read_review(base, tenant, &at, faults).map(|rules| (TenantId(tenant.id), rules)));
@@ -181,12 +207,20 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),
         retain: if file.retain_gib == 0 { Retain::All } else { Retain::Bytes(file.retain_gib.saturating_mul(1 << 30)) },
         prefault_bytes: file.prefault_mib.saturating_mul(1 << 20),
+        http: super::http::read_http(file.http, faults),
         events: file.events,
         webhooks: file.webhooks,
         log: (file.log.level, file.log.format),
         tenants,
         homes,
         inboxes,
+        allow,
+        unknown_names: std::mem::take(&mut faults.warnings),
+        identity_keys: identity_keys.finalize(),
+        web: file.web,
+        desk: file.desk,
+        people,
+        on_conflict: file.on_conflict,
         files,
         tokens,
         oidc,
@@ -203,9 +237,14 @@ pub(super) struct Faults<'a> {
     places: &'a Places,
     /// Each with where it stands, in bytes.
     found: Vec<(usize, String)>,
+    warnings: Vec<String>,
 }
 
 impl Faults<'_> {
+    pub(super) fn warn(&mut self, at: &Field, field: &str, problem: impl Display) {
+        self.warnings.push(format!("{}: {field}: {problem}", self.places.place(at)));
+    }
+
     pub(super) fn add(&mut self, at: &Field, field: &str, problem: impl Display) {
         let line = format!("{}: {field}: {problem}", self.places.place(at));
         self.found.push((self.places.order(at), line));
@@ -295,7 +334,14 @@ fn read_review(base: &Path, tenant: &Tenant, at: &Field, faults: &mut Faults<'_>
     }
 }
 
-fn read_inboxes(tenant: &Tenant, tenant_at: &Field, known: &mut Vec<channels::Inbox>, faults: &mut Faults<'_>) {
+fn read_inboxes(
+    base: &Path,
+    tenant: &Tenant,
+    tenant_at: &Field,
+    known: &mut Vec<channels::Inbox>,
+    identity_keys: &mut blake3::Hasher,
+    faults: &mut Faults<'_>,
+) {
     for (index, inbox) in tenant.inbox.iter().enumerate() {
         let at = tenant_at.then("inbox").at(index);
         let field = |part: &str| format!("inbox \"{}\".{part}", inbox.name);
@@ -310,6 +356,7 @@ fn read_inboxes(tenant: &Tenant, tenant_at: &Field, known: &mut Vec<channels::In
         if inbox.weight == 0 {
             faults.add(&at.then("weight"), &field("weight"), "must be at least 1");
         }
+        check_weight(inbox.weight, &at, &field("weight"), faults);
         for (i, origin) in inbox.origins.iter().enumerate() {
             if let Err(problem) = check_origin(origin) {
                 faults.add(&at.then("origins").at(i), &field("origins"), problem);
@@ -317,6 +364,7 @@ fn read_inboxes(tenant: &Tenant, tenant_at: &Field, known: &mut Vec<channels::In
         }
         let mut made = web_inbox(account, inbox);
         made.face = face(inbox, &at.then("face"), faults);
+        made.site_keys = super::web::read_identity_keys(base, inbox, &at, identity_keys, faults);
         known.push(made);
     }
 }
@@ -366,7 +414,7 @@ fn web_inbox(account: (TenantId, AccountId), inbox: &Inbox) -> channels::Inbox {
         tenant: account.0,
         account: account.1,
         origins: inbox.origins.clone(),
-        verified_only: false,
+        verified_only: inbox.verified_only,
         site_keys: None,
         face: channels::config::Face::named(&inbox.name),
     }
@@ -391,6 +439,9 @@ fn face(inbox: &Inbox, at: &Field, faults: &mut Faults<'_>) -> channels::config:
         for (i, language) in languages.iter().enumerate().filter(|(_, language)| !known.contains(&language.as_str())) {
             faults.add(&at.then("languages").at(i), &field("languages"), unknown(language, &known));
         }
+        if languages.is_empty() {
+            faults.add(&at.then("languages"), &field("languages"), "must not be empty; list en, zh or both");
+        }
         face.languages.clone_from(languages);
     }
     face.elder_mode = inbox.face.elder_mode.unwrap_or(face.elder_mode);
@@ -400,12 +451,11 @@ fn face(inbox: &Inbox, at: &Field, faults: &mut Faults<'_>) -> channels::config:
 }
 
 /// The channels' own rule, asked with an inbox that has this origin and nothing else.
-fn check_origin(origin: &str) -> Result<(), String> {
+pub(super) fn check_origin(origin: &str) -> Result<(), String> {
     let ring = channels::KeyRing::new(vec![channels::Key::new("check", vec![0; 32])]).map_err(|error| error.to_string())?;
     let authority = Arc::new(channels::TokenAuthority::new(ring, channels::auth::system_clock()));
     let origins = vec![origin.to_owned()];
-    let inbox =
-        Inbox { name: "check".into(), account: 1, origins, weight: 1, queue: None, face: Face::default(), media_types: None };
+    let inbox = Inbox { name: "check".into(), origins, ..Inbox::default() };
     let names = channels::NameTable::new(Vec::<String>::new());
     let inbox = web_inbox((TenantId(1), AccountId(1)), &inbox);
     channels::Config::new(vec![inbox], authority, names).check().map_err(|error| error.to_string())
@@ -454,6 +504,7 @@ fn read_tenant(
     }
     let classes: Vec<&str> = policy.classes.iter().map(|class| class.name.as_str()).collect();
     for (index, inbox) in tenant.inbox.iter().enumerate() {
+        super::web::check_allowed(inbox, &tenant_at.then("inbox").at(index), &policy, faults);
         if let Some(class) = inbox.face.elder_class.as_ref().filter(|class| !classes.contains(&class.as_str())) {
             let at = tenant_at.then("inbox").at(index).then("face").then("elder_class");
             faults.add(&at, &format!("inbox \"{}\".face.elder_class", inbox.name), unknown(class, &classes));
@@ -495,6 +546,20 @@ pub(super) fn check_skills(
     }
 }
 
+pub(super) fn check_weight(weight: u16, at: &Field, field: &str, faults: &mut Faults<'_>) {
+    let most = tidegate_router::http::UNITS_MAX;
+    if i64::from(weight) > most {
+        faults.add(&at.then("weight"), field, format!("must be 1 to {most}, found {weight}"));
+    }
+}
+
+pub(super) fn check_cost(cost_ms: i64, at: &Field, field: &str, faults: &mut Faults<'_>) {
+    let most = tidegate_matcher::market::COST_MAX_MS;
+    if !(-most..=most).contains(&cost_ms) {
+        faults.add(&at.then("cost_ms"), field, format!("must be -{most} to {most}, found {cost_ms}"));
+    }
+}
+
 fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
     if agent.name.is_empty() || agent.name.len() > NAME_BYTES_MAX {
         faults.add(&at.then("name"), &field_of(agent, "name"), format!("must have 1 to {NAME_BYTES_MAX} bytes"));
@@ -504,6 +569,7 @@ fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'
         let problem = format!("must be 1 to {units_max}, found {}", agent.units);
         faults.add(&at.then("units"), &field_of(agent, "units"), problem);
     }
+    check_cost(agent.cost_ms, at, &field_of(agent, "cost_ms"), faults);
     check_skills(&agent.skills, policy, at, |part| field_of(agent, part), faults);
 }
 

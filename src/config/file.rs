@@ -3,6 +3,14 @@
 //! The doc comments here are read by people who configure a node: they become descriptions in the schema and in
 //! `config explain`. Unknown keys are refused. Ranges are checked in `check`, where a remedy can be named.
 
+mod ai;
+mod providers;
+mod web;
+
+pub use ai::*;
+pub use providers::*;
+pub use web::*;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -30,6 +38,18 @@ pub struct File {
     #[serde(default)]
     #[schemars(range(min = 0, max = 1048576))]
     pub prefault_mib: u64,
+    /// Connection limits and timeouts.
+    #[serde(default)]
+    pub http: super::HttpSettings,
+    /// Limits of customers on the web.
+    #[serde(default)]
+    pub web: WebSettings,
+    /// Limits of agents' desks.
+    #[serde(default)]
+    pub desk: DeskSettings,
+    /// What happens to a policy, account or agent that was changed both in a file and over the API.
+    #[serde(default)]
+    pub on_conflict: OnConflict,
     /// The journal of platform events, which streams and webhooks read.
     #[serde(default)]
     pub events: EventSettings,
@@ -57,6 +77,17 @@ pub struct File {
     /// Tenants: at least one.
     #[serde(default)]
     pub tenant: Vec<Tenant>,
+}
+
+/// Which of two conflicting changes counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum OnConflict {
+    /// What is in force stays, and the conflict is reported at every start and reload.
+    #[default]
+    Keep,
+    /// The file is applied, with a warning.
+    File,
 }
 
 fn listen() -> String {
@@ -360,374 +391,6 @@ pub struct Tenant {
     pub ai: Vec<Ai>,
 }
 
-/// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the
-/// policy decides which contacts it gets.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Ai {
-    /// Seat number, from 1; must differ from every agent's.
-    #[schemars(range(min = 1))]
-    pub seat: u64,
-    /// Name.
-    pub name: String,
-    /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need.
-    pub faq: Vec<PathBuf>,
-    /// A language model for questions that the FAQs cannot answer confidently. Its replies must be grounded in the nearest FAQ
-    /// entries.
-    pub model: Option<AiModel>,
-    /// The queue for hand-overs to human agents.
-    pub people: String,
-    /// Specialist hand-over queues, by topic (`account_security`, `regulator`, …) or intent.
-    #[serde(default)]
-    pub queues: BTreeMap<String, String>,
-    /// Default answer mode, for anything not listed in `modes`.
-    #[serde(default)]
-    pub mode: AiMode,
-    /// Answer mode by intent or entry name. Entries that a FAQ reserves for human agents stay reserved.
-    #[serde(default)]
-    pub modes: BTreeMap<String, AiMode>,
-    /// A trust file, which `tidegate outcomes --learn` writes from outcomes; relative to this file. It can only restrict the modes
-    /// set here. Changes apply on reload.
-    pub trust: Option<PathBuf>,
-    /// Whether the node updates the trust file itself, once a day, from its own log.
-    #[serde(default)]
-    pub learns: bool,
-    /// Skills in addition to `ai`, with levels from 1 to 10.
-    #[serde(default)]
-    pub skills: BTreeMap<String, u8>,
-    /// Concurrent contacts: 1 to 64.
-    #[serde(default = "slots")]
-    #[schemars(range(min = 1, max = 64))]
-    pub slots: u16,
-    /// Minutes of customer inactivity after which the contact ends: 1 to 1440.
-    #[serde(default = "silence_minutes")]
-    #[schemars(range(min = 1, max = 1440))]
-    pub silence_minutes: u32,
-    /// Questions per minute; 0 for no limit. A customer who would wait more than ten seconds is handed over to a human agent.
-    #[serde(default)]
-    pub questions_per_minute: u32,
-    /// Cost of a contact, in milliseconds of virtual wait.
-    #[serde(default)]
-    pub cost_ms: i64,
-}
-
-/// A language model at any endpoint compatible with OpenAI chat completions (docs/guides/models.md).
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct AiModel {
-    /// Base URL before /chat/completions, such as <http://127.0.0.1:8080/v1>.
-    pub address: String,
-    /// Model name.
-    pub model: String,
-    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
-    pub key_file: Option<PathBuf>,
-    /// Answer mode for model-written replies, unless `modes` or the FAQ entries used are stricter.
-    #[serde(default = "assisted")]
-    pub mode: AiMode,
-    /// The provider's limit of requests per minute, from 1.
-    #[serde(default = "model_requests")]
-    #[schemars(range(min = 1))]
-    pub requests_per_minute: u32,
-    /// The provider's limit of tokens per minute, from 1000. A request that could exceed it is never sent.
-    #[serde(default = "model_tokens")]
-    #[schemars(range(min = 1_000))]
-    pub tokens_per_minute: u32,
-    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
-    #[serde(default = "model_max_tokens")]
-    #[schemars(range(min = 1))]
-    pub max_tokens: u32,
-    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
-    #[serde(default)]
-    pub extra: serde_json::Map<String, serde_json::Value>,
-    /// Request fields to leave out, such as `stream_options` for an old server.
-    #[serde(default)]
-    pub omit: Vec<String>,
-    /// A fallback model. It is called when the first takes longer than its 95th percentile to start replying, fails or is
-    /// rate-limited.
-    pub second: Option<SecondModel>,
-    /// Seconds to wait for a whole answer, retries and the fallback included: 1 to 300.
-    #[serde(default = "model_timeout_s")]
-    #[schemars(range(min = 1, max = 300))]
-    pub timeout_s: u32,
-    /// Seconds to wait for the first token of one request. The default is two thirds of `timeout_s`.
-    pub first_token_timeout_s: Option<u32>,
-}
-
-/// A fallback language model.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SecondModel {
-    /// Base URL before /chat/completions.
-    pub address: String,
-    /// Model name.
-    pub model: String,
-    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
-    pub key_file: Option<PathBuf>,
-    /// The provider's limit of requests per minute, from 1.
-    #[serde(default = "model_requests")]
-    #[schemars(range(min = 1))]
-    pub requests_per_minute: u32,
-    /// The provider's limit of tokens per minute, from 1000.
-    #[serde(default = "model_tokens")]
-    #[schemars(range(min = 1_000))]
-    pub tokens_per_minute: u32,
-    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
-    #[serde(default = "model_max_tokens")]
-    #[schemars(range(min = 1))]
-    pub max_tokens: u32,
-    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
-    #[serde(default)]
-    pub extra: serde_json::Map<String, serde_json::Value>,
-    /// Request fields to leave out, such as `stream_options` for an old server.
-    #[serde(default)]
-    pub omit: Vec<String>,
-}
-
-const fn model_max_tokens() -> u32 {
-    500
-}
-
-const fn model_timeout_s() -> u32 {
-    15
-}
-
-const fn model_requests() -> u32 {
-    60
-}
-
-const fn model_tokens() -> u32 {
-    200_000
-}
-
-const fn assisted() -> AiMode {
-    AiMode::Assisted
-}
-
-/// Who answers a type of question.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum AiMode {
-    /// The AI agent alone.
-    #[default]
-    Alone,
-    /// The AI agent drafts; a human agent approves or corrects the reply before it is sent.
-    Assisted,
-    /// Human agents only.
-    Person,
-}
-
-const fn silence_minutes() -> u32 {
-    15
-}
-
-const fn slots() -> u16 {
-    50
-}
-
-/// A provider account described by a profile (docs/guides/channels/webhooks.md). The provider calls `/v1/callbacks/NAME`.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ProfileAccount {
-    /// Public name: the last part of the callback URL. Must be unique on the node.
-    pub name: String,
-    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
-    #[schemars(range(min = 1))]
-    pub account: u32,
-    /// A built-in profile: `dingtalk`, `douyin`, `feishu`, `messenger`, `signed`, `telegram`, `twilio`, `weibo` or `whatsapp`. Or
-    /// your own `.toml` file; relative to this file.
-    pub profile: String,
-    /// The full callback URL, for providers whose signatures cover it (Twilio).
-    pub url: Option<String>,
-    /// Settings that the profile requires, by name.
-    #[serde(default)]
-    pub settings: BTreeMap<String, String>,
-    /// Files with the secrets that the profile requires, by name; relative to this file. The first line is the secret. During a
-    /// rotation, use two lines, newest first.
-    #[serde(default)]
-    pub secret_files: BTreeMap<String, PathBuf>,
-    /// Capacity units that one contact uses.
-    #[serde(default = "one")]
-    #[schemars(range(min = 1))]
-    pub weight: u16,
-    /// Queue for its contacts; defaults to the policy's default queue.
-    pub queue: Option<String>,
-}
-
-/// A WeChat official account or mini-program. The platform calls `/v1/callbacks/NAME`.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct WeChat {
-    /// Public name: the last part of the callback URL. Must be unique on the node.
-    pub name: String,
-    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
-    #[schemars(range(min = 1))]
-    pub account: u32,
-    /// AppID.
-    pub app_id: String,
-    /// A file whose first line is the AppSecret; relative to this file.
-    pub app_secret_file: PathBuf,
-    /// A file with the callback token and `EncodingAESKey` on one line, separated by a space; relative to this file. During a
-    /// rotation, use two lines, newest first.
-    pub callback_keys_file: PathBuf,
-    /// Whether to accept only encrypted pushes (the platform's safe mode). Unencrypted pushes can be read in transit.
-    #[serde(default = "yes")]
-    pub safe_only: bool,
-    /// Keys of menu entries that ask for a human agent; pressing one counts as a message.
-    #[serde(default)]
-    pub menu_keys: Vec<String>,
-    /// Whether to fetch customers' UnionIDs, which identify them across accounts of the same owner. This needs an official account
-    /// bound to the Weixin Open Platform. For a mini-program, your server reports them through the API.
-    #[serde(default)]
-    pub union_ids: bool,
-    /// Replies that the platform allows after a customer's message.
-    #[serde(default = "answers")]
-    #[schemars(range(min = 1, max = 1000))]
-    pub answers: u16,
-    /// Reply window after a customer's message, in hours.
-    #[serde(default = "answer_hours")]
-    #[schemars(range(min = 1, max = 720))]
-    pub answer_hours: u16,
-    /// Outgoing messages per second, across all customers.
-    #[serde(default = "per_second")]
-    #[schemars(range(min = 1, max = 10000))]
-    pub per_second: u32,
-    /// Capacity units that one contact uses.
-    #[serde(default = "one")]
-    #[schemars(range(min = 1))]
-    pub weight: u16,
-    /// Queue for its contacts; defaults to the policy's default queue.
-    pub queue: Option<String>,
-    /// Base URL of the platform's API; use the simulator's address for testing.
-    pub api: Option<String>,
-}
-
-/// A WeCom customer service (微信客服) account. The platform calls `/v1/callbacks/NAME`.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct WeCom {
-    /// Public name: the last part of the callback URL. Must be unique on the node. Accounts of the same application can share the
-    /// URL of any one of them.
-    pub name: String,
-    /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
-    #[schemars(range(min = 1))]
-    pub account: u32,
-    /// The account's id at the platform.
-    pub open_kfid: String,
-    /// `CorpID`.
-    pub corp_id: String,
-    /// A file whose first line is the secret of the application that may use the account; relative to this file.
-    pub secret_file: PathBuf,
-    /// A file with the callback token and `EncodingAESKey` on one line, separated by a space; relative to this file. During a
-    /// rotation, use two lines, newest first.
-    pub callback_keys_file: PathBuf,
-    /// Greeting for a customer who opens the chat and has not been greeted for two days.
-    pub welcome: Option<String>,
-    /// Closing message sent when an agent ends the session in WeCom itself.
-    pub farewell: Option<String>,
-    /// Polling interval, in seconds: the longest delay that a lost notification can cause.
-    #[serde(default = "poll_s")]
-    #[schemars(range(min = 10, max = 3600))]
-    pub poll_s: u64,
-    /// Whether to fetch customers' UnionIDs, which identify them across accounts of the same owner.
-    #[serde(default)]
-    pub union_ids: bool,
-    /// Replies that the platform allows after a customer's message.
-    #[serde(default = "answers")]
-    #[schemars(range(min = 1, max = 1000))]
-    pub answers: u16,
-    /// Reply window after a customer's message, in hours.
-    #[serde(default = "answer_hours")]
-    #[schemars(range(min = 1, max = 720))]
-    pub answer_hours: u16,
-    /// Outgoing messages per second, across all customers.
-    #[serde(default = "per_second")]
-    #[schemars(range(min = 1, max = 10000))]
-    pub per_second: u32,
-    /// Capacity units that one contact uses.
-    #[serde(default = "one")]
-    #[schemars(range(min = 1))]
-    pub weight: u16,
-    /// Queue for its contacts; defaults to the policy's default queue.
-    pub queue: Option<String>,
-    /// Base URL of the platform's API; use the simulator's address for testing.
-    pub api: Option<String>,
-}
-
-const fn poll_s() -> u64 {
-    30
-}
-
-const fn yes() -> bool {
-    true
-}
-
-const fn answers() -> u16 {
-    5
-}
-
-const fn answer_hours() -> u16 {
-    48
-}
-
-const fn per_second() -> u32 {
-    50
-}
-
-/// A web inbox.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Inbox {
-    /// Public name; must be unique among the node's inboxes.
-    pub name: String,
-    /// Its account number, from 1.
-    #[schemars(range(min = 1))]
-    pub account: u32,
-    /// Allowed page origins, as `https://HOST:PORT`.
-    #[serde(default)]
-    pub origins: Vec<String>,
-    /// Capacity units that one contact uses.
-    #[serde(default = "one")]
-    #[schemars(range(min = 1))]
-    pub weight: u16,
-    /// Queue for requests that specify none.
-    pub queue: Option<String>,
-    /// The welcome screen.
-    #[serde(default)]
-    pub face: Face,
-    /// Media types that customers may upload; defaults to images, PDF and plain text.
-    pub media_types: Option<Vec<String>>,
-}
-
-/// The welcome screen that an inbox shows before a conversation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Face {
-    /// Display name; defaults to the inbox's name.
-    pub display: Option<Words>,
-    /// Page heading.
-    pub title: Option<Words>,
-    /// Greeting shown to the customer.
-    pub greeting: Option<Words>,
-    /// Languages offered, en and zh, the preferred one first.
-    pub languages: Option<Vec<String>>,
-    /// Whether to offer elder mode; on by default.
-    pub elder_mode: Option<bool>,
-    /// Whether to show the button for a human agent first.
-    pub human_first: Option<bool>,
-    /// Policy class for customers who turn on elder mode. A `people_only` class never gets an AI agent.
-    pub elder_class: Option<String>,
-}
-
-/// A text in both languages.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Words {
-    /// English.
-    pub en: String,
-    /// Chinese; defaults to the English text.
-    pub zh: Option<String>,
-}
-
 const fn one() -> u16 {
     1
 }
@@ -753,4 +416,7 @@ pub struct Agent {
     pub cost_ms: i64,
     /// The agent's single sign-on login, such as lin@shop.example; see `oidc.login_claim`.
     pub login: Option<String>,
+    /// Signs the agent out, requeues their contacts and ends their tokens. They stay on the roster but cannot sign in.
+    #[serde(default)]
+    pub disabled: bool,
 }

@@ -95,6 +95,7 @@ pub(super) fn read(base: &Path, tenant: &Tenant, tenant_at: &Field, known: &mut 
         if one.weight == 0 {
             faults.add(&at.then("weight"), &field("weight"), "must be 1 or more");
         }
+        super::check::check_weight(one.weight, &at, &field("weight"), faults);
         names.push(one.name.to_owned());
         numbers.push(one.account);
     }

@@ -189,6 +189,8 @@ fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<FloorConfig
         oidc: None,
         admins: viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect(),
         rates: Default::default(),
+        http: Default::default(),
+        file: None,
         tune: |_| {},
     })
 }

@@ -6,6 +6,7 @@
 //! transcript. Among several nodes whoever leads the cell hears. What is said is `tidegate_ai::explain`'s.
 
 mod alerts;
+mod closed;
 
 use crate::accounts::Senders;
 use alerts::Alerts;
@@ -142,6 +143,7 @@ impl Ear {
         let from = EventNo::after_entry(Seq(newest.saturating_sub(AGAIN_ENTRIES)));
         let mut cursor = Cursor::after(from.max(self.events.floor()));
         let mut alerts = Alerts::of(&self);
+        let mut notices = closed::Notices::default();
         let mut look_at = Instant::now() + LOOK;
         loop {
             // Seen before the read, so that what comes during it wakes us.
@@ -154,6 +156,7 @@ impl Ear {
                 None => return,
             };
             for event in &page.events {
+                notices.on_event(&self, event).await;
                 match event.fact {
                     Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
                     // Not for entries that are read again: nothing records that a survey was sent.

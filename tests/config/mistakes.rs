@@ -41,7 +41,7 @@ const AI_MODELS: &str = "  [[tenant.ai]]\n  seat = 9\n  name = \"bot\"\n  faq = 
 const CELLS: &str =
     "[cluster]\nname = \"a\"\ncertificate = \"a\"\nprivate_key = \"a\"\nsecret_file = \"a\"\ncells = 65\n\n[[tenant]]\ncell = 640";
 
-const MISTAKES: [Mistake; 86] = [
+const MISTAKES: [Mistake; 89] = [
     Mistake(NODE, "[[tenant]]", CELLS, "cells = ", &["cluster.cells: must be 1 to 64, found 65"]),
     Mistake(NODE, "[[tenant]]", CELLS, "cell = ", &["tenant.cell: must be 1 to 65, found 640"]),
     Mistake(NODE, "[[tenant]]", "[[tenant]]\ncell = 2", "cell = ", &["tenant.cell: a standalone node has one cell", "[cluster]"]),
@@ -190,6 +190,15 @@ const MISTAKES: [Mistake; 86] = [
     Mistake(NODE, "account = 1", "account = 0", "account = 0", &["inbox \"shop\".account: must be at least 1"]),
     Mistake(NODE, "name = \"shop\"", "name = \"\"", "name = \"\"", &["inbox \"\".name: must have 1 to"]),
     Mistake(NODE, "https://shop.example", "shop.example", "origins", &["inbox \"shop\".origins:", "shop.example"]),
+    Mistake(
+        NODE,
+        "  account = 1\n",
+        "  account = 1\n  weight = 65\n",
+        "weight",
+        &["inbox \"shop\".weight: must be 1 to 64, found 65"],
+    ),
+    Mistake(NODE, "  account = 1\n", "  account = 1\n  verified_only = true\n", "verified_only", &["needs identity_key_files"]),
+    Mistake(NODE, "  seat = 1\n", "  seat = 1\n  cost_ms = 999999999999\n", "cost_ms", &["agent \"Lin\".cost_ms: must be -"]),
     Mistake(NODE, "  account = 1\n", "  account = 1\n  weight = 0\n", "weight", &["inbox \"shop\".weight: must be at least 1"]),
     Mistake(
         NODE,

@@ -211,6 +211,21 @@ async fn people_sign_in_through_a_real_provider() {
     for to in ["https%3A%2F%2Fevil.example", "%2F%2Fevil.example", "%2F%5Cevil.example", "desk"] {
         assert_eq!(ask(&address, "GET", &format!("/v1/auth/oidc/start?return={to}"), &[], "").status, 400, "{to}");
     }
+    // A login ends with its agent and does not open the seat's next one. A reload gives it to somebody again.
+    let admin = |method, body| node.admin_request(method, "/v1/tenants/1/agents/1", &token, "application/json", body).status;
+    let lin = || {
+        let (back, cookie) = walk(&node, "u-lin", |path| path);
+        call(&back, &cookie)
+    };
+    assert_eq!((admin("DELETE", ""), lin().status), (200, 403));
+    assert_eq!((admin("PUT", r#"{"name":"Zhao"}"#), lin().status), (200, 403));
+    let file = home.path().join("tidegate.toml");
+    let text = std::fs::read_to_string(&file).expect("read").replacen("seat = 1", "seat = 11", 1);
+    std::fs::write(&file, text).expect("written");
+    crate::support::node::signal("HUP", &node.pid());
+    node.says("reloaded: 1 agents");
+    let desk = DeskClient::sign_in(&node.base(), &token_of(&lin())).await.expect("signed in");
+    assert_eq!(u64::from_str_radix(&desk.session().seat, 16), Ok(11));
     // The provider goes away while somebody signs in: said clearly, and tokens go on working.
     let (back, cookie) = walk(&node, "u-ada", |path| path);
     assert!(provider.address().starts_with("127.0.0.1"));

@@ -66,6 +66,8 @@ async fn says_that_its_log_failed(node: &Node, refusal: &ClientError) {
         other => panic!("refused in other words: {other}"),
     }
     node.admin_request("GET", "/readyz", "", "", "").problem(503, "log-failed");
+    node.admin_request("GET", "/healthz", "", "", "").problem(503, "log-failed");
+    node.says("the log has failed");
     let status = node.get("/v1/status").json();
     assert_eq!(status["cell"]["intake"], "log_failed", "{}", status["cell"]);
     assert!(status["cell"]["log_failure"].is_string(), "the cause is named: {}", status["cell"]);

@@ -1,4 +1,4 @@
-//! Golden nodes: the log, watermark and snapshot that versions 1 and 5 (release 0.1.0) left behind after two hours of the real day.
+//! Golden nodes: the log, watermark and snapshot that versions 1, 5 and 7 left behind after two hours of the demo.
 //!
 //! A later version must start on them, decide what was decided then, and go on. Each `tests/golden/v*/node` was written by
 //! `tidegate demo --hours 7-9 --dir`, stopped, and packed; `replay.json` is what `tidegate replay --json` said then. A change
@@ -17,15 +17,18 @@ use crate::support::run::tidegate;
 use serde_json::Value;
 use std::path::Path;
 
-const GOLDEN: [(u32, &str); 2] =
-    [(1, include_str!("../golden/v1/node/replay.json")), (5, include_str!("../golden/v5/node/replay.json"))];
+const GOLDEN: [(u32, &str); 3] = [
+    (1, include_str!("../golden/v1/node/replay.json")),
+    (5, include_str!("../golden/v5/node/replay.json")),
+    (7, include_str!("../golden/v7/node/replay.json")),
+];
 
 fn replay(dir: &Path) -> Value {
     serde_json::from_str(&tidegate([Path::new("replay"), dir, Path::new("--json")]).ends(0, &[]).out).expect("JSON")
 }
 
 /// Each golden node in a directory of its own, with what `replay` said of it.
-fn golden() -> [(u32, tempfile::TempDir, Value); 2] {
+fn golden() -> [(u32, tempfile::TempDir, Value); 3] {
     GOLDEN.map(|(version, then)| {
         let dir = tempfile::tempdir().expect("a temporary directory");
         unpack(version, dir.path());

@@ -11,6 +11,8 @@
 //! | `golden.rs` | what version 1 left on its disk is read, decided again and gone on with |
 //! | `admin.rs` | tokens, figures, a policy with faults and one without |
 //! | `reload.rs` | a reload is taken whole or refused whole; a service manager is told |
+//! | `configured.rs` | edits made while stopped are applied; a conflict with the API is reported |
+//! | `access.rs` | leases end; removed and disabled agents lose access; allow-lists, identities and rates |
 //! | `tuned.rs` | what `tidegate tune` writes is checked, loaded and active as the very text |
 //! | `wechat.rs` | customers in WeChat, with the platform's stand-in in a process of its own, over kills at each step |
 //! | `webhooks.rs` | the guide's own provider, connected by a profile: signed messages in, answers out, over a `kill -9` |
@@ -24,10 +26,13 @@
 //! | `alerts.rs` | conversations are reviewed while they run, and the log's review finds the same |
 //! | `trust.rs` | what an AI agent is trusted with follows from its outcomes, without a restart |
 //! | `breaker.rs` | an AI agent whose provider is down: the seat pauses, and no offer comes after that input; silence is no success |
+//! | `connections.rs` | a small open-file limit: surplus connections are refused and the log goes on; idle clients are closed |
+//! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
 //!
 //! `TIDEGATE_NIGHTLY=1` raises the number of kills.
 
+mod access;
 mod admin;
 mod ai;
 mod alerts;
@@ -35,6 +40,9 @@ mod answers;
 mod backup;
 mod breaker;
 mod cluster;
+mod configured;
+mod connections;
+mod damage;
 mod disk;
 mod erased;
 mod explained;

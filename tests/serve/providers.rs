@@ -6,7 +6,7 @@ use crate::support::node::{PATIENCE, Serve};
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// The example node with an account at this platform and more policy.
 fn serve(dir: &Path, platform: &Platform, policy: &str) -> Serve {
@@ -38,6 +38,38 @@ async fn missing_ca_certificates_show_in_status_metrics_and_the_log() {
     assert_eq!(metric(&metrics, "tidegate_provider_up", "account=\"service\""), Some(0.0));
     assert_eq!(metric(&metrics, "tidegate_provider_accounts_failing", ""), Some(1.0));
     assert!(node.terminate().1.contains("no CA certificates"));
+}
+
+#[tokio::test]
+async fn a_wechat_customer_is_told_once_that_we_are_closed_and_until_when() {
+    // Open only on the third day from now.
+    let opening = jiff::Timestamp::UNIX_EPOCH + UNIX_EPOCH.elapsed().expect("after 1970") + Duration::from_secs(72 * 3_600);
+    let weekday = opening.strftime("%a").to_string().to_lowercase();
+    let hours = format!("\n[[hours]]\nname = \"office\"\nzone = \"UTC\"\nopen = {{ {weekday} = \"09:00-10:00\" }}\n");
+    for (closed, ending) in [("refuse", "Please write again when we are open."), ("wait", "will reply when we open.")] {
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let platform = Platform::start(&[]);
+        let serve = serve(dir.path(), &platform, &hours);
+        let policy = std::fs::read_to_string(dir.path().join("policy.toml")).expect("the policy");
+        let policy = policy.replace("\n[[queue]]\n", &format!("\n[[queue]]\nhours = \"office\"\nclosed = \"{closed}\"\n"));
+        std::fs::write(dir.path().join("policy.toml"), policy).expect("written");
+        let node = serve.start();
+        introduced(&platform, &node).await;
+        let notice = async |customer| {
+            while platform.phone(customer).await.is_empty() {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        assert!(platform.say("wang", "订单到哪了").await);
+        tokio::time::timeout(PATIENCE, notice("wang")).await.expect("the notice");
+        assert!(platform.say("wang", "有人吗").await && platform.say("ann", "Where is my order, please?").await);
+        tokio::time::timeout(PATIENCE, notice("ann")).await.expect("the notice");
+        let (wang, ann) = (platform.phone("wang").await, platform.phone("ann").await);
+        let notices: Vec<_> = wang.iter().filter(|text| text.contains("非服务时间")).collect();
+        assert!(notices.len() == 1 && notices[0].contains(&opening.strftime("%-m月%-d日").to_string()), "{wang:?}");
+        let until = format!("We are closed until {}, 09:00 (UTC+00:00).", opening.strftime("%A %-d %B"));
+        assert!(ann[0].starts_with(&until) && ann[0].ends_with(ending), "{ann:?}");
+    }
 }
 
 #[tokio::test]

@@ -50,7 +50,7 @@ fn a_reload_takes_tokens_policies_agents_and_the_level() {
     let (dir, node) = configured();
     fs::write(dir.path().join("ops.token"), NEXT).expect("written");
     edit(&dir, "policy.toml", "wrap_up = \"15s\"", "wrap_up = \"16s\"");
-    edit(&dir, "tidegate.toml", "name = \"Wang\"", "name = \"Wang Li\"");
+    edit(&dir, "tidegate.toml", "support = 6", "support = 7");
     edit(&dir, "tidegate.toml", "data_dir = \"data\"", "data_dir = \"data\"\nlog.level = \"info\"");
     edit(
         &dir,
@@ -98,7 +98,7 @@ fn a_reload_does_not_undo_an_operator() {
     let text = fs::read_to_string(dir.path().join("policy.toml")).expect("read").replace("wrap_up = \"15s\"", "wrap_up = \"99s\"");
     let put = node.admin_request("PUT", "/v1/tenants/1/policy", OPS, "application/toml", &text);
     assert_eq!(put.status, 200, "{}", put.text);
-    edit(&dir, "tidegate.toml", "name = \"Wang\"", "name = \"Wang Li\"");
+    edit(&dir, "tidegate.toml", "support = 6", "support = 7");
     reload(&node, "reloaded: 1 agents");
     assert!(active(&node, OPS).contains("wrap_up = \"99s\""));
 }

@@ -9,6 +9,7 @@ mod options;
 mod outcome;
 mod parts;
 mod process;
+mod python;
 mod runner;
 mod suites;
 mod tools;

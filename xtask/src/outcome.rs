@@ -94,7 +94,7 @@ struct Skip {
     counted_as_passed: bool,
 }
 
-/// Sums the closing lines of nextest and of libtest. Nextest indents what a test prints, libtest's lines included.
+/// Sums the closing lines of nextest, libtest and pytest. Nextest indents what a test prints, libtest's lines included.
 fn read(log: &str) -> (Counts, Vec<Skip>) {
     let mut counts = Counts::default();
     let mut skips: Vec<Skip> = Vec::new();
@@ -108,7 +108,10 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
             }
         } else if trimmed.starts_with("PASS [") || trimmed.starts_with("FAIL [") {
             test = format!("{}: ", trimmed.rsplit(' ').next().unwrap_or_default());
-        } else if trimmed.starts_with("Summary [") || line.starts_with("test result: ") {
+        } else if trimmed.starts_with("Summary [")
+            || line.starts_with("test result: ")
+            || (line.starts_with("==") && line.contains(" in "))
+        {
             test.clear();
             counts.passed += number_before(line, "passed");
             counts.failed += number_before(line, "failed") + number_before(line, "timed");

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::process::{Run, cargo};
-use crate::{checks, lint, suites, tools};
+use crate::{checks, lint, python, suites, tools};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +64,7 @@ pub const PARTS: &[Part] = &[
     tests("cluster", Commit, "clusters of real processes under faults", suites::cluster),
     tests("browser", Commit, "the pages in Chromium against a real node", || suites::browser(false)),
     tests("fuzz", Commit, "each fuzz target on its corpus and 500 mutations", suites::fuzz),
+    tests("python", Commit, "the Python package: frames, Ctrl-C, a local Dask cluster", python::in_place),
     check("demo", Commit, "the built-in day through the binary: ledger and parity", checks::demo),
     check("demo-trace", Commit, "the bank's real 23 May 1999 through the binary", checks::demo_trace),
     check("contract", Commit, "Schemathesis: a real node answers as openapi.json declares", || checks::contract(15)),
@@ -96,5 +97,6 @@ pub const PARTS: &[Part] = &[
     check("contract-deep", Nightly, "Schemathesis with 400 examples per operation", || checks::contract(400)),
     tests("model-server", Nightly, "the language model client against a real llama.cpp", suites::model_server),
     check("package", Nightly, "builds, lints, unpacks and starts the Debian package", checks::package),
+    tests("wheel", Nightly, "pip installs the Python package in a clean environment, where its tests pass", python::wheel),
     check("bench-figures", Nightly, "every benchmark beside its peers", checks::benches),
 ];

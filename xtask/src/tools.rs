@@ -37,7 +37,7 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
     let python = venv(
         "peers",
         "oidc-provider-mock==0.3.4 rotel==0.0.1a15 pyarrow==26.0.1 openpyxl==3.1.5 wechatpy[cryptography]==1.8.18 \
-         lark-oapi==1.7.5 pywa==4.5.0 standardwebhooks==1.4.2 twilio==9.14.1",
+         lark-oapi==1.7.5 pywa==4.5.0 standardwebhooks==1.4.2 twilio==9.14.1 pyworkforce==0.5.1",
     )?
     .join("python");
     // The package holds the collector's binary but installs no command for it.

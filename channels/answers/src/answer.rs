@@ -11,6 +11,7 @@
 //! let (faq, _) = Faq::read(text, Format::Toml).unwrap();
 //! let answers = Answers::new(faq);
 //! assert_eq!(answers.ask("how long does my refund take?").answer().unwrap().id, "refund-time");
+//! assert!(answers.ask("how long does shipping take?").answer().is_none());
 //! assert!(answers.ask("who won the match last night?").answer().is_none());
 //! ```
 
@@ -18,8 +19,10 @@ use crate::classify::{Classifier, Confusion, LABELS_MAX};
 use crate::faq::{Entry, Faq};
 use crate::find::{Index, evidence};
 use crate::judge::{Judge, Targets};
+use crate::subject::Subject;
 use crate::text::phrases::Phrases;
 use crate::text::plain;
+use std::sync::OnceLock;
 
 /// From how many questions an entry, on average, a model is learnt.
 pub const QUESTIONS_LEARNT_MIN: usize = 8;
@@ -41,6 +44,8 @@ pub struct Answers {
     judge: Judge,
     /// How alike texts of different entries usually are.
     alike: f32,
+    /// Of each entry, worked out when it is first the answer.
+    subjects: Vec<OnceLock<Subject>>,
 }
 
 /// An entry that may be meant.
@@ -131,7 +136,7 @@ impl Answers {
         });
         let alike = index.alike(&borrowed, TRIALS_MAX);
         let judge = tried(&index, alike, &strangers, targets);
-        Self { faq, words, index, model, judge, alike }
+        Self { faq, words, index, model, judge, alike, subjects: vec![OnceLock::new(); entries] }
     }
 
     /// What came of questions that a model had not learnt, where one is learnt: which entries were taken for which.
@@ -150,7 +155,17 @@ impl Answers {
         let Some(model) = &self.model else { return self.nearest(&plain, 3) };
         let guess = model.guess(&plain);
         let entry = &self.faq.entries()[guess.label];
-        Reply { candidates: vec![Candidate { entry, confidence: guess.confidence }], sure: guess.sure }
+        let (confidence, sure) = self.checked(guess.label, &plain, guess.confidence, guess.sure);
+        Reply { candidates: vec![Candidate { entry, confidence }], sure }
+    }
+
+    /// Confidence in an entry, and whether it is the answer. A near miss stays a candidate, well below the threshold.
+    fn checked(&self, entry: usize, plain: &str, confidence: f64, sure: bool) -> (f64, bool) {
+        let subject = || Subject::new(self.faq.entries()[entry].questions.iter().map(|question| self.words.applied(question)));
+        if sure && self.subjects[entry].get_or_init(subject).is_missed_by(plain) {
+            return (confidence.min(self.threshold()) / 2.0, false);
+        }
+        (confidence, sure)
     }
 
     /// The entries nearest to a text, for a person who answers: more of them, and no promise.
@@ -161,7 +176,9 @@ impl Answers {
     fn nearest(&self, plain: &str, rows: usize) -> Reply<'_> {
         let (near, unseen) = self.index.nearest(plain, rows.max(2));
         let confidence = self.judge.confidence(&evidence(&near, unseen, self.alike));
-        let sure = !near.is_empty() && confidence >= self.judge.threshold;
+        let checked =
+            |near: &crate::find::Near| self.checked(near.meaning as usize, plain, confidence, confidence >= self.judge.threshold);
+        let (confidence, sure) = near.first().map_or((confidence, false), checked);
         let best = near.first().map_or(1.0, |near| f64::from(near.score).max(f64::MIN_POSITIVE));
         let candidate = |near: &crate::find::Near| Candidate {
             entry: &self.faq.entries()[near.meaning as usize],

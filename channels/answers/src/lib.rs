@@ -25,4 +25,5 @@ pub mod judge;
 pub mod linear;
 pub mod review;
 pub mod signals;
+mod subject;
 pub mod text;

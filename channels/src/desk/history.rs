@@ -58,7 +58,7 @@ pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): Ra
 }
 
 async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result<String, Problem> {
-    let AgentGrant { tenant, seat } = agent(shared, headers)?;
+    let AgentGrant { tenant, seat } = agent(shared, headers).await?;
     let Asked { conversation, of, after } = asked(raw)?;
     let foreign = |error| match error {
         PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),

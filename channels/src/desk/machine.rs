@@ -585,6 +585,12 @@ impl Machine {
         }
     }
 
+    /// The agent's token has ended, or could not be checked.
+    pub(crate) fn on_denied(&mut self, problem: &Problem) {
+        self.refuse(None, problem);
+        self.close(if problem.status == 401 { close::POLICY } else { close::TRY_LATER }, "not signed in");
+    }
+
     /// The router answered the command in flight.
     pub fn on_outcome(&mut self, result: Result<Outcome, PortError>) {
         let Some((id, signs_out)) = self.in_flight.take() else { return };

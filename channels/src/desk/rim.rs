@@ -56,6 +56,8 @@ pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Reques
 /// The connection's hold on a seat.
 struct Hold {
     grant: AgentGrant,
+    /// Of the token.
+    generation: Option<u32>,
     connection: u128,
     signed_out: bool,
 }
@@ -223,8 +225,18 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 sink.ring();
             }
             page = maybe(&mut fetch) => machine.on_page(shared.now(), page),
-            () = sink.rung() => {
+            // Not while binding: the letter box is registered before the connection holds the seat.
+            () = sink.rung(), if hold.is_some() => {
                 let mail = sink.take(!machine.wants_notices());
+                if mail.check_access
+                    && let Some(hold) = hold
+                    && let Err(problem) = shared.check_generation(&hold.grant, hold.generation).await
+                {
+                    // An agent who was disabled gets no lease: the seat may be another agent's by now.
+                    hold.signed_out |= problem.status == 401;
+                    machine.on_denied(&problem);
+                    continue;
+                }
                 if mail.replaced {
                     bump(&shared.counters.desks_replaced);
                     machine.on_replaced();
@@ -335,10 +347,7 @@ async fn tell_surely(shared: &Shared, tenant: TenantId, seat: SeatId, link: &mut
 }
 
 async fn bind(shared: Arc<Shared>, token: String, resume: Option<String>, sink: Arc<Sink>) -> Result<Binding, Problem> {
-    let grant = shared.auth.agent(&token).map_err(|error| {
-        bump(&shared.counters.tokens_refused);
-        Problem::auth(error)
-    })?;
+    let (grant, generation) = shared.admit_agent(&token).await?;
     let AgentGrant { tenant, seat } = grant;
     let lock = timeout(BIND_WAIT, seat_lock(&shared, tenant, seat)).await;
     let full = || Problem::busy(Millis(5_000));
@@ -381,13 +390,13 @@ async fn bind(shared: Arc<Shared>, token: String, resume: Option<String>, sink: 
     }
     // The earlier desk, if any, is told here that it was replaced.
     let watch = shared.desk_port.watch(tenant, seat, sink as Arc<dyn SeatSink>);
-    let hold = Hold { grant: grant.clone(), connection: link.connection, signed_out: false };
+    let hold = Hold { grant: grant.clone(), generation, connection: link.connection, signed_out: false };
     Ok(Binding { bound: Bound { grant, resume: next, resumed }, hold, watch })
 }
 
 /// After the connection's end: the link goes down, unless another desk has the seat or the agent went home.
 async fn let_go(shared: Arc<Shared>, hold: Hold) {
-    let Hold { grant: AgentGrant { tenant, seat }, connection, signed_out } = hold;
+    let Hold { grant: AgentGrant { tenant, seat }, connection, signed_out, .. } = hold;
     let Some(mut link) = seat_lock(&shared, tenant, seat).await else { return };
     if link.connection != connection {
         return;
@@ -409,10 +418,22 @@ async fn lease(shared: Arc<Shared>, tenant: TenantId, seat: SeatId, connection: 
     if link.connection != connection || link.live {
         return;
     }
-    tell_surely(&shared, tenant, seat, &mut link, SeatAct::LeaseEnd).await;
-    bump(&shared.counters.leases_ended);
+    if !is_linked(&shared, tenant, seat).await {
+        tell_surely(&shared, tenant, seat, &mut link, SeatAct::LeaseEnd).await;
+        bump(&shared.counters.leases_ended);
+    }
     link.signed_in = false;
     shared.seats.remove(tenant, seat, &mut link);
+}
+
+/// Whether the agent is back by another way than a desk of this gateway: over HTTP, or at another node.
+async fn is_linked(shared: &Shared, tenant: TenantId, seat: SeatId) -> bool {
+    loop {
+        match shared.desk_port.status(tenant, seat).await {
+            Err(PortError::Busy { .. }) => sleep(PAUSE_MAX).await,
+            status => return status.is_ok_and(|status| status.linked),
+        }
+    }
 }
 
 /// Takes over a seat that the router knows as signed in and no desk serves.
@@ -420,7 +441,8 @@ pub(crate) fn adopt(shared: &Arc<Shared>, tenant: TenantId, seat: SeatId) {
     let shared = Arc::clone(shared);
     tokio::spawn(async move {
         let Some(mut link) = seat_lock(&shared, tenant, seat).await else { return };
-        if link.live {
+        // A lease that runs here already is not begun again, or it might never end.
+        if link.live || (link.signed_in && !is_linked(&shared, tenant, seat).await) {
             return;
         }
         let mut id = [0_u8; 16];

@@ -25,6 +25,7 @@ pub(crate) struct Mail {
     pub policy_changed: bool,
     pub overflow: bool,
     pub replaced: bool,
+    pub check_access: bool,
 }
 
 /// A desk's letter box.
@@ -58,10 +59,11 @@ impl Sink {
         let (overflow, replaced) = (std::mem::take(&mut mail.overflow), mail.replaced);
         let replies = std::mem::take(&mut mail.replies);
         let (typing, policy_changed) = (std::mem::take(&mut mail.typing), std::mem::take(&mut mail.policy_changed));
+        let check_access = std::mem::take(&mut mail.check_access);
         let notices = if hold { VecDeque::new() } else { std::mem::take(&mut mail.notices) };
         drop(mail);
         self.level.shift(notices.len(), 0);
-        Mail { notices, wakes, typing, replies, policy_changed, overflow, replaced }
+        Mail { notices, wakes, typing, replies, policy_changed, overflow, replaced, check_access }
     }
 }
 
@@ -121,6 +123,11 @@ impl SeatSink for Sink {
 
     fn policy_changed(&self) {
         lock(&self.mail).policy_changed = true;
+        self.bell.notify_one();
+    }
+
+    fn check_access(&self) {
+        lock(&self.mail).check_access = true;
         self.bell.notify_one();
     }
 

@@ -76,7 +76,7 @@ pub(crate) async fn web_download(State(shared): State<Arc<Shared>>, Path(file): 
 /// `POST /v1/desk/files?claim=…&name=…`.
 pub(crate) async fn desk_upload(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, request: Request) -> Response {
     let result = async {
-        let AgentGrant { tenant, seat } = agent(&shared, request.headers())?;
+        let AgentGrant { tenant, seat } = agent(&shared, request.headers()).await?;
         let held = place(&shared, &shared.uploads)?;
         let query = query(raw.as_deref(), true)?;
         let seen = shared.desk_port.snapshot(tenant, seat).await.map_err(|error| Problem::port(&error))?;
@@ -95,7 +95,7 @@ pub(crate) async fn desk_upload(State(shared): State<Arc<Shared>>, RawQuery(raw)
 /// `GET /v1/desk/files/{file}`.
 pub(crate) async fn desk_download(State(shared): State<Arc<Shared>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
     let result = async {
-        let AgentGrant { tenant, seat } = agent(&shared, &headers)?;
+        let AgentGrant { tenant, seat } = agent(&shared, &headers).await?;
         let held = place(&shared, &shared.downloads)?;
         let seen = match shared.desk_port.snapshot(tenant, seat).await {
             Ok(seen) => seen,
@@ -114,13 +114,10 @@ pub(crate) async fn desk_download(State(shared): State<Arc<Shared>>, Path(file):
     answer(&shared, result)
 }
 
-pub(crate) fn agent(shared: &Shared, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
+pub(crate) async fn agent(shared: &Shared, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
     shared.desk_allows(headers)?;
     let missing = || Problem::of("unauthorised", "send Authorization: Bearer with an agent's token");
-    shared.auth.agent(bearer(headers).ok_or_else(missing)?).map_err(|error| {
-        bump(&shared.counters.tokens_refused);
-        Problem::auth(error)
-    })
+    Ok(shared.admit_agent(bearer(headers).ok_or_else(missing)?).await?.0)
 }
 
 fn place(shared: &Shared, level: &Arc<Level>) -> Result<Slot, Problem> {

@@ -258,6 +258,7 @@ async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Re
     if !admission.may_write {
         return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
+    shared.allows(&admission.grant, &submission.act)?;
     let result = decide(shared, &admission.grant, submission).await;
     drop((slot, drain));
     result
@@ -337,7 +338,7 @@ fn inbox_face(shared: &Shared, headers: &HeaderMap, raw: Option<&str>) -> Result
 }
 
 /// The text of one query value: percent signs and plus signs undone; nothing when it is none.
-fn unescape(value: &str) -> Option<String> {
+pub(super) fn unescape(value: &str) -> Option<String> {
     let mut bytes = Vec::with_capacity(value.len());
     let mut rest = value.bytes();
     while let Some(byte) = rest.next() {
@@ -404,7 +405,8 @@ async fn poll(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> R
     let _watch = shared.ingress.watch(grant.tenant, grant.conversation, Arc::clone(&bell) as Arc<dyn Egress>);
     let until = shared.instant(shared.now() + query.wait);
     let mut items = page(shared, &grant, query.after, shared.config.web.page).await?;
-    if items.is_empty() && query.after > 0 && page(shared, &grant, query.after - 1, 1).await?.is_empty() {
+    let last_seen = || rim::resume_page(shared, &grant, query.after - 1, 1);
+    if items.is_empty() && query.after > 0 && last_seen().await.map_err(|error| Problem::port(&error))?.is_empty() {
         let detail = format!("item {} is not in this conversation: retry with after=0", query.after);
         return Err(Problem::of("resume-ahead", detail).at("after"));
     }

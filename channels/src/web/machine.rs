@@ -213,6 +213,11 @@ impl Machine {
         self.pending.len() + usize::from(self.in_flight.is_some())
     }
 
+    /// Whether the fetch under way looks for the last item that the client has.
+    pub(crate) fn is_resuming(&self) -> bool {
+        matches!(self.phase, Phase::Resuming { .. })
+    }
+
     /// Newest number sent, and newest number that the client says it showed.
     pub fn progress(&self) -> (u32, u32) {
         (self.sent_n, self.shown_n)
@@ -402,6 +407,14 @@ impl Machine {
             }
             Err(error) => drop(self.refuse(Some(&id), &Problem::port(&error))),
         }
+        self.submit_next();
+        self.end_drain();
+    }
+
+    /// The act in flight was refused before it reached the router.
+    pub(crate) fn on_forbidden(&mut self, problem: &Problem) {
+        let Some(id) = self.in_flight.take() else { return };
+        self.refuse(Some(&id), problem);
         self.submit_next();
         self.end_drain();
     }

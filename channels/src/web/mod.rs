@@ -5,6 +5,7 @@
 //! that it may be repeated on any of them, on any node, after any cut: it is taken once.
 
 pub mod frame;
+pub(crate) mod hours;
 pub mod http;
 pub mod machine;
 pub mod rim;

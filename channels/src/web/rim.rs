@@ -11,7 +11,7 @@ use crate::web::machine::{Act, Machine, close};
 use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use tidegate_model::port::{BoxFuture, Egress, Watch};
+use tidegate_model::port::{BoxFuture, CustomerGrant, Egress, PortError, TranscriptItem, Watch};
 use tidegate_model::{ConversationId, SeatId};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
@@ -64,6 +64,28 @@ pub(crate) async fn maybe<T>(future: &mut Option<BoxFuture<T>>) -> T {
     }
 }
 
+/// Items after `after`, of which the client says that it has the first. Empty only if no node has that item: this one may be behind.
+pub(crate) fn resume_page(
+    shared: &Shared,
+    grant: &CustomerGrant,
+    after: u32,
+    max: usize,
+) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>> {
+    let (ingress, tenant, conversation) = (Arc::clone(&shared.ingress), grant.tenant, grant.conversation);
+    Box::pin(async move {
+        let read = || {
+            let read = ingress.transcript(tenant, conversation, after, max);
+            async { read.await.or_else(|error| if error == PortError::Unknown { Ok(Vec::new()) } else { Err(error) }) }
+        };
+        let items = read().await?;
+        if !items.is_empty() {
+            return Ok(items);
+        }
+        ingress.catch_up(tenant).await?;
+        read().await
+    })
+}
+
 /// Serves a connection to its end.
 pub(crate) async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, mut machine: Machine, origin: Option<String>, slot: Slot) {
     let (code, reason) = run(&shared, &mut pipe, &mut machine, origin.as_deref()).await;
@@ -104,7 +126,14 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                     continue;
                 }
                 Act::Submit { grant, submission } => {
-                    submit = Some(crate::files::accept(shared, &grant, submission));
+                    match shared.allows(&grant, &submission.act) {
+                        Ok(()) => submit = Some(crate::files::accept(shared, &grant, submission)),
+                        Err(problem) => machine.on_forbidden(&problem),
+                    }
+                    continue;
+                }
+                Act::Fetch { grant, after, max } if machine.is_resuming() => {
+                    fetch = Some(resume_page(shared, &grant, after, max));
                     continue;
                 }
                 Act::Fetch { grant, after, max } => {
@@ -155,7 +184,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
         tokio::select! {
             biased;
             result = maybe(&mut submit) => {
-                if matches!(result, Err(tidegate_model::port::PortError::Busy { .. })) {
+                if matches!(result, Err(PortError::Busy { .. })) {
                     bump(&shared.counters.ports_busy);
                 }
                 machine.on_outcome(result);

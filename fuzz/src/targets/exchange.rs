@@ -1,4 +1,4 @@
-//! Targets of `tidegate-exchange`: interval files as text in any dialect, Parquet files, and planners' workbooks.
+//! Targets of `tidegate-exchange`: interval files, call logs and rosters as text, Parquet files, and planners' workbooks.
 //!
 //! Properties: reading any bytes is total; a row is taken or is a fault with a place and a remedy; what was taken and can be written in
 //! its own dialect is read again as the same row. A workbook is a scenario or has mistakes; results find a place in it or are
@@ -15,7 +15,11 @@ use tidegate_exchange::moment::{Hour, Zone};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::sheet::Book;
+use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::text::{TextWriter, Writing, read_text};
+use tidegate_exchange::{calls, intervals, roster};
+use tidegate_sim::calibrate::Tally;
+use tidegate_sim::calibrate::read::{Limits, Mapping};
 
 /// Any bytes as a file of intervals; the first byte chooses what is known beforehand.
 ///
@@ -23,6 +27,7 @@ use tidegate_exchange::text::{TextWriter, Writing, read_text};
 /// When a row is dropped in silence, or is another one after it was written and read again.
 pub fn interval_text(data: &[u8]) {
     let Some((first, bytes)) = data.split_first() else { return };
+    other_tables(bytes);
     let zone: Option<Zone> = if first & 1 == 0 { "Europe/Berlin".parse().ok() } else { None };
     let hour = [Hour::Refuse, Hour::First, Hour::Second, Hour::Both][usize::from(first >> 1 & 3)];
     let columns = if first & 8 == 0 { "" } else { "date,period,TZ,queue,offered,handle_s" };
@@ -46,9 +51,33 @@ pub fn interval_text(data: &[u8]) {
     let (written, _) = writer.finish().expect("memory holds it");
     let mut again = Vec::new();
     let reading = Reading { dialect: Some(Dialect::Generic), ..Reading::default() };
-    let read = read_text(written.as_slice(), "written", &reading, &mut again);
+    // A queue may be called “1,5” or “03/04/26”, which says nothing about our own numbers and dates.
+    let mut options = Options::default();
+    (options.decimal, options.dates, options.encoding) = ("point".parse().ok(), "ymd".parse().ok(), "utf-8".parse().ok());
+    let read = intervals::read(&mut Source::new(Cursor::new(written), "written"), &reading, &options, &mut again);
     assert!(rows.is_empty() || read.is_ok(), "what was written is not read");
     assert_eq!(again, rows, "a row changes on its way");
+}
+
+/// The same bytes as a call log, a roster and a table with cells of every type.
+fn other_tables(bytes: &[u8]) {
+    let (mut source, options) = (Source::new(Cursor::new(bytes.to_vec()), "input"), Options::default());
+    let _kind = tidegate_exchange::kind(&mut source, &options);
+    let _roster = roster::as_csv(&mut source, &options, 3_600, 1 << 16);
+    let mut tally = Tally::new(21_600);
+    if let Ok((report, _)) =
+        calls::read(&mut source, &options, &Mapping::default(), &Default::default(), Limits::default(), &mut tally)
+    {
+        assert_eq!(report.contacts + report.ignored + report.rejected, report.rows, "a row of a call log is not accounted for");
+        assert_eq!(report.contacts, tally.contacts, "a contact is lost");
+    }
+    let Ok(mut table) = source.table(&options, &[&["queue"], &["time"]]) else { return };
+    let Ok(Some(row)) = table.next_row() else { return };
+    for column in 0..8 {
+        let _read = (row.date(column), row.time_range(column), row.flag(column), row.hours(column), row.number(column));
+        assert!(row.share(column).ok().flatten().is_none_or(|share| (0.0..=1.0).contains(&share)), "a share is out of range");
+        assert!(row.time(column).ok().flatten().is_none_or(|seconds| seconds <= 86_400), "a time is not of a day");
+    }
 }
 
 /// Any bytes as a Parquet file: its pages and its description, whose length the first two bytes say. The target writes the tail.

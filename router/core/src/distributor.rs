@@ -7,18 +7,21 @@
 //! [`Distributor::due`] then. It keeps no record of what is over and emits nothing.
 //!
 //! One act at a time: after each, look with [`Distributor::find_seat`] (a contact came, or its rules changed) or
-//! [`Distributor::find_contact`] (a seat has free units) until nothing is found, before the next act.
+//! [`Distributor::find_contact`] (a seat has free units) until nothing is found, before the next act. Ask
+//! [`Distributor::holds_back`] before each offer, and work off [`Distributor::next_look`] after each act.
 
-use crate::policy::PolicyFault;
-use crate::policy::capacity::{Doing, Held};
+use crate::liveness::{self, Agents, Holds};
+use crate::policy::capacity::{Capacity, Doing, Held};
 use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
+use crate::policy::{Options, PolicyFault};
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use thiserror::Error;
 use tidegate_matcher::market::{
     Choice, Exclusions, LaneId, Market, MarketLimits, Place, SeatSlot, Selected, Skill, TicketSlot, TicketSpec,
 };
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy};
 use tidegate_model::{ClassName, ContactId, Level, QueueName, SeatId, SkillName, Timestamp};
 
 /// A kind of request: queue, class, weight and extra skills, with its lanes.
@@ -48,6 +51,16 @@ pub enum Waits {
     Look,
     /// Nothing yet; ask for its new deadline.
     On,
+}
+
+/// A search that an act has made necessary for somebody else.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Look {
+    /// A waiting contact's exclusions have changed: look for a seat, and ask for its new deadline.
+    ForSeat(TicketSlot),
+    /// This agent no longer holds capacity for an overdue contact: look for a contact.
+    ForContact(SeatId),
 }
 
 #[derive(Clone, Debug)]
@@ -91,6 +104,34 @@ pub struct Distributor {
     queue_lengths: Vec<u32>,
     /// By seat; empty where units are all there is to capacity.
     desks: Vec<Option<Desk>>,
+    /// By seat.
+    seat_units: Vec<u16>,
+    /// What they hand on does not come back to them.
+    ai_agents: BTreeSet<SeatId>,
+    exclusions: liveness::Exclusions,
+    holds: Holds,
+    looks: VecDeque<Look>,
+}
+
+impl Agents for Distributor {
+    fn market(&self) -> &Market {
+        &self.market
+    }
+
+    fn capacity(&self) -> Option<&Capacity> {
+        self.plan.capacity.as_ref()
+    }
+
+    fn units_of(&self, seat: SeatSlot) -> u16 {
+        self.seat_units[seat.0 as usize]
+    }
+
+    fn claims_of(&self, seat: SeatSlot) -> Vec<Held> {
+        match self.desks.get(seat.0 as usize).and_then(Option::as_ref) {
+            Some(desk) => desk.held.clone(),
+            None => alloc::vec![Held { queue: QueueName::NONE, units: self.market.seat_used_units(seat), doing: Doing::Served }],
+        }
+    }
 }
 
 impl Distributor {
@@ -103,7 +144,13 @@ impl Distributor {
         let mut market = Market::new(limits);
         market.set_rule(plan::rule_of(&plan.policy));
         let queue_lengths = alloc::vec![0; plan.queues.len()];
-        Ok(Self { plan, market, kinds: Vec::new(), standing: Vec::new(), queue_lengths, desks: Vec::new() })
+        let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks) = Default::default();
+        Ok(Self { plan, market, kinds, standing, queue_lengths, desks, seat_units, ai_agents, exclusions, holds, looks })
+    }
+
+    /// Replaces the default options of the policy.
+    pub fn set_options(&mut self, options: Options) {
+        self.plan.options = options;
     }
 
     /// Makes a kind of request known; the class is the policy's default for [`ClassName::NONE`]. Call it before contacts come:
@@ -151,8 +198,13 @@ impl Distributor {
     pub fn sign_in(&mut self, seat: SeatId, profile: &AgentProfile) -> SeatSlot {
         let skills: Vec<Skill> = plan::skills(&profile.skills);
         let slot = self.market.seat_insert(seat, &skills, profile.units, profile.cost_ms);
+        let at = slot.0 as usize;
+        self.seat_units.resize(self.seat_units.len().max(at + 1), 0);
+        self.seat_units[at] = profile.units;
+        if profile.skills.iter().any(|known| known.skill == AI_SKILL) {
+            self.ai_agents.insert(seat);
+        }
         if self.parks() {
-            let at = slot.0 as usize;
             self.desks.resize_with(self.desks.len().max(at + 1), || None);
             let (contacts, held) = (Vec::new(), Vec::new());
             self.desks[at] = Some(Desk { skills, units: profile.units, cost_ms: profile.cost_ms, contacts, held, parked: 0 });
@@ -191,6 +243,69 @@ impl Distributor {
         let profile: Vec<Skill> = desk.skills.iter().copied().chain(marks).collect();
         let units = self.market.seat_used_units(seat) + free;
         self.market.seat_update(seat, &profile, units, desk.cost_ms, now);
+        self.settle_hold(seat);
+    }
+
+    /// Whether the agent of a choice must hold its free capacity for an overdue contact instead. If so, search again.
+    #[inline]
+    pub fn holds_back(&mut self, choice: &Choice, now: Timestamp) -> bool {
+        self.market.has_overdue_large() && self.begin_hold(choice, now)
+    }
+
+    fn begin_hold(&mut self, choice: &Choice, now: Timestamp) -> bool {
+        let Some(ticket) = self.holds.overtaken(self, choice, now) else { return false };
+        self.holds.begin(choice.seat, ticket, now);
+        self.settle_hold(choice.seat);
+        true
+    }
+
+    /// Hides the free units of a seat that holds capacity, and shows them again when its hold is over.
+    #[inline]
+    fn settle_hold(&mut self, seat: SeatSlot) {
+        if !self.holds.is_holding(seat) {
+            return;
+        }
+        if self.holds.is_over(self, seat) {
+            self.end_hold(seat);
+        } else {
+            self.market.seat_resize(seat, self.market.seat_used_units(seat));
+        }
+    }
+
+    fn end_hold(&mut self, seat: SeatSlot) {
+        self.holds.end(seat);
+        let (used, all) = (self.market.seat_used_units(seat), self.units_of(seat));
+        let units = self.capacity().map_or(all, |capacity| used + capacity.room(all, &self.claims_of(seat)).0);
+        self.market.seat_resize(seat, units);
+        self.looks.extend(self.market.seat_id(seat).map(Look::ForContact));
+    }
+
+    /// The ticket was offered, or moved to another lane.
+    #[inline]
+    fn recheck_holds(&mut self, ticket: TicketSlot) {
+        self.holds.holders(ticket).into_iter().for_each(|seat| self.settle_hold(seat));
+    }
+
+    /// Lifts the exclusions of a waiting ticket that are over.
+    #[inline]
+    fn review(&mut self, ticket: TicketSlot, now: Timestamp) -> bool {
+        if self.exclusions.deadline(ticket) == Timestamp::NEVER {
+            return false;
+        }
+        let (alternative, _) = liveness::Exclusions::alternative(self, ticket);
+        self.exclusions.review(&mut self.market, ticket, alternative, now)
+    }
+
+    /// The next search that the acts so far have left to do.
+    #[inline]
+    pub fn next_look(&mut self, now: Timestamp) -> Option<Look> {
+        loop {
+            let look = self.looks.pop_front()?;
+            let Look::ForSeat(ticket) = look else { return Some(look) };
+            if self.market.ticket_contact(ticket).is_some() && !self.market.ticket_is_held(ticket) && self.review(ticket, now) {
+                return Some(look);
+            }
+        }
     }
 
     /// A contact of the seat is now `doing` this.
@@ -230,6 +345,7 @@ impl Distributor {
     /// # Panics
     /// If units are in use.
     pub fn sign_out(&mut self, seat: SeatSlot) {
+        self.pause(seat);
         self.market.seat_remove(seat);
         if let Some(desk) = self.desks.get_mut(seat.0 as usize) {
             *desk = None;
@@ -244,6 +360,12 @@ impl Distributor {
     /// The agent may not be offered contacts; those he has, he keeps.
     pub fn pause(&mut self, seat: SeatSlot) {
         self.market.seat_shut(seat);
+        self.settle_hold(seat);
+        for ticket in self.exclusions.let_down_by(self, seat) {
+            if !self.looks.contains(&Look::ForSeat(ticket)) {
+                self.looks.push_back(Look::ForSeat(ticket));
+            }
+        }
     }
 
     /// A contact asks for an agent at `now`, with the seniority of `arrived`; `None` when its queue (and its overflow) is full or
@@ -269,16 +391,12 @@ impl Distributor {
         let queue = &self.plan.queues[usize::from(lanes.queue)];
         self.queue_lengths[usize::from(lanes.queue)] += 1;
         let step = wait::step_from(&queue.steps, &lanes.lanes, &self.market, 0, |lender| self.spares(lender, now));
-        let mut exclusions = Exclusions::NONE;
-        if let Some(seat) = excluded {
-            exclusions.push(seat);
-        }
         let ticket = self.market.ticket_insert(TicketSpec {
             contact,
             lane: LaneId(lanes.lanes[usize::from(step)][0]),
             arrived,
             head_start: self.plan.classes[usize::from(lanes.class)].head_start,
-            excluded: exclusions,
+            excluded: Exclusions::NONE,
             reserved: None,
         });
         let wait = Wait {
@@ -295,6 +413,14 @@ impl Distributor {
             Some(place) => *place = standing,
             None => self.standing.push(standing),
         }
+        if let Some(seat) = excluded {
+            if self.ai_agents.contains(&seat) {
+                self.market.ticket_exclude(ticket, seat);
+            } else {
+                self.exclusions.add(&mut self.market, ticket, seat, false, now, self.plan.options.exclude_for);
+                self.review(ticket, now);
+            }
+        }
         Some(ticket)
     }
 
@@ -307,7 +433,8 @@ impl Distributor {
     #[inline(always)]
     pub fn deadline(&self, ticket: TicketSlot) -> Timestamp {
         let standing = &self.standing[ticket.0 as usize];
-        wait::deadline(&self.plan.queues[usize::from(self.kinds[standing.kind as usize].queue)], &standing.wait)
+        let queue = &self.plan.queues[usize::from(self.kinds[standing.kind as usize].queue)];
+        wait::deadline(queue, &standing.wait).min(self.exclusions.deadline(ticket))
     }
 
     /// The deadline of a contact that waits (not of one that is offered) has come.
@@ -320,7 +447,7 @@ impl Distributor {
                 self.leave(ticket);
                 return Waits::GaveUp;
             }
-            WaitDue::Nothing => return Waits::On,
+            WaitDue::Nothing => return if self.review(ticket, now) { Waits::Look } else { Waits::On },
             WaitDue::FreeReservation => standing.wait.reserved_until = Timestamp::NEVER,
             WaitDue::Overdue => standing.wait.overdue = true,
             WaitDue::NextStep(step) => {
@@ -332,6 +459,8 @@ impl Distributor {
         let lane = lanes.lanes[usize::from(standing.wait.step)][usize::from(standing.wait.overdue)];
         self.standing[ticket.0 as usize] = standing;
         self.market.ticket_move(ticket, LaneId(lane), None);
+        self.review(ticket, now);
+        self.recheck_holds(ticket);
         Waits::Look
     }
 
@@ -359,6 +488,7 @@ impl Distributor {
         self.market.ticket_hold(choice.ticket);
         self.market.seat_take(choice.seat, units, now);
         self.begins(choice, Doing::Offered, units, now);
+        self.recheck_holds(choice.ticket);
     }
 
     /// The offer is accepted: the ticket is gone. The seat's units come back with [`Distributor::release`]. Where the policy
@@ -397,6 +527,7 @@ impl Distributor {
         if let (true, Some(contact)) = (self.parks(), contact) {
             self.lets_go(seat, contact, now);
         }
+        self.settle_hold(seat);
     }
 
     /// A waiting contact leaves.
@@ -404,6 +535,8 @@ impl Distributor {
         let kind = self.standing[ticket.0 as usize].kind;
         self.queue_lengths[usize::from(self.kinds[kind as usize].queue)] -= 1;
         self.market.ticket_remove(ticket);
+        self.exclusions.forget(ticket);
+        self.holds.holders(ticket).into_iter().for_each(|seat| self.end_hold(seat));
     }
 
     /// A claim and its wrap-up are over: its units are free. Look for a contact for the seat next, then [`Self::resume`].
@@ -413,6 +546,7 @@ impl Distributor {
         if self.parks() {
             self.lets_go(seat, contact, now);
         }
+        self.settle_hold(seat);
     }
 
     /// Units that contacts of this kind take of a seat.

@@ -24,6 +24,7 @@ mod fields;
 pub mod guard;
 mod index;
 pub mod ledger;
+mod liveness;
 pub mod payload;
 pub mod policy;
 #[cfg(feature = "rig")]
@@ -52,4 +53,7 @@ pub use tenant::{
 ///   The digest of outputs is a chain of their own digests.
 /// - 5: a file that was overtaken on its way says by how much, as a text does.
 /// - 6: a tenant can be exported, and imported into another log.
-pub const SEM_VERSION: u32 = 6;
+/// - 7: no contact waits for ever beside a ready agent. Exclusions lapse, a transfer reaches the colleague that it names whatever
+///   their skills, capacity is held for overdue contacts that need several units or the whole agent, and inactivity does not end a
+///   contact that waits. Policies may have [`policy::Options`]. Unused lanes are freed.
+pub const SEM_VERSION: u32 = 7;

@@ -6,6 +6,7 @@
 pub(crate) mod v1;
 pub(crate) mod v2;
 
+use crate::policy::Options;
 use alloc::vec::Vec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -17,6 +18,8 @@ const AGENT: u8 = 1;
 const ACCOUNT: u8 = 3;
 /// Version of the policies' encoding; those of versions 1 and 2 are read, too.
 const POLICY: u8 = 3;
+/// Version 3 followed by options. Written only when they differ from the defaults.
+const POLICY_WITH_OPTIONS: u8 = 4;
 /// Longest payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
 
@@ -48,6 +51,10 @@ pub fn policy(policy: &Policy) -> Vec<u8> {
     encode(POLICY, policy)
 }
 
+pub(crate) fn policy_with_options(policy: &Policy, options: Options) -> Vec<u8> {
+    if options == Options::default() { encode(POLICY, policy) } else { encode(POLICY_WITH_OPTIONS, &(policy, options)) }
+}
+
 /// Reads `Admin::Agent`; `None` for anything that is not one.
 pub fn read_agent(bytes: &[u8]) -> Option<AgentProfile> {
     decode(AGENT, bytes)
@@ -64,9 +71,20 @@ pub fn read_account(bytes: &[u8]) -> Option<AccountProfile> {
 
 /// Reads `Admin::Policy`.
 pub fn read_policy(bytes: &[u8]) -> Option<Policy> {
-    match bytes.first()? {
+    read_policy_with_options(bytes).map(|(policy, _)| policy)
+}
+
+/// Reads `Admin::Policy` with its options.
+pub fn read_policy_with_options(bytes: &[u8]) -> Option<(Policy, Options)> {
+    let policy = match *bytes.first()? {
         1 => decode::<v1::Policy>(1, bytes).map(Policy::from),
         2 => decode::<v2::Policy>(2, bytes).map(Policy::from),
+        POLICY_WITH_OPTIONS => {
+            // Defaults in this form would be accepted here and refused by a replica that runs the release before.
+            let is_canonical = |(_, options): &(Policy, Options)| options.is_valid() && *options != Options::default();
+            return decode(POLICY_WITH_OPTIONS, bytes).filter(is_canonical);
+        }
         _ => decode(POLICY, bytes),
-    }
+    };
+    Some((policy?, Options::default()))
 }

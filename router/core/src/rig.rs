@@ -3,9 +3,10 @@
 //! [`Rig::next`] gives the next input as an encoded, unstamped entry with its time; [`Rig::observe`] lets the population react
 //! to what came out (accept, decline, miss, write, end, wrap up, transfer, leave). It is closed-loop and integer-only: the same
 //! seed and the same outputs give the same inputs, byte for byte. With [`Mischief`] it also repeats, forges and misdirects.
-//! Beside it stand two judges that believe no state of the machine: [`auditor`] and [`order`].
+//! Beside it stand two judges that believe no state of the machine: [`auditor`] and [`order`]. [`liveness`] reads its views.
 
 pub mod auditor;
+pub mod liveness;
 pub mod order;
 
 use crate::payload;

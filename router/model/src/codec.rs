@@ -135,6 +135,7 @@ mod kind {
     pub const ACCOUNT: u8 = 50;
     pub const LIMITS: u8 = 51;
     pub const VERSION: u8 = 52;
+    pub const NAMES: u8 = 55;
     // Seats' acts go on here.
     pub const TIME_OUT: u8 = 56;
     pub const HAND_OVER: u8 = 57;
@@ -404,6 +405,10 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 }
             }
             Admin::Version(version) => w.head(tenant, kind::VERSION, 0, 0, 0, u64::from(*version)),
+            Admin::Names { names } => {
+                w.head(tenant, kind::NAMES, 0, 0, 0, 0);
+                w.out.extend_from_slice(names);
+            }
         },
         Input::Tick => w.head(tenant, kind::TICK, 0, 0, 0, 0),
         Input::Hash => w.head(tenant, kind::HASH, 0, 0, 0, 0),
@@ -557,6 +562,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             pending_inputs: r.u32()?,
             fuel: r.u32()?,
         })),
+        kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;
             Input::Admin(Admin::Version(version))

@@ -434,6 +434,11 @@ pub enum Admin<'a> {
     Limits(Limits),
     /// The version of the deciding code is raised.
     Version(u32),
+    /// The text of skills that a contact is about to ask for, so that they can be shown by name. From version 7 on.
+    Names {
+        /// At most [`REQUEST_SKILLS_MAX`] names in UTF-8, separated by the byte `0xff`.
+        names: &'a [u8],
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

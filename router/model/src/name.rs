@@ -21,6 +21,13 @@ pub const fn symbol(text: &str) -> u64 {
     if hash == 0 { 1 } else { hash }
 }
 
+/// The symbol that `text` shows, if it has the form of a name whose text is unknown: `#` and 16 lower-case hexadecimal digits.
+pub fn written_symbol(text: &str) -> Option<u64> {
+    let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    let digits = text.strip_prefix('#').filter(|digits| digits.len() == 16 && digits.bytes().all(is_digit))?;
+    u64::from_str_radix(digits, 16).ok().filter(|symbol| *symbol != 0)
+}
+
 /// MurmurHash3's 64-bit finaliser (Appleby): a bijection with full avalanche.
 pub const fn mix(mut x: u64) -> u64 {
     x ^= x >> 33;

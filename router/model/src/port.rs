@@ -80,6 +80,13 @@ pub trait Ingress: Send + Sync + 'static {
         max: usize,
     ) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
 
+    /// Resolves once this node has every item of the tenant that a client can have seen, on any node; `Busy` while it is behind.
+    /// Call it before telling a client that such an item does not exist.
+    fn catch_up(&self, tenant: TenantId) -> BoxFuture<Result<(), PortError>> {
+        let _ = tenant;
+        Box::pin(core::future::ready(Ok(())))
+    }
+
     /// Registers a connection of the conversation; it is woken for every later item until the guard is dropped.
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch>;
 
@@ -88,6 +95,17 @@ pub trait Ingress: Send + Sync + 'static {
     fn standing(&self, tenant: TenantId, conversation: ConversationId) -> Option<Standing> {
         let _ = (tenant, conversation);
         None
+    }
+
+    /// Whether a queue is outside its opening hours now; nothing when it is open. Without a name, the account's own queue.
+    fn closure(
+        &self,
+        tenant: TenantId,
+        account: AccountId,
+        queue: QueueName,
+    ) -> BoxFuture<Result<Option<crate::hours::Closure>, PortError>> {
+        let _ = (tenant, account, queue);
+        Box::pin(core::future::ready(Ok(None)))
     }
 
     /// The customer is writing. Goes on to the desk that serves the conversation, if any; too many are dropped. Must not
@@ -185,6 +203,12 @@ pub trait SeatPort: Send + Sync + 'static {
     /// Registers the seat's desk; a later registration of the same seat replaces the earlier one, which is told so.
     fn watch(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch>;
 
+    /// What a gateway checks before it serves a desk or ends a lease; the default for a seat that is not known.
+    fn status(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>> {
+        let _ = (tenant, seat);
+        Box::pin(core::future::ready(Ok(SeatStatus::default())))
+    }
+
     /// What a desk shows beside an offer; nothing when it is not known. Waits a few milliseconds at most for a view that
     /// has not caught up with the offer yet.
     fn context(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<OfferContext>> {
@@ -225,6 +249,23 @@ pub trait SeatPort: Send + Sync + 'static {
     /// dropped, those of a seat that does not serve it too. Must not block.
     fn typing(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) {
         let _ = (tenant, seat, conversation);
+    }
+}
+
+/// See [`SeatPort::status`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct SeatStatus {
+    /// Tokens of an earlier generation have ended: the agent was disabled or removed since.
+    pub generation: u32,
+    /// Whether the seat counts as connected, through any gateway or over HTTP.
+    pub linked: bool,
+}
+
+impl SeatStatus {
+    /// A status.
+    pub const fn new(generation: u32, linked: bool) -> Self {
+        Self { generation, linked }
     }
 }
 
@@ -312,6 +353,9 @@ pub trait SeatSink: Send + Sync + 'static {
     /// Another policy is active: the catalogue may have changed. Must not block.
     fn policy_changed(&self) {}
 
+    /// The agent may have been disabled or removed: check [`SeatPort::status`] before any later notice is shown. Must not block.
+    fn check_access(&self) {}
+
     /// How many answers the provider of a conversation that this seat serves still lets through. Must not block.
     fn replies(&self, conversation: ConversationId, replies: Replies) {
         let _ = (conversation, replies);
@@ -380,6 +424,15 @@ pub trait Authenticator: Send + Sync + 'static {
     /// # Errors
     /// As [`Self::customer`].
     fn agent(&self, token: &str) -> Result<AgentGrant, AuthError>;
+
+    /// As [`Self::agent`], with the token's [generation](SeatStatus::generation). Without one, ending tokens is left to the
+    /// authenticator.
+    ///
+    /// # Errors
+    /// As [`Self::customer`].
+    fn agent_with_generation(&self, token: &str) -> Result<(AgentGrant, Option<u32>), AuthError> {
+        Ok((self.agent(token)?, None))
+    }
 }
 
 /// Who draws agents' tokens for others: sign-in of people, and the platform's programs.
@@ -389,6 +442,15 @@ pub trait DeskTokens: Send + Sync + 'static {
     /// # Errors
     /// [`AuthError::Malformed`] when it cannot be signed.
     fn desk_token(&self, grant: &AgentGrant, life_s: u64) -> Result<alloc::string::String, AuthError>;
+
+    /// As [`Self::desk_token`], for the seat's present [generation](SeatStatus::generation).
+    ///
+    /// # Errors
+    /// As [`Self::desk_token`].
+    fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<alloc::string::String, AuthError> {
+        let _ = generation;
+        self.desk_token(grant, life_s)
+    }
 }
 
 /// A customer's proven identity.

@@ -116,6 +116,7 @@ impl Audit {
         let writer = Writer { directory: directory.to_owned(), key, file, number, bytes, head: verified.head, is_failed: false };
         let audit = Self { inner: Arc::new(Mutex::new(writer)), now };
         if let Some(torn) = torn {
+            tracing::warn!(bytes = torn, "{} ended in an incomplete record, which was set aside", path.display());
             let line = Line::new("audit.torn_tail", Actor::node()).detail("bytes", torn.to_string());
             audit.lock().append(line.done((now)(), None, "done"))?;
         }

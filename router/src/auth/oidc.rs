@@ -138,6 +138,8 @@ pub struct Started {
 /// A provider and the sign-ins under way.
 pub struct Provider {
     config: OidcConfig,
+    /// Those of `config` at first; with the seat's count of removals when the login was given.
+    logins: arc_swap::ArcSwap<Vec<(String, TenantId, SeatId, u32)>>,
     trusts_unverified_email: bool,
     issuer: IssuerUrl,
     http: Arc<Http>,
@@ -196,8 +198,10 @@ impl Provider {
         if config.map.is_empty() {
             return Err(wrong("at least one [[oidc.map]] is needed, or nobody can sign in"));
         }
+        let logins = config.logins.iter().map(|(login, tenant, seat)| (login.clone(), *tenant, *seat, 0)).collect();
         Ok(Self {
             config,
+            logins: arc_swap::ArcSwap::from_pointee(logins),
             trusts_unverified_email: false,
             issuer,
             http: Arc::new(Http::new()?),
@@ -352,11 +356,24 @@ impl Provider {
     ///
     /// Full Unicode case folding would let a look-alike such as the Kelvin sign match. Subjects are case-sensitive by the standard.
     fn seat_of(&self, login: &str, tenant: Option<TenantId>) -> Option<(TenantId, SeatId)> {
-        let alike: Vec<_> = self.config.logins.iter().filter(|(known, ..)| known.eq_ignore_ascii_case(login)).collect();
+        let logins = self.logins.load();
+        let alike: Vec<_> = logins.iter().filter(|(known, ..)| known.eq_ignore_ascii_case(login)).collect();
         let only = alike.first().filter(|_| alike.len() == 1 && self.config.login_claim != "sub");
-        let (_, home, seat) =
-            alike.iter().find(|(known, home, _)| known == login && tenant.is_none_or(|only| only == *home)).or(only)?;
+        let (_, home, seat, _) =
+            alike.iter().find(|(known, home, ..)| known == login && tenant.is_none_or(|only| only == *home)).or(only)?;
         tenant.is_none_or(|only| only == *home).then_some((*home, *seat))
+    }
+
+    pub(crate) fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
+        self.logins.store(Arc::new(logins));
+    }
+
+    /// Whether the login of the person's seat was given to an agent who has been removed since: the seat has had `removals` by now.
+    pub(crate) fn has_left(&self, person: &Person, removals: u32) -> bool {
+        let logins = self.logins.load();
+        logins
+            .iter()
+            .any(|(_, tenant, seat, then)| (Some(*tenant), Some(*seat)) == (person.tenant, person.seat) && *then != removals)
     }
 
     /// The provider's description and keys, from the memory or afresh.

@@ -139,7 +139,7 @@ impl<D: Disk> Store<D> {
                     opened.records += 1;
                 }
                 _ => {
-                    tracing::warn!(file = %key.hash, tenant = key.owner.tenant.0, "a file's record is damaged or its content is missing");
+                    tracing::warn!(record = name, "a file's record is damaged or its content is missing");
                     opened.broken += 1;
                 }
             }
@@ -278,7 +278,12 @@ impl<D: Disk> Store<D> {
             match self.checked(&name, hash) {
                 Ok(reading) => return Ok(reading),
                 Err(BlobError::Unknown) => {}
-                Err(error) => found = Err(error),
+                Err(error) => {
+                    if matches!(error, BlobError::Damaged) {
+                        tracing::error!(file = name, "an attachment is damaged; restore it from a backup");
+                    }
+                    found = Err(error);
+                }
             }
         }
         found

@@ -329,6 +329,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
         },
         Input::Admin(Admin::Policy { plan, .. }) => plan.len(),
         Input::Admin(Admin::Agent { profile, .. } | Admin::Account { profile, .. }) => profile.len(),
+        Input::Admin(Admin::Names { names }) => names.len(),
         Input::Effects(results) => results.packed.len(),
         Input::Move(MoveAct::Import { part, .. }) => part.len(),
         Input::Admin(Admin::Version(version)) if *version > SEM_VERSION => {

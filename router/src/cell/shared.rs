@@ -250,7 +250,9 @@ impl Shared {
     /// The log failed: nothing above the watermark is ever acknowledged.
     pub fn fail(&self, error: &LogError) {
         // The first failure is the one to be told.
-        let _later = self.failure.set(error.clone());
+        if self.failure.set(error.clone()).is_ok() {
+            tracing::error!(%error, "the log has failed: nothing more is acknowledged; remove the cause and restart the node");
+        }
         self.watermark.fail();
         self.front.fail();
     }

@@ -185,6 +185,9 @@ fn run(
     sink: Box<dyn CellSink>,
 ) -> Result<(CellHandle, RecoveryReport), StartError> {
     let Beginning { mut found, leads, node, on_disk, journal, began } = begin;
+    for snapshot in &found.passed_over {
+        tracing::warn!("a snapshot cannot be used, so the log is replayed from an earlier point: {}", snapshot.why);
+    }
     if let Some(sealer) = &config.sealer {
         let claims = found.machines.claims();
         // What is logged and not yet decided is in no transcript.

@@ -9,6 +9,8 @@ use super::fitness::Fitness;
 use super::talk::{Said, read, write};
 use crate::cell::{CellHandle, Submitted};
 use crate::keys::Need;
+use std::collections::BTreeSet;
+use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
@@ -192,6 +194,9 @@ impl Cluster {
     pub(crate) fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         let SeatInput { seat, act, .. } = input;
         let key = (tenant, seat);
+        if matches!(act, SeatAct::SignIn | SeatAct::SignOut | SeatAct::LinkUp | SeatAct::LinkDown) {
+            self.deskless().remove(&key);
+        }
         match act {
             SeatAct::LinkDown | SeatAct::LeaseEnd if self.moved().contains(&key) => {
                 let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -202,10 +207,16 @@ impl Cluster {
             }
             SeatAct::SignIn | SeatAct::LinkUp => {
                 self.moved().remove(&key);
-                let submitted = self.submit(tenant, &Input::Seat(input));
+                let act = if matches!(act, SeatAct::SignIn) { SeatAct::SignIn } else { SeatAct::LinkUp };
+                let input = Input::Seat(SeatInput { seat, command: input.command, act });
+                let submitted = self.leads().then(|| self.submit(tenant, &input));
                 let cluster = self.clone();
                 Box::pin(async move {
-                    let answer = submitted.await;
+                    // The desk reads the agent's state from this node next, and must not be given an old one.
+                    if submitted.is_none() {
+                        cluster.catch_up().await?;
+                    }
+                    let answer = submitted.unwrap_or_else(|| cluster.submit(tenant, &input)).await;
                     if answer.is_ok() {
                         cluster.announce(tenant, seat);
                     }
@@ -214,6 +225,24 @@ impl Cluster {
             }
             _ => self.submit(tenant, &Input::Seat(input)),
         }
+    }
+
+    /// A seat was signed in over HTTP: it needs no desk for as long as this node runs.
+    pub(crate) fn hold_without_desk(&self, tenant: TenantId, seat: SeatId) {
+        self.deskless().insert((tenant, seat));
+    }
+
+    /// Seats that this node answers for: those with a desk here, and those signed in here over HTTP.
+    pub(crate) fn seats_held_here(&self) -> Vec<(TenantId, SeatId)> {
+        let mut held = self.inner.live.get().map(|live| live.desks()).unwrap_or_default();
+        let (mut deskless, moved) = (self.deskless(), self.moved());
+        deskless.retain(|seat| !moved.contains(seat));
+        held.extend(deskless.iter());
+        held
+    }
+
+    fn deskless(&self) -> MutexGuard<'_, BTreeSet<(TenantId, SeatId)>> {
+        self.inner.site.deskless.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Tells the others that a seat's desk is here.

@@ -12,6 +12,7 @@
 //! (`placement`, `keyring`), hand tenants to each other (`moves`, `atlas`) and have their leads spread (`spread`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
 
 mod atlas;
+mod catch_up;
 mod depot;
 mod files;
 mod fitness;
@@ -178,6 +179,7 @@ struct Inner {
     depot: depot::Depot,
     helm: helm::Helm,
     lookout: Arc<Lookout>,
+    barrier: catch_up::Barrier,
     /// The newest entry that a leader had decided when it was first heard.
     goal: OnceLock<u64>,
     /// Whether this node has once come so far.
@@ -222,6 +224,7 @@ impl Cluster {
             peers: Mutex::default(),
             depot: depot::Depot::default(),
             helm: helm::Helm::default(),
+            barrier: catch_up::Barrier::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),

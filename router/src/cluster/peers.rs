@@ -117,7 +117,7 @@ impl Cluster {
         self.others().iter().filter(is_silent).copied().collect()
     }
 
-    fn news(&self, digests: Vec<Digested>) -> News {
+    pub(super) fn news(&self, digests: Vec<Digested>) -> News {
         let status = self.inner.group.status();
         let role = match status.role {
             Role::Leader => "leader",
@@ -134,6 +134,7 @@ impl Cluster {
             // Before `applied` is read, which then includes all of it.
             bootstraps: leads && !self.inner.bootstrapped.load(Ordering::Acquire),
             applied: cell.map_or(0, |cell| cell.applied().0),
+            committed: cell.filter(|_| leads).map(|cell| cell.status().committed.0),
             log_time: cell.filter(|_| leads).map(|cell| cell.log_time().0),
             wall_ms: wall_ms(),
             list: members::number_of(&self.inner.nodes.load()),
@@ -264,7 +265,7 @@ impl Cluster {
                 self.inner.runtime.spawn(async move { cluster.hand_over(Some(from)).await });
                 Answer::Noted
             }
-            Question::Desks => Answer::Desks(self.inner.live.get().map(|live| live.desks()).unwrap_or_default()),
+            Question::Desks => Answer::Desks(self.seats_held_here()),
             Question::Moved(tenant, seat) => {
                 self.moved().insert((tenant, seat));
                 Answer::Noted

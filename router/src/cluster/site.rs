@@ -34,6 +34,8 @@ pub(super) struct Site {
     pub atlas: Arc<Atlas>,
     /// Seats whose desks other nodes have.
     pub moved: Mutex<BTreeSet<(TenantId, SeatId)>>,
+    /// Seats that were signed in at this node over HTTP.
+    pub deskless: Mutex<BTreeSet<(TenantId, SeatId)>>,
     /// Who sends people away, and lets them in again.
     pub doors: OnceLock<Box<dyn Fn(bool) + Send + Sync>>,
     shedding: Mutex<BTreeSet<CellId>>,
@@ -71,7 +73,8 @@ pub(crate) async fn open<D: Disk + Clone>(
     let (began, doors, shedding) = (Instant::now(), OnceLock::new(), Mutex::default());
     let (cells, moved) = (disks.iter().map(|_| OnceLock::new()).collect(), Mutex::default());
     let atlas = Arc::new(Atlas::new(placement.homes()));
-    let site = Arc::new(Site { transport, log, runtime, began, lookouts, cells, atlas, moved, doors, shedding, staying });
+    let deskless = Mutex::default();
+    let site = Arc::new(Site { transport, log, runtime, began, lookouts, cells, atlas, moved, deskless, doors, shedding, staying });
     let started = async {
         let register = Arc::new(Register::open(file, &placement)?);
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();

@@ -69,6 +69,9 @@ pub(super) struct News {
     pub ready: bool,
     /// Its newest decided entry.
     pub applied: u64,
+    /// Its newest committed entry, when it leads. A follower may have applied it already.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub committed: Option<u64>,
     /// Log time, when it leads.
     pub log_time: Option<u64>,
     /// Its wall clock, in milliseconds since 1970.

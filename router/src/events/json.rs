@@ -28,6 +28,7 @@ impl Names {
         for name in queues.chain(classes).chain(reasons).chain(&policy.skills) {
             self.0.entry(tidegate_model::name::symbol(name)).or_insert_with(|| name.clone());
         }
+        self.0.extend(tidegate_model::hours::REASONS.map(|reason| (tidegate_model::name::symbol(reason), reason.to_owned())));
     }
 
     /// Learns what the rules of a review are called.

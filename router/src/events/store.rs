@@ -260,6 +260,9 @@ impl Events {
             ..Options::default()
         };
         let (journal, recovery) = Journal::open(disk, options)?;
+        for hole in &recovery.holes {
+            tracing::warn!("the event journal in {} is damaged, and readers may meet a gap: {hole}", config.directory.display());
+        }
         let writer = journal.writer()?;
         let shelved = Shelved::new(journal)?;
         let last = shelved.last();

@@ -11,7 +11,7 @@ use super::asked::{Asked, Ready, Sent};
 use super::gate;
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
-use super::names::Names;
+use super::names::{self, Names, Warning};
 use super::problem::Problem;
 use crate::auth::Permission;
 use axum::Json;
@@ -19,12 +19,12 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use tidegate_core::{ContactView, ConversationView, OwnerRole};
 use tidegate_model::ids::{AccountId, ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
-use tidegate_model::name::{ClassName, Level, QueueName, SkillName, TagName};
+use tidegate_model::name::{ClassName, Level, QueueName, TagName};
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{Ingress as _, TranscriptItem};
 use tidegate_model::survey::{Question, Word};
@@ -77,6 +77,9 @@ pub(super) struct Contact {
     queue: Option<String>,
     /// The priority class; null with a bot.
     class: Option<String>,
+    /// Level by skill that the contact requires in addition to its queue's. Absent if there are none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    skills: BTreeMap<String, u8>,
     /// Current relaxation step, from 0.
     step: u8,
     /// The step's name.
@@ -138,6 +141,9 @@ pub(super) struct Begun {
     contact: Option<String>,
     /// Number of the newest transcript item at that time.
     n: u32,
+    /// Likely mistakes in the request, such as a skill that the policy does not declare. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
 }
 
 /// An accepted command.
@@ -147,6 +153,9 @@ pub(super) struct Taken {
     conversation: String,
     /// Number of the transcript item that it created, or of the newest item.
     n: u32,
+    /// Likely mistakes in the request, such as a skill that the policy does not declare. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
 }
 
 pub(super) fn id_text(id: ConversationId) -> String {
@@ -169,6 +178,7 @@ fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names) ->
         },
         queue: names.text(contact.queue.0),
         class: names.text(contact.class.0),
+        skills: names.skills(view.conversation),
         step: contact.step,
         step_name: names.step(contact.queue, contact.step).map(str::to_owned),
         overdue: contact.overdue,
@@ -296,7 +306,7 @@ async fn listed(
             _ => break,
         }
     }
-    let names = Names::read(api, tenant).await?;
+    let names = Names::read_with_skills(api, tenant, views.iter().map(|view| view.conversation).collect()).await?;
     Ok((tenant, views, names, next.map(|at| format!("c{at:x}"))))
 }
 
@@ -330,7 +340,7 @@ pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, ask
         });
         let (found, next) = question.await.map_err(|error| Problem::of_port(&error))?;
         if let Some(view) = found {
-            let names = Names::read(api, tenant).await?;
+            let names = Names::read_with_skills(api, tenant, vec![view.conversation]).await?;
             let open = view.contact.as_ref().map(|contact| contact_row(&view, contact, &names));
             return open.map(Json).ok_or_else(|| Problem::internal("the contact's details are missing"));
         }
@@ -344,7 +354,7 @@ pub(super) async fn one(Path((tenant, conversation)): Path<(String, String)>, as
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let (api, id) = (&asked.api, gate::conversation(&conversation)?);
     let view = resident(api, tenant, id).await?;
-    let names = Names::read(api, tenant).await?;
+    let names = Names::read_with_skills(api, tenant, vec![id]).await?;
     Ok(Json(row(&view, &names)))
 }
 
@@ -360,7 +370,7 @@ async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<Con
 /// A customer's act, owned.
 enum Act {
     Begin { with: FirstOwner, request: ContactRequest },
-    RequestAgent { request: ContactRequest },
+    RequestAgent { request: ContactRequest, skills: Vec<String> },
     Message { text: String },
     Leave,
     CallBack { after: Millis },
@@ -371,7 +381,7 @@ impl Act {
     fn act(&self) -> InboundAct<'_> {
         match self {
             Self::Begin { with, request } => InboundAct::Begin { with: *with, request: *request },
-            Self::RequestAgent { request } => InboundAct::RequestAgent { request: *request },
+            Self::RequestAgent { request, .. } => InboundAct::RequestAgent { request: *request },
             Self::Message { text } => InboundAct::Message { body: text.as_bytes() },
             Self::Leave => InboundAct::Leave,
             Self::CallBack { after } => InboundAct::CallBack { after: *after },
@@ -380,7 +390,8 @@ impl Act {
     }
 }
 
-fn request(fields: &Fields) -> Result<ContactRequest, Problem> {
+/// The request, and the text of its skills.
+fn request(fields: &Fields) -> Result<(ContactRequest, Vec<String>), Problem> {
     let name = |field| fields.optional_text(field, 1..=NAME_BYTES_MAX).map(|text| text.unwrap_or_default());
     let mut request = ContactRequest {
         queue: QueueName::of(&name("queue")?),
@@ -393,10 +404,10 @@ fn request(fields: &Fields) -> Result<ContactRequest, Problem> {
         *place = TagName::of(&tag);
     }
     let skills = fields.levels("skills", REQUEST_SKILLS_MAX, NAME_BYTES_MAX, 1..=i64::from(Level::MAX.0))?;
-    for (place, (skill, level)) in request.skills.iter_mut().zip(skills) {
-        *place = (SkillName::of(&skill), Level(u8::try_from(level).unwrap_or(1)));
+    for (place, (skill, level)) in request.skills.iter_mut().zip(&skills) {
+        *place = (names::skill_of(skill), Level(u8::try_from(*level).unwrap_or(1)));
     }
-    Ok(request)
+    Ok((request, skills.into_iter().map(|(skill, _)| skill).collect()))
 }
 
 /// POST conversations: begins a contact.
@@ -409,8 +420,9 @@ pub(super) async fn begin(Path(tenant): Path<String>, sent: Sent) -> Result<Resp
         let account = AccountId(fields.integer("account", 1..=i64::from(u32::MAX), None)? as u32);
         let customer = fields.text("customer", 1..=CUSTOMER_BYTES_MAX)?;
         let with = fields.word("with", &[("queue", FirstOwner::Queue), ("bot", FirstOwner::Bot)], Some(FirstOwner::Queue))?;
-        let request = request(&fields)?;
+        let (request, skills) = request(&fields)?;
         fields.end()?;
+        let warnings = names::keep_contact_skills(api, tenant, skills).await?;
         let inbound = Inbound {
             account,
             conversation: idempotency::conversation_of(account, &customer),
@@ -421,7 +433,7 @@ pub(super) async fn begin(Path(tenant): Path<String>, sent: Sent) -> Result<Resp
         };
         let n = accepted(api, tenant, inbound, &Act::Begin { with, request }).await?;
         let contact = begun(api, tenant, inbound.conversation, n).await?;
-        let begun = Begun { conversation: id_text(inbound.conversation), contact: contact.map(|id| id.0.to_string()), n };
+        let begun = Begun { conversation: id_text(inbound.conversation), contact: contact.map(|id| id.0.to_string()), n, warnings };
         Ok(Answer::of(StatusCode::CREATED, &begun))
     };
     ready.once_by(key, act).await
@@ -476,8 +488,10 @@ async fn act(
         let view = resident(api, tenant, id).await?;
         let (account, customer) = (view.account, view.customer);
         let inbound = Inbound { account, conversation: id, event: key.event(), customer, known_n: 0, act: InboundAct::Leave };
+        let skills = if let Act::RequestAgent { skills, .. } = &act { skills.clone() } else { Vec::new() };
+        let warnings = names::keep_contact_skills(api, tenant, skills).await?;
         let n = accepted(api, tenant, inbound, &act).await?;
-        Ok(Answer::of(StatusCode::OK, &Taken { conversation: id_text(id), n }))
+        Ok(Answer::of(StatusCode::OK, &Taken { conversation: id_text(id), n, warnings }))
     };
     ready.once_by(key, act).await
 }
@@ -489,7 +503,7 @@ pub(super) async fn message(Path(path): Path<(String, String)>, sent: Sent) -> R
 
 /// POST the customer's wish for an agent.
 pub(super) async fn request_agent(Path(path): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    act(path, "request-agent", sent, |fields| Ok(Act::RequestAgent { request: request(fields)? })).await
+    act(path, "request-agent", sent, |fields| request(fields).map(|(request, skills)| Act::RequestAgent { request, skills })).await
 }
 
 /// POST that the customer leaves.

@@ -73,6 +73,7 @@ pub const ACTS: &[Act] = &[
     act("PUT", "/v1/cells/{cell}/tenants/{tenant}", "tenant.move", Permission::Drain),
     act("PUT", "/v1/tenants/{tenant}/policy", "policy.activate", Permission::WritePolicy),
     act("PUT", "/v1/tenants/{tenant}/agents/{agent}", "agent.write", Permission::WriteRoster),
+    act("DELETE", "/v1/tenants/{tenant}/agents/{agent}", "agent.remove", Permission::WriteRoster),
     act("PUT", "/v1/tenants/{tenant}/accounts/{account}", "account.write", Permission::WriteAccounts),
     act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/transcript", "transcript.read", Permission::ReadTranscripts),
     act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/messages", "messages.read", Permission::ReadTranscripts),

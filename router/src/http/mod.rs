@@ -7,6 +7,7 @@
 //!
 //! Drive it: [`router`] with an [`Api`]; [`openapi_text`] for the document. Guide: `docs/reference/api.md`.
 
+mod access;
 mod asked;
 mod conversations;
 mod document;
@@ -38,6 +39,7 @@ mod transcripts;
 mod wall;
 mod webhooks;
 
+pub use access::AccessError;
 pub use conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX};
 pub use document::{openapi, openapi_text};
 pub use gate::QUERY_BYTES_MAX;

@@ -132,7 +132,7 @@ fn node() -> Vec<Op> {
         Op::get("/healthz", status::healthz)
             .named("node", "health", "Check liveness")
             .answer(200, "The process is running.", Some(("application/json", anything())))
-            .problems(&["broken"]),
+            .problems(&["broken", "log-failed"]),
         Op::get("/readyz", status::readyz)
             .named("node", "readiness", "Check readiness")
             .answer(200, "The node is ready for traffic.", Some(("application/json", anything())))
@@ -447,6 +447,7 @@ fn people() -> Vec<Op> {
         ("skills", false, shape::levels(roster::SKILLS_MAX)),
         ("units", false, integer(1, roster::UNITS_MAX as u64)),
         ("cost_ms", false, shape::signed(-roster::COST_MAX_MS, roster::COST_MAX_MS)),
+        ("disabled", false, shape::switch()),
     ];
     let account = [
         ("name", true, shape::line(1, NAME)),
@@ -472,14 +473,23 @@ fn people() -> Vec<Op> {
         Op::put("/v1/tenants/{tenant}/agents/{agent}", roster::agent)
             .named("agents", "putAgent", "Create or update an agent")
             .says(
-                "Waiting contacts are re-evaluated immediately. Agents cannot be removed from the roster: sign the seat out \
-                 instead.",
+                "Waiting contacts are re-evaluated immediately. `disabled: true` signs the agent out, requeues their contacts and \
+                 ends their tokens and connections. Without `disabled`, that state stays as it is.",
             )
             .needs(Permission::WriteRoster)
             .keyed(false)
             .reads("PutAgent", shape::object(&agent))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::agent_written())))
             .problems(&writes),
+        Op::delete("/v1/tenants/{tenant}/agents/{agent}", super::access::remove)
+            .named("agents", "removeAgent", "Remove an agent")
+            .says(
+                "Signs the agent out, requeues their contacts and ends their tokens and connections. The id can be given to another \
+                 agent; earlier tokens stay invalid.",
+            )
+            .needs(Permission::WriteRoster)
+            .answer(200, "The agent is removed.", Some(("application/json", shape::open_object(&[("seat", shape::any_text())]))))
+            .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit"]),
         Op::get("/v1/tenants/{tenant}/accounts", roster::accounts)
             .named("accounts", "listAccounts", "List channel accounts")
             .needs(Permission::ReadFloor)

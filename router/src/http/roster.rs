@@ -20,6 +20,7 @@ use axum::response::Response;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
+use tidegate_core::tenant::AccessChange;
 use tidegate_core::{AccountView, AgentView, payload};
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
@@ -47,10 +48,10 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
     let (tenant, ready) = sent.json_at(Permission::WriteRoster, &tenant, PROFILE_BYTES_MAX).await?;
     let id = gate::id::<u64>("agent", &id)?;
     let act = async {
-        let profile = read_agent(&ready.body)?;
-        let bytes = payload::agent(&profile);
-        admin(&ready.api, tenant, Admin::Agent { seat: SeatId(id), profile: &bytes }).await?;
-        Ok(Answer::of(StatusCode::OK, &json!({ "seat": id.to_string(), "name": profile.name })))
+        let (profile, disabled) = read_agent(&ready.body)?;
+        write_agent(&ready.api, tenant, SeatId(id), &profile, disabled).await?;
+        let written = json!({ "seat": id.to_string(), "name": profile.name });
+        Ok(Answer::of(StatusCode::OK, &super::names::warn_of_agent(&ready.api, tenant, &profile, written).await))
     };
     ready.once(&format!("{}/agents/{id}", tenant.0), act).await
 }
@@ -63,20 +64,48 @@ pub(super) async fn account(Path((tenant, id)): Path<(String, String)>, sent: Se
         let profile = read_account(&ready.body)?;
         let bytes = payload::account(&profile);
         admin(&ready.api, tenant, Admin::Account { account: AccountId(id), profile: &bytes }).await?;
-        Ok(Answer::of(StatusCode::OK, &json!({ "account": id, "name": profile.name })))
+        let written = json!({ "account": id, "name": profile.name });
+        Ok(Answer::of(StatusCode::OK, &super::names::warn_of_account(&ready.api, tenant, &profile.queue, written).await))
     };
     ready.once(&format!("{}/accounts/{id}", tenant.0), act).await
 }
 
-fn read_agent(body: &[u8]) -> Result<AgentProfile, Problem> {
+async fn write_agent(
+    api: &Api,
+    tenant: TenantId,
+    seat: SeatId,
+    profile: &AgentProfile,
+    disabled: Option<bool>,
+) -> Result<(), Problem> {
+    let (access, exists) = api.seat_access(tenant, seat).await?;
+    let change = |change| api.change_access(tenant, seat, access.removals, change);
+    // First, because the units that the agent's contacts use could refuse the profile.
+    if exists && disabled == Some(true) {
+        change(AccessChange::Disable).await?;
+    }
+    admin(api, tenant, Admin::Agent { seat, profile: &payload::agent(profile) }).await?;
+    match disabled {
+        Some(true) if !exists => change(AccessChange::Disable).await?,
+        // Before version 7 nobody is disabled.
+        Some(false) => match change(AccessChange::Enable).await {
+            Ok(()) | Err(super::AccessError::OldVersion) => {}
+            Err(error) => return Err(error.into()),
+        },
+        _ => {}
+    }
+    Ok(())
+}
+
+fn read_agent(body: &[u8]) -> Result<(AgentProfile, Option<bool>), Problem> {
     let fields = Fields::read(body)?;
+    let disabled = fields.flag("disabled")?;
     let name = fields.text("name", 1..=NAME_BYTES_MAX)?;
     let skills = fields.levels("skills", SKILLS_MAX, NAME_BYTES_MAX, 1..=i64::from(Level::MAX.0))?;
     let units = fields.integer("units", 1..=UNITS_MAX, Some(1))?;
     let cost_ms = fields.integer("cost_ms", -COST_MAX_MS..=COST_MAX_MS, Some(0))?;
     fields.end()?;
     let skills = skills.into_iter().map(|(skill, level)| Requirement { skill, level: Level(u8::try_from(level).unwrap_or(1)) });
-    Ok(AgentProfile { name, skills: skills.collect(), units: u16::try_from(units).unwrap_or(1), cost_ms })
+    Ok((AgentProfile { name, skills: skills.collect(), units: u16::try_from(units).unwrap_or(1), cost_ms }, disabled))
 }
 
 fn read_account(body: &[u8]) -> Result<AccountProfile, Problem> {
@@ -100,12 +129,13 @@ async fn admin(api: &Api, tenant: TenantId, admin: Admin<'_>) -> Result<Outcome,
 
 /// What a written agent is answered with.
 pub(super) fn agent_written() -> RefOr<Schema> {
-    shape::open_object(&[("seat", shape::any_text()), ("name", shape::any_text())])
+    super::names::with_warnings(shape::open_object(&[("seat", shape::any_text()), ("name", shape::any_text())]))
 }
 
 /// What a written account is answered with.
 pub(super) fn account_written() -> RefOr<Schema> {
-    shape::open_object(&[("account", shape::integer(1, u64::from(u32::MAX))), ("name", shape::any_text())])
+    let fields = [("account", shape::integer(1, u64::from(u32::MAX))), ("name", shape::any_text())];
+    super::names::with_warnings(shape::open_object(&fields))
 }
 
 /// An agent of the roster.
@@ -114,11 +144,14 @@ pub(super) struct Agent {
     /// The agent's seat, as a decimal string.
     seat: String,
     name: String,
-    /// Level by skill, 1 to 10. A skill that the active policy does not name is shown as `#` and hexadecimal digits.
+    /// Level by skill, 1 to 10. A skill whose name an older release did not keep is shown as `#` and hexadecimal digits, and can
+    /// be written back in that form.
     skills: BTreeMap<String, u8>,
     units: u16,
     /// Cost of one contact, in milliseconds of virtual wait.
     cost_ms: i64,
+    /// A disabled agent cannot sign in.
+    disabled: bool,
 }
 
 /// A page of agents, by id.
@@ -205,9 +238,21 @@ pub(super) struct QueueList {
     queues: Vec<QueueRow>,
 }
 
-fn agent_of(view: AgentView, names: &Names) -> Agent {
+fn agent_of((view, disabled): (AgentView, bool), names: &Names) -> Agent {
     let skills = view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0)));
-    Agent { seat: view.seat.0.to_string(), skills: skills.collect(), name: view.name, units: view.units, cost_ms: view.cost_ms }
+    Agent {
+        seat: view.seat.0.to_string(),
+        skills: skills.collect(),
+        name: view.name,
+        units: view.units,
+        cost_ms: view.cost_ms,
+        disabled,
+    }
+}
+
+fn with_disabled(machine: &tidegate_core::Tenant, view: AgentView) -> (AgentView, bool) {
+    let disabled = machine.seat_access(view.seat).disabled;
+    (view, disabled)
 }
 
 /// GET the roster, by id, a page at a time.
@@ -222,11 +267,11 @@ pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<J
         views.retain(|view| view.seat.0 > after);
         views.sort_by_key(|view| view.seat);
         views.truncate(max);
-        (of, views)
+        (of, views.into_iter().map(|view| with_disabled(machine, view)).collect::<Vec<_>>())
     });
     let (of, views) = views.await.map_err(|error| Problem::of_port(&error))?;
     let names = Names::read(api, tenant).await?;
-    let next = if views.len() == max { views.last().map(|view| view.seat.0.to_string()) } else { None };
+    let next = if views.len() == max { views.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
     let agents = views.into_iter().map(|view| agent_of(view, &names)).collect();
     Ok(Json(AgentPage { tenant: tenant.0, of, agents, next }))
 }
@@ -235,7 +280,8 @@ pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<J
 pub(super) async fn read_one_agent(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Agent>, Problem> {
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let (api, id) = (&asked.api, SeatId(gate::id("agent", &agent)?));
-    let view = api.node(tenant).query(tenant, move |machine| machine.agent(id)).await.map_err(|error| Problem::of_port(&error))?;
+    let view = api.node(tenant).query(tenant, move |machine| Some(with_disabled(machine, machine.agent(id)?)));
+    let view = view.await.map_err(|error| Problem::of_port(&error))?;
     let view = view.ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))?;
     Ok(Json(agent_of(view, &Names::read(api, tenant).await?)))
 }
@@ -282,8 +328,9 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
-    let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), machine.now()));
-    let (views, supply, ledger, now) = question.await.map_err(|error| Problem::of_port(&error))?;
+    let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));
+    let (views, supply, ledger) = question.await.map_err(|error| Problem::of_port(&error))?;
+    let now = api.node(tenant).cell().log_time();
     let names = Names::read(api, tenant).await?;
     let mut supply: BTreeMap<QueueName, _> = supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();
     let queues = views.iter().map(|view| {

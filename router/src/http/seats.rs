@@ -3,7 +3,7 @@
 //! A command is the same input that the desk's protocol sends; its id is derived from the Idempotency-Key, and the tenant machine
 //! keeps the outcomes of a seat's last sixteen commands, over restarts too. What a seat is offered is read here or heard from
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
-//! restart it gets the lease of any signed-in seat. It refuses to know who is offered what.
+//! restart it has one lease to sign in again. It refuses to know who is offered what.
 
 use super::asked::{Asked, Sent};
 use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
@@ -25,7 +25,7 @@ use tidegate_model::ids::{ClaimId, OfferId, SeatId};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{QueueName, ReasonName};
-use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Role};
+use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Refusal, Role};
 use tidegate_model::port::SeatPort as _;
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
@@ -410,7 +410,13 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
         };
         let input = SeatInput { seat, command: key.command(), act };
         let outcome = ready.api.node(tenant).command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
+        if let (SeatAct::SignIn, Outcome::Done { .. }, Some(cluster)) = (act, outcome, ready.api.node(tenant).cluster()) {
+            cluster.hold_without_desk(tenant, seat);
+        }
         let (contact, n) = match outcome {
+            Outcome::Refused(Refusal::UnknownSeat) if ready.api.seat_access(tenant, seat).await?.0.disabled => {
+                return Err(super::tokens::disabled());
+            }
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),
             Outcome::Conflict => return Err(idempotency::conflict()),

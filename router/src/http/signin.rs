@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use subtle::ConstantTimeEq;
+use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::mask::mask_text;
 use tidegate_model::port::AgentGrant;
 
@@ -53,6 +54,12 @@ impl SignIn {
     /// goes without.
     pub fn new(provider: Provider, secret: &[u8], is_https: bool) -> Self {
         Self { provider, key: blake3::derive_key("tidegate 2026-11-20 sign-in cookie", secret), is_https }
+    }
+
+    /// Other logins of agents from now on: each with its tenant, its seat, and how many agents were removed from that seat before.
+    /// A login ends when its agent is removed.
+    pub fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
+        self.provider.replace_logins(logins);
     }
 
     /// Sign-ins under way.
@@ -136,6 +143,16 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
     if person.tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
         return Err(problem(&OidcError::Nobody("its tenant is not on this node")));
     }
+    let mut generation = 0;
+    if let (Some(tenant), Some(seat), Some(oidc)) = (person.tenant, person.seat, &security.oidc) {
+        let (access, exists) = api.seat_access(tenant, seat).await?;
+        if !exists || access.disabled || oidc.provider.has_left(person, access.removals) {
+            let error = OidcError::Nobody("this agent is disabled or not on the roster");
+            super::guard::refused_sign_in(security, actor(&person.name, person.role.word(), from), error.to_string()).await;
+            return Err(problem(&error));
+        }
+        generation = access.generation;
+    }
     let (security, person) = (security.clone(), person.clone());
     let actor = actor(&person.name, person.role.word(), from);
     let done = tokio::task::spawn_blocking(move || {
@@ -145,7 +162,8 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         let asked = asked.map_err(|_| super::guard::unrecorded("person.sign_in"))?;
         let made = match (person.role, person.tenant, person.seat) {
             (Role::Agent, Some(tenant), Some(seat)) => {
-                security.desk.desk_token(&AgentGrant { tenant, seat }, SIGN_IN_LIFE_S).map(|token| (String::new(), token)).ok()
+                let token = security.desk.desk_token_of(&AgentGrant { tenant, seat }, generation, SIGN_IN_LIFE_S);
+                token.map(|token| (String::new(), token)).ok()
             }
             (Role::Agent, ..) => None,
             (role, tenant, _) => {

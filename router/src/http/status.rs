@@ -1,6 +1,6 @@
 //! Health, readiness, metrics, status and drain over HTTP.
 //!
-//! `/healthz` says that the process lives, `/readyz` that it should get traffic. Status is one JSON document with everything
+//! `/healthz` says that the node needs no restart, `/readyz` that it should get traffic. Status is one JSON document with all
 //! that an operator asks first: intake, log, stages, queues, tenants with ledger and pressure, live halves. It refuses to
 //! compute figures of its own: each is read where it is kept.
 
@@ -27,10 +27,15 @@ use utoipa::openapi::{RefOr, Schema};
 
 /// GET /healthz.
 pub(super) async fn healthz(State(api): State<Api>) -> Result<Json<Value>, Problem> {
-    match api.cells().all().iter().find_map(|node| node.cell().status().broken) {
-        None => Ok(Json(json!({ "status": "alive" }))),
-        Some(_) => Err(Problem::of("broken", "restart the node; acknowledged inputs are safe in the log")),
+    for status in api.cells().all().iter().map(|node| node.cell().status()) {
+        if status.broken.is_some() {
+            return Err(Problem::of("broken", "restart the node; acknowledged inputs are safe in the log"));
+        }
+        if status.log_failure.is_some() {
+            return Err(Problem::of("log-failed", "the log cannot be written: remove the cause and restart the node"));
+        }
     }
+    Ok(Json(json!({ "status": "alive" })))
 }
 
 /// GET /readyz.

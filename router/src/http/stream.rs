@@ -54,7 +54,13 @@ pub(super) async fn read(
     // A client that resumes by itself sends both: what it has seen last is the truth.
     let resumed = resumed.transpose()?;
     let after = resumed.or(asked).unwrap_or(newest);
-    if after > newest && !node.comes_to(after, tenant).await {
+    let exists = if after > newest { node.comes_to(after, tenant).await } else { Ok(true) };
+    let Ok(exists) = exists else {
+        // A browser gives up for good on any status but 200.
+        let close = sse::Event::default().event("close").data(json!({ "retry_after_ms": RETRY.0 }).to_string());
+        return Ok(Sse::new(futures_util::stream::iter([Ok::<_, Infallible>(close)])).into_response());
+    };
+    if !exists {
         let detail = format!("the newest event here is {newest}; {after} belongs to another node or another log");
         return Err(Problem::parameter(if resumed.is_some() { "Last-Event-ID" } else { "after" }, detail));
     }

@@ -138,16 +138,23 @@ pub(super) async fn seat(Path((tenant, seat)): Path<(String, String)>, sent: Sen
     let fields = Fields::read(&ready.body)?;
     let life_s = fields.integer("life_s", LIFE_S_MIN as i64..=DESK_LIFE_S_MAX as i64, Some(3_600))? as u64;
     fields.end()?;
-    let is_there = api.node(tenant).query(tenant, move |machine| machine.seat_snapshot(seat).is_some()).await;
-    if !is_there.map_err(|error| Problem::of_port(&error))? {
+    let (access, is_there) = api.seat_access(tenant, seat).await?;
+    if !is_there {
         return Err(Problem::not_found("unknown-seat", "the tenant has no such seat: PUT the agent first").at("seat"));
     }
-    let token = security.desk.desk_token(&AgentGrant { tenant, seat }, life_s);
+    if access.disabled {
+        return Err(disabled());
+    }
+    let token = security.desk.desk_token_of(&AgentGrant { tenant, seat }, access.generation, life_s);
     let token = token.map_err(|_| Problem::internal("the desk token could not be signed"))?;
     let answer = json!({ "seat": seat.0.to_string(), "token": token, "life_s": life_s });
     let mut response = (StatusCode::CREATED, [("cache-control", "no-store")], Json(answer)).into_response();
     response.extensions_mut().insert(Details(vec![("seat", seat.0.to_string()), ("life_s", life_s.to_string())]));
     Ok(response)
+}
+
+pub(super) fn disabled() -> Problem {
+    Problem::not_found("unknown-seat", "this agent is disabled: PUT the agent with \"disabled\": false first").at("seat")
 }
 
 /// GET a page of the audit.

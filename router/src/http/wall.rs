@@ -12,7 +12,7 @@ use super::gate::Query;
 use super::problem::Problem;
 use crate::auth::{AdminGrant, Permission};
 use crate::node::Cells;
-use crate::tally::{ClassWaits, Evenness, Tally, WINDOW};
+use crate::tally::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
 use axum::body::{Body, Bytes};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, header};
@@ -122,7 +122,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
     let (mut offered, mut waiting, mut in_service, mut exits) = (0, 0, 0, [0_u64; 16]);
     let (mut evenness, mut classes, mut findings) = (Evenness::default(), Vec::new(), Vec::new());
-    let slugs = exit_slugs();
+    let (slugs, mut refused) = (exit_slugs(), [0_u64; REFUSALS.len()]);
     for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
         let node = cells.of(*tenant);
         let question = node.query(*tenant, |machine| {
@@ -131,15 +131,18 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
             let names = super::roster::names(machine);
             let rows = machine.queues().into_iter();
             let rows: Vec<_> = rows.map(|view| (names.get(&view.queue).cloned().unwrap_or_default(), view)).collect();
-            (machine.seats(), rows, machine.ledger(), machine.now(), named)
+            (machine.seats(), rows, machine.ledger(), named)
         });
-        let Ok((seats, rows, ledger, now, named)) = question.await else { continue };
+        let Ok((seats, rows, ledger, named)) = question.await else { continue };
+        // Not the tenant's own time, which stands still between inputs.
+        let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
         let oldest = node.live().oldest(*tenant);
         let mut rows: Vec<Value> = rows.into_iter().map(|(name, view)| row(*tenant, &name, &view, &oldest, now)).collect();
         let counted = node.live().tallies().read(*tenant, |tally| {
             rows.iter_mut().for_each(|row| count(row, tally, now));
             codes.extend(coded(*tenant, tally));
+            refused.iter_mut().zip(tally.refused()).for_each(|(sum, one)| *sum += one);
             evenness = evenness.with(&tally.evenness(&seats, now));
             classes.extend(tally.waits(now).map(|(class, waits)| waited(*tenant, named.get(&class), &waits)));
             findings.extend(tally.findings().map(|(rule, found)| (found, json!({
@@ -169,6 +172,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
             "signed_out": agents[5],
         },
         "wrap_ups": codes,
+        "refused": REFUSALS.into_iter().zip(refused).collect::<Value>(),
         "counted_since": since.map(|since| since.0),
         "missed": cells.all().iter().map(|node| node.live().tallies().missed()).sum::<u64>(),
         "evenness": {

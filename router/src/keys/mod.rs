@@ -14,10 +14,12 @@
 //! Drive it: [`Keys::open`], [`Keys::erase`]. It refuses to know the log, tokens and who may erase whom.
 
 mod form;
+mod listing;
 mod shared;
 mod slots;
 
 pub use form::{MARK, OVERHEAD};
+pub use listing::Listing;
 pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
 
 pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, opened_length};
@@ -90,6 +92,8 @@ struct Book {
     free: Vec<u32>,
     dirty: Vec<u32>,
     broken: HashSet<u32>,
+    /// Free slots in which a key was destroyed.
+    destroyed: HashSet<u32>,
     limit: u32,
     /// Where keys are that nodes have in common, by what texts name.
     bases: HashMap<u64, u32>,
@@ -180,7 +184,7 @@ impl Keys {
     }
 
     fn open_as<D: Disk>(disk: D, clock: Clock, limit: u32, shared: Option<shared::Shared>) -> Result<(Self, Found), KeysError> {
-        let slots::Opened { files, wrap, slots } = slots::open(disk)?;
+        let slots::Opened { files, wrap, slots } = slots::open(disk, shared.is_some())?;
         let mut book = Book { limit: limit.min(KEYS_MAX), ..Book::default() };
         for (number, slot) in (0..).zip(slots) {
             let held = match slot {
@@ -192,7 +196,11 @@ impl Keys {
                     book.note(number, &held);
                     Some(held)
                 }
-                Slot::Free => None,
+                Slot::Unused => None,
+                Slot::Destroyed => {
+                    book.destroyed.insert(number);
+                    None
+                }
                 Slot::Broken => {
                     book.broken.insert(number);
                     None
@@ -235,6 +243,12 @@ impl Keys {
         self.inner.claims.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// The key files that have damaged slots, each with their number.
+    #[must_use]
+    pub fn damaged_files(&self) -> Vec<(String, u64)> {
+        listing::by_file(self.book().broken.iter().copied())
+    }
+
     /// How many there are.
     #[must_use]
     pub fn len(&self) -> u64 {
@@ -273,7 +287,8 @@ impl Keys {
         };
         let draw = u32::from_le_bytes(std::array::from_fn(|i| drawn[32 + i]));
         let secret = Secret(std::array::from_fn(|i| drawn[i]));
-        let new = Held { tenant, conversation, customer, draw, made_ms: (self.inner.clock)(), secret, shared: None };
+        let is_first = !book.destroyed.remove(&slot);
+        let new = Held { tenant, conversation, customer, draw, is_first, made_ms: (self.inner.clock)(), secret, shared: None };
         let held = book.slots[slot as usize].get_or_insert(new);
         if !customer.is_none() {
             held.customer = customer;
@@ -375,11 +390,12 @@ impl Keys {
             for slot in &gone {
                 if let Some(held) = book.slots[*slot as usize].take() {
                     book.threads.remove(&(held.tenant, held.conversation));
+                    book.destroyed.insert(*slot);
                 }
             }
         }
-        let zeroes: Vec<_> = gone.iter().map(|slot| (*slot, [0; BYTES])).collect();
-        self.write(&mut **files, &zeroes).map_err(EraseError::Disk)?;
+        let records: Vec<_> = gone.iter().map(|slot| (*slot, slots::DESTROYED)).collect();
+        self.write(&mut **files, &records).map_err(EraseError::Disk)?;
         self.change().free.extend(&gone);
         Ok(gone.len() as u64)
     }
@@ -401,7 +417,10 @@ impl Keys {
         match book.held(slot) {
             _ if key.slot & !SLOTS != self.inner.mark || book.broken.contains(&slot) => Err(Unsealed::Broken),
             Some(held) if held.draw == key.draw => Ok(held.secret),
-            _ => Err(Unsealed::Erased),
+            Some(held) if !held.is_first => Err(Unsealed::Erased),
+            None if book.destroyed.contains(&slot) => Err(Unsealed::Erased),
+            // Nothing was erased in this slot: the key file is older than the text.
+            _ => Err(Unsealed::Broken),
         }
     }
 
@@ -612,6 +631,8 @@ impl Sealer for Keys {
     fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], is_known: &dyn Fn(TenantId, ConversationId) -> bool) {
         self.claims().known.extend(claims.iter().map(|(tenant, claim, conversation)| ((*tenant, *claim), *conversation)));
         if self.inner.shared.is_some() {
+            // Converts key files of the first format; a failure is logged there.
+            let _converted = self.write(&mut **self.inner.files.lock().unwrap_or_else(PoisonError::into_inner), &[]);
             // What this node's log has let go of another one's may still need.
             return;
         }

@@ -111,6 +111,7 @@ impl Held {
             conversation: ConversationId(object.name.of),
             customer: CustomerId(object.owner),
             draw: 0,
+            is_first: false,
             made_ms: long(8),
             secret: Secret(secret),
             shared: Some(Mark { base, version: object.version, settled: 0 }),

@@ -2,15 +2,20 @@
 //!
 //! ```text
 //! wrap.key    32 secret bytes, and 16 of their BLAKE3: what the keys themselves are encrypted under
-//! keys-0000   8,192 slots, and so on
-//! slot        version 1 | 3 | tenant 4 | conversation 16 | customer 8 | draw 4 | 4 | made at 8 | key, wrapped 32 | tag 16 | 32
+//! keys-0000   8,192 slots and a trailer, which is a line longer when there is a next file
+//! slot        version 1 | 1 | first in its slot? 1 | 1 | tenant 4 | conversation 16 | customer 8 | draw 4 | 4 | made at 8 | key, wrapped 32 | tag 16 | 32
 //! of several  version 2 | grave? 1 | 2 | the same | base 8 | generation 4 | revision 4 | term 8 | key, wrapped 32 | tag 16 | 8
 //! ```
 //!
-//! A free slot is zeroes. A slot lies within one sector, which a disk writes whole or not at all; so a power cut leaves the slot of
-//! before or the one of after, and its neighbours as they were. Files are written full of zeroes before they get their name: a key
-//! costs a write and a sync of data. It refuses to know who asks for a key.
+//! A slot lies within one sector, which a disk writes whole or not at all; so a power cut leaves the slot of before or the one of
+//! after, and its neighbours as they were. Files are written in full before they get their name: a key costs a write and a sync of
+//! data. It refuses to know who asks for a key.
+//!
+//! Loss never looks like erasure. A standalone node marks a slot [`UNUSED`] or [`DESTROYED`], so zeroes are damage; a cluster
+//! records erasures as graves, and its unused slots are zeroes. Files of the first format have no trailer, and zeroes in every
+//! free slot; the first write converts them.
 
+use super::KEYS_MAX;
 use super::form::Secret;
 use super::shared::Mark;
 use crate::depot::Version;
@@ -24,6 +29,19 @@ pub const SLOT_BYTES: usize = 128;
 pub const FILE_SLOTS: u32 = 8_192;
 const FILE_BYTES: u64 = FILE_SLOTS as u64 * SLOT_BYTES as u64;
 const WRAP: &str = "wrap.key";
+/// The wrap key of a directory whose creation has not finished.
+const NEW_WRAP: &str = "wrap.new";
+/// Follows the slots of a file. Only the file's length is read, so damage to these bytes changes nothing.
+const TRAILER: &[u8] = b"tidegate keys, format 2\n";
+/// Follows the trailer in every file but the last.
+const CONTINUED: &[u8] = b"continued in the next file\n";
+const ZEROES: [u8; SLOT_BYTES] = [0; SLOT_BYTES];
+/// A slot that never held a key.
+const UNUSED: [u8; SLOT_BYTES] = filler(*b"[unused]");
+/// The record of an erasure: a slot whose key was destroyed on purpose.
+pub(super) const DESTROYED: [u8; SLOT_BYTES] = filler(*b"[erased]");
+/// A slot that a cut file lacked.
+const LOST: [u8; SLOT_BYTES] = [0xff; SLOT_BYTES];
 /// A file that has no name of its own yet.
 const UNFINISHED: &str = "unfinished";
 const VERSION: u8 = 1;
@@ -32,6 +50,15 @@ const HEAD: usize = 48;
 const SHARED_VERSION: u8 = 2;
 const SHARED_HEAD: usize = 72;
 
+const fn filler(word: [u8; 8]) -> [u8; SLOT_BYTES] {
+    let (mut slot, mut at) = (ZEROES, 0);
+    while at < SLOT_BYTES {
+        slot[at] = word[at % word.len()];
+        at += 1;
+    }
+    slot
+}
+
 /// A key and whose it is.
 #[derive(Clone, Copy)]
 pub(super) struct Held {
@@ -39,6 +66,8 @@ pub(super) struct Held {
     pub conversation: ConversationId,
     pub customer: CustomerId,
     pub draw: u32,
+    /// No key was destroyed in its slot before it; false also where that is not known.
+    pub is_first: bool,
     /// Wall clock, in milliseconds since the Unix epoch.
     pub made_ms: u64,
     pub secret: Secret,
@@ -48,9 +77,10 @@ pub(super) struct Held {
 
 /// What a slot holds.
 pub(super) enum Slot {
-    Free,
+    Unused,
+    Destroyed,
     Key(Held),
-    /// Neither: damaged, or wrapped under another key.
+    /// None of these: damaged, or wrapped under another key.
     Broken,
 }
 
@@ -67,8 +97,14 @@ pub enum KeysError {
     /// There are keys and nothing that opens them.
     #[error("{WRAP} is missing or damaged: no message can be decrypted without it; restore the file that belongs to these keys")]
     Wrap,
+    /// A key file is not there.
+    #[error("the key file {file} is missing")]
+    Missing {
+        /// Its name.
+        file: String,
+    },
     /// None of the keys is wrapped under the one that is here.
-    #[error("{WRAP} does not match any of the {keys} keys: restore the file that belongs to them")]
+    #[error("{WRAP} does not match any of the {keys} keys: restore the file that belongs to them, or {} if it is damaged", name(0))]
     OtherWrap {
         /// How many there are.
         keys: u64,
@@ -84,7 +120,7 @@ pub enum KeysError {
 /// What stands before the key, its length, and the nonce.
 fn beside(held: &Held, slot: u32) -> ([u8; SHARED_HEAD], usize, [u8; 12]) {
     let mut head = [0; SHARED_HEAD];
-    head[0] = VERSION;
+    (head[0], head[2]) = (VERSION, u8::from(held.is_first));
     head[4..8].copy_from_slice(&held.tenant.0.to_le_bytes());
     head[8..24].copy_from_slice(&held.conversation.0.to_le_bytes());
     head[24..32].copy_from_slice(&held.customer.0.to_le_bytes());
@@ -116,11 +152,8 @@ pub(super) fn encode(held: &Held, slot: u32, wrap: &Secret) -> [u8; SLOT_BYTES] 
     bytes
 }
 
-/// Reads a slot. Total, for any bytes.
-pub(super) fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Slot {
-    if bytes.iter().all(|byte| *byte == 0) {
-        return Slot::Free;
-    }
+/// The key in a slot, if it holds one. Total, for any bytes.
+fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Option<Held> {
     let word = |at: usize| u32::from_le_bytes(std::array::from_fn(|i| bytes[at + i]));
     let long = |at: usize| u64::from_le_bytes(std::array::from_fn(|i| bytes[at + i]));
     let shared = (bytes[0] == SHARED_VERSION).then(|| {
@@ -132,6 +165,7 @@ pub(super) fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Slot
         conversation: ConversationId(u128::from(long(8)) | u128::from(long(16)) << 64),
         customer: CustomerId(long(24)),
         draw: word(32),
+        is_first: bytes[2] != 0,
         made_ms: long(40),
         secret: Secret([0; 32]),
         shared,
@@ -140,11 +174,7 @@ pub(super) fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Slot
     let mut secret: [u8; 32] = std::array::from_fn(|i| bytes[length + i]);
     let tag = std::array::from_fn(|i| bytes[length + 32 + i]);
     let is_ours = bytes[..length] == head[..length] && bytes[length + 48..].iter().all(|byte| *byte == 0);
-    if is_ours && wrap.unlock(nonce, &head[..length], &mut secret, tag) {
-        Slot::Key(Held { secret: Secret(secret), ..held })
-    } else {
-        Slot::Broken
-    }
+    (is_ours && wrap.unlock(nonce, &head[..length], &mut secret, tag)).then_some(Held { secret: Secret(secret), ..held })
 }
 
 /// Files of slots, as whoever writes them sees them.
@@ -156,37 +186,69 @@ pub(super) trait Slots: Send {
 struct Files<D: Disk> {
     disk: D,
     files: Vec<D::File>,
+    is_shared: bool,
+    /// Whether every file has the trailer that it should have.
+    is_marked: bool,
 }
 
 impl<D: Disk> Files<D> {
-    /// Adds a file of free slots, durable before it has its name.
+    /// Adds a file of unused slots, durable before it has its name.
     fn grow(&mut self) -> io::Result<()> {
         match self.disk.remove(UNFINISHED) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
         let file = self.disk.create(UNFINISHED)?;
-        file.preallocate(FILE_BYTES)?;
+        let slot = if self.is_shared { ZEROES } else { UNUSED };
+        file.write_all_at(&[&slot.repeat(FILE_SLOTS as usize), TRAILER].concat(), 0)?;
+        file.sync_data()?;
         self.disk.rename(UNFINISHED, &name(self.files.len()))?;
         self.disk.sync_dir()?;
         self.files.push(file);
+        self.is_marked = false;
+        Ok(())
+    }
+
+    /// Gives each file its trailer, which also converts those of the first format. Every step may be cut and repeated.
+    fn mark(&mut self) -> io::Result<()> {
+        for (number, file) in self.files.iter().enumerate() {
+            let length = file.len()?;
+            if length <= FILE_BYTES {
+                let mut bytes = vec![0; FILE_BYTES as usize];
+                read_slots(file, &mut bytes)?;
+                let zeroed = bytes.as_chunks_mut().0.iter_mut().filter(|slot| !self.is_shared && **slot == ZEROES);
+                zeroed.for_each(|slot| *slot = DESTROYED);
+                file.write_all_at(&bytes, 0)?;
+                file.sync_data()?;
+            }
+            let trailer = [TRAILER, if number + 1 < self.files.len() { CONTINUED } else { b"" }].concat();
+            if length < FILE_BYTES + trailer.len() as u64 {
+                file.write_all_at(&trailer, FILE_BYTES)?;
+                file.sync_data()?;
+            }
+        }
+        self.is_marked = true;
         Ok(())
     }
 }
 
-fn name(file: usize) -> String {
+/// The name of a key file.
+pub(super) fn name(file: usize) -> String {
     format!("keys-{file:04}")
 }
 
 impl<D: Disk> Slots for Files<D> {
     fn write(&mut self, slots: &[(u32, [u8; SLOT_BYTES])]) -> io::Result<()> {
+        while slots.iter().any(|(slot, _)| (slot / FILE_SLOTS) as usize >= self.files.len()) {
+            self.grow()?;
+        }
+        // No key goes into a file before the one in front of it says that it exists.
+        if !self.is_marked {
+            self.mark()?;
+        }
         let mut touched = vec![false; self.files.len()];
         for (slot, bytes) in slots {
             let file = (slot / FILE_SLOTS) as usize;
-            while self.files.len() <= file {
-                self.grow()?;
-            }
-            touched.resize(self.files.len(), false);
             self.files[file].write_all_at(bytes, u64::from(slot % FILE_SLOTS) * SLOT_BYTES as u64)?;
             touched[file] = true;
         }
@@ -202,61 +264,105 @@ pub(super) struct Opened {
     pub slots: Vec<Slot>,
 }
 
-/// Opens a directory of keys, and makes what a new one needs. O(keys).
-pub(super) fn open<D: Disk>(disk: D) -> Result<Opened, KeysError> {
+/// Opens a directory of keys, and makes what a new one needs; an existing one is not changed. O(keys).
+pub(super) fn open<D: Disk>(disk: D, is_shared: bool) -> Result<Opened, KeysError> {
     let names = disk.list()?;
-    let count = (0..).take_while(|file| names.binary_search(&name(*file)).is_ok()).count();
-    let wrap = match disk.open(WRAP) {
-        Ok(file) => read_wrap(&file)?,
-        Err(error) if error.kind() == io::ErrorKind::NotFound && count == 0 => make_wrap(&disk)?,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(KeysError::Wrap),
-        Err(error) => return Err(error.into()),
+    let mut files = Files { files: Vec::new(), disk, is_shared, is_marked: false };
+    let is_new = !names.iter().any(|name| number(name).is_some()) || names.iter().any(|name| name == NEW_WRAP);
+    let wrap = match read_wrap(&files.disk)? {
+        Some(wrap) => wrap,
+        None if is_new => create(&mut files)?,
+        None => return Err(KeysError::Wrap),
     };
-    let mut files = Files { files: Vec::with_capacity(count.max(1)), disk };
-    let mut slots = Vec::with_capacity(count * FILE_SLOTS as usize);
-    let mut bytes = vec![0; FILE_BYTES as usize];
-    for number in 0..count {
-        let file = files.disk.open(&name(number))?;
-        // One that is shorter was cut by somebody: what it lacks is broken, and stays so.
-        let read = file.read_full_at(&mut bytes, 0)?;
-        bytes[read..].fill(0xff);
-        let (whole, _) = bytes.as_chunks::<SLOT_BYTES>();
-        for slot in whole {
-            slots.push(decode(slot, slots.len() as u32, &wrap));
-        }
-        files.files.push(file);
-    }
-    let is = |wanted: fn(&Slot) -> bool| slots.iter().filter(|slot| wanted(slot)).count() as u64;
-    let broken = is(|slot| matches!(slot, Slot::Broken));
-    if broken > 0 && is(|slot| matches!(slot, Slot::Key(_))) == 0 {
-        return Err(KeysError::OtherWrap { keys: broken });
-    }
-    if count == 0 {
-        files.grow()?;
-    }
+    let mut slots = Vec::new();
+    files.files = read(&files.disk, &wrap, is_shared, |slot| slots.push(slot))?;
     Ok(Opened { files: Box::new(files), wrap, slots })
 }
 
-fn read_wrap(file: &impl DiskFile) -> Result<Secret, KeysError> {
+/// The number in a key file's name.
+fn number(name: &str) -> Option<usize> {
+    let number = name.strip_prefix("keys-")?.parse().ok()?;
+    (self::name(number) == name && number < (KEYS_MAX / FILE_SLOTS) as usize).then_some(number)
+}
+
+/// Reads the slots of all key files in order, and returns the files.
+pub(super) fn read<D: Disk>(
+    disk: &D,
+    wrap: &Secret,
+    is_shared: bool,
+    mut each: impl FnMut(Slot),
+) -> Result<Vec<D::File>, KeysError> {
+    let mut count = disk.list()?.iter().filter_map(|name| number(name)).max().unwrap_or(0) + 1;
+    let (mut files, mut bytes) = (Vec::new(), vec![0; FILE_BYTES as usize]);
+    let (mut keys, mut garbled) = (0_u64, 0);
+    while files.len() < count {
+        let file = disk.open(&name(files.len())).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => KeysError::Missing { file: name(files.len()) },
+            _ => error.into(),
+        })?;
+        let length = file.len()?;
+        if length > FILE_BYTES + TRAILER.len() as u64 {
+            count = count.max(files.len() + 2);
+        }
+        read_slots(&file, &mut bytes)?;
+        for (at, bytes) in (files.len() as u32 * FILE_SLOTS..).zip(bytes.as_chunks().0) {
+            each(match *bytes {
+                LOST => Slot::Broken,
+                UNUSED => Slot::Unused,
+                DESTROYED => Slot::Destroyed,
+                ZEROES if is_shared => Slot::Unused,
+                ZEROES if length > FILE_BYTES => Slot::Broken,
+                ZEROES => Slot::Destroyed,
+                _ => {
+                    let held = decode(bytes, at, wrap);
+                    *(if held.is_some() { &mut keys } else { &mut garbled }) += 1;
+                    held.map_or(Slot::Broken, Slot::Key)
+                }
+            });
+        }
+        files.push(file);
+    }
+    if garbled > 0 && keys == 0 {
+        return Err(KeysError::OtherWrap { keys: garbled });
+    }
+    Ok(files)
+}
+
+/// Reads a file's slots. One that is shorter was cut: the slots that it lacks are lost, and stay so.
+fn read_slots(file: &impl DiskFile, bytes: &mut [u8]) -> io::Result<()> {
+    let read = file.read_full_at(bytes, 0)?;
+    bytes[read - read % SLOT_BYTES..].fill(LOST[0]);
+    Ok(())
+}
+
+/// The key of the keys; none if its file is not there.
+pub(super) fn read_wrap(disk: &impl Disk) -> Result<Option<Secret>, KeysError> {
+    let file = match disk.open(WRAP) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
     let mut bytes = [0; 48];
     let read = file.read_full_at(&mut bytes, 0)?;
     let (secret, sum) = bytes.split_at(32);
     let is_whole = read == bytes.len() && blake3::hash(secret).as_bytes()[..16] == *sum;
-    secret.first_chunk().filter(|_| is_whole).map(|secret| Secret(*secret)).ok_or(KeysError::Wrap)
+    secret.first_chunk().filter(|_| is_whole).map(|secret| Some(Secret(*secret))).ok_or(KeysError::Wrap)
 }
 
-fn make_wrap(disk: &impl Disk) -> Result<Secret, KeysError> {
+/// Makes a new directory's files. The wrap key gets its name last, so it never exists without the first key file.
+fn create<D: Disk>(files: &mut Files<D>) -> Result<Secret, KeysError> {
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(|_| KeysError::Entropy)?;
-    match disk.remove(UNFINISHED) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
-        _ => {}
-    }
-    let file = disk.create(UNFINISHED)?;
-    file.write_all_at(&secret, 0)?;
-    file.write_all_at(&blake3::hash(&secret).as_bytes()[..16], 32)?;
+    let file = match files.disk.open(NEW_WRAP) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => files.disk.create(NEW_WRAP)?,
+        file => file?,
+    };
+    file.write_all_at(&[&secret, &blake3::hash(&secret).as_bytes()[..16]].concat(), 0)?;
     file.sync_data()?;
-    disk.rename(UNFINISHED, WRAP)?;
-    disk.sync_dir()?;
+    files.disk.sync_dir()?;
+    if !files.disk.list()?.contains(&name(0)) {
+        files.grow()?;
+    }
+    files.disk.rename(NEW_WRAP, WRAP)?;
+    files.disk.sync_dir()?;
     Ok(Secret(secret))
 }

@@ -20,7 +20,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
-use tidegate_model::output::SeatNotice;
+use tidegate_model::output::{Presence, SeatNotice};
 use tidegate_model::port::{Replies, SeatSink, Watch};
 
 /// Notices that wait for one desk at most; one more and the desk is resynchronised instead.
@@ -355,6 +355,8 @@ impl SeatHalf {
                 let again = Again(&self.slot);
                 let snapshot = table.back.seat(self.slot.key.tenant, self.slot.key.seat).await;
                 std::mem::forget(again);
+                // A sign-out may be among the notices that were dropped.
+                desk.guarded(|sink| sink.check_access());
                 if let Some(snapshot) = snapshot {
                     let difference = desk.told().difference(&snapshot);
                     for notice in difference {
@@ -376,6 +378,9 @@ impl SeatHalf {
             }
             table.counters.notices.fetch_add(notices.len() as u64, Ordering::Relaxed);
             for notice in notices {
+                if matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut }) {
+                    desk.guarded(|sink| sink.check_access());
+                }
                 if desk.told().is_news(&notice) {
                     desk.tell(notice);
                 }

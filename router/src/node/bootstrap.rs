@@ -2,7 +2,7 @@
 //!
 //! A tenant without an active policy has not been bootstrapped to the end (or not at all): its accounts are written, then the
 //! policy; writing an account twice changes nothing. A tenant with one keeps it, whatever the configuration says now: what an
-//! operator activated later must survive a restart. Agents that the roster lacks are added; those that it has are left alone.
+//! operator activated later must survive a restart. Agents that the roster never had are added; all others are left alone.
 
 use super::{ActivateError, IfActive, NodeHandle, PolicyText};
 use std::collections::HashSet;
@@ -90,9 +90,13 @@ pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result
             activated.map_err(|cause| BootstrapError::Policy { tenant, cause })?;
         }
     }
-    let known = node.query(tenant, |machine| machine.seats().iter().map(|seat| seat.seat).collect::<HashSet<_>>()).await;
-    let known = known.map_err(|cause| port("the query for the roster", cause))?;
-    let missing = config.agents.iter().filter(|(seat, _)| !known.contains(seat)).map(|(seat, profile)| {
+    let mut agents = config.agents;
+    let missing = node.query(tenant, move |machine| {
+        agents.retain(|(seat, _)| machine.agent_name(*seat).is_none() && machine.seat_access(*seat).removals == 0);
+        agents
+    });
+    let missing = missing.await.map_err(|cause| port("the query for the roster", cause))?;
+    let missing = missing.iter().map(|(seat, profile)| {
         let bytes = payload::agent(profile);
         (format!("agent {}", seat.0), bytes, Write::Agent(*seat))
     });

@@ -11,12 +11,14 @@ use crate::cluster::{Atlas, place_of};
 use crate::live::{DeskMemory, SeatKey};
 use futures_util::future::join_all;
 use std::sync::Arc;
-use tidegate_model::ids::{CellId, ConversationId, SeatId, TenantId};
+use tidegate_model::hours::Closure;
+use tidegate_model::ids::{AccountId, CellId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{Inbound, SeatInput};
+use tidegate_model::name::QueueName;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
-    SeatSnapshot, Standing, TranscriptItem, Watch,
+    SeatSnapshot, SeatStatus, Standing, TranscriptItem, Watch,
 };
 
 /// See the module head. Cheap to clone.
@@ -120,7 +122,9 @@ by_tenant!(Ingress {
     accept(inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>>;
     commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
     transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
+    catch_up() -> BoxFuture<Result<(), PortError>>;
     standing(conversation: ConversationId) -> Option<Standing>;
+    closure(account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>>;
     typing(conversation: ConversationId);
     introduce(conversation: ConversationId, name: &str);
     replies(conversation: ConversationId, replies: Replies);
@@ -133,6 +137,7 @@ by_tenant!(Ingress {
 by_tenant!(SeatPort {
     command(input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>>;
     snapshot(seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>>;
+    status(seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>>;
     context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;
     history(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<Vec<OtherConversation>, PortError>>;
     history_page(seat: SeatId, conversation: ConversationId, page: HistoryPage) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;

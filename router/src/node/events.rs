@@ -14,6 +14,7 @@ use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ConversationId, Seq, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError};
+use tidegate_model::time::Millis;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 
@@ -163,13 +164,23 @@ impl NodeHandle {
         self.cluster().is_some() && is_older && is_whole().await
     }
 
-    /// Waits for a moment until this node has come as far as another one of its cluster, whose event somebody names.
-    pub(crate) async fn comes_to(&self, no: EventNo, tenant: TenantId) -> bool {
+    /// Whether an event that a reader may have seen on another node exists; waits until this node has it.
+    ///
+    /// # Errors
+    /// `Busy` while this node is too far behind to tell.
+    pub(crate) async fn comes_to(&self, no: EventNo, tenant: TenantId) -> Result<bool, PortError> {
         let has_come = || self.newest_event(tenant).is_some_and(|newest| no <= newest);
-        if let Some(mut news) = self.news(tenant).filter(|_| self.cluster().is_some()) {
+        let Some(cluster) = self.cluster() else { return Ok(has_come()) };
+        cluster.catch_up_all().await?;
+        let applied = EventNo::after_entry(self.at(tenant).cell().applied());
+        if no > applied.behind_moves(self.legs(tenant).len().saturating_sub(1)) {
+            return Ok(has_come());
+        }
+        // Its entry is here, and the event journal follows.
+        if let Some(mut news) = self.news(tenant) {
             let _as_it_stands = timeout(BEHIND_MAX, async { while !has_come() && news.changed().await {} }).await;
         }
-        has_come()
+        if has_come() { Ok(true) } else { Err(PortError::Busy { retry_after: Millis(1_000) }) }
     }
 
     /// Learns what the rules are called by which conversations of a tenant are reviewed while they run: events and the wall name them.

@@ -23,6 +23,8 @@ use tokio::time::{Instant, timeout};
 const AGAIN: Duration = Duration::from_millis(50);
 /// How often desks are compared with the state.
 const COMPARE: Duration = Duration::from_secs(2);
+/// How often the leader looks for seats without a desk although no node came or went: one may have restarted unnoticed.
+const RECHECK: Duration = Duration::from_secs(30);
 
 type Seat = (TenantId, SeatId);
 
@@ -147,6 +149,8 @@ pub(super) struct Members {
     silent: BTreeSet<NodeId>,
     /// Comparisons to come: one more than is needed to be sure of what was seen.
     due: u32,
+    /// When the last comparison was made.
+    checked: Instant,
     orphans: BTreeSet<Seat>,
     unlinked: BTreeSet<Seat>,
 }
@@ -154,7 +158,7 @@ pub(super) struct Members {
 impl Members {
     pub fn new(tenants: Arc<[TenantConfig]>) -> Self {
         let (silent, orphans, unlinked) = Default::default();
-        Self { tenants, residents: Vec::new(), led: None, silent, due: 0, orphans, unlinked }
+        Self { tenants, residents: Vec::new(), led: None, silent, due: 0, checked: Instant::now(), orphans, unlinked }
     }
 
     /// Until the node ends.
@@ -228,23 +232,24 @@ impl Members {
             (self.silent, self.due) = (silent, 3);
         }
         if self.due == 0 {
-            return;
+            if self.checked.elapsed() < RECHECK {
+                return;
+            }
+            self.due = 2;
         }
         self.due -= 1;
+        self.checked = Instant::now();
         let mut held = cluster.desks_elsewhere().await;
-        held.extend(node.live().desks());
-        let linked = node.signed_in().await.into_iter().filter(|(_, linked)| *linked).map(|(seat, _)| seat);
-        let orphans: BTreeSet<Seat> = linked.filter(|seat| !held.contains(seat)).collect();
+        held.extend(cluster.seats_held_here());
+        // A seat that is not linked has a lease running, but perhaps on a node that is gone.
+        let is_orphan = |(seat, linked): &(Seat, bool)| !linked || !held.contains(seat);
+        let orphans: BTreeSet<Seat> = node.signed_in().await.into_iter().filter(is_orphan).map(|(seat, _)| seat).collect();
         let sure: BTreeSet<Seat> = orphans.intersection(&self.orphans).copied().collect();
         for tenant in sure.iter().map(|(tenant, _)| *tenant).collect::<BTreeSet<_>>() {
             let seats: Vec<SeatId> = sure.iter().filter(|(of, _)| *of == tenant).map(|(_, seat)| *seat).collect();
-            tracing::info!(
-                tenant = tenant.0,
-                seats = seats.len(),
-                "desks were disconnected with their node: their seats' leases are now running"
-            );
+            tracing::info!(tenant = tenant.0, seats = seats.len(), "seats have no desk on any node: their leases are now running");
             cluster.adopt(tenant, &seats);
         }
-        self.orphans = orphans;
+        self.orphans = if self.due == 0 { BTreeSet::new() } else { orphans };
     }
 }

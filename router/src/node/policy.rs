@@ -11,7 +11,8 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tidegate_core::policy::{self, FileFaults};
+use std::time::Duration;
+use tidegate_core::policy::{self, FileFault, FileFaults, Options};
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Outcome;
@@ -19,6 +20,9 @@ use tidegate_model::port::PortError;
 
 /// Texts kept in memory.
 const TEXTS_MAX: usize = 64;
+/// How long a policy with options waits for the tenant's version to be raised.
+const VERSION_CHECKS: u32 = 10;
+const VERSION_CHECK_EVERY: Duration = Duration::from_millis(100);
 
 /// A policy's text with the name by which its errors call it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -185,6 +189,24 @@ impl NodeHandle {
         self.inner.runtime.spawn_blocking(keep).await.ok()
     }
 
+    /// Waits until the tenant can use policy options. A new cluster raises its tenants' versions just after it has formed.
+    async fn await_options(&self, tenant: TenantId, file: &str, field: &str) -> Result<(), ActivateError> {
+        for _ in 0..VERSION_CHECKS {
+            if self.query(tenant, |machine| machine.version()).await.map_err(ActivateError::Port)? >= Options::SINCE {
+                return Ok(());
+            }
+            tokio::time::sleep(VERSION_CHECK_EVERY).await;
+        }
+        Err(ActivateError::Invalid(FileFaults(vec![FileFault {
+            file: file.into(),
+            line: 0,
+            column: 0,
+            field: field.into(),
+            problem: format!("needs version {} of the routing logic on every node", Options::SINCE),
+            remedy: "start or upgrade the other nodes first, or remove the setting".into(),
+        }])))
+    }
+
     /// Checks a policy and, unless it is a dry run, activates it by an entry.
     ///
     /// # Errors
@@ -205,7 +227,7 @@ impl NodeHandle {
             under_way.push(tenant);
             Activation { texts, tenant }
         };
-        let parsed = policy::parse(&source.file, &source.text).map_err(ActivateError::Invalid)?;
+        let (parsed, options) = policy::parse_with_options(&source.file, &source.text).map_err(ActivateError::Invalid)?;
         let hash = *blake3::hash(source.text.as_bytes()).as_bytes();
         let active = self.policy_hash(tenant).await.map_err(ActivateError::Port)?;
         let holds = match expected {
@@ -216,6 +238,11 @@ impl NodeHandle {
         };
         if !holds {
             return Err(ActivateError::Changed { active });
+        }
+        if options != Options::default() {
+            self.await_options(tenant, &source.file, "exclude_for").await?;
+        } else if parsed.is_random() {
+            self.await_options(tenant, &source.file, "selection").await?;
         }
         let checked = ActivePolicy { hash, name: parsed.name.clone(), activated: !dry_run };
         if dry_run {
@@ -228,7 +255,7 @@ impl NodeHandle {
         }
         // Kept first: an active policy whose text was lost in a crash between the two could not be shown.
         let _kept = self.inner.runtime.spawn_blocking(move || node.inner.texts.keep(hash, &text)).await;
-        let plan = policy::encode(&parsed);
+        let plan = policy::encode_with_options(&parsed, options);
         match self.submit(tenant, &Input::Admin(Admin::Policy { hash, plan: &plan })).await {
             Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => Ok(checked),
             Ok(outcome) => Err(ActivateError::Refused(outcome)),

@@ -8,13 +8,15 @@ use super::NodeHandle;
 use std::sync::Arc;
 use tidegate_core::LinkedView;
 use tidegate_model::file::FileRef;
-use tidegate_model::ids::{ConversationId, SeatId, TenantId};
+use tidegate_model::hours::Closure;
+use tidegate_model::ids::{AccountId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::{ADDRESS_BYTES_MAX, BODY_BYTES_MAX, NAME_BYTES_MAX};
+use tidegate_model::name::QueueName;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
-    SeatSnapshot, Standing, TranscriptItem, Watch,
+    SeatSnapshot, SeatStatus, Standing, TranscriptItem, Watch,
 };
 use tidegate_model::time::Millis;
 
@@ -77,12 +79,25 @@ impl Ingress for NodeHandle {
         })
     }
 
+    fn catch_up(&self, _: TenantId) -> BoxFuture<Result<(), PortError>> {
+        let Some(cluster) = self.cluster().cloned() else { return Box::pin(std::future::ready(Ok(()))) };
+        Box::pin(async move { cluster.catch_up_all().await })
+    }
+
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         self.inner.live.watch(tenant, conversation, egress)
     }
 
     fn standing(&self, tenant: TenantId, conversation: ConversationId) -> Option<Standing> {
         self.inner.live.standing(tenant, conversation)
+    }
+
+    fn closure(&self, tenant: TenantId, account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>> {
+        let now = self.at(tenant).inner.cell.log_time();
+        Box::pin(self.query(tenant, move |machine| {
+            let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
+            Closure::of(machine.policy()?, if queue.is_none() { own() } else { queue }, now)
+        }))
     }
 
     fn typing(&self, tenant: TenantId, conversation: ConversationId) {
@@ -109,6 +124,10 @@ impl SeatPort for NodeHandle {
             },
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
+    }
+
+    fn status(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>> {
+        Box::pin(self.query(tenant, move |machine| SeatStatus::new(machine.seat_access(seat).generation, machine.is_linked(seat))))
     }
 
     fn snapshot(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>> {

@@ -9,6 +9,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_core::tenant::SeatView;
 use tidegate_model::fair::Fairness;
+use tidegate_model::hours::{CLOSED, QUEUE_FULL};
 use tidegate_model::ids::SeatId;
 use tidegate_model::level::LevelCounts;
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
@@ -29,6 +30,8 @@ pub const AGENTS_MAX: usize = 200_000;
 pub const CLASSES_MAX: usize = 64;
 /// Rules of a review whose findings are counted at most; further ones are counted under none.
 pub const RULES_MAX: usize = 1_024;
+/// Why contacts are refused: outside opening hours, by a full queue, by a rule of the policy.
+pub(crate) const REFUSALS: [&str; 3] = ["closed", "queue_full", "rule"];
 const BUCKET: Millis = Millis(60_000);
 const BUCKETS: usize = (WINDOW.0 / BUCKET.0) as usize;
 
@@ -97,6 +100,8 @@ pub(crate) struct Tally {
     classes: HashMap<ClassName, ClassTally>,
     findings: HashMap<ReasonName, Findings>,
     rules: HashMap<ReasonName, String>,
+    /// In the order of [`REFUSALS`].
+    refused: [u64; REFUSALS.len()],
 }
 
 impl Evenness {
@@ -134,15 +139,44 @@ impl Tally {
     /// A contact left.
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
+        match record.exit {
+            Exit::Refused(CLOSED) => self.refused[0] += 1,
+            Exit::Refused(QUEUE_FULL) => self.refused[1] += 1,
+            Exit::Refused(_) => self.refused[2] += 1,
+            _ => {}
+        }
         let full = self.queues.len() >= QUEUES_MAX && !self.queues.contains_key(&record.queue);
-        let name = if full { QueueName::NONE } else { record.queue };
+        let name = if full && !self.retire_queue(record.ended_at) { QueueName::NONE } else { record.queue };
         let target = self.targets.get(&name).copied().unwrap_or_default();
         self.queues.entry(name).or_insert_with(|| QueueTally::new(target)).take(record);
+        if self.classes.len() >= CLASSES_MAX && !self.classes.contains_key(&record.class) {
+            self.classes.retain(|_, class| class.is_recent(record.ended_at));
+        }
         if let Some(waited) = record.waited()
             && (self.classes.len() < CLASSES_MAX || self.classes.contains_key(&record.class))
         {
             self.classes.entry(record.class).or_default().take(waited, record.ended_at);
         }
+    }
+
+    /// Makes room by counting a queue without a contact in the window under no name. Whether there was one.
+    fn retire_queue(&mut self, now: Timestamp) -> bool {
+        let quiet = self.queues.iter().find(|(name, queue)| !name.is_none() && queue.level(now).offered == 0);
+        let Some(retired) = quiet.map(|(name, _)| *name).and_then(|name| self.queues.remove(&name)) else { return false };
+        let rest = self.queues.entry(QueueName::NONE).or_insert_with(|| QueueTally::new(Target::default()));
+        rest.served += retired.served;
+        rest.abandoned += retired.abandoned;
+        true
+    }
+
+    /// Makes room for a code that the policy lists, by counting one that it does not list under no name. Whether it did.
+    fn retire_code_for(&mut self, code: ReasonName) -> bool {
+        let own = self.desk.queues.iter().filter_map(|queue| queue.wrap_up.as_ref()).flatten();
+        let listed: std::collections::HashSet<_> = own.chain(&self.desk.wrap_up).map(|code| ReasonName::of(&code.code)).collect();
+        let unlisted = self.codes.keys().find(|other| listed.contains(&code) && !other.is_none() && !listed.contains(other));
+        let Some(count) = unlisted.copied().and_then(|other| self.codes.remove(&other)) else { return false };
+        *self.codes.entry(ReasonName::NONE).or_default() += count;
+        true
     }
 
     /// An agent came, went, took a contact or was done with one.
@@ -179,7 +213,7 @@ impl Tally {
 
     /// An agent ended a wrap-up with a code.
     pub(crate) fn wrapped_up(&mut self, code: ReasonName) {
-        let full = self.codes.len() >= CODES_MAX && !self.codes.contains_key(&code);
+        let full = self.codes.len() >= CODES_MAX && !self.codes.contains_key(&code) && !self.retire_code_for(code);
         *self.codes.entry(if full { ReasonName::NONE } else { code }).or_default() += 1;
     }
 
@@ -209,6 +243,11 @@ impl Tally {
     /// The counts of a queue, if any contact of it has left.
     pub(crate) fn queue(&self, name: QueueName) -> Option<&QueueTally> {
         self.queues.get(&name)
+    }
+
+    /// Refused contacts, in the order of [`REFUSALS`].
+    pub(crate) fn refused(&self) -> [u64; REFUSALS.len()] {
+        self.refused
     }
 
     /// The target of a queue.
@@ -303,6 +342,23 @@ mod tests {
         );
         tally.left(&record(60_000, 30_000, Exit::Served));
         assert_eq!(tally.queue(SALES).map(|queue| queue.level(Timestamp(90_000)).served_within), Some(1));
+    }
+
+    #[test]
+    fn full_tables_make_room_for_names_in_use() {
+        let mut tally = Tally::default();
+        let mut old = record(0, 1, Exit::Served);
+        for n in 1..=QUEUES_MAX.max(CODES_MAX) as u64 {
+            (old.queue, old.class) = (QueueName(n), ClassName(n));
+            tally.left(&old);
+            tally.wrapped_up(ReasonName(n));
+        }
+        let (new, solved) = (record(3 * WINDOW.0, 1, Exit::Served), ReasonName::of("solved"));
+        tally.left(&new);
+        tally.wrapped_up(solved);
+        assert_eq!([SALES, QueueName::NONE].map(|name| tally.queue(name).map(|queue| queue.served)), [Some(1); 2]);
+        assert_eq!(tally.waits(new.ended_at).map(|(class, _)| class).collect::<Vec<_>>(), [new.class]);
+        assert_eq!([solved, ReasonName::NONE].map(|code| tally.codes.get(&code).copied()), [Some(1); 2]);
     }
 
     #[test]

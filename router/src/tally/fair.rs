@@ -120,6 +120,11 @@ impl ClassTally {
         }
     }
 
+    /// Whether anybody left within the window.
+    pub(super) fn is_recent(&self, now: Timestamp) -> bool {
+        self.spans.iter().flatten().any(|(span, _)| span + (SPANS as u64) > now.0 / SPAN.0)
+    }
+
     /// Its percentiles, within a hundredth; none when nobody left.
     pub(super) fn waits(&self, now: Timestamp) -> Option<ClassWaits> {
         let newest = now.0 / SPAN.0;

@@ -13,7 +13,7 @@ mod count;
 mod fair;
 
 pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
-pub(crate) use count::{Evenness, Tally};
+pub(crate) use count::{Evenness, REFUSALS, Tally};
 pub(crate) use fair::ClassWaits;
 
 use crate::gauge::Gauges;

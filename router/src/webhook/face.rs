@@ -81,7 +81,7 @@ pub enum HookError {
         newest: EventNo,
     },
     /// The files.
-    #[error("the subscription cannot be saved")]
+    #[error("a file of the webhook cannot be read or written")]
     Book(#[from] BookError),
     /// The directory.
     #[error("the webhook directory {directory} cannot be used")]

@@ -470,7 +470,8 @@ fn load(kept: Kept, config: &WebhooksConfig) -> Result<Hook, HookError> {
             None => Standing { read: from, ..Standing::default() },
             Some(Ok(standing)) => standing,
             Some(Err(what)) => {
-                tracing::error!(webhook = id, what, "the cursor is damaged: the subscription is paused until it is rewound");
+                let file = super::book::file_name(id, Part::Standing);
+                tracing::error!(webhook = id, file, what, "the cursor is damaged: the subscription is paused until it is rewound");
                 state.subscription.pause = Some(Pause::CursorDamaged);
                 Standing { read: from, ..Standing::default() }
             }

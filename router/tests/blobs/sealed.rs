@@ -14,7 +14,7 @@ use tidegate_model::output::Item;
 use tidegate_model::port::{ERASED, PortError};
 use tidegate_router::blobs::{Store, Swept};
 use tidegate_router::cell::Sealer;
-use tidegate_router::keys::{EraseError, FILE_SLOTS, Found, Keys, KeysError, Whom};
+use tidegate_router::keys::{EraseError, FILE_SLOTS, Found, Keys, KeysError, Listing, Whom};
 
 fn open(disk: &FaultyDisk, hand: &Hand) -> (Keys, Found) {
     Keys::open(disk.clone(), hand.clock()).expect("the disk is well")
@@ -89,7 +89,7 @@ fn whoever_is_erased_is_gone_from_the_disk_and_nobody_else_is() {
     let slots = || {
         let mut all = vec![0; FILE_SLOTS as usize * 128];
         disk.open("keys-0000").and_then(|file| file.read_full_at(&mut all, 0)).expect("read");
-        all.chunks(128).filter(|slot| slot.iter().any(|byte| *byte != 0)).count()
+        all.chunks(128).filter(|slot| *slot != b"[unused]".repeat(16) && *slot != b"[erased]".repeat(16)).count()
     };
     assert_eq!(slots(), 5);
     // One of his conversations names him, and the other one with him.
@@ -298,6 +298,108 @@ fn keys_without_what_opens_them_stop_the_start() {
     assert!(strangers.iter().filter(is_lost).count() >= 2, "lost, not erased");
     disk.rename("elsewhere", "wrap.key").expect("back");
     assert_eq!(open(&disk, &hand).1, Found { keys: 1, broken: 0 });
+}
+
+fn contents(disk: &FaultyDisk, name: &str) -> Vec<u8> {
+    let file = disk.open(name).expect("there");
+    let mut bytes = vec![0; file.len().expect("a length") as usize];
+    file.read_full_at(&mut bytes, 0).expect("read");
+    bytes
+}
+
+fn overwrite(disk: &FaultyDisk, name: &str, at: u64, bytes: &[u8]) {
+    let file = disk.open(name).or_else(|_| disk.create(name)).expect("a file");
+    file.write_all_at(bytes, at).and_then(|()| file.sync_data()).expect("written");
+}
+
+fn shown(keys: &Keys, text: &[u8]) -> Vec<u8> {
+    Sealer::open(keys, TENANT, &Item::FromCustomer, text.into()).to_vec()
+}
+
+#[test]
+fn any_missing_key_file_stops_the_start_and_is_named() {
+    let (disk, hand) = (FaultyDisk::new(seed()), Hand::new());
+    let (keys, _) = open(&disk, &hand);
+    let texts: Vec<_> = (1..=u128::from(2 * FILE_SLOTS + 1)).map(|conversation| says(&keys, conversation, 0, 1)).collect();
+    keys.settle().expect("durable");
+    drop(keys);
+    let trailer = |name| String::from_utf8(contents(&disk, name).split_off(1 << 20)).expect("text");
+    assert_eq!(trailer("keys-0001"), "tidegate keys, format 2\ncontinued in the next file\n");
+    assert_eq!(trailer("keys-0002"), "tidegate keys, format 2\n");
+    for name in ["keys-0000", "keys-0001", "keys-0002"] {
+        disk.rename(name, "elsewhere").expect("moved");
+        let opened = Keys::open(disk.clone(), hand.clock());
+        assert!(matches!(&opened, Err(KeysError::Missing { file }) if file == name), "{name}: {opened:?}");
+        disk.rename("elsewhere", name).expect("back");
+    }
+    // An empty file gives its keys up: they are not erased, their slots stay untouched, and the real file can return.
+    disk.rename("keys-0001", "elsewhere").expect("moved");
+    disk.create("keys-0001").expect("made");
+    let (keys, _) = open(&disk, &hand);
+    assert_eq!(keys.damaged_files(), [("keys-0001".to_owned(), u64::from(FILE_SLOTS))]);
+    let new = says(&keys, 1_000_000, 0, 1);
+    keys.settle().expect("durable");
+    assert_eq!(shown(&open(&disk, &hand).0, &texts[FILE_SLOTS as usize]), b"");
+    disk.rename("elsewhere", "keys-0001").expect("back");
+    let (keys, _) = open(&disk, &hand);
+    assert!(texts.iter().chain([&new]).all(|text| keys.text(text).is_some()));
+}
+
+#[test]
+fn a_zeroed_or_outdated_key_file_is_not_taken_for_an_erasure() {
+    let (disk, hand) = (FaultyDisk::new(seed()), Hand::new());
+    let listing = || Listing::read(&disk, &disk, false).expect("read");
+    let (keys, _) = open(&disk, &hand);
+    let outdated = contents(&disk, "keys-0000");
+    let texts = [1, 2].map(|conversation| says(&keys, conversation, 0, 1));
+    keys.settle().expect("durable");
+    let before = listing();
+    keys.erase(TENANT, Whom::Conversation(ConversationId(1))).expect("erased");
+    assert_eq!(before.lost_in(&listing()), []);
+    says(&keys, 3, 0, 1);
+    keys.settle().expect("durable");
+    assert_eq!(before.lost_in(&listing()), [], "the slot of an erased key is used again");
+    assert_eq!(shown(&open(&disk, &hand).0, &texts[0]), ERASED);
+
+    overwrite(&disk, "keys-0000", 128, &[0; 128]);
+    let (keys, found) = open(&disk, &hand);
+    assert_eq!((found.broken, shown(&keys, &texts[1])), (1, Vec::new()));
+    assert_eq!(before.lost_in(&listing()), [("keys-0000".to_owned(), 1)]);
+
+    overwrite(&disk, "keys-0000", 0, &outdated);
+    let (keys, _) = open(&disk, &hand);
+    says(&keys, 4, 0, 1);
+    keys.settle().expect("durable");
+    assert_eq!(texts.map(|text| shown(&keys, &text)), [b"", b""]);
+    assert_eq!(before.lost_in(&listing()), [("keys-0000".to_owned(), 2)]);
+}
+
+#[test]
+fn creating_and_converting_key_files_survive_a_power_cut_at_any_step() {
+    for step in 1..12 {
+        let (disk, hand) = (FaultyDisk::new(step), Hand::new());
+        disk.halt_after(step);
+        drop(Keys::open(disk.clone(), hand.clock()));
+        disk.power_cut(step);
+        let (keys, found) = open(&disk, &hand);
+        assert_eq!(found, Found::default(), "step {step}");
+        let texts = [1, 2].map(|conversation| says(&keys, conversation, 0, 1));
+        keys.settle().expect("durable");
+        // The first format: no trailer, and zeroes in the unused slots and in that of the first customer, who is erased.
+        let mut first_format = vec![0; 1 << 20];
+        first_format[128..256].copy_from_slice(&contents(&disk, "keys-0000")[128..256]);
+        disk.open("keys-0000").and_then(|file| file.set_len(0)).expect("emptied");
+        overwrite(&disk, "keys-0000", 0, &first_format);
+        let (keys, _) = open(&disk, &hand);
+        disk.halt_after(step);
+        keys.begin(&[], &|_, _| true);
+        disk.power_cut(step);
+        let (keys, found) = open(&disk, &hand);
+        assert_eq!(found, Found { keys: 1, broken: 0 }, "step {step}");
+        assert_eq!(texts.map(|text| shown(&keys, &text)), [ERASED, b"my order is late"], "step {step}");
+        keys.begin(&[], &|_, _| true);
+        assert!(contents(&disk, "keys-0000").ends_with(b"[erased]tidegate keys, format 2\n"), "step {step}");
+    }
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod cluster;
 mod events;
 mod flow;
 mod http;
+mod names;
 mod restart;
 mod sealed;
 mod support;

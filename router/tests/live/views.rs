@@ -116,8 +116,8 @@ async fn a_desk_is_told_what_was_asked_for_and_whether_it_came_back() {
         (context.skills.as_slice(), context.customer.as_deref()),
         ([(SkillName::of("sales"), Level(3))].as_slice(), Some("王女士"))
     );
-    desks[0].act(SeatAct::Decline { offer, reason: ReasonName::of("busy") }).await.expect("taken");
     desks[1].sign_in().await;
+    desks[0].act(SeatAct::Decline { offer, reason: ReasonName::of("busy") }).await.expect("taken");
     let (_, conversation) = within("the next offer", desks[1].offer()).await;
     assert!(node.context(TENANT, conversation).await.expect("known").returned);
     assert_eq!(node.context(TENANT, ConversationId(5)).await, None);

@@ -1,5 +1,7 @@
-//! Interval files of workforce management as people have them: dialects of CSV, workbooks, and Parquet.
+//! Planners' files as people have them: dialects of CSV, workbooks, and Parquet.
 //!
+//! - [`table`]: the one reader of tables; [`intervals`], [`calls`] and [`roster`] give its columns their meaning, and [`kind()`] tells
+//!   the first two apart; [`history`] turns intervals into the series of a forecast;
 //! - [`row`]: one interval of one queue, in totals ([`amount`]) with its [`moment`]; every file becomes such rows and is made of them;
 //! - [`dialect`]: what Genesys, Calabrio, NICE IEX, Amazon Connect and forecasting engines call their columns;
 //! - [`text`]: rows as lines of text; [`intake`]: what reading any file shares; [`order`]: overlaps and holes;
@@ -25,5 +27,15 @@ pub mod text;
 pub mod sheet;
 
 pub mod columns;
+
+pub mod table;
+
+pub mod calls;
+pub mod history;
+pub mod intervals;
+mod kind;
+pub mod roster;
+
+pub use kind::{Kind, kind};
 
 pub mod book;

@@ -16,7 +16,7 @@ use std::str::FromStr;
 use thiserror::Error;
 
 /// Years that are believed.
-const YEARS: std::ops::RangeInclusive<i16> = 1970..=2199;
+pub(crate) const YEARS: std::ops::RangeInclusive<i16> = 1970..=2199;
 /// Moments of doubled hours that are remembered, so that each is used twice at most.
 const DOUBLED_MAX: usize = 1_000_000;
 
@@ -47,7 +47,8 @@ impl Moment {
         Self { offset_s: 0, ..self }
     }
 
-    pub(crate) fn clock(self) -> DateTime {
+    /// The date and time on its clock.
+    pub fn clock(self) -> DateTime {
         let epoch = date(1970, 1, 1).at(0, 0, 0, 0);
         epoch.saturating_add(jiff::SignedDuration::from_secs(self.local_s()))
     }
@@ -172,6 +173,16 @@ pub enum Written {
     Local(DateTime),
 }
 
+impl Written {
+    /// The date and time as written.
+    pub fn clock(self) -> DateTime {
+        match self {
+            Self::Exact(moment) => moment.clock(),
+            Self::Local(local) => local,
+        }
+    }
+}
+
 /// Turns local times into moments, remembering which doubled ones were used.
 #[derive(Clone, Debug, Default)]
 pub struct Clock {
@@ -272,11 +283,6 @@ pub(crate) fn american(text: &str) -> Option<Date> {
     let text = text.trim();
     let plain = text.len() == 8 && text.bytes().all(|byte| byte.is_ascii_digit());
     Date::strptime("%m%d%Y", text).ok().filter(|date| plain && YEARS.contains(&date.year()))
-}
-
-/// `HH:MM`, with or without seconds.
-pub(crate) fn time_of_day(text: &str) -> Option<Time> {
-    ["%H:%M", "%H:%M:%S"].iter().find_map(|format| Time::strptime(format, text.trim()).ok())
 }
 
 /// A spreadsheet's days since 1899-12-30, to the nearest second.

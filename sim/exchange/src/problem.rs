@@ -51,8 +51,8 @@ problems! {
     /// A field that must be there is empty.
     Missing: "missing", "a value", "fill it in, or delete the row", "非空的内容", "请填写，或删除该行";
     /// Text where a number belongs.
-    Number: "not_a_number", "a number such as 1234.5, with a decimal point and no thousands separators", "correct it, and check that the cell is not formatted as text",
-        "不带千位分隔符的数字，如 1234.5", "请改写；单元格是否为文本格式？";
+    Number: "not_a_number", "a number such as 1234.5", "correct it, and use one decimal mark throughout the file",
+        "数字，如 1234.5", "请更正，并在整个文件中使用同一种小数符号";
     /// Below zero.
     Negative: "negative", "a number of 0 or more", "correct the negative value", "不小于 0 的数字", "请更正：此处不能为负";
     /// Too large to be true.
@@ -62,8 +62,8 @@ problems! {
     Fraction: "not_whole", "a whole number of contacts", "round the volumes with --round, which carries the remainder to the next interval",
         "整数的呼入量", "请用 --round 取整，余数会带入下一时段";
     /// Not a moment.
-    Moment: "not_a_moment", "a timestamp with the year first, such as 2026-11-11 09:30", "use that form or a spreadsheet date cell",
-        "年份在前的时间，如 2026-11-11 09:30", "请改写，或使用表格的日期格式";
+    Moment: "not_a_moment", "a date or timestamp, such as 2026-11-11 09:30", "use that form or a spreadsheet date cell",
+        "日期或时间，如 2026-11-11 09:30", "请改写，或使用表格的日期格式";
     /// An interval that begins between two minutes.
     Minute: "between_minutes", "a whole minute", "start every interval on a whole minute", "整分钟", "时段须从整分钟开始";
     /// A local time without a zone.
@@ -90,12 +90,13 @@ problems! {
     Pieces: "too_many_pieces", "fewer queues and gaps in one file", "split the file by queue or by year",
         "更少的队列和数据缺口", "请按队列或年份拆分文件";
     /// Bytes that are no text.
-    Encoding: "encoding", "text in the file's encoding", "add --encoding utf-8 or --encoding gb18030, or save the file as UTF-8",
-        "与文件编码一致的文字", "请用 --encoding utf-8 或 gb18030 指明，或将文件另存为 UTF-8";
+    Encoding: "encoding", "text in the file's encoding", "name it, as in --encoding gb18030 or --encoding windows-1252, or save the file as UTF-8",
+        "与文件编码一致的文字", "请用 --encoding 指明（如 gb18030 或 windows-1252），或将文件另存为 UTF-8";
     /// A row of another width than the header.
     Columns: "columns", "as many fields as there are columns", "check for an unquoted separator inside a field", "与列数一致的字段数", "请检查文字中是否含有分隔符";
     /// A column that is not there.
-    Header: "no_column", "a column with this name", "add the column, or set the file format with --from", "此内容对应的列", "请补上该列，或用 --from 指明格式";
+    Header: "no_column", "a column with this name", "add the column, or set the file format with --from, or name the column with --map NAME=COLUMN",
+        "此内容对应的列", "请补上该列，或用 --from 指明格式，或用 --map NAME=COLUMN 指明列名";
     /// Two columns for one thing.
     Twice: "column_twice", "only one such column", "delete the duplicate", "仅有的一列", "请删除其中一列";
     /// Nothing in the file.
@@ -147,6 +148,39 @@ problems! {
     /// One group with different queues.
     Skills: "queues_differ", "the same queues in each row of a group", "use another group name for agents who serve other queues",
         "与该组其他行相同的队列", "请为负责其他队列的人员另立一组";
+    /// Day and month can be swapped.
+    DateOrder: "date_order", "a date whose order of day and month is clear from the file",
+        "add --dates dmy if the day is first, --dates mdy if the month is, or --dates ymd if the year is",
+        "能从文件确定日、月顺序的日期", "请指明：--dates dmy（日在前）、mdy（月在前）或 ymd（年在前）";
+    /// The mark may be a decimal mark or group thousands.
+    Decimal: "decimal_mark", "a number such as 1234.5, with a decimal point or comma that cannot be a thousands separator",
+        "add --decimal point or --decimal comma", "小数符号不会与千位分隔符混淆的数字", "请用 --decimal point（小数点）或 --decimal comma（逗号）指明";
+    /// Not a duration.
+    Duration: "not_a_duration", "a number of seconds or a duration such as 4:30, 0:04:30 or 4.5 min", "correct it",
+        "表示秒数的数字，或 4:30、0:04:30、4.5 min 这样的时长", "请更正";
+    /// A handle time so short that it must be a spreadsheet's time without its format.
+    DayFraction: "fraction_of_a_day", "seconds, but this looks like a fraction of a day", "format the cells as a time (h:mm:ss), or multiply them by 86400",
+        "秒数，但该值像是一天的几分之几", "请将单元格设为时间格式（h:mm:ss），或乘以 86400";
+    /// Not yes or no.
+    Flag: "not_yes_or_no", "yes or no", "correct it", "“是”或“否”", "请更正";
+    /// A column that a table must have.
+    Column: "missing_column", "a column with this name", "add the column, or rename its header", "此内容对应的列", "请补上该列，或修改表头";
+    /// A column that a call log must have.
+    Mapping: "unmapped_column", "a column with the date and time at which each contact was queued",
+        "name it with --map time=COLUMN, or two columns with --map date=COLUMN,time=COLUMN",
+        "记录每个会话入队日期和时间的列", "请用 --map time=COLUMN 指明；分为两列时用 --map date=COLUMN,time=COLUMN";
+    /// An interval file where a call log is needed.
+    NotCalls: "not_a_call_log", "a call log with one row per contact, but these are volumes by interval",
+        "use `tidegate staff` or `tidegate forecast`, or name the columns with --map",
+        "每行一个会话的话务记录，但这是分时段的会话量", "请使用 `tidegate staff` 或 `tidegate forecast`，或用 --map 指明各列";
+    /// Two columns could be the same thing.
+    Which: "which_column", "one column for this", "choose one with --map NAME=COLUMN, or delete the other", "唯一对应的列", "请用 --map NAME=COLUMN 选择其一，或删除另一列";
+    /// A quoted field that does not end.
+    Quote: "open_quote", "a closing quotation mark", "close or remove the quotation mark on this line", "成对的引号", "请补上或删除该行的引号";
+    /// A file format that is not read.
+    Format: "file_format", "CSV, XLSX or Parquet without a password", "save it as .xlsx or .csv", "未加密的 CSV、XLSX 或 Parquet 文件", "请另存为 .xlsx 或 .csv";
+    /// The sheet that an option names is not there.
+    NoSuchSheet: "no_such_sheet", "a sheet with this name", "correct --sheet", "此名称的工作表", "请更正 --sheet";
     /// A share that is none.
     Share: "not_a_share", "a share from 0 to 1, such as 0.8 or 80 %", "correct it", "0 到 1 之间的比例，如 0.8 或 80%", "请更正";
 }
@@ -208,6 +242,10 @@ pub struct Fault {
 }
 
 impl Fault {
+    pub(crate) fn new(file: &str, place: Place, field: &str, found: &str, problem: Problem) -> Self {
+        Self { file: file.to_owned(), place, field: shown(field), found: shown(found), problem }
+    }
+
     /// The fault as people read it.
     pub fn told(&self, language: Language) -> String {
         let Self { file, place, field, found, problem } = self;

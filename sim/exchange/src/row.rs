@@ -111,6 +111,7 @@ pub struct IntervalRow {
     pub interval_s: u32,
     labels: [String; Label::ALL.len()],
     amounts: [Option<Amount>; Measure::ALL.len()],
+    pub(crate) shrinkage: Option<Amount>,
 }
 
 impl IntervalRow {
@@ -171,9 +172,15 @@ impl IntervalRow {
         self.amount(Measure::Handled).or(self.amount(Measure::Offered))
     }
 
+    /// The share of scheduled time that is lost, from 0 to 1; read only with [`crate::table::Options::shrinkage`].
+    pub fn shrinkage(&self) -> Option<f64> {
+        self.shrinkage.map(Amount::as_f64)
+    }
+
     /// Forgets everything, keeping the texts' memory for the next row.
     pub(crate) fn clear(&mut self) {
         self.labels.iter_mut().for_each(String::clear);
         self.amounts = Default::default();
+        self.shrinkage = None;
     }
 }

@@ -1,19 +1,19 @@
 //! Rows as cells of a workbook (XLSX), in and out, cell by cell.
 //!
-//! A formula counts as its stored value; one without is a fault, and so are error values and merged cells inside the table. Dates may be
-//! a spreadsheet's numbers or text. Titles above the table, notes beside it and empty lines are passed over. Before the workbook's
-//! own reader sees a byte, the archive is unpacked once into nothing, so that one which swells without bound is refused. It refuses
-//! to know what a planner's further sheets mean: that is [`crate::book`].
+//! A formula counts as its stored value; one without is a fault, and so are error values and merged cells inside the table.
+//! [`crate::table`] finds the table on a sheet. Before the workbook's own reader sees a byte, the archive is unpacked once into
+//! nothing, so that one which swells without bound is refused. What a planner's further sheets mean is left to [`crate::book`].
 
-use crate::dialect::parse::Cells;
+use crate::dialect::headers::is_known;
 use crate::dialect::write::Encoder;
-use crate::dialect::{Dialect, Role, generic_role};
-use crate::intake::{Account, Intake, ReadError, Reading, Refusal, Sink};
-use crate::problem::{Complaint, Fault, Place, Problem};
+use crate::dialect::{Dialect, Role};
+use crate::intake::{Account, ReadError, Reading, Refusal, Sink};
+use crate::intervals::{combined, from_table};
+use crate::problem::Problem;
 use crate::row::IntervalRow;
+use crate::table::{Cell, Line, Lines, Options, Understood};
 use calamine::{DataRef, Dimensions, Reader, Xlsx};
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, Worksheet, XlsxError};
-use std::borrow::Cow;
 use std::io::{Read, Seek, Write};
 use zip::ZipArchive;
 
@@ -24,47 +24,8 @@ const PART_BYTES_MAX: u64 = 256 << 20;
 const ALL_BYTES_MAX: u64 = 4 << 30;
 /// Parts of an archive.
 const PARTS_MAX: usize = 10_000;
-/// Rows in which the table's head is looked for.
-const HEAD_ROWS: u32 = 50;
 /// Cells of a row, as spreadsheets have them.
 const COLUMNS_MAX: usize = 16_384;
-
-/// What a cell holds.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Value {
-    Text(String),
-    Number(f64),
-    Bool(bool),
-    Error,
-    /// A formula without a stored value.
-    Uncomputed,
-}
-
-impl Value {
-    /// The value as text, or why there is none.
-    pub fn text(&self) -> Result<Cow<'_, str>, Problem> {
-        match self {
-            Self::Text(text) => Ok(Cow::Borrowed(text)),
-            Self::Number(number) => Ok(Cow::Owned(number.to_string())),
-            Self::Bool(value) => Ok(Cow::Borrowed(if *value { "TRUE" } else { "FALSE" })),
-            Self::Error => Err(Problem::CellError),
-            Self::Uncomputed => Err(Problem::Formula),
-        }
-    }
-}
-
-/// A row of a sheet: its number from 0, its cells by column.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Row {
-    pub number: u32,
-    pub cells: Vec<(u32, Value)>,
-}
-
-impl Row {
-    pub fn value(&self, column: u32) -> Option<&Value> {
-        self.cells.iter().find(|(at, _)| *at == column).map(|(_, value)| value)
-    }
-}
 
 /// An open workbook.
 pub struct Book<R> {
@@ -99,37 +60,55 @@ impl<R: Read + Seek> Book<R> {
         self.sheets().into_iter().find(|sheet| names.iter().any(|name| sheet.trim().eq_ignore_ascii_case(name)))
     }
 
-    /// Every row that has a cell, in the sheet's order.
-    pub(crate) fn rows(&mut self, sheet: &str, each: &mut dyn FnMut(&Row) -> Result<(), ReadError>) -> Result<(), ReadError> {
+    /// Calls `each` with the text of the filled cells of every row, titles and totals included.
+    ///
+    /// # Errors
+    /// [`ReadError::Workbook`], or the first error of `each`.
+    pub fn rows(&mut self, sheet: &str, each: &mut dyn FnMut(&[&str]) -> Result<(), ReadError>) -> Result<(), ReadError> {
+        let mut next = self.lines(sheet)?;
+        while let Some(line) = next()? {
+            each(&line.filled().map(|cell| cell.text.as_str()).collect::<Vec<_>>())?;
+        }
+        Ok(())
+    }
+
+    /// The rows that have a cell. Dates and times become the text that a CSV would have.
+    pub(crate) fn lines(&mut self, sheet: &str) -> Result<Lines<'_>, ReadError> {
         // Days of a workbook that counts from 1904 begin four years later.
         let shift = if self.xlsx.has_1904_epoch() { 1_462.0 } else { 0.0 };
-        let wrong = |error: calamine::XlsxError| ReadError::Workbook { file: self.file.clone(), cause: error.to_string() };
-        let mut cells = self.xlsx.worksheet_cells_reader(sheet).map_err(wrong)?;
-        let mut row = Row::default();
-        while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(wrong)? {
-            let (number, column) = cell.pos;
-            if number != row.number && !row.cells.is_empty() {
-                each(&row)?;
-                row.cells.clear();
+        let file = &self.file;
+        let wrong = move |error: calamine::XlsxError| ReadError::Workbook { file: file.clone(), cause: error.to_string() };
+        let mut cells = Some(self.xlsx.worksheet_cells_reader(sheet).map_err(wrong)?);
+        let mut line = Line::default();
+        Ok(Box::new(move || {
+            while let Some(reader) = &mut cells {
+                let Some(cell) = reader.next_cell_with_formula_metadata().map_err(wrong)? else {
+                    cells = None;
+                    break;
+                };
+                let (number, column) = (u64::from(cell.pos.0) + 1, cell.pos.1 as usize);
+                let typed = |text: String| Cell { text, typed: true, problem: None };
+                let value = match cell.value {
+                    _ if column >= COLUMNS_MAX => continue,
+                    DataRef::Empty if cell.formula.is_some() => Cell::bad(Problem::Formula, ""),
+                    DataRef::Empty => continue,
+                    DataRef::Int(number) => typed(number.to_string()),
+                    DataRef::Float(number) => typed(number.to_string()),
+                    DataRef::DateTime(date) => typed(date_or_time(date.as_f64(), date.is_duration(), shift)),
+                    DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => Cell::text(&text),
+                    DataRef::SharedString(text) => Cell::text(text),
+                    DataRef::Bool(value) => Cell::text(if value { "TRUE" } else { "FALSE" }),
+                    DataRef::Error(_) => Cell::bad(Problem::CellError, ""),
+                };
+                let before = (number != line.number).then(|| std::mem::replace(&mut line, Line { number, cells: Vec::new() }));
+                line.cells.resize(line.cells.len().max(column + 1), Cell::default());
+                line.cells[column] = value;
+                if let Some(before) = before.filter(|before| !before.cells.is_empty()) {
+                    return Ok(Some(before));
+                }
             }
-            row.number = number;
-            let value = match cell.value {
-                DataRef::Empty if cell.formula.is_some() => Value::Uncomputed,
-                DataRef::Empty => continue,
-                DataRef::Int(number) => Value::Number(number as f64),
-                DataRef::Float(number) => Value::Number(number),
-                DataRef::DateTime(date) if date.is_duration() || date.as_f64() < 1.0 => Value::Number(date.as_f64()),
-                DataRef::DateTime(date) => Value::Number(date.as_f64() + shift),
-                DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => Value::Text(text),
-                DataRef::SharedString(text) => Value::Text(text.to_owned()),
-                DataRef::Bool(value) => Value::Bool(value),
-                DataRef::Error(_) => Value::Error,
-            };
-            if row.cells.len() < COLUMNS_MAX {
-                row.cells.push((column, value));
-            }
-        }
-        if row.cells.is_empty() { Ok(()) } else { each(&row) }
+            Ok(Some(std::mem::take(&mut line)).filter(|last| !last.cells.is_empty()))
+        }))
     }
 
     pub(crate) fn merged(&mut self, sheet: &str) -> Result<Vec<Dimensions>, ReadError> {
@@ -147,48 +126,33 @@ impl<R: Read + Seek> Book<R> {
     /// # Errors
     /// [`ReadError`]; a bad row is no error but a fault in the account.
     pub fn read_rows(&mut self, sheet: &str, reading: &Reading, sink: &mut dyn Sink) -> Result<Account, ReadError> {
-        let file = self.file.clone();
-        let merged = self.merged(sheet)?;
-        let refused = |problem, field: &str| {
-            let (file, place, found) = (file.clone(), Place::Sheet(sheet.to_owned()), String::new());
-            ReadError::Fault(Fault { file, place, field: field.to_owned(), found, problem })
-        };
-        let mut sink = Some(sink);
-        let mut table: Option<(Intake<'_>, Vec<u32>, u32)> = None;
-        self.rows(sheet, &mut |row| {
-            let place = |columns: &[u32], at: Option<usize>| {
-                let column = at.and_then(|at| columns.get(at)).or(columns.first()).copied().unwrap_or_default();
-                Place::Cell(sheet.to_owned(), row.number, column)
-            };
-            if let Some((intake, columns, _)) = &mut table {
-                let line = Line { row, columns };
-                let blank = columns
-                    .iter()
-                    .all(|column| row.value(*column).is_none_or(|value| value.text().is_ok_and(|text| text.trim().is_empty())));
-                return if blank { Ok(()) } else { intake.row(&line, &|at| place(columns, at)) };
-            }
-            let head = row.cells.iter().filter_map(|(column, value)| Some((*column, value.text().ok()?.trim().to_owned())));
-            let head: Vec<(u32, String)> = head.filter(|(_, name)| !name.is_empty()).collect();
-            if !head.iter().any(|(_, name)| generic_role(name) == Some(Role::Start)) {
-                return if row.number < HEAD_ROWS { Ok(()) } else { Err(refused(Problem::Header, "interval_start")) };
-            }
-            let (columns, names): (Vec<u32>, Vec<String>) = head.into_iter().unzip();
-            if let Some(sink) = sink.take() {
-                let intake = Intake::new(&file, Dialect::Generic, names, reading, &|at| place(&columns, at), sink)?;
-                table = Some((intake, columns, row.number));
-            }
-            Ok(())
-        })?;
-        let Some((mut intake, columns, head)) = table else { return Err(refused(Problem::Header, "interval_start")) };
-        for cells in merged.iter().filter(|cells| cells.end.0 > head) {
-            if columns.iter().any(|column| (cells.start.1..=cells.end.1).contains(column)) {
-                let place = Place::Cell(sheet.to_owned(), cells.start.0, cells.start.1);
-                let found = format!("{} rows, {} columns", cells.end.0 - cells.start.0 + 1, cells.end.1 - cells.start.1 + 1);
-                intake.fault(Fault { file: file.clone(), place, field: String::new(), found, problem: Problem::Merged });
-            }
-        }
-        intake.end(Place::Sheet(sheet.to_owned()))
+        Ok(self.read_intervals(sheet, reading, &Options::default(), sink)?.0)
     }
+
+    /// As [`Self::read_rows`], with options, and with how the sheet was read.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn read_intervals(
+        &mut self,
+        sheet: &str,
+        reading: &Reading,
+        options: &Options,
+        sink: &mut dyn Sink,
+    ) -> Result<(Account, Understood), ReadError> {
+        let options = combined(reading, options);
+        from_table(self.find(sheet, &options, &is_known)?, reading, &options, sink)
+    }
+}
+
+/// A cell that is formatted as a date or a time: `2026-11-11 09:30:00`, or `0:04:30` for less than a year of days.
+fn date_or_time(days: f64, is_duration: bool, shift: f64) -> String {
+    if (0.0..366.0).contains(&days) || is_duration && (0.0..1e6).contains(&days) {
+        let ms = (days * 86_400_000.0).round() as u64;
+        let clock = format!("{}:{:02}:{:02}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
+        return if ms.is_multiple_of(1_000) { clock } else { format!("{clock}.{:03}", ms % 1_000) };
+    }
+    crate::moment::serial(days + shift).map_or_else(|| days.to_string(), |local| local.strftime("%Y-%m-%d %H:%M:%S").to_string())
 }
 
 /// Unpacks everything once, keeping nothing: an archive may say of itself what it likes.
@@ -210,23 +174,6 @@ fn weighed(bytes: &mut (impl Read + Seek)) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-/// A row through the columns of the table's head.
-struct Line<'a> {
-    row: &'a Row,
-    columns: &'a [u32],
-}
-
-impl Cells for Line<'_> {
-    fn count(&self) -> usize {
-        self.columns.len()
-    }
-
-    fn text(&self, column: usize) -> Result<Cow<'_, str>, Complaint> {
-        let value = self.columns.get(column).and_then(|column| self.row.value(*column));
-        value.map_or(Ok(Cow::Borrowed("")), |value| value.text().map_err(|problem| Complaint::new(problem, "", "")))
-    }
 }
 
 /// An empty workbook that does not say when it was made: the same rows are the same bytes.

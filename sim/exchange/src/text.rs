@@ -1,122 +1,34 @@
-//! Rows as lines of text: commas, semicolons, tabs or bars, UTF-8 or GB18030.
-//!
-//! Fields are split as bytes and decoded one by one, which is sound in both encodings: no byte of a Chinese character is a separator, a
-//! quotation mark or a line break. The encoding is told by the first 64 KiB, the separator and the dialect by the first row.
-//! It refuses to know what a column means.
+//! Rows as lines of text. [`crate::table`] splits them; this module writes them in a dialect.
 
 use crate::dialect::Dialect;
-use crate::dialect::parse::Cells;
+use crate::dialect::headers::is_known;
 use crate::dialect::write::Encoder;
-use crate::intake::{Account, Encoding, Intake, ReadError, Reading, Refusal, Sink};
+use crate::intake::{Account, Encoding, ReadError, Reading, Refusal, Sink};
+use crate::intervals::{combined, from_table};
 use crate::moment::Zone;
-use crate::problem::{Complaint, Fault, Place, Problem, shown};
+use crate::problem::Complaint;
 use crate::row::{IntervalRow, Label};
-use csv::{ByteRecord, ReaderBuilder, WriterBuilder};
-use encoding_rs::{GB18030, UTF_8};
+use crate::table::{Options, Table};
+use csv::WriterBuilder;
+use encoding_rs::GB18030;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 
 /// Rows that are kept for a dialect that wants them sorted.
 pub const ROWS_SORTED_MAX: usize = 2_000_000;
-/// Longest line.
-const LINE_BYTES_MAX: usize = 1 << 20;
 
 /// Reads a file of text into `sink`; `file` stands in faults.
 ///
 /// # Errors
 /// [`ReadError`]; a bad row is no error but a fault in the account.
 pub fn read_text(bytes: impl Read, file: &str, reading: &Reading, sink: &mut dyn Sink) -> Result<Account, ReadError> {
-    let failed = |source| ReadError::File { file: file.to_owned(), source };
-    let refused = |problem, found: &str| {
-        let field = String::new();
-        ReadError::Fault(Fault { file: file.to_owned(), place: Place::Line(1), field, found: shown(found), problem })
-    };
-    let mut reader = BufReader::with_capacity(1 << 16, bytes);
-    let head = reader.fill_buf().map_err(failed)?;
-    if head.starts_with(&[0xff, 0xfe]) || head.starts_with(&[0xfe, 0xff]) {
-        return Err(refused(Problem::Encoding, "UTF-16"));
-    }
-    let mark = if head.starts_with(b"\xef\xbb\xbf") { 3 } else { 0 };
-    let chinese = match reading.encoding {
-        Encoding::Detect => mark == 0 && std::str::from_utf8(head).is_err_and(|error| error.error_len().is_some()),
-        encoding => encoding == Encoding::Gb18030,
-    };
-    let first = head[mark..].split(|byte| *byte == b'\n').next().unwrap_or_default();
-    let count = |wanted: u8| first.iter().filter(|byte| **byte == wanted).count();
-    // The last of equals wins, so a comma.
-    let separator = [b'|', b'\t', b';', b','].into_iter().max_by_key(|wanted| count(*wanted)).unwrap_or(b',');
-    // Genesys parts skills by three bars inside a field; its header has none.
-    reader.consume(mark);
-    let mut rows = ReaderBuilder::new().delimiter(separator).flexible(true).has_headers(false).from_reader(reader);
-    let mut record = ByteRecord::new();
-    let wrong = |error: csv::Error| failed(std::io::Error::other(error));
-    if !rows.read_byte_record(&mut record).map_err(wrong)? {
-        return Err(refused(Problem::Empty, ""));
-    }
-    let fields = |record: &ByteRecord| -> Vec<String> {
-        record.iter().map(|field| decoded(field, chinese).map_or_else(String::new, |text| text.trim().to_owned())).collect()
-    };
-    let top = fields(&record);
-    let dialect = reading.dialect.or_else(|| Dialect::of(&top)).or_else(|| Dialect::of(&reading.columns));
-    let dialect = dialect.ok_or_else(|| refused(Problem::Header, &top.join(",")))?;
-    // An export of IEX may have a line of names or none; ours has one.
-    let headed = match dialect {
-        Dialect::Iex => top.first().is_some_and(|name| crate::moment::american(name).is_none()),
-        dialect => dialect.layout().header,
-    };
-    let names = match (reading.columns.is_empty(), headed) {
-        (false, _) => reading.columns.clone(),
-        (true, true) => top,
-        (true, false) if dialect == Dialect::Iex => {
-            return Err(refused(Problem::Header, "no header; use --columns"));
-        }
-        (true, false) => dialect.layout().columns.iter().map(|column| column.name.to_owned()).collect(),
-    };
-    let width = names.len();
-    let mut intake = Intake::new(file, dialect, names, reading, &|_| Place::Line(1), sink)?;
-    let mut here = !headed;
-    loop {
-        if !here && !rows.read_byte_record(&mut record).map_err(wrong)? {
-            break;
-        }
-        here = false;
-        let line = record.position().map_or(0, csv::Position::line);
-        let short = record.len() < width && !(dialect == Dialect::Calabrio && record.len() >= 6);
-        intake.row(&Fields { record: &record, chinese, short }, &|_| Place::Line(line))?;
-    }
-    intake.end(Place::File)
-}
-
-struct Fields<'a> {
-    record: &'a ByteRecord,
-    chinese: bool,
-    short: bool,
-}
-
-impl Cells for Fields<'_> {
-    fn count(&self) -> usize {
-        self.record.len()
-    }
-
-    fn text(&self, column: usize) -> Result<Cow<'_, str>, Complaint> {
-        if self.short || self.record.as_slice().len() > LINE_BYTES_MAX {
-            let found = format!("{} fields, {} bytes", self.record.len(), self.record.as_slice().len());
-            return Err(Complaint::new(Problem::Columns, "", &found));
-        }
-        let Some(field) = self.record.get(column) else { return Ok(Cow::Borrowed("")) };
-        decoded(field, self.chinese).ok_or_else(|| Complaint::new(Problem::Encoding, "", &String::from_utf8_lossy(field)))
-    }
-}
-
-/// Text, if the bytes are that in this encoding.
-fn decoded(bytes: &[u8], chinese: bool) -> Option<Cow<'_, str>> {
-    let decoder = if chinese { GB18030 } else { UTF_8 };
-    decoder.decode_without_bom_handling_and_without_replacement(bytes)
+    let options = combined(reading, &Options::default());
+    Ok(from_table(Table::of_text(bytes, file, &options, &is_known)?, reading, &options, sink)?.0)
 }
 
 /// The file's own error, by which a closed pipe is known.
-fn unwrapped(error: csv::Error) -> std::io::Error {
+pub(crate) fn unwrapped(error: csv::Error) -> std::io::Error {
     match error.into_kind() {
         csv::ErrorKind::Io(error) => error,
         other => std::io::Error::other(format!("{other:?}")),

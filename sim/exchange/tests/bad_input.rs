@@ -39,7 +39,9 @@ fn each_mistake_has_its_place_and_remedy() {
             "offered: found “9999999999999999”, expected a total of at most one trillion",
         ),
         (",2026-11-11 09:30,900,1,,", "f.csv:2: queue: nothing found, expected a value; fill it in"),
-        ("a,11/11/2026,900,1,,", "interval_start: found “11/11/2026”, expected a timestamp with the year first"),
+        ("a,11/12/2026,900,1,,", "f.csv:2: interval_start: found “11/12/2026”, expected a date whose order of day and month"),
+        ("a,soon,900,1,,", "interval_start: found “soon”, expected a date or timestamp"),
+        ("a,2026-11-11 09:30,900,1,,0.00289", "aht_s: found “0.00289”, expected seconds, but this looks like a fraction of a day"),
         ("a,2026-11-11 09:30:30,900,1,,", "expected a whole minute"),
         (
             "a,2026-03-29 02:30,900,1,,",
@@ -73,17 +75,13 @@ fn whole_files_are_refused_with_a_remedy() {
     for (text, reading, expected) in [
         (&b""[..], reading(), "nothing found, expected at least one row"),
         (HEAD.as_bytes(), reading(), "f.csv: nothing found, expected at least one row"),
-        (b"\xff\xfea\x00", reading(), "found “UTF-16”, expected text in the file's encoding"),
+        (b"\xd0\xcf\x11\xe0", reading(), "found “.xls”, expected CSV, XLSX or Parquet"),
         (
             b"a,b\n1,2\n",
             reading(),
             "found “a,b”, expected a column with this name; add the column, or set the file format with --from",
         ),
-        (
-            b"interval_start,offered\n2026-11-11,1\n",
-            reading(),
-            "queue: found “interval_start,offered”, expected a column with this name",
-        ),
+        (b"Date,Sales\n2026-11-11,1\n", reading(), "offered: found “Date,Sales”, expected a column with this name"),
         (b"queue,Queue,interval_start\n", reading(), "Queue: found “Queue”, expected only one such column"),
         (b"11112026|09:30|x|1\n", Reading { dialect: Some(Dialect::Iex), ..reading() }, "“no header; use --columns”"),
         (b"queue,interval_start,interval_s\n\xcd\xcb,2026-11-11,900\n", gb, "f.csv:2: queue: found"),

@@ -77,7 +77,10 @@ fn results_come_in_and_the_planners_own_stays() {
         own.iter().filter(|(name, part)| new.get(*name) != Some(part)).map(|(name, _)| name.as_str()).collect();
     assert_eq!(changed, ["[Content_Types].xml", "xl/_rels/workbook.xml.rels", "xl/styles.xml", "xl/workbook.xml"]);
     let sheets = Book::open(Cursor::new(&after), "plan.xlsx").expect("a workbook").sheets();
-    assert_eq!(sheets, ["Read me", "Intervals", "Agents", "Targets", "Result", "Result by interval", "Result by group"]);
+    assert_eq!(
+        sheets,
+        ["Read me", "Intervals", "Agents", "Targets", "Settings", "People", "Result", "Result by interval", "Result by group"]
+    );
     // Run again: the same sheets, no more of them, and the scenario is the same one.
     let again = with_sheets(&after, &tables).expect("results");
     assert_eq!(Book::open(Cursor::new(&again), "plan.xlsx").expect("a workbook").sheets(), sheets);
@@ -238,9 +241,9 @@ fn mistakes_are_named_by_sheet_and_cell_in_both_languages() {
             "Intervals!D3: offered: nothing found, expected a value, not an error",
             "错误值",
         ),
-        (intervals, 1, 1, Text("11/11/2026"), "Intervals!B2: interval_start: found “11/11/2026”", "年份在前"),
-        (intervals, 1, 1, Bool(true), "Intervals!B2: interval_start: found “TRUE”", "年份在前"),
-        (intervals, 1, 4, Text("3 min"), "Intervals!E2: aht_s: found “3 min”, expected a number", "数字"),
+        (intervals, 1, 1, Text("11/12/2026"), "Intervals!B2: interval_start: found “11/12/2026”", "日、月顺序"),
+        (intervals, 1, 1, Bool(true), "Intervals!B2: interval_start: found “TRUE”", "日期或时间"),
+        (intervals, 1, 4, Text("long"), "Intervals!E2: aht_s: found “long”, expected a number", "数字"),
         (intervals, 1, 4, Text(""), "Intervals!A2: aht_s: nothing found, expected a value", "非空的内容"),
         (
             intervals,
@@ -259,7 +262,7 @@ fn mistakes_are_named_by_sheet_and_cell_in_both_languages() {
         (agents, 1, 3, Number(17.0), "Agents!D2: until: found “17”, expected a time of day", "00:00 到 24:00"),
         (agents, 1, 4, Number(2.5), "Agents!E2: agents: found “2.5”, expected a whole number of agents", "整数人数"),
         (agents, 1, 4, Text(""), "Agents!E2: agents: nothing found", "非空的内容"),
-        (agents, 0, 0, Text("who"), "Agents: group, queues, from, until, agents: nothing found", "对应的列"),
+        (agents, 0, 0, Text("who"), "Agents: group: nothing found", "对应的列"),
         (targets, 1, 0, Text("A "), "Targets!A2: queue: found “A”, expected a queue", "存在的队列"),
         (targets, 1, 1, Number(80.0), "Targets!B2: served_share: found “80”, expected a share", "0 到 1 之间的比例"),
         (targets, 1, 2, Text("soon"), "Targets!C2: within_s: found “soon”", "数字"),

@@ -18,8 +18,8 @@ pub(crate) struct Coming {
     pub handle_s: Vec<f64>,
     /// Mean patience in seconds; none for a demand that never hangs up.
     pub patience_s: Vec<Option<f64>>,
-    /// The cheapest group that answers a demand first.
-    pub home: Vec<Option<usize>>,
+    /// The cheapest group that answers a demand first, by demand and interval.
+    pub home: Vec<Vec<Option<usize>>>,
     /// More agents than can be busy,
     pub ample: Vec<u32>,
     /// and what they give.
@@ -44,7 +44,8 @@ impl Coming {
             (agents, before) = ((agents * 4).min(most), wait);
         }
         let ample = all(agents);
-        let part = trial.part(levers.on(scenario, &ample), trial.seed, trial.looks.get())?;
+        let run = trial.run(goals, levers.on(scenario, &ample), trial.seed, 0..trial.looks.get())?;
+        let part = &run.part;
         let n = part.rows().len() as f64;
         let mut offered = vec![vec![0.0; levers.intervals]; scenario.demand.len()];
         for (series, offered) in part.by_demand().iter().zip(&mut offered) {
@@ -52,12 +53,13 @@ impl Coming {
                 offered[levers.place(interval)] += sums.offered.x as f64 / n;
             }
         }
-        let home: Vec<Option<usize>> = scenario.demand.iter().map(|demand| home(trial, demand)).collect();
+        let homes = |demand| (0..levers.intervals).map(|interval| home(trial, demand, interval)).collect();
+        let home: Vec<Vec<Option<usize>>> = scenario.demand.iter().map(homes).collect();
         // Whom an AI pool has served alone never asked for an agent and is not among these served.
         let handle_s = (0..scenario.demand.len()).map(|d| {
             let seen = part.rows().iter().map(|row| &row.demands[d]);
             let (ms, served) = seen.fold((0, 0), |(ms, n), seen| (ms + seen.handled_ms, n + seen.counts.served));
-            let at_once = home[d].map_or(1.0, |group| at_once(scenario, group, &scenario.demand[d]));
+            let at_once = home[d].iter().flatten().next().map_or(1.0, |group| at_once(scenario, *group, &scenario.demand[d]));
             if served == 0 { 0.0 } else { ms as f64 / served as f64 / 1_000.0 / at_once }
         });
         let mut coming = Self {
@@ -65,7 +67,7 @@ impl Coming {
             handle_s: handle_s.collect(),
             patience_s: vec![None; scenario.demand.len()],
             home,
-            best: Seen::new(goals, levers, &part),
+            best: Seen::new(goals, levers, &run),
             ample,
         };
         let busy = coming.busy(trial);
@@ -89,7 +91,7 @@ impl Coming {
         let mut levels = self.ample.clone();
         for group in 0..levers.groups {
             for interval in 0..levers.intervals {
-                let own = (0..self.home.len()).filter(|d| self.home[*d] == Some(group));
+                let own = (0..self.home.len()).filter(|d| self.home[*d][interval] == Some(group));
                 let load: f64 = own.map(|d| self.load(trial, d, interval)).sum();
                 let lever = levers.agents(group, interval);
                 levels[lever] = levers.within(lever, load.ceil() as u32);
@@ -102,12 +104,12 @@ impl Coming {
 /// Agents that are thought of as more than can be busy, in all groups together.
 const AMPLE_MAX: u32 = 100_000;
 
-fn home(trial: &Trial<'_>, demand: &Demand) -> Option<usize> {
+fn home(trial: &Trial<'_>, demand: &Demand, interval: usize) -> Option<usize> {
     let (scenario, levers) = (trial.scenario, trial.levers);
     let queue = trial.policy.queues.iter().find(|queue| queue.name == demand.queue_name())?;
     let able = |step: usize| {
         let groups = (0..scenario.group.len()).filter(|g| scenario.group[*g].can_serve(demand, queue, step));
-        groups.filter(|g| levers.most[levers.agents(*g, 0)] > 0).min_by(|a, b| {
+        groups.filter(|g| levers.most[levers.agents(*g, interval)] > 0).min_by(|a, b| {
             let price = |g: usize| levers.cost[levers.agents(g, 0)] / at_once(scenario, g, demand);
             let skills = |g: usize| scenario.group[g].skills.len();
             price(*a).total_cmp(&price(*b)).then(skills(*a).cmp(&skills(*b)))

@@ -3,7 +3,8 @@
 //! A plan's levels are one number a lever, group by group and interval by interval, pools behind. Nothing here judges them.
 
 use crate::Staffing;
-use tidegate_sim::scenario::{Plan, Scenario, Span};
+use tidegate_model::policy::Policy;
+use tidegate_sim::scenario::{Demand, Group, Plan, Scenario, Span};
 
 /// The levers of a scenario.
 #[derive(Clone, Debug)]
@@ -24,6 +25,12 @@ pub(crate) struct Levers {
 
 /// Most agents of one group at once that a plan thinks of.
 pub(crate) const AGENTS_MAX: u32 = 50_000;
+
+/// Whether the policy gives a demand's contacts to a group, at any step.
+pub(crate) fn serves(policy: &Policy, group: &Group, demand: &Demand) -> bool {
+    let queue = policy.queues.iter().find(|queue| queue.name == demand.queue_name());
+    queue.is_some_and(|queue| (0..queue.steps.len()).any(|step| group.can_serve(demand, queue, step)))
+}
 
 impl Levers {
     pub(crate) fn new(scenario: &Scenario, plan: &Plan) -> Self {
@@ -49,6 +56,21 @@ impl Levers {
         }
         let grids = (step / scenario.grid.whole_ms().max(1)).max(1) as usize;
         Self { groups: scenario.group.len(), intervals, interval, grids, pools, cost, least, most }
+    }
+
+    /// Keeps each group out of the intervals that none of its shifts reaches (`open[group][interval]`). A group stays where it is
+    /// needed for a demand that no open group serves, so that the cover can name the gap.
+    pub(crate) fn keep_to(&mut self, open: &[Vec<bool>], scenario: &Scenario, policy: &Policy) {
+        let able = |demand| (0..self.groups).filter(|g| serves(policy, &scenario.group[*g], demand)).collect();
+        let able: Vec<Vec<usize>> = scenario.demand.iter().map(able).collect();
+        for (group, interval) in (0..self.groups).flat_map(|group| (0..open[group].len()).map(move |interval| (group, interval))) {
+            let staffed = |g: &usize| open[*g][interval] && self.most[self.agents(*g, interval)] > 0;
+            let needed = able.iter().any(|able| able.contains(&group) && !able.iter().any(staffed));
+            if !open[group][interval] && !needed {
+                let lever = self.agents(group, interval);
+                self.most[lever] = 0;
+            }
+        }
     }
 
     pub(crate) fn count(&self) -> usize {

@@ -32,9 +32,13 @@ mod plan;
 mod planned;
 
 pub mod apart;
+pub mod backtest;
+pub mod capacity;
 pub mod exchange;
 pub mod roster;
 pub mod shifts;
+pub mod solve;
+pub mod staff;
 
 pub mod merit;
 

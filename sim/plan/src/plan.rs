@@ -10,8 +10,9 @@ use crate::judge::{Judge, Verdict};
 use crate::levers::Levers;
 use crate::planned::{Compared, GroupPlan, Held, Planned, PoolPlan, Standing, held, worst};
 use crate::search::{Found, PROPOSALS_MAX, ROUNDS_MAX, Search};
-use crate::thumb::{Rule, rules};
-use crate::trial::{Halt, Trial};
+use crate::solve::{Occupancy, Options};
+use crate::thumb::{Rule, generalists, rules};
+use crate::trial::{APART, Halt, Trial};
 use std::cell::{Cell, RefCell};
 use thiserror::Error;
 use tidegate_model::policy::Policy;
@@ -28,6 +29,17 @@ const JUDGEMENTS_MAX: usize = 8;
 /// Errors of a look and of a judgement that are small enough, as parts of a target's contacts.
 const LOOK_ERROR: f64 = 0.02;
 const JUDGEMENT_ERROR: f64 = 0.003;
+
+/// The rough search plays this part of a look's replications.
+const ROUGH: u64 = 4;
+/// Rounds of the fine search once the goals hold.
+const FINE_ROUNDS: usize = 2;
+/// A rule of thumb that costs less than this multiple of the best plan is made to hold with all replications.
+const CLOSE: f64 = 1.05;
+/// A part of a plan's cost that is not worth a long judgement.
+const SMALL_STEP: f64 = 0.01;
+/// Intervals that last this many handle times and thresholds hardly affect each other.
+const SETTLED: f64 = 4.0;
 
 /// Why there is no plan.
 #[derive(Clone, Debug, PartialEq, Error)]
@@ -56,6 +68,9 @@ pub enum PlanError {
         /// The best that is reached of each that is missed, the worst interval of each.
         best: Vec<Held>,
     },
+    /// The limits on agents do not allow the occupancy cap.
+    #[error("no allowed number of agents keeps occupancy under the cap (raise the cap, or the maximum agents in plan.most)")]
+    OccupancyUnreachable,
     /// Stopped before there was any plan.
     #[error("stopped before there was a plan")]
     Stopped,
@@ -124,6 +139,11 @@ struct Work<'a> {
 /// # Errors
 /// [`PlanError`]; a target that no number of agents reaches is answered with the best that is reached.
 pub fn plan(question: &Question<'_>) -> Result<Planned, PlanError> {
+    requirement(question, &Options::default()).map(|(planned, _)| planned)
+}
+
+/// The plan under these options, and its highest occupancy where there is a cap.
+pub(crate) fn requirement(question: &Question<'_>, options: &Options) -> Result<(Planned, Option<Occupancy>), PlanError> {
     let scenario = question.scenario;
     let plan = scenario.plan.as_ref().filter(|plan| !plan.target.is_empty()).ok_or(PlanError::NoTarget)?;
     if scenario.group.is_empty() {
@@ -134,7 +154,10 @@ pub fn plan(question: &Question<'_>) -> Result<Planned, PlanError> {
     if found > CELLS_MAX {
         return Err(PlanError::TooFine { found });
     }
-    let levers = Levers::new(scenario, plan);
+    let mut levers = Levers::new(scenario, plan);
+    if let Some(open) = crate::shifts::open(scenario, options, levers.interval) {
+        levers.keep_to(&open, scenario, question.policy);
+    }
     let trial = Trial {
         scenario,
         policy: question.policy,
@@ -143,82 +166,116 @@ pub fn plan(question: &Question<'_>) -> Result<Planned, PlanError> {
         seed: question.seed,
         looks: Cell::new(4),
         played: Cell::new(0),
+        apart: Cell::new(APART),
+        kept: RefCell::default(),
     };
     let mut work = Work {
         question,
         plan,
         trial,
-        goals: goals(scenario, &plan.target, intervals),
+        goals: goals(scenario, &plan.target, intervals, options.max_occupancy),
         judge: Judge::new(plan.confidence),
         judged: Cell::new((0, 0)),
         best: RefCell::new(None),
     };
-    match work.run() {
-        Ok(planned) => Ok(planned),
-        Err(Halt::Fault(error)) => Err(error),
+    let (planned, verdict) = match work.run() {
+        Ok(done) => done,
+        Err(Halt::Fault(error)) => return Err(error),
         Err(Halt::Stopped) => {
             let best = work.best.borrow().clone().ok_or(PlanError::Stopped)?;
             let verdict = Verdict { holds: false, seen: best.seen.clone(), error: 1.0 - plan.confidence };
-            Ok(work.planned(&best, &verdict, Standing::Stopped, None, Vec::new()))
+            (work.planned(&best, &verdict, Standing::Stopped, None, Vec::new()), verdict)
         }
-    }
+    };
+    Ok((planned, options.max_occupancy.map(|cap| Occupancy::new(cap, scenario, &work.goals, &verdict.seen, verdict.error))))
 }
 
 impl Work<'_> {
-    fn run(&mut self) -> Result<Planned, Halt> {
+    fn run(&mut self) -> Result<(Planned, Verdict), Halt> {
         self.watch(Stage::Load);
         let coming = self.see()?;
-        let plain = Search { trial: &self.trial, goals: &self.goals, needed: vec![0.0; self.goals.len()] };
         self.watch(Stage::Rules);
         let rules = rules(&self.trial, &coming, &self.plan.target);
-        // Any plan near its targets says how lucky the search's customers are.
-        let first = match self.made_to_hold(&plain, &rules[0])? {
-            Some(found) => found,
-            None => plain.look(coming.ample.clone())?,
-        };
-        // Where one night is hardly like another, few of them are overfitted: up to four times as many are played.
-        let looks = self.trial.looks.get();
-        self.trial.looks.set(self.replications(&first.seen, LOOK_ERROR).clamp(looks, 4 * looks));
-        let first = plain.look(first.levels)?;
-        *self.best.borrow_mut() = Some(first.clone());
-        self.judged.set((self.enough(&first.seen), self.judged.get().1));
-        let others = self.trial.play(&self.goals, &first.levels, self.trial.seed_for(1), self.judged.get().0)?;
-        let mut search = Search { needed: self.needed(&first.seen, &others, 0.0), ..plain };
-        let mut held_at = Vec::new();
-        for rule in &rules {
-            let found = self.made_to_hold(&search, rule)?;
-            held_at.push(found.as_ref().map(|found| found.cost));
-            let cheaper = |found: &Found| {
-                let best = self.best.borrow();
-                best.as_ref().is_none_or(|best| search.missing(best) > 0.0 || found.cost < best.cost)
-            };
-            if let Some(found) = found.filter(cheaper) {
-                *self.best.borrow_mut() = Some(found);
-            }
+        let (rough, mut search, mut best) = self.searches(&coming, &rules[0])?;
+        let mut scales = Vec::new();
+        for rule in rules.iter().chain(&generalists(&self.trial, &rules[2])) {
+            let mut scale = Vec::new();
+            let cost = self.compete(&rough, rule, &mut scale, &mut best)?;
+            scales.push(cost.map(|cost| (cost, scale)));
         }
-        let mut best = self.best.borrow().clone().unwrap_or(first);
+        self.improve(&rough, &mut best, 0.2, ROUNDS_MAX)?;
+        best = search.look(best.levels)?;
+        self.improve(&search, &mut best, 0.05, FINE_ROUNDS)?;
+        let mut held_at = Vec::new();
+        for (rule, rough) in rules.iter().zip(scales) {
+            // A rule that may beat the plan is scaled afresh. The others go on from where they seemed to hold.
+            let scale = rough.map(|(cost, scale)| if cost < CLOSE * best.cost { Vec::new() } else { scale });
+            held_at.push(scale.map(|mut scale| self.compete(&search, rule, &mut scale, &mut best)).transpose()?.flatten());
+        }
         let mut judgement = 0;
         let verdict = loop {
-            let improved =
-                search.improve(&mut best, if judgement == 0 { 0.2 } else { 0.05 }, &|round| self.watch(Stage::Search(round)));
-            *self.best.borrow_mut() = Some(best.clone());
-            improved?;
             judgement += 1;
             self.watch(Stage::Judgement(judgement));
             let (first, most) = self.judged.get();
+            // Where one more agent costs next to nothing, adding one is quicker than deciding a borderline plan.
+            let step = self.trial.levers.cost[..self.trial.levers.slots()].iter().copied().fold(f64::INFINITY, f64::min);
+            let most = if step <= SMALL_STEP * best.cost { most.min(first << (judgement + 1)) } else { most };
             let verdict = self.judge.judge(&self.trial, &self.goals, &best.levels, first, most)?;
             if verdict.holds || judgement == JUDGEMENTS_MAX {
                 break verdict;
             }
             search.needed = self.needed(&best.seen, &verdict.seen, 0.5 * judgement as f64);
+            self.improve(&search, &mut best, 0.05, 1)?;
         };
         let fractional = search.fractional(&best)?;
         self.watch(Stage::Comparison);
-        let replications = verdict.seen.sums.first().map_or(2, |sums| sums.n).min((self.judged.get().1 / 4).max(16));
+        let replications = verdict.seen.sums.first().map_or(2, |sums| sums.n).min((2 * self.trial.looks.get()).max(16));
         let compared = rules.iter().zip(held_at).map(|(rule, held_at)| self.compare(rule, held_at, replications, verdict.error));
         let compared = compared.collect::<Result<Vec<_>, _>>()?;
         let standing = if verdict.holds { Standing::Shown } else { Standing::NotShown };
-        Ok(self.planned(&best, &verdict, standing, Some(fractional), compared))
+        Ok((self.planned(&best, &verdict, standing, Some(fractional), compared), verdict))
+    }
+
+    /// The rough and the fine search, each corrected for the luck of its customers, and a first plan as the rough one sees it.
+    fn searches(&self, coming: &Coming, rule: &Rule) -> Result<(Search<'_>, Search<'_>, Found), Halt> {
+        let part = |looks: u64, of: u64| looks.div_ceil(of).max(8).min(looks);
+        let search = |looks, gradient, needed| {
+            let glance = part(self.trial.looks.get(), ROUGH);
+            Search { trial: &self.trial, goals: &self.goals, needed, looks, gradient, glance }
+        };
+        // Any plan near its targets says how lucky the search's customers are.
+        let looks = self.trial.looks.get();
+        let plain = search(part(looks, ROUGH), 0, vec![0.0; self.goals.len()]);
+        let levels = self.made_to_hold(&plain, rule, &mut Vec::new())?.map_or_else(|| coming.ample.clone(), |found| found.levels);
+        let look = |replications| self.trial.look(&self.goals, &levels, replications);
+        // Where one night is hardly like another, few of them are overfitted: up to four times as many are played.
+        let looks = self.replications(&look(looks)?, LOOK_ERROR).clamp(looks, 4 * looks);
+        self.trial.looks.set(looks);
+        let few = part(looks, ROUGH);
+        let (fine, first) = (look(looks)?, search(few, few, Vec::new()).look(levels.clone())?);
+        *self.best.borrow_mut() = Some(first.clone());
+        self.judged.set((self.enough(&fine), self.judged.get().1));
+        let others = self.trial.play(&self.goals, &levels, self.trial.seed_for(1), self.judged.get().0)?;
+        let rough = search(few, few, self.needed(&first.seen, &others, 0.0));
+        Ok((rough, search(looks, part(looks, 2), self.needed(&fine, &others, 0.0)), first))
+    }
+
+    /// Makes a rule hold and takes its plan if that is the better one; gives its cost.
+    fn compete(&self, search: &Search<'_>, rule: &Rule, scale: &mut Vec<f64>, best: &mut Found) -> Result<Option<f64>, Halt> {
+        let Some(found) = self.made_to_hold(search, rule, scale)? else { return Ok(None) };
+        let cost = found.cost;
+        if search.missing(best) > 0.0 || cost < best.cost {
+            *best = found;
+            *self.best.borrow_mut() = Some(best.clone());
+        }
+        Ok(Some(cost))
+    }
+
+    /// Improves a plan, and keeps what was found even if the search is stopped.
+    fn improve(&self, search: &Search<'_>, best: &mut Found, share: f64, rounds: usize) -> Result<(), Halt> {
+        let improved = search.improve(best, share, rounds, &|round| self.watch(Stage::Search(round)));
+        *self.best.borrow_mut() = Some(best.clone());
+        improved
     }
 
     /// Replications of a judgement's first look: no target's error costs much after them.
@@ -228,11 +285,14 @@ impl Work<'_> {
     }
 
     /// Replications after which every target's error is at most this part of its contacts, or seven times that of an interval's.
+    /// A day is allowed the error that it has when the whole scenario has this one.
     fn replications(&self, seen: &Seen, part: f64) -> u64 {
         let each = self.goals.iter().zip(&seen.sums).filter(|(goal, _)| goal.target.is_some());
         let wanted = each.map(|(goal, sums)| {
             let contacts = sums.y as f64 / sums.n as f64;
-            let allowed = contacts * if goal.interval.is_some() { 7.0 * part } else { part };
+            let day_ms = |day: &std::ops::Range<usize>| day.len() as f64 * self.question.scenario.grid.ms();
+            let of_day = goal.day.as_ref().map_or(1.0, |day| (self.question.scenario.length.ms() / day_ms(day)).sqrt().min(7.0));
+            let allowed = contacts * part * if goal.interval.is_some() { 7.0 } else { of_day };
             let error = goal.error(sums).unwrap_or(0.0) / allowed.max(f64::MIN_POSITIVE);
             sums.n as f64 * error * error
         });
@@ -241,11 +301,11 @@ impl Work<'_> {
 
     fn watch(&self, stage: Stage) {
         let levers = self.trial.levers;
-        let gradient = 2 * (levers.groups * levers.intervals.min(4)) as u64 + PROPOSALS_MAX as u64;
+        let gradient = 2 * (levers.groups * levers.intervals.min(self.trial.apart.get())) as u64 + PROPOSALS_MAX as u64;
         let (first, most) = self.judged.get();
-        let rounds = |from: usize| (ROUNDS_MAX - from.min(ROUNDS_MAX)) as u64 * gradient * self.trial.looks.get();
+        let rounds = |from: usize| (ROUNDS_MAX - from.min(ROUNDS_MAX)) as u64 * gradient * self.trial.looks.get() / ROUGH;
         let left = match stage {
-            Stage::Load | Stage::Rules => rounds(0) + 60 * self.trial.looks.get() + 6 * first,
+            Stage::Load | Stage::Rules => rounds(0) + 40 * self.trial.looks.get() + 6 * first,
             Stage::Search(round) => rounds(round) + 5 * first,
             Stage::Judgement(_) => most + 4 * first,
             Stage::Comparison => 4 * first,
@@ -263,7 +323,16 @@ impl Work<'_> {
         let most = (effort.judgement / contacts).clamp(32, 20_000);
         self.judged.set(((most / 4).max(16), most));
         let coming = Coming::see(&self.trial, &self.goals)?;
+        let (scenario, interval_s) = (self.question.scenario, self.trial.levers.interval.seconds());
+        let waits = scenario.demand.iter().map(|demand| demand.within.unwrap_or(scenario.within).seconds());
+        if coming.handle_s.iter().copied().chain(waits).all(|seconds| SETTLED * seconds <= interval_s) {
+            self.trial.apart.set(1);
+        }
         let (goals, best) = (&self.goals, &coming.best);
+        let over_cap = |(goal, sums): (&Goal, _)| goal.is_occupancy() && goal.surplus(sums) < 0.0;
+        if goals.iter().zip(&best.sums).any(over_cap) {
+            return Err(Halt::Fault(PlanError::OccupancyUnreachable));
+        }
         let missed =
             |seen: &Seen| goals.iter().zip(&seen.sums).any(|(goal, sums)| goal.target.is_some() && goal.surplus(sums) < 0.0);
         if missed(best) {
@@ -281,7 +350,7 @@ impl Work<'_> {
                 return Err(Halt::Fault(PlanError::Unreachable { best }));
             }
         }
-        let leaves = |goal: &Goal, seen: &Seen, i: usize| goal.target.is_none() && goal.surplus(&seen.sums[i]) < 0.0;
+        let leaves = |goal: &Goal, seen: &Seen, i: usize| goal.is_left_over() && goal.surplus(&seen.sums[i]) < 0.0;
         let keep: Vec<bool> =
             goals.iter().enumerate().map(|(i, goal)| goal.counts(&best.sums[i]) && !leaves(goal, best, i)).collect();
         let mut kept = keep.iter();
@@ -302,7 +371,8 @@ impl Work<'_> {
     }
 
     /// The rule's plan with agents added, or taken off, until it holds: all alike, or where an interval falls short.
-    fn made_to_hold(&self, search: &Search<'_>, rule: &Rule) -> Result<Option<Found>, Halt> {
+    /// `scale` is left with each interval's factor. If it has factors already, agents are only added to those.
+    fn made_to_hold(&self, search: &Search<'_>, rule: &Rule, scale: &mut Vec<f64>) -> Result<Option<Found>, Halt> {
         let levers = self.trial.levers;
         let levels = |factors: &[f64]| -> Vec<u32> {
             let level = |(lever, level): (usize, &f64)| {
@@ -312,10 +382,11 @@ impl Work<'_> {
             rule.levels.iter().enumerate().map(level).collect()
         };
         let look = |factor: f64| search.look(levels(&vec![factor; levers.intervals]));
+        let afresh = scale.is_empty();
+        scale.resize(levers.intervals, 1.0);
         if self.goals.iter().any(|goal| goal.interval.is_some()) {
-            let mut factors = vec![1.0; levers.intervals];
             for _ in 0..24 {
-                let found = search.look(levels(&factors))?;
+                let found = search.look(levels(scale))?;
                 if search.missing(&found) <= 0.0 {
                     return Ok(Some(found));
                 }
@@ -329,20 +400,20 @@ impl Work<'_> {
                 }
                 places.sort_unstable();
                 places.dedup();
-                places.into_iter().for_each(|place| factors[place] *= 1.1);
+                places.into_iter().for_each(|place| scale[place] *= 1.1);
             }
             return Ok(None);
         }
-        let (mut low, mut high) = (0.0, 1.0);
+        let (mut low, mut high) = (0.0, scale[0]);
         let mut found = look(high)?;
         while search.missing(&found) > 0.0 {
             if high > 16.0 {
                 return Ok(None);
             }
-            (low, high) = (high, high * 1.3);
+            (low, high) = (high, high * if afresh || high > 1.2 * scale[0] { 1.3 } else { 1.02 });
             found = look(high)?;
         }
-        while high - low > 0.02 * high {
+        while (afresh || low > 0.0) && high - low > 0.02 * high {
             let middle = if low > 0.0 { 0.5 * (low + high) } else { 0.8 * high };
             let next = look(middle)?;
             if search.missing(&next) > 0.0 {
@@ -354,6 +425,7 @@ impl Work<'_> {
                 }
             }
         }
+        scale.fill(high);
         Ok(Some(found))
     }
 

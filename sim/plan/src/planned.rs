@@ -27,7 +27,7 @@ pub enum Standing {
 pub struct Held {
     /// The target's place in the plan's list.
     pub target: usize,
-    /// Beginning of the interval in seconds; none for the whole scenario.
+    /// Beginning of the interval or day in seconds; none for the whole scenario.
     pub from_s: Option<f64>,
     /// What was asked for: a share, or seconds.
     pub asked: f64,
@@ -174,7 +174,10 @@ pub(crate) fn held(scenario: &Scenario, plan: &Plan, goals: &[Goal], seen: &Seen
         let (asked, side) = asked(&plan.target[target]);
         Some(Held {
             target,
-            from_s: goal.interval.map(|interval| interval as f64 * scenario.grid.seconds()),
+            from_s: goal
+                .interval
+                .or(goal.day.as_ref().map(|day| day.start))
+                .map(|interval| interval as f64 * scenario.grid.seconds()),
             asked,
             seen: figure,
             at_worst: figure.mean.zip(half).map(|(mean, half)| mean + side * half),

@@ -4,6 +4,8 @@
 //! are; then proposes, plays and learns until nothing cheaper is proposed ([`Choice`]). Steps shrink from a fifth of the agents to one. Small
 //! plans end with every exchange of one agent for another tried on the floor itself.
 //!
+//! A rough search with a part of the replications does most of the way; a fine one with all of them finishes it.
+//!
 //! What is asked for is more than the target: `needed` carries what the search's customers are luckier than others, and room for the
 //! judgement that follows ([`crate::judge`]).
 
@@ -37,6 +39,12 @@ pub(crate) struct Search<'a> {
     pub goals: &'a [Goal],
     /// Surplus that each goal must show on the search's customers.
     pub needed: Vec<f64>,
+    /// Replications of a look,
+    pub looks: u64,
+    /// of a gradient,
+    pub gradient: u64,
+    /// and of the glance that spares a hopeless plan its look.
+    pub glance: u64,
 }
 
 /// What a round knows: slopes at a plan, and changes that were played since.
@@ -51,8 +59,20 @@ struct Known {
 
 impl Search<'_> {
     pub(crate) fn look(&self, levels: Vec<u32>) -> Result<Found, Halt> {
-        let seen = self.trial.look(self.goals, &levels)?;
+        let seen = self.trial.look(self.goals, &levels, self.looks)?;
         Ok(Found { cost: self.trial.levers.cost_of(&levels), levels, seen })
+    }
+
+    /// Looks at a neighbour of `best`, unless the first replications show that it misses a goal. The two are compared on the same
+    /// customers, so the error of their difference is well below that of either.
+    fn look_if_promising(&self, best: &Found, levels: Vec<u32>) -> Result<Option<Found>, Halt> {
+        let glance = |levels: &[u32]| self.trial.look(self.goals, levels, self.glance);
+        let (old, new) = (glance(&best.levels)?, glance(&levels)?);
+        let hopeless = self.goals.iter().zip(self.spare(&best.seen)).enumerate().any(|(g, (goal, spare))| {
+            let change = goal.surplus(&new.sums[g]) - goal.surplus(&old.sums[g]);
+            spare.max(0.0) + change + goal.error(&new.sums[g]).unwrap_or(f64::INFINITY) < 0.0
+        });
+        if hopeless { Ok(None) } else { self.look(levels).map(Some) }
     }
 
     fn spare(&self, seen: &Seen) -> Vec<f64> {
@@ -75,7 +95,7 @@ impl Search<'_> {
 
     fn measure(&self, from: &Found, share: f64) -> Result<Known, Halt> {
         let step: Vec<u32> = from.levels.iter().map(|level| ((f64::from(*level) * share) as u32).max(1)).collect();
-        let gains = |up| self.trial.gains(self.goals, &from.levels, &from.seen, &step, up);
+        let gains = |up| self.trial.gains(self.goals, &from.levels, self.gradient, &step, up);
         let (up, down) = (gains(true)?, gains(false)?);
         let slots = self.slots(from, share)?;
         Ok(Known { from: from.clone(), step, up, down, slots, played: vec![BTreeMap::new(); self.trial.levers.intervals] })
@@ -93,8 +113,9 @@ impl Search<'_> {
             let look = |slots: u32| {
                 let mut levels = from.levels.clone();
                 levels[lever] = slots;
-                let seen = self.trial.look(self.goals, &levels)?;
-                let more = self.goals.iter().zip(&seen.sums).zip(&from.seen.sums);
+                let look = |levels: &[u32]| self.trial.look(self.goals, levels, self.gradient);
+                let (seen, before) = (look(&levels)?, look(&from.levels)?);
+                let more = self.goals.iter().zip(&seen.sums).zip(&before.sums);
                 Ok((slots, more.map(|((goal, new), old)| goal.surplus(new) - goal.surplus(old)).enumerate().collect()))
             };
             to.into_iter().map(look).collect()
@@ -157,7 +178,14 @@ impl Search<'_> {
     }
 
     /// Improves `best` in place, so that whoever stops the search has what it found. Steps begin with this share of the agents.
-    pub(crate) fn improve(&self, best: &mut Found, mut share: f64, round_begins: &dyn Fn(usize)) -> Result<(), Halt> {
+    /// Once the goals hold it ends after `rounds` at the latest.
+    pub(crate) fn improve(
+        &self,
+        best: &mut Found,
+        mut share: f64,
+        rounds: usize,
+        round_begins: &dyn Fn(usize),
+    ) -> Result<(), Halt> {
         let mut tried = BTreeSet::from([best.levels.clone()]);
         for round in 0..ROUNDS_MAX {
             round_begins(round);
@@ -165,6 +193,9 @@ impl Search<'_> {
             let mut known = self.measure(best, share)?;
             let last = share < SHARE_MIN || known.step.iter().all(|step| *step == 1);
             self.settle(best, &mut known, &mut tried)?;
+            if round + 1 >= rounds && self.missing(best) <= 0.0 {
+                break;
+            }
             let held = lacked <= 0.0 && self.missing(best) <= 0.0;
             if held && before - best.cost < LITTLE * before {
                 if last {
@@ -193,7 +224,7 @@ impl Search<'_> {
                 let mut levels = best.levels.clone();
                 levels[pool] = least + (levels[pool] - least) / 2;
                 let (fewer, is_new) = (levels[pool], tried.insert(levels.clone()));
-                let next = if is_new { Some(self.look(levels)?) } else { None };
+                let next = if is_new { self.look_if_promising(best, levels)? } else { None };
                 match next.filter(|next| self.better(next, best)) {
                     Some(next) => *best = next,
                     None => least = fewer + 1,
@@ -217,8 +248,7 @@ impl Search<'_> {
                     if levers.cost_of(&levels) >= best.cost - 1e-9 || !tried.insert(levels.clone()) {
                         continue;
                     }
-                    let next = self.look(levels)?;
-                    if self.better(&next, best) {
+                    if let Some(next) = self.look_if_promising(best, levels)?.filter(|next| self.better(next, best)) {
                         *best = next;
                         continue 'again;
                     }
@@ -232,7 +262,7 @@ impl Search<'_> {
     pub(crate) fn fractional(&self, found: &Found) -> Result<Vec<f64>, Halt> {
         let levers = self.trial.levers;
         let step = vec![1; levers.count()];
-        let down = self.trial.gains(self.goals, &found.levels, &found.seen, &step, false)?;
+        let down = self.trial.gains(self.goals, &found.levels, self.gradient, &step, false)?;
         let spare: Vec<f64> = self.spare(&found.seen).into_iter().map(|spare| spare.max(0.0)).collect();
         let (up, played) = (vec![Vec::new(); levers.count()], vec![BTreeMap::new(); levers.intervals]);
         let choice =

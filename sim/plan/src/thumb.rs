@@ -7,6 +7,7 @@
 //! - **given staffing, scaled**: the scenario's own agents, as many times as it takes.
 
 use crate::coming::Coming;
+use crate::levers::serves;
 use crate::shifts::presence;
 use crate::staffing::at_work;
 use crate::trial::Trial;
@@ -30,10 +31,11 @@ pub(crate) fn rules(trial: &Trial<'_>, coming: &Coming, targets: &[Target]) -> V
     let by_demand = |approach, patient: bool| {
         let mut levels = empty();
         for (d, home) in coming.home.iter().enumerate() {
-            let Some(group) = home else { continue };
             let patience = coming.patience_s[d].filter(|_| patient);
             let need = need(trial, approach, &coming.offered[d], coming.handle_s[d], patience, &aims(trial, targets, Some(d)));
-            need.iter().enumerate().for_each(|(interval, need)| levels[levers.agents(*group, interval)] += need.ceil());
+            for (interval, (need, group)) in need.iter().zip(home).enumerate() {
+                group.iter().for_each(|group| levels[levers.agents(*group, interval)] += need.ceil());
+            }
         }
         levels
     };
@@ -51,7 +53,7 @@ pub(crate) fn rules(trial: &Trial<'_>, coming: &Coming, targets: &[Target]) -> V
         for (interval, need) in need.iter().enumerate() {
             let load: f64 = demands.clone().map(|d| coming.load(trial, d, interval)).sum();
             for d in demands.clone().filter(|_| load > 0.0) {
-                if let Some(group) = coming.home[d] {
+                if let Some(group) = coming.home[d][interval] {
                     levels[levers.agents(group, interval)] += need * coming.load(trial, d, interval) / load;
                 }
             }
@@ -75,6 +77,21 @@ pub(crate) fn rules(trial: &Trial<'_>, coming: &Coming, targets: &[Target]) -> V
         Rule { name: "one pool, spread by load", levels: pooled() },
         Rule { name: "given staffing, scaled", levels: given() },
     ]
+}
+
+/// A further start for the search, and no rule to compare with: the agents of `pooled`, all in the cheapest group that serves every demand.
+pub(crate) fn generalists(trial: &Trial<'_>, pooled: &Rule) -> Option<Rule> {
+    let (scenario, levers) = (trial.scenario, trial.levers);
+    let serves_all = |g: &usize| scenario.demand.iter().all(|demand| serves(trial.policy, &scenario.group[*g], demand));
+    let mut levels = pooled.levels.clone();
+    for interval in 0..levers.intervals {
+        let able =
+            (0..levers.groups).filter(serves_all).map(|g| levers.agents(g, interval)).filter(|lever| levers.most[*lever] > 0);
+        if let Some(lever) = able.min_by(|a, b| levers.cost[*a].total_cmp(&levers.cost[*b])) {
+            levels[lever] = (0..levers.groups).map(|g| std::mem::take(&mut levels[levers.agents(g, interval)])).sum();
+        }
+    }
+    (levels != pooled.levels).then_some(Rule { name: "generalists", levels })
 }
 
 /// What the formula is asked for: the demand's own targets, else those of all contacts.

@@ -4,20 +4,24 @@
 //!
 //! What one more agent brings is measured for many intervals at once: an agent more in every fourth interval, told apart by the interval in
 //! which contacts asked, because what happens at ten is forgotten by noon (a sparse Jacobian by groups of columns: Curtis, Powell, Reid
-//! 1974). A gradient costs four runs a group, however long the day.
+//! 1974). A gradient costs four runs a group, however long the day. Where intervals are long beside handle times and waits, little carries
+//! over from one to the next, and one run a group moves them all.
+//!
+//! Looks are kept, so none is played twice and a longer look continues a shorter one.
 
 use crate::PlanError;
-use crate::goal::{Goal, Seen};
+use crate::goal::{Goal, Run, Seen};
 use crate::levers::Levers;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use tidegate_model::policy::Policy;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::run::{Crew, Part, RunConfig, simulate};
+use tidegate_sim::run::{Crew, Part};
 use tidegate_sim::scenario::Scenario;
 
 /// Intervals from one lever moved to the next in the same run: one before it and two behind it are told as its own.
-const APART: usize = 4;
+pub(crate) const APART: usize = 4;
 
 /// Why a trial has no answer.
 #[derive(Debug)]
@@ -42,6 +46,10 @@ pub(crate) struct Trial<'a> {
     pub looks: Cell<u64>,
     /// Replications played in all.
     pub played: Cell<u64>,
+    /// Intervals between two levers that one run of a gradient moves: 1 or [`APART`].
+    pub apart: Cell<usize>,
+    /// Looks so far, by levels and number of replications. The goals must not change once there is one.
+    pub kept: RefCell<BTreeMap<Vec<u32>, BTreeMap<u64, Seen>>>,
 }
 
 impl Trial<'_> {
@@ -52,30 +60,45 @@ impl Trial<'_> {
 
     /// So many replications of a staffed scenario.
     pub(crate) fn part(&self, staffed: Scenario, seed: u64, replications: u64) -> Result<Part, Halt> {
+        Ok(self.run(&[], staffed, seed, 0..replications)?.part)
+    }
+
+    /// These replications of a staffed scenario, summed for the goals.
+    pub(crate) fn run(&self, goals: &[Goal], staffed: Scenario, seed: u64, numbers: Range<u64>) -> Result<Run, Halt> {
         let setup = Setup::with_policy(staffed, "", "", self.policy.clone());
         let setup = setup.map_err(|error| Halt::Fault(PlanError::Setup(error)))?.by_demand();
-        let config = RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) };
-        let part = simulate(&setup, &config, self.crew);
-        self.played.set(self.played.get() + part.rows().len() as u64);
-        if (part.rows().len() as u64) < replications { Err(Halt::Stopped) } else { Ok(part) }
+        let (mut run, wanted) = (Run::new(&setup, goals), numbers.end - numbers.start);
+        run.play(&setup, goals, self.crew, seed, numbers);
+        let played = run.part.rows().len() as u64;
+        self.played.set(self.played.get() + played);
+        if played < wanted { Err(Halt::Stopped) } else { Ok(run) }
     }
 
     /// What a plan's levels give.
     pub(crate) fn play(&self, goals: &[Goal], levels: &[u32], seed: u64, replications: u64) -> Result<Seen, Halt> {
-        let part = self.part(self.levers.on(self.scenario, levels), seed, replications)?;
-        Ok(Seen::new(goals, self.levers, &part))
+        let run = self.run(goals, self.levers.on(self.scenario, levels), seed, 0..replications)?;
+        Ok(Seen::new(goals, self.levers, &run))
     }
 
-    /// A look of the search.
-    pub(crate) fn look(&self, goals: &[Goal], levels: &[u32]) -> Result<Seen, Halt> {
-        self.play(goals, levels, self.seed, self.looks.get())
+    /// A look of the search, with its first so many replications.
+    pub(crate) fn look(&self, goals: &[Goal], levels: &[u32], replications: u64) -> Result<Seen, Halt> {
+        let mut kept = self.kept.borrow_mut();
+        let kept = kept.entry(levels.to_vec()).or_default();
+        let (had, mut seen) = kept.range(..=replications).next_back().map(|(had, seen)| (*had, seen.clone())).unwrap_or_default();
+        if had < replications {
+            let run = self.run(goals, self.levers.on(self.scenario, levels), self.seed, had..replications)?;
+            seen.extend(had, &Seen::new(goals, self.levers, &run), replications - had);
+            kept.insert(replications, seen.clone());
+        }
+        Ok(seen)
     }
 
     /// What one more (`up`), or one that is there already, is worth to each goal, on average over a step.
-    pub(crate) fn gains(&self, goals: &[Goal], levels: &[u32], seen: &Seen, step: &[u32], up: bool) -> Result<Gains, Halt> {
+    pub(crate) fn gains(&self, goals: &[Goal], levels: &[u32], replications: u64, step: &[u32], up: bool) -> Result<Gains, Halt> {
+        let seen = self.look(goals, levels, replications)?;
         let levers = self.levers;
         let mut gains: Gains = vec![Vec::new(); levers.count()];
-        let apart = APART.min(levers.intervals);
+        let apart = self.apart.get().min(levers.intervals);
         let moved = |lever: usize| {
             let level = if up { levels[lever].saturating_add(step[lever]) } else { levels[lever].saturating_sub(step[lever]) };
             levers.within(lever, level)
@@ -89,9 +112,12 @@ impl Trial<'_> {
             if other == levels {
                 continue;
             }
-            let found = self.look(goals, &other)?;
+            let found = self.look(goals, &other, replications)?;
             // The interval whose lever answers for what happened in this one.
             let owner = |place: usize| {
+                if apart == 1 {
+                    return Some(place);
+                }
                 let behind = (place + 1 + apart - first) % apart;
                 let at = if levers.intervals <= APART { Some(first) } else { (place + 1).checked_sub(behind) };
                 at.filter(|at| *at < levers.intervals)

@@ -5,5 +5,6 @@ mod compare;
 mod exact;
 mod examples;
 mod rostering;
+mod staff;
 mod tune;
 mod tune_text;

@@ -1,9 +1,10 @@
 //! What the clock shows at a moment of a run, over midnights.
 //!
-//! Moments are seconds after the run's start. It knows days only as first, second and so on: a scenario has no date.
+//! Moments are seconds after the run's start. Days have dates if the scenario says when it begins, and numbers if not.
 
 use crate::words::Words;
-use tidegate_sim::scenario::ClockTime;
+use tidegate_sim::calibrate::DayNumber;
+use tidegate_sim::scenario::{ClockTime, Scenario};
 
 const DAY_S: u64 = 86_400;
 /// Steps between marks on an axis, in seconds.
@@ -14,12 +15,24 @@ const STEPS: [u64; 16] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Clock {
     start_s: u64,
+    first_day: Option<DayNumber>,
 }
 
 impl Clock {
     /// It shows this at the start.
     pub fn starting(at: ClockTime) -> Self {
-        Self { start_s: u64::from(at.seconds()) }
+        Self { start_s: u64::from(at.seconds()), first_day: None }
+    }
+
+    /// The clock of a scenario, with dates if it has `plan.begins`.
+    pub fn of(scenario: &Scenario) -> Self {
+        let begins = scenario.plan.as_ref().and_then(|plan| plan.begins);
+        Self { first_day: begins.map(|begins| DayNumber(begins.local_day())), ..Self::starting(scenario.start) }
+    }
+
+    /// The date then, as `2026-11-11`, if it is known.
+    pub fn date(self, after_s: f64) -> Option<String> {
+        self.first_day.map(|first| DayNumber(first.0 + self.day(after_s) as i64 - 1).date())
     }
 
     /// Hours and minutes, and seconds where there are some.
@@ -34,8 +47,11 @@ impl Clock {
         1 + self.shown_s(after_s) / DAY_S
     }
 
-    /// The time, with its day where that is not the first.
+    /// The time with its date; without dates, with its day where that is not the first.
     pub fn moment(self, after_s: f64, words: &Words) -> String {
+        if let Some(date) = self.date(after_s) {
+            return format!("{date} {}", self.time(after_s));
+        }
         match self.day(after_s) {
             1 => self.time(after_s),
             day => format!("{} {}", words.text("day", &[("n", &day.to_string())]), self.time(after_s)),
@@ -73,6 +89,12 @@ mod tests {
         assert_eq!((night.time(7_200.0), night.day(7_200.0)), ("00:00".into(), 2));
         assert_eq!(night.moment(7_500.0, &words), "day 2 00:05");
         assert_eq!(night.moment(300.0, &words), "22:05");
+    }
+
+    #[test]
+    fn known_dates_replace_day_numbers() {
+        let night = Clock { first_day: DayNumber::of_date("2026-12-31"), ..clock("22:00") };
+        assert_eq!(night.moment(7_500.0, &Words::new(Language::English)), "2027-01-01 00:05");
     }
 
     #[test]

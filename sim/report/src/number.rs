@@ -22,7 +22,7 @@ pub enum Unit {
 pub struct Shown {
     /// The mean, with its unit.
     pub mean: String,
-    /// Half the interval's width, without a unit; none below two replications, and none where nothing varies.
+    /// Half the interval's width, without a unit unless the mean has two; none below two replications, and none where nothing varies.
     pub half: Option<String>,
     /// The interval's ends, with their unit; shares end at 0 and 100 %, numbers at 0.
     pub interval: Option<(String, String)>,
@@ -30,12 +30,20 @@ pub struct Shown {
 
 /// A space at which no line is broken.
 const SPACE: char = '\u{a0}';
+/// From here on a duration is written in two units, not in seconds.
+const LONG_S: f64 = 120.0;
 /// Most digits behind the point.
 const DECIMALS_MAX: i32 = 3;
 
 /// The figure in words; none without a mean.
 pub fn shown(figure: &Figure, unit: Unit, words: &Words) -> Option<Shown> {
     let mean = figure.mean?;
+    if unit == Unit::Seconds && mean.abs() >= LONG_S {
+        let half = figure.half_width().filter(|half| *half > 0.0);
+        let low = |half: f64| if mean < 0.0 { mean - half } else { (mean - half).max(0.0) };
+        let interval = half.map(|half| (duration(low(half), words), duration(mean + half, words)));
+        return Some(Shown { mean: duration(mean, words), half: half.map(|half| value(half, unit, words)), interval });
+    }
     let (scale, sign) = scale(mean, unit, words);
     let mean = mean * scale;
     // What is the same in every replication has no interval to speak of.
@@ -61,6 +69,9 @@ pub fn difference(figure: &Figure, unit: Unit, words: &Words) -> Option<String> 
 
 /// A single value with three digits and its unit.
 pub fn value(value: f64, unit: Unit, words: &Words) -> String {
+    if unit == Unit::Seconds && value.abs() >= LONG_S {
+        return duration(value, words);
+    }
     let (scale, sign) = scale(value, unit, words);
     format!("{}{sign}", grouped(value * scale, three_digits(value * scale)))
 }
@@ -71,6 +82,9 @@ pub fn span(seconds: f64, words: &Words) -> String {
     let size = if seconds >= 3_600.0 && (seconds / 3_600.0).fract() == 0.0 { 2.0 * seconds } else { seconds };
     let (scale, sign) = scale(size, Unit::Seconds, words);
     let value = seconds * scale;
+    if seconds >= LONG_S && (value - value.round()).abs() > 1e-9 {
+        return duration(seconds, words);
+    }
     let decimals = [value, 10.0 * value].iter().position(|digits| digits.fract() == 0.0).unwrap_or(2) as i32;
     format!("{}{sign}", grouped(value, decimals))
 }
@@ -78,6 +92,17 @@ pub fn span(seconds: f64, words: &Words) -> String {
 /// A whole number.
 pub fn whole(n: u64) -> String {
     grouped(n as f64, 0)
+}
+
+/// Minutes and seconds, or from an hour on hours and minutes: "2 min 6 s". A part that is zero is left out.
+fn duration(seconds: f64, words: &Words) -> String {
+    let (count, large, small) = match seconds.abs().round() {
+        short if short < 3_600.0 => (short as u64, "unit-min", "unit-s"),
+        long => ((long / 60.0).round() as u64, "unit-h", "unit-min"),
+    };
+    let parts = [(count / 60, large), (count % 60, small)].into_iter().filter(|(n, unit)| *n > 0 || (count == 0 && *unit == small));
+    let parts: Vec<String> = parts.map(|(n, unit)| format!("{}{SPACE}{}", whole(n), words.text(unit, &[]))).collect();
+    format!("{}{}", if seconds <= -0.5 { "−" } else { "" }, parts.join(&SPACE.to_string()))
 }
 
 fn scale(value: f64, unit: Unit, words: &Words) -> (f64, String) {
@@ -147,7 +172,9 @@ mod tests {
         check(figure(0.999_8, 0.000_12), Unit::Share, "99.980 %", "0.012");
         check(figure(12_345.6, 89.1), Unit::Number, "12,346", "89");
         check(figure(45.26, 3.4), Unit::Seconds, "45.3 s", "3.4");
-        check(figure(600.0, 30.0), Unit::Seconds, "10.00 min", "0.50");
+        check(figure(600.0, 30.0), Unit::Seconds, "10 min", "30\u{a0}s");
+        check(figure(126.0, 0.0), Unit::Seconds, "2 min 6 s", "");
+        check(figure(-7_530.0, 0.0), Unit::Seconds, "−2 h 6 min", "");
         check(figure(-4.0, 1.0), Unit::Number, "−4.0", "1.0");
         check(Figure { mean: Some(17.352), ci95: None, n: 1 }, Unit::Number, "17.4", "");
         check(figure(12.0, 0.0), Unit::Number, "12", "");
@@ -163,6 +190,7 @@ mod tests {
         assert_eq!(span(900.0, &words).replace(SPACE, " "), "15 min");
         assert_eq!(span(3_600.0, &words).replace(SPACE, " "), "1 h");
         assert_eq!(span(5_400.0, &words).replace(SPACE, " "), "90 min");
+        assert_eq!(span(150.0, &words).replace(SPACE, " "), "2 min 30 s");
         assert_eq!(span(0.25, &words).replace(SPACE, " "), "0.25 s");
     }
 }

@@ -12,9 +12,10 @@ use crate::picture::{Day, Extreme, Line, Look, Step, waterfall};
 use crate::simulation::View;
 use crate::words::{Language, Words};
 use tidegate_plan::roster::Repaired;
+use tidegate_plan::solve::Solution;
 use tidegate_plan::{Held, Planned, Standing, worst};
 use tidegate_sim::run::{Figure, Outcome};
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::scenario::{Over, Scenario};
 
 /// Groups of a plan that have a picture each; of more, the table alone is read.
 const PICTURES_MAX: usize = 6;
@@ -53,17 +54,28 @@ impl PlanPage<'_> {
     /// # Panics
     /// When plan or outcome are of another scenario: their groups or demands differ in number.
     pub fn to_html(&self) -> String {
+        self.page(None)
+    }
+
+    /// As [`Self::to_html`], with the FTE, occupancy and people of the solution that the plan belongs to.
+    pub fn to_html_with(&self, solution: &Solution) -> String {
+        self.page(Some(solution))
+    }
+
+    fn page(&self, solution: Option<&Solution>) -> String {
         let (words, staffed) = (Words::new(self.language), self.staffed);
         assert_eq!(self.proof.report.demands.len(), staffed.demand.len(), "an outcome of another scenario");
         assert_eq!(self.proof.report.groups.len(), staffed.group.len(), "an outcome of another scenario");
         assert_eq!(self.plan.groups.len(), staffed.group.len(), "a plan of another scenario");
-        let clock = Clock::starting(staffed.start);
+        let clock = Clock::of(staffed);
         // No command needs the file's name: the scenario that was played is the plan's, and stands in no file yet.
         let view = View { outcome: self.proof, scenario: staffed, file: "", words: &words, clock };
         let sections = [
-            self.targets(&words, clock),
+            self.targets(solution, &words, clock),
             self.agents(&words, clock),
+            solution.map(|solution| workforce(solution, &words)).unwrap_or_default(),
             self.worked(&words, clock),
+            solution.map(|solution| people(solution, &words)).unwrap_or_default(),
             self.why(&words),
             self.cost(&words),
             view.summary(),
@@ -82,17 +94,32 @@ impl PlanPage<'_> {
     }
 
     /// Whether the targets hold, and how surely.
-    fn targets(&self, words: &Words, clock: Clock) -> Html {
+    fn targets(&self, solution: Option<&Solution>, words: &Words, clock: Clock) -> Html {
         let sure = Html::text(&value(self.plan.confidence, Unit::Share, words));
-        let standing = match self.plan.standing {
-            Standing::Shown => "plan-shown",
-            Standing::NotShown => "plan-not-shown",
-            Standing::Stopped => "plan-stopped",
+        let breaches = solution.map_or(&[][..], |solution| &solution.breaches);
+        let standing = match (self.plan.standing, self.shifts.map(|made| made.scored.holds)) {
+            (Standing::Stopped, _) => "plan-stopped",
+            (_, Some(false)) => "plan-shifts-not-shown",
+            (_, Some(true)) if !breaches.is_empty() => "plan-breaches",
+            (_, Some(true)) => "plan-shifts-shown",
+            (Standing::Shown, None) => "plan-shown",
+            (Standing::NotShown, None) => "plan-not-shown",
         };
         let mut html = paragraph(Html::tag("strong", &[], words.say(standing, &[("sure", &sure)])));
-        html.push(self.held(&self.plan.worst(), words.say("plan-held", &[]), words, clock));
         if let Some(made) = self.shifts {
+            let gaps = made.cover.gaps.iter().map(|gap| &gap.text);
+            gaps.chain(breaches).for_each(|cause| html.push(paragraph(Html::text(cause))));
             html.push(self.held(&worst(&made.scored.targets), words.say("shifts-held", &[]), words, clock));
+        }
+        html.push(self.held(&self.plan.worst(), words.say("plan-held", &[]), words, clock));
+        if let Some(occupancy) = solution.and_then(|solution| solution.checks.occupancy.as_ref()) {
+            let share = |share: f64| Html::text(&value(share, Unit::Share, words));
+            let (cap, highest) = (share(occupancy.cap), share(occupancy.highest.mean.unwrap_or(0.0)));
+            let at = Html::text(&clock.moment(occupancy.from_s, words));
+            let holds = words.say(if occupancy.holds { "holds" } else { "not-shown" }, &[]);
+            html.push(paragraph(
+                words.say("plan-occupancy", &[("cap", &cap), ("highest", &highest), ("at", &at), ("holds", &holds)]),
+            ));
         }
         section("targets", &words.text("plan-targets", &[]), html)
     }
@@ -111,7 +138,10 @@ impl PlanPage<'_> {
             name.push(words.say(key, &[]));
             if let Some(from) = held.from_s {
                 name.push_text(" · ");
-                name.push(words.say("worst-at", &[("at", &Html::text(&clock.moment(from, words)))]));
+                let by_day = target.is_some_and(|target| target.over == Over::Day) && self.staffed.length.seconds() > 86_400.0;
+                let day = || clock.date(from).unwrap_or_else(|| words.text("day", &[("n", &clock.day(from).to_string())]));
+                let (key, at) = if by_day { ("worst-on", day()) } else { ("worst-at", clock.moment(from, words)) };
+                name.push(words.say(key, &[("at", &Html::text(&at))]));
             }
             let bound = |value: f64| Html::text(&self::value(value, unit, words));
             let at_worst = held.at_worst.map_or_else(|| Html::text("–"), bound);
@@ -178,7 +208,7 @@ impl PlanPage<'_> {
     fn cost(&self, words: &Words) -> Html {
         let amount = |cost: f64| Html::text(&value(cost, Unit::Number, words));
         let holds = |holds: bool| words.say(if holds { "holds" } else { "falls-short" }, &[]);
-        let shown = self.plan.standing == Standing::Shown;
+        let shown = self.plan.targets.iter().all(|held| held.holds) && self.plan.standing != Standing::Stopped;
         let mut rows = vec![(words.say("this-plan", &[]), vec![amount(self.plan.cost), holds(shown), amount(self.plan.cost)])];
         rows.extend(self.plan.compared.iter().map(|rule| {
             let made = rule.cost_when_it_holds.map_or_else(|| Html::text("–"), amount);
@@ -202,4 +232,32 @@ impl PlanPage<'_> {
         let picture = waterfall(&title, &reading, &self.reasons.iter().map(step).collect::<Vec<_>>());
         section("why", &title, [paragraph(Html::text(&reading)), picture].into_iter().collect())
     }
+}
+
+/// The requirement in paid hours and FTE.
+fn workforce(solution: &Solution, words: &Words) -> Html {
+    let amount = |amount: f64| Html::text(&value(amount, Unit::Number, words));
+    let rows = solution.workforce.groups.iter().map(|group| {
+        let shrinkage = Html::text(&value(group.shrinkage, Unit::Share, words));
+        (Html::name(&group.name), vec![shrinkage, amount(group.paid_hours), amount(group.fte)])
+    });
+    let heads = ["group", "plan-shrinkage", "plan-paid-hours", "plan-fte"].map(|key| words.say(key, &[])).into();
+    let (fte, hours) = (amount(solution.workforce.fte), amount(solution.workforce.hours_per_fte));
+    let caption = words.say("plan-fte-in-all", &[("fte", &fte), ("hours", &hours)]);
+    let title = words.text("plan-workforce", &[]);
+    section("workforce", &title, Table { caption, heads, rows: rows.collect(), ..Table::default() }.html(&title))
+}
+
+/// Each named person's share of the work.
+fn people(solution: &Solution, words: &Words) -> Html {
+    let is_named = |group: &String| solution.staffed.plan.as_ref().is_some_and(|plan| plan.people.names.contains_key(group));
+    let rows = solution.people.iter().filter(|person| is_named(&person.group)).map(|person| {
+        let [shifts, nights, weekends] = [person.shifts, person.nights, person.weekends].map(|n| Html::text(&whole(n as u64)));
+        let hours = Html::text(&value(person.hours, Unit::Number, words));
+        (Html::name(&person.name), vec![Html::name(&person.group), shifts, hours, nights, weekends])
+    });
+    let heads =
+        ["plan-agent", "group", "shifts", "plan-hours", "plan-nights", "plan-weekends"].map(|key| words.say(key, &[])).into();
+    let (title, table) = (words.text("plan-roster", &[]), Table { heads, rows: rows.collect(), ..Table::default() });
+    if table.rows.is_empty() { Html::new() } else { section("roster", &title, table.html(&title)) }
 }

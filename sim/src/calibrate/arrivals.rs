@@ -116,30 +116,49 @@ pub fn fit(counts: &DayCounts, interval_s: u32, special: &BTreeMap<DayNumber, f6
     let rates: Vec<WeekdayRates> = rates.collect();
     let totals = ordinary.iter().flatten().map(|day| day.iter().map(|count| f64::from(*count)).sum::<f64>());
     let (mean, variance, n) = mean_and_variance(totals);
-    let per_day = Estimate::normal(mean, (variance / n.max(1) as f64).sqrt(), n);
-    let busyness = busyness(&ordinary).map(|(values, dispersion)| {
+    // Counts vary at least as much as Poisson's, even if one day, or a few equal ones, do not show it.
+    let mut per_day = Estimate::normal(mean, (variance.max(mean) / n.max(1) as f64).sqrt(), n);
+    per_day.ci95[0] = per_day.ci95[0].max(0.0);
+    let busyness = busyness(&ordinary, false).map(|(values, dispersion)| {
         let mut replicates: [Vec<f64>; 3] = Default::default();
         for mut stream in resamplings(streams, REPLICATES) {
             let drawn: [Vec<&[u32]>; 7] = std::array::from_fn(|weekday| {
                 let days = &ordinary[weekday];
                 days.iter().map(|_| days[pick(stream.next_u01(), days.len())]).collect()
             });
-            if let Some((found, _)) = self::busyness(&drawn) {
+            if let Some((found, _)) = self::busyness(&drawn, true) {
                 for (replicates, found) in replicates.iter_mut().zip(found) {
                     replicates.push(found);
                 }
             }
         }
         let [day, interval, correlation] = replicates;
+        let errors = rough_errors(&rates, values);
         Busyness {
-            day_variance: Estimate::percentile(values[0], day, n),
-            interval_variance: Estimate::percentile(values[1], interval, n),
-            interval_correlation: Estimate::percentile(values[2], correlation, n),
+            day_variance: Estimate::percentile(values[0], day, n).widened(errors[0], [0.0, f64::INFINITY]),
+            interval_variance: Estimate::percentile(values[1], interval, n).widened(errors[1], [0.0, f64::INFINITY]),
+            interval_correlation: Estimate::percentile(values[2], correlation, n).widened(errors[2], [0.0, 1.0]),
             dispersion,
         }
     });
     let special = special.iter().map(|(day, of_median)| SpecialDay { date: day.date(), of_median: *of_median }).collect();
     Arrivals { interval_s, rates, per_day, busyness, special }
+}
+
+/// Standard errors of the three values of [`busyness`] by normal theory, for where resampling gives none.
+fn rough_errors(rates: &[WeekdayRates], [day, interval, _]: [f64; 3]) -> [f64; 3] {
+    let (mut freedom, mut contacts, mut cells) = (0.0, 0.0, 0.0);
+    for rates in rates {
+        let repeats = (rates.days - 1) as f64;
+        freedom += repeats;
+        contacts += repeats * rates.mean.iter().sum::<f64>();
+        cells += repeats * rates.mean.iter().filter(|mean| **mean > 0.0).count() as f64;
+    }
+    // A variance v with f degrees of freedom has the error v √(2 / f); Poisson noise adds one over the mean count to v.
+    let of_day = (day + interval * freedom / cells + freedom / contacts) * (2.0 / freedom).sqrt();
+    let of_interval = (interval + cells / contacts) * (2.0 / cells).sqrt();
+    // Without a variance, nothing is known of its correlation.
+    [of_day, of_interval, if interval > 0.0 { (1.0 / cells).sqrt() } else { 1.0 }]
 }
 
 fn profile(weekday: usize, days: &[&[u32]]) -> WeekdayRates {
@@ -150,7 +169,8 @@ fn profile(weekday: usize, days: &[&[u32]]) -> WeekdayRates {
 }
 
 /// [variance of the day, of the interval, correlation] and variance over mean; `None` without two days of one weekday.
-fn busyness(days: &[Vec<&[u32]>; 7]) -> Option<([f64; 3], f64)> {
+/// Resampling n of n days shrinks their covariances by (n − 1) / n, which is undone for `resampled` days.
+fn busyness(days: &[Vec<&[u32]>; 7], resampled: bool) -> Option<([f64; 3], f64)> {
     let columns = days.iter().flatten().map(|day| day.len()).max()?;
     let lags = MAX_LAG.min(columns.saturating_sub(1));
     // Sums over weekdays and pairs of intervals: covariance, product of means.
@@ -158,6 +178,7 @@ fn busyness(days: &[Vec<&[u32]>; 7]) -> Option<([f64; 3], f64)> {
     let (mut variance_sum, mut mean_sum) = (0.0, 0.0);
     for days in days.iter().filter(|days| days.len() > 1) {
         let n = days.len() as f64;
+        let unshrunk = if resampled { n / (n - 1.0) } else { 1.0 };
         let means: Vec<f64> = (0..columns).map(|at| days.iter().map(|day| f64::from(day[at])).sum::<f64>() / n).collect();
         let off: Vec<Vec<f64>> =
             days.iter().map(|day| day.iter().zip(&means).map(|(count, mean)| f64::from(*count) - mean).collect()).collect();
@@ -167,7 +188,7 @@ fn busyness(days: &[Vec<&[u32]>; 7]) -> Option<([f64; 3], f64)> {
                 if expected <= 0.0 {
                     continue;
                 }
-                let found = off.iter().map(|off| off[at] * off[at + lag]).sum::<f64>() / (n - 1.0);
+                let found = unshrunk * off.iter().map(|off| off[at] * off[at + lag]).sum::<f64>() / (n - 1.0);
                 if lag == 0 {
                     variance_sum += found * (n - 1.0);
                     mean_sum += means[at] * (n - 1.0);

@@ -197,7 +197,7 @@ pub(super) fn fitted(
                 name: tally.known_names().class_name(*id).to_owned(),
                 asked: total(&class.arrivals),
                 arrivals: arrivals::fit(&counts, interval_s, &special, streams),
-                patience: class.waits.current(last).0.fit().filter(|patience| patience.hang_ups >= MIN_HANG_UPS),
+                patience: class.waits.current(last).0.fit().filter(is_usable),
                 patience_drift: class.waits.current(last).1,
                 patience_by_standing: by_standing(class, last),
                 high_share: (class.waited[1] > 0).then(|| Estimate::share(class.waited[1], class.waited[0])),
@@ -251,8 +251,13 @@ fn by_hour(tally: &Tally) -> Vec<f64> {
     (0..24).map(|at| if services[at] >= MIN_HOUR && expected[at] > 0.0 { found[at] / expected[at] } else { 1.0 }).collect()
 }
 
+/// Whether a curve rests on enough abandoned contacts, with recorded waits.
+fn is_usable(patience: &Patience) -> bool {
+    patience.hang_ups >= MIN_HANG_UPS && !patience.mean_if_exponential_s.is_nan()
+}
+
 fn by_standing(class: &ClassTally, last: DayNumber) -> Option<PatienceByStanding> {
-    let enough = |waits: &Waits| waits.fit().filter(|patience| patience.hang_ups >= MIN_HANG_UPS);
+    let enough = |waits: &Waits| waits.fit().filter(is_usable);
     // Both of the same days.
     let (waits, high) = match class.waits.current(last) {
         (recent, Drift::Changed) => (recent, class.waits_high.recent(last)),
@@ -264,7 +269,18 @@ fn by_standing(class: &ClassTally, last: DayNumber) -> Option<PatienceByStanding
 fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
     let mut found = Vec::new();
     let mut say = |what: &str, why: String| found.push(Unidentified { what: what.to_owned(), why });
+    let without_wait: u64 = tally.classes.values().map(|class| class.waits.all().without_wait()).sum();
+    let unknown = of.patience.as_ref().is_some_and(|patience| patience.mean_if_exponential_s.is_nan());
+    if without_wait > 0 && !unknown {
+        say("waits of abandoned contacts", format!("{without_wait} have none; they are taken to be like the recorded ones"));
+    }
     match &of.patience {
+        Some(_) if unknown => say(
+            "patience",
+            format!(
+                "unknown, because none of the {without_wait} abandoned contacts has a wait; nobody abandons in a scenario from this log"
+            ),
+        ),
         Some(patience) if patience.hang_ups > 0 && patience.unknown_share > 0.0 => say(
             "patience of the most patient",
             format!(
@@ -277,7 +293,7 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         _ => {}
     }
     for class in &of.classes {
-        if class.patience.is_none() {
+        if class.patience.is_none() && !unknown {
             say(
                 &format!("patience of {}", class.name),
                 format!("fewer than {MIN_HANG_UPS} abandoned contacts; the curve of all classes is used instead"),
@@ -321,7 +337,10 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
         say("redials of the unidentified", format!("{share:.0} % of contacts name no customer"));
     }
     match &of.presence {
-        None => say("agents' presence", "no row names an agent with service times".to_owned()),
+        None => say(
+            "agents' presence",
+            "no row names an agent with service times; a scenario's staffing is a starting point from the offered load".to_owned(),
+        ),
         Some(presence) => {
             say(
                 "sign-in and sign-out",

@@ -194,11 +194,13 @@ impl Lengths {
         (all.n >= MIN_HELD_OUT).then(|| (mean, (squares / n / n).sqrt()))
     }
 
-    /// The fit; `None` below two services outside the held-out days.
+    /// The fit; `None` below two services. Nothing is held out if too little would be left.
     pub fn fit(&self) -> Option<Handle> {
         let (fitted, held_out) = (&self.fitted, &self.held_out);
         if fitted.n < 2 {
-            return None;
+            let mut all = Self { fitted: fitted.clone(), ..Self::default() };
+            all.fitted.merge(held_out);
+            return if held_out.n > 0 { all.fit() } else { None };
         }
         let n = fitted.n as f64;
         let mut all: BTreeMap<u64, u64> = fitted.bins.clone();
@@ -291,7 +293,10 @@ impl AgentLengths {
         let mean_square = between_squares / (groups - 1.0);
         let between = ((mean_square - within) / n0).max(0.0);
         // The deviation's error by that of a mean square with groups − 1 degrees of freedom.
-        let error = if between > 0.0 { mean_square / n0 * (2.0 / (groups - 1.0)).sqrt() / (2.0 * between.sqrt()) } else { 0.0 };
+        let variance_error = mean_square.max(within) / n0 * (2.0 / (groups - 1.0)).sqrt();
+        // No difference was found, but one this large could have gone unnoticed.
+        let unnoticed = Z95 * variance_error;
+        let error = if between > 0.0 { variance_error / (2.0 * between.sqrt()) } else { unnoticed.sqrt() / Z95 };
         let mut log_deviation = Estimate::normal(between.sqrt(), error, agents.len() as u64);
         log_deviation.ci95[0] = log_deviation.ci95[0].max(0.0);
         let agents = agents
@@ -300,7 +305,8 @@ impl AgentLengths {
                 let noise = within / n as f64;
                 let keep = if between > 0.0 { between / (between + noise) } else { 0.0 };
                 let value = keep * (sum / n as f64 - grand);
-                let half = Z95 * (keep * noise).sqrt();
+                let uncertain = if between > 0.0 { keep } else { unnoticed / (unnoticed + noise).max(f64::MIN_POSITIVE) };
+                let half = Z95 * (uncertain * noise).sqrt();
                 let ci95 = [libm::exp(value - half), libm::exp(value + half)];
                 AgentFactor { agent, factor: Estimate { value: libm::exp(value), ci95, n } }
             })

@@ -25,6 +25,8 @@ const DRAWS: u64 = 1 << 20;
 pub struct History {
     names: Names,
     days: BTreeMap<DayNumber, Vec<Observed>>,
+    /// Abandoned contacts without a recorded wait, by day and position in it.
+    without_wait: std::collections::BTreeSet<(DayNumber, usize)>,
 }
 
 impl Sink for History {
@@ -33,6 +35,11 @@ impl Sink for History {
     }
     fn take(&mut self, contact: Observed) {
         self.days.entry(contact.asked.day()).or_default().push(contact);
+    }
+    fn take_without_wait(&mut self, contact: Observed) {
+        let day = contact.asked.day();
+        self.without_wait.insert((day, self.days.get(&day).map_or(0, Vec::len)));
+        self.take(contact);
     }
 }
 
@@ -45,6 +52,21 @@ impl History {
     /// The record as it is, counted in intervals of so many seconds.
     pub fn tally(&self, interval_s: u32) -> Tally {
         self.counted(interval_s, self.days.keys().map(|day| (*day, *day)))
+    }
+
+    /// The days before `until`, counted in intervals of so many seconds.
+    pub fn tally_before(&self, until: DayNumber, interval_s: u32) -> Tally {
+        self.counted(interval_s, self.days.range(..until).map(|(day, _)| (*day, *day)))
+    }
+
+    /// Whether every contact of the day has a recorded wait.
+    pub fn has_all_waits(&self, day: DayNumber) -> bool {
+        self.without_wait.range((day, 0)..=(day, usize::MAX)).next().is_none()
+    }
+
+    /// The names of the classes and agents.
+    pub fn known_names(&self) -> &Names {
+        &self.names
     }
 
     /// The calibration of the record, and `count` of records that might as well have been seen.
@@ -70,7 +92,13 @@ impl History {
         *tally.names() = self.names.clone();
         for (day, as_day) in days {
             let by = (as_day.0 - day.0) * DAY_MS;
-            self.days.get(&day).into_iter().flatten().for_each(|contact| tally.take(moved(contact, by)));
+            for (at, contact) in self.days.get(&day).into_iter().flatten().enumerate() {
+                if self.without_wait.contains(&(day, at)) {
+                    tally.take_without_wait(moved(contact, by));
+                } else {
+                    tally.take(moved(contact, by));
+                }
+            }
         }
         tally
     }

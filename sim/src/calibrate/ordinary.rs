@@ -55,6 +55,10 @@ pub fn planned_day(weekday: usize, fitted: &Calibration, staffing: Staffing) -> 
 fn present(weekdays: &[usize], fitted: &Calibration) -> Result<Staffing, ScenarioError> {
     let mut agents = Vec::new();
     for weekday in weekdays {
+        if fitted.presence.is_none() {
+            agents.extend(for_offered_load(*weekday, fitted));
+            continue;
+        }
         let known = fitted.presence.as_ref().and_then(|all| all.staffing.iter().find(|one| one.weekday == *weekday));
         let known = known.ok_or_else(|| ScenarioError::NoAgents { day: WEEKDAYS[(*weekday).min(6)].to_owned() })?;
         // Half an agent is one: the record's presence is a lower bound.
@@ -62,6 +66,20 @@ fn present(weekdays: &[usize], fitted: &Calibration) -> Result<Staffing, Scenari
     }
     let grid = Some(span(f64::from(fitted.arrivals.interval_s)));
     Ok(Staffing { by_interval: Some(agents), grid, ..Staffing::default() })
+}
+
+/// Staffing to start from where the log names no agents: each interval's offered load plus its square root.
+fn for_offered_load(weekday: usize, fitted: &Calibration) -> Vec<u32> {
+    let mut erlangs = vec![0.0; (86_400 / fitted.arrivals.interval_s.max(1)) as usize];
+    let largest = fitted.classes.iter().find_map(|class| class.handle.as_ref());
+    for class in &fitted.classes {
+        let aht_s = class.handle.as_ref().or(largest).map_or(0.0, |handle| handle.mean_s.value);
+        let rates = class.arrivals.rates.iter().filter(|rates| rates.weekday == weekday);
+        for (load, contacts) in erlangs.iter_mut().zip(rates.flat_map(|rates| &rates.mean)) {
+            *load += contacts * aht_s / f64::from(fitted.arrivals.interval_s);
+        }
+    }
+    erlangs.into_iter().map(|load| libm::ceil(load + libm::sqrt(load)) as u32).collect()
 }
 
 fn planned(weekdays: &[usize], fitted: &Calibration, staffing: Staffing, name: &str) -> Result<Scenario, ScenarioError> {

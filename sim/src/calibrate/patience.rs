@@ -24,6 +24,8 @@ pub const REPORTED_S: [u64; 6] = [10, 30, 60, 120, 300, 600];
 pub struct Waits {
     counts: BTreeMap<u64, (u64, u64)>,
     longest_ms: u64,
+    /// Abandoned contacts whose wait was not recorded.
+    without_wait: u64,
 }
 
 /// Waits by blocks of thirty days, so that a change of behaviour can be seen.
@@ -129,7 +131,7 @@ pub struct Patience {
     pub survival: Vec<SurvivalAt>,
     /// The median, in seconds, where the curve falls to a half.
     pub median_s: Option<f64>,
-    /// Time waited over hang-ups: the mean if patience were exponential.
+    /// Time waited over hang-ups: the mean if patience were exponential. NaN if no abandoned contact has a recorded wait.
     pub mean_if_exponential_s: f64,
     /// The largest distance between the curve and that exponential, over the curve's range.
     pub distance_from_exponential: f64,
@@ -159,6 +161,16 @@ impl Waits {
         self.longest_ms = self.longest_ms.max(after_ms);
     }
 
+    /// Counts an abandoned contact whose wait was not recorded.
+    pub(super) fn abandoned_without_wait(&mut self) {
+        self.without_wait += 1;
+    }
+
+    /// How many abandoned contacts have no recorded wait.
+    pub(super) fn without_wait(&self) -> u64 {
+        self.without_wait
+    }
+
     /// Counts a wait that ended otherwise.
     pub fn answered(&mut self, after_ms: u64) {
         self.counts.entry(binned(after_ms)).or_default().1 += 1;
@@ -173,6 +185,7 @@ impl Waits {
             cell.1 += gone;
         }
         self.longest_ms = self.longest_ms.max(other.longest_ms);
+        self.without_wait += other.without_wait;
     }
 
     /// What is left when a part of it is taken out.
@@ -184,19 +197,35 @@ impl Waits {
                 *cell = (cell.0.saturating_sub(*events), cell.1.saturating_sub(*gone));
             }
         }
+        rest.without_wait = rest.without_wait.saturating_sub(part.without_wait);
         rest.counts.retain(|_, counts| *counts != (0, 0));
         rest
     }
 
     /// The curve.
     pub fn curve(&self) -> KaplanMeier {
-        KaplanMeier::fit_counts(&self.counts)
+        let known: u64 = self.counts.values().map(|(events, _)| events).sum();
+        if self.without_wait == 0 || known == 0 {
+            return KaplanMeier::fit_counts(&self.counts);
+        }
+        // Leaving out the missing waits would overstate patience, so they are spread like the recorded ones.
+        let (mut counts, mut seen, mut added) = (self.counts.clone(), 0, 0);
+        for (events, _) in counts.values_mut() {
+            seen += *events;
+            let due = (self.without_wait * seen + known / 2) / known;
+            *events += due - added;
+            added = due;
+        }
+        KaplanMeier::fit_counts(&counts)
     }
 
     /// The fit; `None` without a wait.
     pub fn fit(&self) -> Option<Patience> {
         let curve = self.curve();
-        let n = curve.happened() + curve.censored();
+        // Without one recorded wait of an abandoned contact, the abandonment rate is known and patience is not.
+        let unknown = curve.happened() == 0 && self.without_wait > 0;
+        let hang_ups = if unknown { self.without_wait } else { curve.happened() };
+        let n = hang_ups + curve.censored();
         if n == 0 {
             return None;
         }
@@ -220,12 +249,12 @@ impl Waits {
             })
             .collect();
         Some(Patience {
-            hang_ups: curve.happened(),
+            hang_ups,
             answered: curve.censored(),
-            abandoned: Estimate::share(curve.happened(), n),
+            abandoned: Estimate::share(hang_ups, n),
             survival,
             median_s: curve.median().map(seconds),
-            mean_if_exponential_s: mean_ms / 1_000.0,
+            mean_if_exponential_s: if unknown { f64::NAN } else { mean_ms / 1_000.0 },
             distance_from_exponential: distance,
             known_until_s: seconds(last),
             unknown_share: curve.steps().last().map_or(1.0, |step| step.survival),

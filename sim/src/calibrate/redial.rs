@@ -103,12 +103,16 @@ pub fn fit(days: &[Returns], streams: Option<&Streams>) -> Option<Redial> {
             probabilities.extend(probability);
         }
     }
+    // Resampling one day, or a few alike, shows no spread; the errors of plain counts remain.
+    let share_error = 0.5 / (all.abandoned.n as f64).sqrt();
+    let time_error = |time: f64| time / (all.abandoned.again.max(1) as f64).sqrt();
     Some(Redial {
         after_abandoning: Estimate::share(all.abandoned.again, all.abandoned.n),
         after_service: Estimate::share(all.served.again, all.served.n),
-        excess: Estimate::percentile(excess, excesses, all.abandoned.n),
-        time_constant_s: time.map(|time| Estimate::percentile(time, times, all.abandoned.again)),
-        probability: probability.map(|p| Estimate::percentile(p, probabilities, all.abandoned.n)),
+        excess: Estimate::percentile(excess, excesses, all.abandoned.n).widened(share_error, [-1.0, 1.0]),
+        time_constant_s: time
+            .map(|time| Estimate::percentile(time, times, all.abandoned.again).widened(time_error(time), [0.0, f64::INFINITY])),
+        probability: probability.map(|p| Estimate::percentile(p, probabilities, all.abandoned.n).widened(share_error, [0.0, 1.0])),
     })
 }
 

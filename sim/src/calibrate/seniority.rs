@@ -175,7 +175,7 @@ pub fn fit(days: &[Pairs], streams: Option<&Streams>) -> Option<HeadStart> {
     Some(HeadStart {
         seconds: f64::from(best.from_s + best.to_s) / 2.0,
         best_s: [best.from_s, best.to_s],
-        ci95: [quantile(&shortest, 0.025), quantile(&longest, 0.975)],
+        ci95: interval([best.from_s.into(), best.to_s.into()], &shortest, &longest, 0.0),
         pairs,
         days: days.len() as u64,
         inversions: best.inversions,
@@ -199,8 +199,17 @@ pub fn fit_class(days: &[Pairs], streams: Option<&Streams>) -> Option<ClassHeadS
     }
     low.sort_by(f64::total_cmp);
     high.sort_by(f64::total_cmp);
-    let ci95 = [quantile(&low, 0.025), quantile(&high, 0.975)];
+    let ci95 = interval([from as f64, to as f64], &low, &high, f64::NEG_INFINITY);
     Some(ClassHeadStart { seconds: (from + to) as f64 / 2.0, ci95, pairs, inversions, inversions_without })
+}
+
+/// The interval from the sorted ends of resampled plateaus. It covers the best plateau and the untried fractions of a second on
+/// either side of it.
+fn interval(best: [f64; 2], from: &[f64], to: &[f64], least: f64) -> [f64; 2] {
+    if from.is_empty() {
+        return [f64::NAN; 2];
+    }
+    [quantile(from, 0.025).min(best[0] - 1.0).max(least), quantile(to, 0.975).max(best[1] + 1.0)]
 }
 
 /// The first plateau of seconds, below zero too, with the fewest inversions; those, and those at zero.

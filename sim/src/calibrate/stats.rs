@@ -40,7 +40,10 @@ impl Estimate {
         let (p, z2) = (hits / count, Z95 * Z95);
         let centre = (p + z2 / (2.0 * count)) / (1.0 + z2 / count);
         let half = Z95 / (1.0 + z2 / count) * (p * (1.0 - p) / count + z2 / (4.0 * count * count)).sqrt();
-        Self { value: p, ci95: [(centre - half).max(0.0), (centre + half).min(1.0)], n }
+        // At 0 and 1 the end is the share itself, which rounding misses by a bit.
+        let low = if p > 0.0 { (centre - half).max(0.0) } else { 0.0 };
+        let high = if p < 1.0 { (centre + half).min(1.0) } else { 1.0 };
+        Self { value: p, ci95: [low, high], n }
     }
 
     /// The figure between the 2.5th and 97.5th percentile of its replicates.
@@ -52,6 +55,16 @@ impl Estimate {
             _ => [quantile(&replicates, 0.025), quantile(&replicates, 0.975)],
         };
         Self { value, ci95, n }
+    }
+
+    /// Repairs a bootstrap interval that ends at or short of its own estimate, as happens with few days or a stepwise estimator.
+    /// Such an end moves out by the interval's width or by `Z95` standard errors, whichever is more, within the possible `range`.
+    pub(super) fn widened(self, standard_error: f64, range: [f64; 2]) -> Self {
+        let Self { value, ci95: [low, high], n } = self;
+        let (half, rounding) = ((Z95 * standard_error).max(high - low), 1e-9 * value.abs());
+        let low = if low >= value - rounding { (value - half).max(range[0]) } else { low };
+        let high = if high <= value + rounding { (value + half).min(range[1]) } else { high };
+        Self { value, ci95: [low, high], n }
     }
 
     /// Whether the interval holds `truth`.

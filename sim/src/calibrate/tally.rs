@@ -255,6 +255,16 @@ impl Sink for Tally {
     }
 
     fn take(&mut self, contact: Observed) {
+        self.count(contact, true);
+    }
+
+    fn take_without_wait(&mut self, contact: Observed) {
+        self.count(contact, false);
+    }
+}
+
+impl Tally {
+    fn count(&mut self, contact: Observed, wait_known: bool) {
         let day = contact.asked.day();
         self.contacts += 1;
         self.span = Some(self.span.map_or((day, day), |(first, last)| (first.min(day), last.max(day))));
@@ -271,6 +281,12 @@ impl Sink for Tally {
         }
         match contact.ended {
             Ended::BeforeAsking => class.left_early += 1,
+            Ended::Abandoned { .. } if !wait_known => {
+                class.waits.of(day).abandoned_without_wait();
+                if contact.standing == Standing::High {
+                    class.waits_high.of(day).abandoned_without_wait();
+                }
+            }
             Ended::Abandoned { waited_ms } => {
                 class.waits.of(day).hung_up(waited_ms);
                 if contact.standing == Standing::High {

@@ -7,6 +7,7 @@
 use super::demand::{Agents, Demand, ErlangError, Patience};
 use super::loss::blocking;
 use super::waiting::{ServiceLevelKind, Waiting};
+use crate::calibrate::read::lines::{ByLine, numbered};
 use std::collections::BTreeMap;
 use thiserror::Error;
 
@@ -146,7 +147,7 @@ impl Row<'_> {
 /// # Errors
 /// [`TableError`], with the line.
 pub fn check_table(bytes: &[u8]) -> Result<Checked, TableError> {
-    let mut reader = csv::ReaderBuilder::new().comment(Some(b'#')).from_reader(bytes);
+    let mut reader = csv::ReaderBuilder::new().comment(Some(b'#')).from_reader(ByLine::new(bytes));
     let said = |error: csv::Error| {
         let line = error.position().map_or(1, csv::Position::line);
         TableError::Csv { line, what: error.to_string() }
@@ -158,12 +159,11 @@ pub fn check_table(bytes: &[u8]) -> Result<Checked, TableError> {
         places.push((name, place));
     }
     let mut checked = Checked::default();
-    for (count, record) in reader.records().enumerate() {
-        let record = record.map_err(said)?;
+    for (count, record) in numbered(&mut reader).enumerate() {
+        let (line, record) = record.map_err(said)?;
         if count >= ROWS_MAX {
             return Err(TableError::TooMany);
         }
-        let line = record.position().map_or(0, csv::Position::line);
         let fields = places.iter().map(|&(name, place)| (name, record.get(place).unwrap_or_default())).collect();
         compare(&Row { line, fields }, &mut checked)?;
     }

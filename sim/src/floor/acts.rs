@@ -8,7 +8,7 @@ use super::play::{Floor, Happened, kind};
 use crate::kernel::EntryId;
 use crate::report::Passage;
 use crate::workload::whole_ms;
-use tidegate_core::distributor::Waits;
+use tidegate_core::distributor::{Look, Waits};
 use tidegate_matcher::market::{Choice, TicketSlot};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp};
@@ -61,7 +61,7 @@ impl Floor<'_> {
 
     #[inline]
     fn begins(&mut self, slot: u32, now: u64) {
-        if self.setup.pools.is_empty() || !self.bot_takes(slot, now) {
+        if self.takes_trunk(slot, now) && (self.setup.pools.is_empty() || !self.bot_takes(slot, now)) {
             self.asks(slot, None, now);
         }
     }
@@ -87,8 +87,8 @@ impl Floor<'_> {
             Some(owner) => *owner = slot,
             None => self.owner.push(slot),
         }
-        if let Some(choice) = &self.distributor.find_seat(ticket, Timestamp(now)).choice {
-            return self.matches(choice, now);
+        if self.finds_seat(ticket, now) {
+            return;
         }
         let contact = &mut self.contacts[slot as usize];
         contact.waits_in_area = true;
@@ -105,6 +105,33 @@ impl Floor<'_> {
         }
         self.calls_to_desks(d, now);
         self.arm(slot, now);
+    }
+
+    /// A waiting contact looks for an agent; whether it found one.
+    #[inline]
+    fn finds_seat(&mut self, ticket: TicketSlot, now: u64) -> bool {
+        while let Some(choice) = &self.distributor.find_seat(ticket, Timestamp(now)).choice {
+            if !self.distributor.holds_back(choice, Timestamp(now)) {
+                self.matches(choice, now);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Searches that an act has left for others: an exclusion has lapsed, or an agent no longer holds capacity.
+    #[inline]
+    pub(super) fn others_look(&mut self, now: u64) {
+        while let Some(look) = self.distributor.next_look(Timestamp(now)) {
+            match look {
+                Look::ForSeat(ticket) if !self.finds_seat(ticket, now) => self.arm(self.owner[ticket.0 as usize], now),
+                Look::ForContact(seat) => {
+                    self.looks((seat.0 - 1) as u32, now);
+                    self.resumes((seat.0 - 1) as u32, now);
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Asks the distributor when this wait changes by itself.
@@ -126,13 +153,12 @@ impl Floor<'_> {
                 self.exits(slot, Exit::TimedOut, now);
                 self.forget(slot);
             }
-            Waits::Look => match &self.distributor.find_seat(ticket, Timestamp(now)).choice {
-                Some(choice) => self.matches(choice, now),
-                None => {
+            Waits::Look => {
+                if !self.finds_seat(ticket, now) {
                     self.calls_to_desks(usize::from(self.contacts[slot as usize].demand), now);
                     self.arm(slot, now);
                 }
-            },
+            }
             Waits::On => self.arm(slot, now),
         }
     }
@@ -144,6 +170,7 @@ impl Floor<'_> {
         }
         contact.called_back = true;
         contact.entry = EntryId::NONE;
+        self.frees_trunk(slot);
         if self.is_counted(self.contacts[slot as usize].arrived) {
             self.demands[usize::from(self.contacts[slot as usize].came_as)].callbacks += 1;
         }
@@ -204,6 +231,9 @@ impl Floor<'_> {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
         while let Some(choice) = &self.distributor.find_contact(seat, Timestamp(now)).choice {
+            if self.distributor.holds_back(choice, Timestamp(now)) {
+                break;
+            }
             self.matches(choice, now);
             if self.setup.groups[group].profile.units == 1 && !self.parks {
                 break;
@@ -505,6 +535,7 @@ impl Floor<'_> {
     /// The contact leaves by this exit: it is counted, here and in the series.
     #[inline]
     pub(super) fn exits(&mut self, slot: u32, exit: Exit, now: u64) {
+        self.frees_trunk(slot);
         let contact = &self.contacts[slot as usize];
         let d = usize::from(contact.came_as);
         let asked_ms = (contact.asked != u64::MAX).then_some(contact.asked);

@@ -97,6 +97,8 @@ pub(super) struct Contact {
     /// Keeps its place without waiting on the line.
     pub called_back: bool,
     pub waits_in_area: bool,
+    /// Holds a line of the channel that it came on.
+    pub has_trunk: bool,
 }
 
 impl Contact {
@@ -134,6 +136,7 @@ impl Contact {
         had_agent: false,
         called_back: false,
         waits_in_area: false,
+        has_trunk: false,
     };
 }
 

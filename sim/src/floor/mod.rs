@@ -8,7 +8,7 @@
 //! - `roster`: who comes and goes when; `people`: seats as agents hold them;
 //! - `contact`: one customer's state and the draws that came with it;
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
-//!   agents;
+//!   agents; `trunks`: limited lines;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
 //! It refuses to know threads, clocks, files and intervals: [`crate::run`] makes figures of replications.
@@ -17,12 +17,14 @@ mod acts;
 mod away;
 mod contact;
 mod fair;
+mod hours;
 mod outcome;
 mod people;
 mod play;
 mod pools;
 mod roster;
 mod setup;
+mod trunks;
 mod waits;
 
 pub use outcome::{DemandOutcome, FairnessOutcome, GroupOutcome, IntervalOutcome, Replication};

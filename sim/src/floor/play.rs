@@ -121,6 +121,8 @@ pub(super) struct Floor<'s> {
     pub left: BTreeSet<u32>,
     pub coming: Vec<Coming>,
     pub pools: Vec<Pool>,
+    /// Free lines by channel.
+    pub free_trunks: Vec<u32>,
     /// One each for delays of those who come again, accepting, unseen idle time, AI agents.
     pub redial: Stream,
     pub reaction: Stream,
@@ -173,8 +175,9 @@ impl<'s> Floor<'s> {
         let (set, mirrored) = if antithetic { (number / 2, number % 2 == 1) } else { (number, false) };
         let streams = Streams::new(Mrg32k3a::from_seed(seed), set);
         let stream = |purpose, entity: usize| Stream::new(streams.for_(purpose, entity as u64), mirrored);
-        let mut distributor =
-            Distributor::new(setup.limits, setup.policy.clone()).expect("the policy was checked when it was read");
+        let mut distributor = Distributor::new(setup.limits, super::hours::on_run_clock(&setup.policy, &setup.scenario))
+            .expect("the policy was checked when it was read");
+        distributor.set_options(setup.options);
         let coming: Vec<Coming> = setup
             .demands
             .iter()
@@ -222,6 +225,7 @@ impl<'s> Floor<'s> {
             areas: vec![Areas::default(); setup.groups.len()],
             left: BTreeSet::new(),
             pools: setup.pools.iter().map(|pool| Pool::new(pool.allowed)).collect(),
+            free_trunks: setup.scenario.channels().map(|channel| setup.scenario.trunks(&channel.name).unwrap_or(0)).collect(),
             redial: stream(Purpose::Redial, 0),
             reaction: stream(Purpose::OfferReaction, 0),
             hidden: stream(Purpose::HiddenIdle, 0),
@@ -300,6 +304,7 @@ impl<'s> Floor<'s> {
                 self.next[coming] = self.arrivals[coming].next_ms().unwrap_or(u64::MAX);
                 (coming, at_coming) = self.next_arrival();
             }
+            self.others_look(now);
         }
         self.finish(now)
     }

@@ -13,7 +13,7 @@ use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread
 use crate::workload::Sampler;
 use std::collections::BTreeSet;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, parse};
+use tidegate_core::policy::{FileFaults, Options, parse_with_options};
 use tidegate_matcher::market::MarketLimits;
 use tidegate_model::allowance::Allowances;
 use tidegate_model::policy::{AgentProfile, Policy, Requirement};
@@ -91,6 +91,8 @@ pub(super) struct DemandSetup {
     pub callback: Option<CallbackSetup>,
     /// Factors beside 0, 1, 2 … others; empty for none.
     pub slow_down: Vec<f64>,
+    /// Its channel, if that has limited trunks.
+    pub trunks: Option<usize>,
     /// The AI pool that takes it first, and the share that it contains.
     pub pool: Option<(usize, f64)>,
     /// How sure that pool is of its answers: one value a contact, each as likely.
@@ -140,6 +142,7 @@ pub(super) struct PoolSetup {
 pub struct Setup {
     pub(super) scenario: Scenario,
     pub(super) policy: Policy,
+    pub(super) options: Options,
     pub(super) demands: Vec<DemandSetup>,
     pub(super) groups: Vec<GroupSetup>,
     pub(super) pools: Vec<PoolSetup>,
@@ -162,8 +165,19 @@ impl Setup {
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
     pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
-        let policy = parse(policy_file, policy_text).map_err(SetupError::Policy)?;
-        Self::with_policy(scenario, file, text, policy)
+        let (policy, options) = parse_with_options(policy_file, policy_text).map_err(SetupError::Policy)?;
+        Ok(Self::with_policy(scenario, file, text, policy)?.with_options(options))
+    }
+
+    /// The same under these policy options. [`Self::with_policy`] starts with the defaults.
+    #[must_use]
+    pub fn with_options(self, options: Options) -> Self {
+        Self { options, ..self }
+    }
+
+    /// The options of the policy that decides.
+    pub fn options(&self) -> Options {
+        self.options
     }
 
     /// As [`Self::new`], from a policy that was read before.
@@ -194,6 +208,7 @@ impl Setup {
         Ok(Self {
             scenario,
             policy,
+            options: Options::default(),
             demands,
             groups,
             pools,
@@ -309,6 +324,10 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
     };
     let source = busyness.as_ref().and_then(|b| b.shared.as_ref()).and_then(sharing).unwrap_or(i);
     let slow_down = demand.channel.as_ref().and_then(|name| scenario.channel.iter().find(|c| c.name == *name));
+    let limited = demand.channel.as_ref().filter(|name| scenario.trunks(name).is_some());
+    let trunks = limited.and_then(|name| scenario.channels().position(|channel| channel.name == *name));
+    // A channel that only has trunks slows nobody down.
+    let slow_down = slow_down.filter(|channel| trunks.is_none() || channel.slow_down.len() > 1);
     let symbol = |name: &str| SkillName::of(name);
     let pool = scenario.ai.iter().enumerate().find_map(|(at, pool)| Some((at, *pool.containment.get(&demand.name)?)));
     Ok(DemandSetup {
@@ -333,6 +352,7 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
             attempt_ms: callback.attempt.ms(),
         }),
         slow_down: slow_down.map(|channel| channel.slow_down.clone()).unwrap_or_default(),
+        trunks,
         confidence: pool.and_then(|(at, _)| scenario.ai[at].confidence.get(&demand.name)).map(|sure| ranked(sure)),
         pool,
         has_fate: pool.is_some()

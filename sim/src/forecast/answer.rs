@@ -6,6 +6,7 @@
 use super::accuracy::QUANTILES;
 use super::series::{LONG, SeriesError, moment};
 use crate::calibrate::contact::At;
+use crate::calibrate::read::lines::{ByLine, numbered};
 use crate::calibrate::stats::quantile;
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -60,7 +61,7 @@ impl Said {
 /// [`SeriesError`].
 pub fn read_answer(bytes: impl Read, file: &str) -> Result<BTreeMap<String, Moments>, SeriesError> {
     let failed = |source| SeriesError::Csv { file: file.to_owned(), source };
-    let mut reader = csv::Reader::from_reader(bytes);
+    let mut reader = csv::Reader::from_reader(ByLine::new(bytes));
     let header = reader.headers().map_err(failed)?.clone();
     let names: Vec<&str> = header.iter().map(|name| name.trim_start_matches('\u{feff}').trim()).collect();
     let place = |column: &'static str| names.iter().position(|name| *name == column);
@@ -70,9 +71,8 @@ pub fn read_answer(bytes: impl Read, file: &str) -> Result<BTreeMap<String, Mome
     quantiles.sort_by(|a, b| a.0.total_cmp(&b.0));
     let y = if quantiles.is_empty() { Some(known("y")?) } else { place("y") };
     let mut answer: BTreeMap<String, Moments> = BTreeMap::new();
-    for record in reader.records() {
-        let record = record.map_err(failed)?;
-        let line = record.position().map_or(0, csv::Position::line);
+    for record in numbered(&mut reader) {
+        let (line, record) = record.map_err(failed)?;
         let field = |place: usize| record.get(place).unwrap_or("").trim();
         let bad = |field, found: &str, expected| SeriesError::Row {
             file: file.to_owned(),

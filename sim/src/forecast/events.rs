@@ -4,6 +4,7 @@
 
 use super::core::Events;
 use super::series::{SeriesError, moment};
+use crate::calibrate::read::lines::{ByLine, numbered};
 use std::io::Read;
 
 /// Reads a list of events, one a day.
@@ -12,7 +13,7 @@ use std::io::Read;
 /// [`SeriesError`].
 pub fn read_events(bytes: impl Read, file: &str) -> Result<Events, SeriesError> {
     let failed = |source| SeriesError::Csv { file: file.to_owned(), source };
-    let mut reader = csv::Reader::from_reader(bytes);
+    let mut reader = csv::Reader::from_reader(ByLine::new(bytes));
     let header = reader.headers().map_err(failed)?.clone();
     let place = |column: &'static str| {
         let found = header.iter().position(|name| name.trim_start_matches('\u{feff}').trim() == column);
@@ -20,9 +21,8 @@ pub fn read_events(bytes: impl Read, file: &str) -> Result<Events, SeriesError> 
     };
     let (ds, event) = (place("ds")?, place("event")?);
     let mut events = Events::new();
-    for record in reader.records() {
-        let record = record.map_err(failed)?;
-        let line = record.position().map_or(0, csv::Position::line);
+    for record in numbered(&mut reader) {
+        let (line, record) = record.map_err(failed)?;
         let field = |place: usize| record.get(place).unwrap_or("").trim();
         let bad = |field, found: &str, expected| SeriesError::Row {
             file: file.to_owned(),

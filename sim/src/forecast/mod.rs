@@ -6,6 +6,7 @@
 //! - [`paths`]: whole sample days of the Gamma-Poisson noise around it, and the update of a day that has begun;
 //! - [`answer`]: what another engine says of the same days;
 //! - [`ahead`]: the days ahead, and how they come in a scenario;
+//! - [`aht`]: handle time by weekday and interval; [`long_range`]: daily volume with growth and yearly seasons;
 //! - [`accuracy`]: WAPE, bias, MASE and pinball loss with the noise floor beside each; [`rolling`] measures them as they would have
 //!   been met, week by week, beside the seasonal naive.
 //!
@@ -20,6 +21,8 @@ pub mod paths;
 pub mod answer;
 
 pub mod ahead;
+pub mod aht;
+pub mod long_range;
 
 pub mod accuracy;
 pub mod rolling;

@@ -5,6 +5,7 @@
 //! refuses to know what is counted.
 
 use crate::calibrate::contact::{At, DAY_MS, DayNumber};
+use crate::calibrate::read::lines::{ByLine, numbered};
 use jiff::civil::DateTime;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -167,7 +168,7 @@ impl Series {
 /// [`SeriesError`]: a bad row is an error here, a forecast made of half a file is worse than none.
 pub fn read_long(bytes: impl Read, file: &str) -> Result<Vec<Series>, SeriesError> {
     let failed = |source| SeriesError::Csv { file: file.to_owned(), source };
-    let mut reader = csv::Reader::from_reader(bytes);
+    let mut reader = csv::Reader::from_reader(ByLine::new(bytes));
     let header = reader.headers().map_err(failed)?.clone();
     let place = |column: &'static str| {
         let found = header.iter().position(|name| name.trim_start_matches('\u{feff}').trim() == column);
@@ -175,9 +176,8 @@ pub fn read_long(bytes: impl Read, file: &str) -> Result<Vec<Series>, SeriesErro
     };
     let (id, ds, y) = (place("unique_id")?, place("ds")?, place("y")?);
     let mut rows: BTreeMap<String, Vec<Row>> = BTreeMap::new();
-    for record in reader.records() {
-        let record = record.map_err(failed)?;
-        let line = record.position().map_or(0, csv::Position::line);
+    for record in numbered(&mut reader) {
+        let (line, record) = record.map_err(failed)?;
         let field = |place: usize| record.get(place).unwrap_or("").trim();
         let bad = |field: &'static str, found: &str, expected: &'static str| SeriesError::Row {
             file: file.to_owned(),

@@ -9,6 +9,7 @@
 //! [`Outcome`] is what a run leaves (and the file that shards leave to be merged), [`Report`] what people read of it.
 
 mod bands;
+mod blocking;
 mod fairness;
 mod figure;
 mod outcome;
@@ -18,6 +19,7 @@ mod steady;
 mod waits;
 
 pub use bands::{BAND, IntervalShares, Place, Shares};
+pub use blocking::Blocking;
 pub use fairness::{FairnessGoal, FairnessReport, FairnessSums, GoalReport};
 pub use figure::{Figure, PairSums};
 pub use outcome::{MergeError, Outcome, ReadError};

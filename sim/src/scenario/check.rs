@@ -10,6 +10,7 @@ use super::machines;
 use super::place;
 use super::quantity::Span;
 use super::spread::Spread;
+use super::trunks::{self, TRUNKS_MAX};
 use super::work;
 use std::collections::BTreeSet;
 use tidegate_core::policy::{FileFault, FileFaults};
@@ -64,6 +65,7 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
         }
     };
     whole(&scenario, &mut faults);
+    trunks::check_used(&scenario, &mut faults);
     faults.done().map(|()| scenario)
 }
 
@@ -230,12 +232,15 @@ fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
     faults.count("demand", scenario.demand.len() as u64, 1, ROWS_MAX as u64);
     faults.count("group", scenario.group.len() as u64, 0, ROWS_MAX as u64);
     faults.count("ai", scenario.ai.len() as u64, 0, ROWS_MAX as u64);
-    faults.count("channel", scenario.channel.len() as u64, 0, ROWS_MAX as u64);
+    faults.count("channel", scenario.channels().count() as u64, 0, ROWS_MAX as u64);
     faults.names("demand", scenario.demand.iter().map(|d| &d.name));
     faults.names("group", scenario.group.iter().map(|g| &g.name));
     faults.names("ai", scenario.ai.iter().map(|a| &a.name));
-    faults.names("channel", scenario.channel.iter().map(|c| &c.name));
-    for (i, channel) in scenario.channel.iter().enumerate() {
+    faults.names("channel", scenario.channels().map(|c| &c.name));
+    for (i, channel) in scenario.channels().enumerate() {
+        if let Some(trunks) = (i < ROWS_MAX).then(|| scenario.trunks(&channel.name)).flatten() {
+            faults.count(&format!("channel[{i}].trunks"), trunks.into(), 1, TRUNKS_MAX.into());
+        }
         let field = format!("channel[{i}].slow_down");
         faults.count(&field, channel.slow_down.len() as u64, 1, UNITS_MAX.into());
         channel.slow_down.iter().for_each(|factor| faults.positive(&field, *factor));
@@ -282,8 +287,8 @@ fn demand_alone(at: &str, demand: &Demand, scenario: &Scenario, faults: &mut Fau
     for (skill, level) in &demand.needs {
         faults.count(&path(&format!("needs.{skill}")), (*level).into(), 1, 10);
     }
-    if let Some(channel) = demand.channel.as_ref().filter(|name| !scenario.channel.iter().any(|c| c.name == **name)) {
-        let names: Vec<String> = scenario.channel.iter().map(|c| c.name.clone()).collect();
+    if let Some(channel) = demand.channel.as_ref().filter(|name| !scenario.channels().any(|c| c.name == **name)) {
+        let names: Vec<String> = scenario.channels().map(|c| c.name.clone()).collect();
         faults.unknown(&path("channel"), channel, &names);
     }
     if let Some(arrivals) = &demand.arrivals {

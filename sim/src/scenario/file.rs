@@ -77,8 +77,9 @@ pub struct Scenario {
     /// Pools of AI agents.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ai: Vec<AiPool>,
-    /// Channels on which an agent handles several contacts at once.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// Channels with limited trunks, or on which an agent handles several contacts at once.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "super::trunks")]
+    #[schemars(with = "Vec<super::trunks::Written>")]
     pub channel: Vec<Channel>,
     /// Targets and costs for `tidegate plan`; `simulate` ignores them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -117,7 +118,7 @@ pub struct Demand {
     /// Units of an agent's capacity that one contact takes. Default: 1.
     #[serde(default = "one_unit")]
     pub weight: u16,
-    /// A `[[channel]]` with a slow-down curve.
+    /// A `[[channel]]` with trunks or a slow-down curve.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
     /// Service level threshold.
@@ -143,7 +144,7 @@ pub struct Demand {
     /// Wrap-up (ACW) time. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wrap_up: Option<Spread>,
-    /// Redials by customers who abandoned.
+    /// Redials by customers who abandoned or were blocked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redial: Option<Repeat>,
     /// Repeat contacts by customers whose issue was not resolved.
@@ -271,7 +272,7 @@ pub struct Callback {
     pub attempt: Span,
 }
 
-/// A channel on which an agent can handle several contacts at once.
+/// A channel on which an agent can handle several contacts at once. For its trunks see [`Scenario::trunks`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Channel {

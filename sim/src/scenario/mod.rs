@@ -13,6 +13,7 @@ mod fair;
 mod file;
 mod groups;
 mod machines;
+mod mean;
 mod moment;
 mod peak;
 mod place;
@@ -20,6 +21,8 @@ mod plan;
 mod quantity;
 mod rules;
 mod spread;
+mod trunks;
+mod uniform;
 mod work;
 
 pub use check::{ROWS_MAX, TEXT_BYTES_MAX, fault_at, parse};
@@ -33,6 +36,7 @@ pub use plan::{Over, Plan, Slots, Target};
 pub use quantity::{ClockTime, QuantityError, Rate, SPAN_MAX_S, Span};
 pub use rules::{BreakRule, Cover, People, ShiftRule};
 pub use spread::{Part, Spread};
+pub use trunks::TRUNKS_MAX;
 pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 
 /// The JSON Schema of a scenario file.

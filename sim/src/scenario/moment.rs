@@ -54,6 +54,11 @@ impl Moment {
         ClockTime::from_seconds(seconds as u32).unwrap_or_default()
     }
 
+    /// The local date, in days since 1970-01-01.
+    pub fn local_day(self) -> i64 {
+        (self.unix_s + i64::from(self.offset_s)).div_euclid(86_400)
+    }
+
     /// As iCalendar writes universal time: `20261111T000000Z`.
     pub fn universal(self) -> String {
         let at = Self { offset_s: 0, ..self }.civil();

@@ -86,7 +86,7 @@ pub struct Target {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Over {
-    /// The whole scenario, even if it lasts several days.
+    /// Each calendar day. A scenario of up to 24 hours is one day.
     #[default]
     Day,
     /// Each interval of the scenario's grid.

@@ -24,6 +24,7 @@ pub struct ShiftRule {
     #[serde(default, skip_serializing_if = "is_default")]
     pub earliest: Span,
     /// Latest start, less than 24 hours after the earliest. Default: the latest that fits the scenario.
+    /// In a scenario of 24 hours or of whole weeks, a shift that runs past the end continues at the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latest: Option<Span>,
     /// Step between possible start times. Default: the scenario's grid.

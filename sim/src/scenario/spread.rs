@@ -5,12 +5,13 @@
 //! never give up, unless `rest` says how long they stay on average.
 
 use super::quantity::Span;
+use super::uniform::Written;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A probability distribution of a duration.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+/// A probability distribution of a duration. For a uniform one see [`Spread::uniform`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(try_from = "Written", into = "Written")]
 pub enum Spread {
     /// Always the same.
     Constant {
@@ -55,7 +56,6 @@ pub enum Spread {
         /// Share remaining after each step, falling, from below 1 to at least 0.
         survival: Vec<f64>,
         /// Mean remaining time (exponential) after the last step. Default: unlimited.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
         rest: Option<Span>,
     },
     /// A mixture of several distributions.

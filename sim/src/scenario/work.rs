@@ -53,10 +53,11 @@ fn kind(at: &str, rule: &ShiftRule, scenario: &Scenario, faults: &mut Faults<'_>
     faults.count(&path("lasts"), lasts, 1, DAY_MIN);
     let earliest = minutes(&path("earliest"), rule.earliest, faults);
     let length = scenario.length.whole_ms() / 60_000;
-    if earliest + lasts > length {
+    // A scenario of exactly one day repeats, so its last shift continues at its start.
+    if earliest + lasts > length && length != DAY_MIN {
         let problem =
             format!("a shift of {lasts} min starting at minute {earliest} ends after the scenario, which lasts {length} min");
-        faults.add(&path("earliest"), problem, "start earlier, shorten the shift, or lengthen the scenario");
+        faults.add(&path("earliest"), problem, "start earlier, shorten the shift, or plan exactly 24h or whole weeks");
     }
     if earliest >= DAY_MIN {
         faults.add(

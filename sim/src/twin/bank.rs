@@ -15,8 +15,8 @@ use crate::report::{Passage, Summary};
 use crate::trace::Day;
 use std::collections::BTreeMap;
 use thiserror::Error;
-use tidegate_core::payload;
 use tidegate_core::policy::FileFaults;
+use tidegate_core::{SEM_VERSION, payload};
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
@@ -190,6 +190,7 @@ impl<'s> Floor<'s> {
     fn open(&mut self, plan: &[u8]) {
         let at = self.options.start;
         self.send(at, &Input::Admin(Admin::Limits(self.options.limits)));
+        self.send(at, &Input::Admin(Admin::Version(SEM_VERSION)));
         let profile = payload::account(&policy::account());
         self.send(at, &Input::Admin(Admin::Account { account: policy::ACCOUNT, profile: &profile }));
         self.send(at, &Input::Admin(Admin::Policy { hash: policy::policy_hash(), plan }));

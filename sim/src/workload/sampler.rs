@@ -14,6 +14,10 @@ pub struct Sampler(Kind);
 #[derive(Clone, Debug)]
 enum Kind {
     Constant(f64),
+    Between {
+        min: f64,
+        width: f64,
+    },
     Exponential(f64),
     /// Longer for a greater random number.
     RisingExponential(f64),
@@ -33,6 +37,9 @@ impl Sampler {
     /// # Errors
     /// A parameter that [`crate::scenario::parse`] would have refused.
     pub fn new(spread: &Spread) -> Result<Self, SampleError> {
+        if let Some((min, max)) = spread.as_uniform() {
+            return Ok(Self(Kind::Between { min: min.ms(), width: max.ms() - min.ms() }));
+        }
         Ok(Self(match spread {
             Spread::Constant { value } => Kind::Constant(value.ms()),
             Spread::Exponential { mean } => {
@@ -91,6 +98,7 @@ impl Kind {
     fn sample(&self, stream: &mut impl Uniform) -> f64 {
         match self {
             Self::Constant(value) => *value,
+            Self::Between { min, width } => min + width * stream.next_u01(),
             Self::Exponential(mean) => mean * stream.next_exponential(),
             Self::RisingExponential(mean) => mean * standard_exponential(1.0 - stream.next_u01()),
             Self::Plain(distribution) => distribution.sample(stream),

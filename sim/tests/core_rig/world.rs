@@ -221,6 +221,7 @@ impl World {
         if next != self.phase {
             (self.phase, self.since) = (next, (self.now(), entries));
             self.faults.clear();
+            self.judge.is_healed = true;
             (self.storm, self.mood) = (Storm::default(), (Mood::Well, 0));
             self.nodes.iter_mut().for_each(|node| node.frozen_until = 0);
             if next == Phase::Served {
@@ -235,17 +236,11 @@ impl World {
     }
 
     fn is_at_rest(&self) -> bool {
-        let is_idle = |floor: usize| {
-            self.judge.tenant(floor).is_some_and(|tenant| {
-                let works = tenant.next_deadline().is_some_and(|at| at <= tenant.now());
-                tenant.ledger().open() == 0 && tenant.open_effects().is_empty() && !works
-            })
-        };
         self.phase == Phase::Silent
             && self.log.in_flight() == 0
             && self.nodes.iter().all(|node| node.handled == self.log.committed())
             && self.people.iter().all(|people| people.connections.values().all(|connection| connection.waiting.is_empty()))
-            && (0..self.people.len()).all(is_idle)
+            && (0..self.people.len()).all(|floor| self.judge.is_at_rest(floor))
     }
 
     fn act(&mut self, floor: usize) {

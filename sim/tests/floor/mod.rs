@@ -1,6 +1,7 @@
 //! The simulator's floor, judged: one binary, so that its parts share what they build.
 //!
 //! - `exact`, `published`: intervals cover exact values at their rate and meet published ones;
+//! - `peers`: limited trunks, uniform distributions and random choice of agent, against closed forms;
 //! - `parity`: the fast mode decides as the whole tenant does;
 //! - `away`: agents who leave their desk are passed over and come back;
 //! - `digest`: one result whoever plays, and pairs that pay;
@@ -28,6 +29,7 @@ mod kit;
 mod machines;
 mod pairs;
 mod parity;
+mod peers;
 mod percentiles;
 mod published;
 mod reckoned;

@@ -6,7 +6,7 @@
 //! levels and seats of several units. A changed rule on one side must be seen: the last test breaks one.
 
 use tidegate_core::guard::Guard;
-use tidegate_core::{Tenant, payload};
+use tidegate_core::{SEM_VERSION, Tenant, payload};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Output, SeatNotice};
@@ -162,15 +162,19 @@ struct Twin {
     command: u64,
     /// By contact of the floor: what the tenant decided, (agent, when, offer).
     met: std::collections::BTreeMap<u64, (u32, u64, OfferId)>,
-    inner: std::collections::BTreeMap<u64, u64>,
+    inner: std::collections::BTreeMap<u64, AccountId>,
 }
 
 impl Twin {
     fn new(setup: &Setup, policy: &Policy) -> Self {
         let tenant = Tenant::new(TenantId(1), Limits::SMALL, Guard::none());
         let mut twin = Self { tenant, seq: 0, command: 0, met: Default::default(), inner: Default::default() };
-        let account = AccountProfile::new("a", Delivery::View);
-        twin.put(0, Input::Admin(Admin::Account { account: AccountId(1), profile: &payload::account(&account) }));
+        twin.put(0, Input::Admin(Admin::Version(SEM_VERSION)));
+        // An account's number is the weight of its contacts.
+        for weight in [1, 2] {
+            let profile = payload::account(&AccountProfile { weight, ..AccountProfile::new("a", Delivery::View) });
+            twin.put(0, Input::Admin(Admin::Account { account: AccountId(weight.into()), profile: &profile }));
+        }
         twin.put(0, Input::Admin(Admin::Policy { hash: [7; 32], plan: &tidegate_core::policy::encode(policy) }));
         let mut agent = 0;
         for group in &setup.scenario().group {
@@ -214,7 +218,7 @@ impl Twin {
 
     fn inbound(&mut self, at: u64, contact: u64, act: InboundAct<'_>) {
         let inbound = Inbound {
-            account: AccountId(1),
+            account: self.inner[&contact],
             conversation: ConversationId(u128::from(contact)),
             event: EventId::NONE,
             customer: CustomerId::NONE,
@@ -259,7 +263,7 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
                 for (place, (skill, level)) in request.skills.iter_mut().zip(&demand.needs) {
                     *place = (tidegate_model::SkillName::of(skill), Level(*level));
                 }
-                twin.inner.insert(contact, at_ms);
+                twin.inner.insert(contact, AccountId(demand.weight.into()));
                 twin.inbound(at_ms, contact, InboundAct::Begin { with: FirstOwner::Queue, request });
             }
             Happened::Meets { at_ms, contact, agent } => {
@@ -322,6 +326,21 @@ fn contacts_are_parked_alike() {
     };
     let (parked, plain) = (handled(MIXED), handled(&MIXED.replace("interrupted_by", "#")));
     assert!(parked > plain * 11 / 10, "letters take {parked} ms, and {plain} ms undisturbed");
+}
+
+#[test]
+fn capacity_is_held_alike() {
+    let busy = SCENARIO.replace("\"12/min\"", "\"16/min\"").replace("\"3h\"", "\"1h\"");
+    let heavy = (POLICY.replace("\"2min\"", "\"20s\""), busy.replace("class = \"gold\"", "class = \"gold\"\nweight = 2"));
+    let exclusive = MIXED
+        .replace("interrupted_by = [\"support\"]", "")
+        .replace("exclusive = true", "exclusive = true\noverdue_after = \"30s\"");
+    for (policy, scenario) in [heavy, (exclusive, busy)] {
+        let (setup, policy) = setup_of(&policy, &scenario);
+        let (differences, decisions) = compare(&setup, &policy);
+        assert!(decisions > 500, "only {decisions} decisions were compared");
+        assert_eq!(differences, 0, "of {decisions} decisions under {}", policy.name);
+    }
 }
 
 #[test]

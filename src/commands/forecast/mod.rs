@@ -4,7 +4,8 @@
 //! that `simulate` and `plan` take. Another engine's answer is judged where history knows better, and used for the days ahead.
 //! Figures go to stdout, mistakes and hints to stderr.
 
-mod history;
+pub mod history;
+pub mod inputs;
 mod text;
 
 use super::{intervals, plan, print_json, simulate};
@@ -15,15 +16,15 @@ use anyhow::{Context, anyhow};
 use clap::Args;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
+use tidegate_exchange::history::Handled;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::accuracy::QUANTILES;
 use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
-use tidegate_sim::forecast::answer::{Moments, read_answer};
+use tidegate_sim::forecast::aht::AhtModel;
+use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
-use tidegate_sim::forecast::events::read_events;
 use tidegate_sim::forecast::rolling::{Compared, Rolling};
 use tidegate_sim::forecast::series::{MAX_DAYS, Series, SeriesError, write_paths, written};
 use tidegate_sim::kernel::Streams;
@@ -57,7 +58,7 @@ pub struct Forecast {
     /// Intraday reforecast: treat the history's last day as partial, and forecast the rest of it.
     #[arg(long, conflicts_with = "begin")]
     pub today: bool,
-    /// Past and future special days, as CSV: ds, event. An event is expected to repeat its past effect.
+    /// Past and future special days, as a table: ds, event. An event is expected to repeat its past effect.
     #[arg(long, value_name = "FILE")]
     pub events: Option<PathBuf>,
     /// Weeks to hold out for measuring accuracy.
@@ -67,11 +68,14 @@ pub struct Forecast {
     /// ones.
     #[arg(long, value_name = "FILE")]
     pub answer: Option<PathBuf>,
-    /// Scenario whose arrivals are replaced by the forecast, matched by queue name; needs --output.
+    /// Scenario whose arrivals and AHT are replaced by the forecast, matched by queue name; needs --output.
     #[arg(long, value_name = "SCENARIO", requires = "output")]
     pub scenario: Option<PathBuf>,
-    /// Write the updated scenario, ready for `simulate` and `plan`.
-    #[arg(short, long, value_name = "SCENARIO", requires = "scenario")]
+    /// Keep the scenario's handle times instead of the forecast AHT.
+    #[arg(long, requires = "scenario")]
+    pub keep_aht: bool,
+    /// Write the forecast as a .csv file for `staff`; with --scenario, write the updated scenario for `simulate` and `plan`.
+    #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
     /// Write whole-day sample paths as CSV: unique_id, ds, path_id, y.
     #[arg(long, value_name = "FILE")]
@@ -87,7 +91,7 @@ pub struct Forecast {
     pub json: bool,
 }
 
-fn date(text: &str) -> Result<DayNumber, String> {
+pub fn date(text: &str) -> Result<DayNumber, String> {
     DayNumber::of_date(text).ok_or_else(|| "write a date as 2026-11-09".into())
 }
 
@@ -95,14 +99,16 @@ fn date(text: &str) -> Result<DayNumber, String> {
 struct Forecasted<'a> {
     series: &'a Series,
     ahead: Ahead,
+    /// `None` if the history has no handle times.
+    aht: Option<AhtModel>,
     /// The judgement, and the first day that was judged.
     judged: Option<(Compared, DayNumber)>,
 }
 
 pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
-    let series = series(args, lang)?;
-    let events = args.events.as_deref().map(|path| opened(path, read_events)).transpose()?.unwrap_or_default();
-    let answer = args.answer.as_deref().map(|path| opened(path, read_answer)).transpose()?.unwrap_or_default();
+    let (series, handled): (Vec<_>, Vec<_>) = series(args, lang)?.into_iter().unzip();
+    let events = args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let answer = args.answer.as_deref().map(|path| inputs::read_answer(path, &args.read, lang)).transpose()?.unwrap_or_default();
     if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer.contains_key(&series.id))) {
         let (names, known) = (listed(answer.keys()), listed(series.iter().map(|series| &series.id)));
         let remedy = lang.say(
@@ -116,17 +122,21 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, days_of)));
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
-    for series in &series {
+    for (series, handled) in series.iter().zip(&handled) {
         let answer = answer.get(&series.id);
         let ahead = ahead(args, series, &events, answer, days, &streams, lang)?;
-        forecasts.push(Forecasted { series, judged: judged(args, series, &events, answer, &streams), ahead });
+        let aht = AhtModel::fit(handled, series.step_s, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
+        forecasts.push(Forecasted { series, judged: judged(args, series, &events, answer, &streams), ahead, aht });
         hint(series, &forecasts[forecasts.len() - 1].ahead, args.sparse, lang);
     }
     if let Some(path) = &args.paths {
         sample_days(path, &forecasts)?;
     }
+    if let (None, Some(path)) = (&args.scenario, &args.output) {
+        write_intervals(path, args, &forecasts, lang)?;
+    }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
-        put(from, scenario, &forecasts, lang)?;
+        put(from, scenario, &forecasts, args.keep_aht, lang)?;
         plan::write_staffed(from, to, scenario.clone())?;
     }
     if args.json {
@@ -138,35 +148,29 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
 }
 
 /// The history's series, those that were asked for.
-fn series(args: &Forecast, lang: Lang) -> Result<Vec<Series>, Failure> {
-    let all = history::read(&args.history, &args.read.reading(), args.read.skip_bad, lang)?;
+fn series(args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure> {
+    let all = history::read_with_aht(&args.history, &args.read, lang)?;
     for name in &args.queues {
-        if !all.iter().any(|series| series.id == *name) {
+        if !all.iter().any(|(series, _)| series.id == *name) {
             let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
-            return Err(Failure::Input(anyhow!("--queue: “{name}” {what} {}", listed(all.iter().map(|series| &series.id)))));
+            return Err(Failure::Input(anyhow!("--queue: “{name}” {what} {}", listed(all.iter().map(|(series, _)| &series.id)))));
         }
     }
-    let wanted = all.into_iter().filter(|series| args.queues.is_empty() || args.queues.contains(&series.id));
-    wanted.map(|series| checked(series, args)).collect()
+    let wanted = all.into_iter().filter(|(series, _)| args.queues.is_empty() || args.queues.contains(&series.id));
+    wanted.map(|(series, handled)| Ok((checked(series, &args.history, args.sparse)?, handled))).collect()
 }
 
-fn checked(series: Series, args: &Forecast) -> Result<Series, Failure> {
+/// Refuses a series that spans too many days, and fills the gaps of a sparse one.
+pub fn checked(series: Series, files: &[PathBuf], sparse: bool) -> Result<Series, Failure> {
     let days = match (series.days.first_key_value(), series.days.last_key_value()) {
         (Some((first, _)), Some((last, _))) => last.0 - first.0 + 1,
         _ => 0,
     };
     if days > MAX_DAYS as i64 {
-        let file = listed(args.history.iter().map(|path| path.display()));
+        let file = listed(files.iter().map(|path| path.display()));
         return Err(Failure::Input(SeriesError::TooLong { file, id: series.id, days }.into()));
     }
-    Ok(if args.sparse { series.filled() } else { series })
-}
-
-/// Opens a file and reads it.
-fn opened<T>(path: &Path, read: impl Fn(File, &str) -> Result<T, SeriesError>) -> Result<T, Failure> {
-    let shown = path.display().to_string();
-    let file = File::open(path).with_context(|| format!("{shown} cannot be read; give a CSV file")).map_err(Failure::Input)?;
-    read(file, &shown).map_err(|error| Failure::Input(error.into()))
+    Ok(if sparse { series.filled() } else { series })
 }
 
 /// Days that a scenario touches.
@@ -260,6 +264,38 @@ fn hint(series: &Series, ahead: &Ahead, sparse: bool, lang: Lang) {
     }
 }
 
+/// Writes the expected volume and AHT by interval, in local time.
+fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], lang: Lang) -> Result<(), Failure> {
+    let refuse = |english, chinese| Err(Failure::Input(anyhow!("{}: {}", path.display(), lang.say(english, chinese))));
+    if !path.extension().is_some_and(|end| end.eq_ignore_ascii_case("csv")) {
+        return refuse(
+            "name a .csv file, or give --scenario to write a scenario",
+            "请给出 .csv 文件；要写出场景，请指定 --scenario",
+        );
+    }
+    if path.canonicalize().is_ok_and(|own| args.history.iter().any(|input| input.canonicalize().is_ok_and(|input| input == own))) {
+        return refuse("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名");
+    }
+    let beside = intervals::Beside::new(path)?;
+    let failed = || format!("{} cannot be written", path.display());
+    let mut to = csv::Writer::from_writer(beside.create()?);
+    to.write_record(["queue", "interval_start", "interval_s", "offered", "aht_s"]).with_context(failed)?;
+    for forecast @ Forecasted { series, ahead, .. } in forecasts {
+        // A spreadsheet would run such a name as a formula.
+        let queue = format!("{}{}", if series.id.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" }, series.id);
+        for (day, expected) in ahead.expected.iter().enumerate() {
+            for (at, contacts) in expected.iter().enumerate() {
+                let aht_s = forecast.aht_s(day, at).map_or_else(String::new, |aht_s| format!("{aht_s:.1}"));
+                let start = written(series.at(ahead.paths.days[day], at));
+                to.write_record([&queue, &start, &series.step_s.to_string(), &format!("{contacts:.2}"), &aht_s])
+                    .with_context(failed)?;
+            }
+        }
+    }
+    to.flush().with_context(failed)?;
+    beside.take_place()
+}
+
 fn sample_days(path: &Path, forecasts: &[Forecasted<'_>]) -> Result<(), Failure> {
     let beside = intervals::Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
@@ -270,13 +306,13 @@ fn sample_days(path: &Path, forecasts: &[Forecasted<'_>]) -> Result<(), Failure>
 }
 
 /// Puts the forecasts onto the scenario's demands of the same names, or of the same queues.
-fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], lang: Lang) -> Result<(), Failure> {
+fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], keep_aht: bool, lang: Lang) -> Result<(), Failure> {
     let (start, length) = (scenario.start, scenario.length);
     let file = file.display();
     let mut taken = BTreeMap::new();
     for demand in &mut scenario.demand {
         let named = |name: &str| forecasts.iter().find(|forecast| forecast.series.id == name);
-        let Some(Forecasted { series, ahead, .. }) = named(&demand.name).or_else(|| named(demand.queue.as_deref()?)) else {
+        let Some(Forecasted { series, ahead, aht, .. }) = named(&demand.name).or_else(|| named(demand.queue.as_deref()?)) else {
             let what = lang.say("is not in the forecast; its arrivals are unchanged", "不在预测中，其来量保持不变");
             eprintln!("{file}: {} {what}", demand.name);
             continue;
@@ -306,6 +342,15 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], lang:
             );
             eprintln!("{file}: {} {what}", demand.name);
         }
+        if let Some(aht) = aht.as_ref().filter(|_| !keep_aht) {
+            let what = match aht.apply(demand, ahead.paths.days[0], start.seconds(), &contacts) {
+                Some(mean_s) => format!("{} {mean_s:.0} s", lang.say("AHT taken from the history:", "AHT 取自历史数据：")),
+                None => lang
+                    .say("keeps its own AHT; the history's cannot be applied", "保留原有 AHT；无法套用历史数据的 AHT")
+                    .to_owned(),
+            };
+            eprintln!("{file}: {}: {what}", demand.name);
+        }
         // Thousandths of a contact are enough for anybody who reads the file.
         let contacts = contacts.into_iter().map(|contacts| (contacts * 1_000.0).round() / 1_000.0).collect();
         demand.arrivals = Some(ahead.arrivals(series, contacts, demand.arrivals.as_ref()));
@@ -323,19 +368,32 @@ fn listed(names: impl Iterator<Item = impl std::fmt::Display>) -> String {
 }
 
 impl Forecasted<'_> {
+    /// The AHT in seconds of one interval of a day ahead.
+    fn aht_s(&self, day: usize, interval: usize) -> Option<f64> {
+        let after_s = (self.series.first + interval) as u64 * u64::from(self.series.step_s);
+        self.aht.as_ref().map(|aht| aht.at(self.ahead.paths.days[day], after_s))
+    }
+
+    /// The AHT in seconds of a day's contacts.
+    fn day_aht_s(&self, day: usize) -> Option<f64> {
+        let expected = &self.ahead.expected[day];
+        let seconds: Option<f64> = expected.iter().enumerate().map(|(at, contacts)| Some(contacts * self.aht_s(day, at)?)).sum();
+        seconds.map(|seconds| seconds / expected.iter().sum::<f64>()).filter(|aht_s| aht_s.is_finite())
+    }
+
     fn json(&self) -> Value {
-        let Self { series, ahead, judged } = self;
+        let Self { series, ahead, judged, .. } = self;
         let model = &ahead.model;
         let quantiles =
             |of: &[f64; 5]| -> Value { QUANTILES.iter().zip(of).map(|(share, value)| (named(*share), json!(value))).collect() };
         let interval = |day: usize, at: usize| {
             let begins = written(series.at(ahead.paths.days[day], at));
-            json!({ "ds": begins, "expected": ahead.expected[day][at], "quantiles": quantiles(&ahead.quantiles[day][at]) })
+            json!({ "ds": begins, "expected": ahead.expected[day][at], "aht_s": self.aht_s(day, at), "quantiles": quantiles(&ahead.quantiles[day][at]) })
         };
         let day = |day: usize| {
             let (expected, of_day) = ahead.day(day);
             let intervals: Vec<Value> = (0..ahead.expected[day].len()).map(|at| interval(day, at)).collect();
-            json!({ "date": ahead.paths.days[day].date(), "expected": expected, "quantiles": quantiles(&of_day), "intervals": intervals })
+            json!({ "date": ahead.paths.days[day].date(), "expected": expected, "aht_s": self.day_aht_s(day), "quantiles": quantiles(&of_day), "intervals": intervals })
         };
         json!({
             "unique_id": series.id,

@@ -13,7 +13,7 @@ const WEEKDAYS_ZH: [&str; 7] = ["周一", "周二", "周三", "周四", "周五"
 
 /// Prints one queue's forecast.
 pub fn print(of: &Forecasted<'_>, args: &Forecast, lang: Lang, out: &mut impl Write) -> Result<()> {
-    let Forecasted { series, ahead, judged } = of;
+    let Forecasted { series, ahead, judged, aht } = of;
     let date = |day: Option<&DayNumber>| day.map_or_else(String::new, |day| day.date());
     let (from, until) = (date(series.days.keys().next()), date(series.days.keys().next_back()));
     let days = lang.say("days of history", "天历史数据");
@@ -48,14 +48,15 @@ pub fn print(of: &Forecasted<'_>, args: &Forecast, lang: Lang, out: &mut impl Wr
         writeln!(out, "  {} {}", lang.say("actuals until", "实际数据截至"), written(until))?;
     }
     let shares: String = QUANTILES.iter().map(|share| format!("{:>7.0} %", share * 100.0)).collect();
-    writeln!(out, "\n  {:18}{}{shares}", "", right(lang.say("expected", "预计"), 10))?;
+    let aht = if aht.is_some() { "    AHT s" } else { "" };
+    writeln!(out, "\n  {:18}{}{shares}{aht}", "", right(lang.say("expected", "预计"), 10))?;
     for (at, day) in ahead.paths.days.iter().enumerate() {
         let (expected, quantiles) = ahead.day(at);
         let weekday = lang.say(WEEKDAYS[day.weekday()], WEEKDAYS_ZH[day.weekday()]);
-        row(out, &format!("{} {weekday}", day.date()), expected, &quantiles)?;
+        row(out, &format!("{} {weekday}", day.date()), expected, &quantiles, of.day_aht_s(at))?;
         for (interval, expected) in ahead.expected[at].iter().enumerate().filter(|_| ahead.model.weekday[day.weekday()] > 0.0) {
             let begins = written(series.at(*day, interval));
-            row(out, &format!("  {}", &begins[11..16]), *expected, &ahead.quantiles[at][interval])?;
+            row(out, &format!("  {}", &begins[11..16]), *expected, &ahead.quantiles[at][interval], of.aht_s(at, interval))?;
         }
     }
     writeln!(out)
@@ -92,7 +93,7 @@ fn accuracy(out: &mut impl Write, name: &str, of: &Accuracy) -> Result<()> {
     writeln!(out, "    {}{wape:18}{bias:18}{:18}{pinball}", left(name, 24), beside(of.mase, of.mase_floor))
 }
 
-fn row(out: &mut impl Write, name: &str, expected: f64, quantiles: &[f64; 5]) -> Result<()> {
-    let quantiles: String = quantiles.iter().map(|value| format!("{value:>9.0}")).collect();
+fn row(out: &mut impl Write, name: &str, expected: f64, quantiles: &[f64; 5], aht_s: Option<f64>) -> Result<()> {
+    let quantiles: String = quantiles.iter().chain(&aht_s).map(|value| format!("{value:>9.0}")).collect();
     writeln!(out, "  {}{expected:>10.1}{quantiles}", left(name, 18))
 }

@@ -4,13 +4,15 @@
 //! says: a part that builds on the requirement (shifts, reasons) is one more field of it, filled in [`run`] and printed by a module of its
 //! own beside [`text`]. Data on stdout, progress on stderr; Ctrl-C gives the best plan so far, and says so.
 
+mod options;
 mod page;
+mod sheets;
 mod shifts;
 mod text;
 mod why;
 
 use super::crew::Threads;
-use super::{heard, simulate};
+use super::{heard, simulate, workbook};
 use crate::cli::Plan;
 use crate::failure::Failure;
 use crate::results;
@@ -19,8 +21,9 @@ use anyhow::{Context, anyhow};
 use serde::Serialize;
 use std::io::Write;
 use std::path::Path;
-use tidegate_plan::roster::Repaired;
-use tidegate_plan::{Effort, PlanError, Planned, Question, Stage, Standing, plan};
+use tidegate_plan::solve::{Options, Solution, SolveError, solve};
+use tidegate_plan::{Effort, PlanError, Question, Stage, Standing};
+use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::{Scenario, fault_at};
 
 /// What the command answers.
@@ -29,10 +32,7 @@ struct Answer {
     /// SHA-256 of the scenario's and the policy's text.
     config_sha256: String,
     #[serde(flatten)]
-    plan: Planned,
-    /// Shifts that cover it, where the scenario has rules for them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    shifts: Option<Repaired>,
+    solution: Solution,
     /// The plan's people by cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<why::Why>,
@@ -44,23 +44,52 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         Some(times) => simulate::read_at_peak(&args.scenario, times, lang)?,
         None => simulate::read_in(&args.scenario, lang)?,
     };
-    let scenario = setup.scenario();
+    let options = options::read(args, setup.scenario(), lang)?;
+    let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
+    let applied = options.apply(setup.scenario()).map_err(|error| input(&error))?;
+    let setup = Setup::with_policy(applied, &args.scenario.display().to_string(), "", setup.policy().clone());
+    let setup = setup.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     let crew = Threads::new(args.threads, 0, None);
-    if let Some(file) = &args.roster {
-        let (returned, roster) = shifts::returned(args, file, &setup, config_sha256, &crew)?;
-        if let Some(path) = &args.output {
-            write_staffed(&args.scenario, path, roster.on(scenario))?;
-        }
-        shifts::files(args, scenario, &setup, None, Some(&roster), &crew)?;
-        print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
-        let missed = || {
-            Failure::check(lang.say(
-                "the roster is not confirmed to meet the targets at the stated confidence",
-                "未能以给定的置信度确认该排班表达标",
-            ))
-        };
-        return if returned.scored.holds { Ok(()) } else { Err(missed()) };
+    match &args.roster {
+        Some(file) => score(args, file, &setup, &options, config_sha256, &crew, lang),
+        None => make(args, &setup, &options, config_sha256, &crew, lang),
     }
+}
+
+/// Scores another tool's roster.
+fn score(
+    args: &Plan,
+    file: &Path,
+    setup: &Setup,
+    options: &Options,
+    hash: String,
+    crew: &Threads,
+    lang: Lang,
+) -> Result<(), Failure> {
+    let scenario = setup.scenario();
+    let (returned, roster) = shifts::returned(args, file, setup, options, hash, crew, lang)?;
+    if let Some(path) = &args.output {
+        write_staffed(&args.scenario, path, roster.on(scenario))?;
+    }
+    shifts::files(args, scenario, setup, None, Some(&roster), crew)?;
+    print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
+    if !returned.scored.holds {
+        return Err(Failure::check(lang.say(
+            "the roster is not confirmed to meet the targets at the stated confidence",
+            "未能以给定的置信度确认该排班表达标",
+        )));
+    }
+    if returned.breaches.is_empty() { Ok(()) } else { Err(broken_rules(lang)) }
+}
+
+fn broken_rules(lang: Lang) -> Failure {
+    Failure::check(lang.say("the roster breaks working-time rules", "排班表违反了工时规则"))
+}
+
+/// Makes the plan, prints it, and writes its files.
+fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
+    let scenario = setup.scenario();
+    shifts::check_files(args, scenario, options)?;
     eprintln!(
         "{} {}",
         crew.count(),
@@ -69,17 +98,20 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
     let question = Question {
         scenario,
         policy: setup.policy(),
-        crew: &crew,
+        crew,
         seed: args.seed.unwrap_or(scenario.seed),
         effort: Effort::default(),
         watch: &|stage, left| crew.expects(doing(stage, lang), left),
     };
     // A wrong question is told before minutes of search.
     let asked = args.why.as_deref().map(|asked| why::Asked::new(scenario, asked, &args.order)).transpose()?;
-    let plan = plan(&question).map_err(|error| refused(&args.scenario, scenario, error, lang))?;
+    let solution = solve(&question, options).map_err(|error| match error {
+        SolveError::Plan(error) => refused(&args.scenario, scenario, error, lang),
+        error => Failure::Input(anyhow!("{}: {error}", args.scenario.display())),
+    })?;
     let why = asked.map(|asked| {
         crew.expects(lang.say("staffing breakdown: ", "人数构成：").into(), 0);
-        why::why(&setup, &plan, asked, question.seed, &crew)
+        why::why(setup, &solution.plan, asked, question.seed, crew)
     });
     crew.done();
     // A plan that cannot be taken apart is a plan: it is printed, and then what went wrong.
@@ -87,32 +119,36 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         Ok(why) => (why, None),
         Err(failure) => (None, Some(failure)),
     };
-    let slotted = plan.slotted(scenario);
-    let shifts = shifts::made(&slotted, &setup, &plan, &crew, lang)?;
-    let answer = Answer { config_sha256, plan, shifts, why };
-    let roster = answer.shifts.as_ref().map(|made| &made.roster);
-    let staffed = || roster.map_or_else(|| answer.plan.on(scenario), |roster| roster.on(&slotted));
-    if let Some(path) = &args.output {
-        write_staffed(&args.scenario, path, staffed())?;
+    let answer = Answer { config_sha256, solution, why };
+    let Solution { plan, shifts: made, staffed, .. } = &answer.solution;
+    if made.is_none() && !options.shifts.is_empty() {
+        let words =
+            "the period is too long for shifts at this interval; only the requirement is planned, within each group's hours";
+        eprintln!("{}", lang.say(words, "按此时段长度，周期过长，无法排班；仅在各组的工作时间内计算人力需求"));
     }
-    // A page that cannot be written costs no plan: it is printed all the same.
-    let paged = args.report.as_deref().map(|page| page::write(args, page, &answer, staffed(), &setup, &crew, lang)).transpose();
-    shifts::files(args, &slotted, &setup, Some(&answer.plan.staffing()), roster, &crew)?;
+    // A file that cannot be written costs no plan: it is printed all the same.
+    let written = [
+        args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, staffed.clone())),
+        args.report.iter().try_for_each(|page| page::write(args, page, &answer, setup, crew, lang)),
+        shifts::files(args, &plan.slotted(scenario), setup, Some(&plan.staffing()), made.as_ref().map(|made| &made.roster), crew),
+        Some(&args.scenario)
+            .into_iter()
+            .filter(|path| workbook::is_one(path))
+            .try_for_each(|path| workbook::put_tables(path, |start| sheets::tables(scenario, &answer.solution, start, lang), lang)),
+    ];
     print(args.json, &answer, |out| {
-        text::print(scenario, &answer.plan, lang, out)?;
+        text::print(scenario, &answer.solution, lang, out)?;
         answer.why.iter().try_for_each(|why| why::print(why, lang, out))?;
-        answer.shifts.iter().try_for_each(|made| shifts::print(scenario, made, lang, out))?;
+        shifts::print(scenario, &answer.solution, lang, out)?;
         writeln!(out, "\nconfig_sha256 {}", answer.config_sha256)
     })?;
-    paged?;
-    if let Some(failure) = unexplained {
-        return Err(failure);
-    }
-    match answer.plan.standing {
-        Standing::Shown if answer.shifts.as_ref().is_some_and(|made| !made.scored.holds) => Err(Failure::check(lang.say(
+    written.into_iter().chain(unexplained.map(Err)).collect::<Result<(), _>>()?;
+    match plan.standing {
+        Standing::NotShown if made.as_ref().is_some_and(|made| !made.scored.holds) => Err(Failure::check(lang.say(
             "the shifts are not confirmed to meet the targets at the stated confidence",
             "未能以给定的置信度确认这些班次达标",
         ))),
+        Standing::NotShown if made.is_some() => Err(broken_rules(lang)),
         Standing::Shown => Ok(()),
         Standing::Stopped => {
             eprintln!(

@@ -15,7 +15,6 @@ use std::path::Path;
 use tidegate_report::{PlanPage, Reason};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Figure, Outcome, RunConfig, simulate};
-use tidegate_sim::scenario::Scenario;
 
 /// Fewest replications of the run, so that a day's lines have bands.
 const REPLICATIONS_MIN: u32 = 20;
@@ -30,17 +29,10 @@ struct Why {
 }
 
 /// Plays the staffed scenario and writes the page.
-pub fn write(
-    args: &Plan,
-    page: &Path,
-    answer: &Answer,
-    staffed: Scenario,
-    setup: &Setup,
-    crew: &Threads,
-    lang: Lang,
-) -> Result<(), Failure> {
+pub fn write(args: &Plan, page: &Path, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<(), Failure> {
+    let (solution, staffed) = (&answer.solution, answer.solution.staffed.clone());
     let replications = u64::from(staffed.replications.max(REPLICATIONS_MIN));
-    let seed = answer.plan.seed.wrapping_add(1);
+    let seed = solution.plan.seed.wrapping_add(1);
     let played = Setup::with_policy(staffed, &args.scenario.display().to_string(), "", setup.policy().clone());
     let played = played.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     crew.expects(lang.say("simulation for the report: ", "报告仿真：").into(), replications);
@@ -49,13 +41,13 @@ pub fn write(
     let reasons = answer.why.as_ref().map(|why| reasons(why, lang)).transpose()?.unwrap_or_default();
     let html = PlanPage {
         staffed: played.scenario(),
-        plan: &answer.plan,
-        shifts: answer.shifts.as_ref(),
+        plan: &solution.plan,
+        shifts: solution.shifts.as_ref(),
         reasons: &reasons,
         proof: &Outcome::new(&played, answer.config_sha256.clone(), seed, false, part),
         language: results::language(lang),
     };
-    results::put(page, &html.to_html())
+    results::put(page, &html.to_html_with(solution))
 }
 
 /// The steps from the load to the plan's people, as a planner adds them up.

@@ -4,18 +4,20 @@
 
 use super::text;
 use crate::cli::Plan;
+use crate::commands::columns::aligned;
 use crate::commands::crew::Threads;
-use crate::commands::intervals;
+use crate::commands::readers;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde::Serialize;
-use std::io::{Read, Write};
+use std::io::Write;
 use std::path::Path;
 use tidegate_exchange::columns::write_table;
-use tidegate_plan::exchange::{ROSTER_BYTES_MAX, ROSTER_COLUMNS, calendar, need, read_roster, rules, write_roster};
-use tidegate_plan::roster::{Repaired, Roster, Scored, Stage, repair, score};
-use tidegate_plan::{Planned, Staffing};
+use tidegate_plan::Staffing;
+use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, need, read_roster, rules, write_roster};
+use tidegate_plan::roster::{Checks, Repaired, Roster, Scored, Stage, score_with};
+use tidegate_plan::solve::{Options, Solution};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::Scenario;
 
@@ -35,6 +37,9 @@ pub struct Returned {
     pub cost: f64,
     /// Where it breaks the scenario's rules for people.
     pub breaches: Vec<String>,
+    /// Occupancy and unanswered contacts.
+    #[serde(flatten)]
+    pub checks: Checks,
     /// What the floor made of it.
     #[serde(flatten)]
     pub scored: Scored,
@@ -44,21 +49,20 @@ fn stage<'a>(scenario: &'a Scenario, setup: &'a Setup, crew: &'a Threads, seed: 
     Stage { scenario, policy: setup.policy(), crew, seed, replications: u64::from(scenario.replications) }
 }
 
-/// Shifts for a plan's agents, where the scenario has rules for them.
-pub fn made(scenario: &Scenario, setup: &Setup, plan: &Planned, crew: &Threads, lang: Lang) -> Result<Option<Repaired>, Failure> {
-    if scenario.plan.as_ref().is_none_or(|plan| plan.shift.is_empty()) {
-        return Ok(None);
+/// Refuses files that cannot be made, before the search.
+pub fn check_files(args: &Plan, scenario: &Scenario, options: &Options) -> Result<(), Failure> {
+    let Some(plan) = &scenario.plan else { return Ok(()) };
+    let refused = |words: &dyn std::fmt::Display| Err(Failure::Input(anyhow!("{}: {words}", args.scenario.display())));
+    let of_shifts = [&args.calendar, &args.write_roster].into_iter().flatten().next();
+    let dated = of_shifts.is_some() || args.need.is_some() || args.rules.is_some();
+    match of_shifts {
+        _ if dated && !options.shifts.is_empty() => refused(
+            &"a workbook has no time zone, which roster, calendar, need and rules files need (use its sheet \"Plan roster\")",
+        ),
+        Some(path) if plan.shift.is_empty() => refused(&format!("{}: there are no shifts (write [[plan.shift]])", path.display())),
+        _ if dated && plan.begins.is_none() => refused(&NoMoment),
+        _ => Ok(()),
     }
-    let agents = plan.staffing();
-    let need = Staffing {
-        interval: agents.interval,
-        agents: agents.agents.iter().map(|of| of.iter().map(|n| f64::from(*n)).collect()).collect(),
-    };
-    let stage = stage(scenario, setup, crew, plan.seed);
-    crew.expects(lang.say("shifts: ", "班次：").into(), stage.replications);
-    let made = repair(&stage, &need);
-    crew.done();
-    made.map(Some).map_err(|error| Failure::Input(anyhow!("{error}")))
 }
 
 /// Scores a roster that another tool has made.
@@ -66,32 +70,27 @@ pub fn returned(
     args: &Plan,
     file: &Path,
     setup: &Setup,
+    options: &Options,
     config_sha256: String,
     crew: &Threads,
+    lang: Lang,
 ) -> Result<(Returned, Roster), Failure> {
     let scenario = setup.scenario();
     let shown = file.display().to_string();
-    let text = if let Some(mut columns) = intervals::columns(file, &|column| ROSTER_COLUMNS.contains(&column), Lang::En)? {
-        let mut text = String::new();
-        let read = (&mut columns).take(ROSTER_BYTES_MAX as u64 + 1).read_to_string(&mut text);
-        columns.ended().map_err(|error| intervals::told(error, Lang::En))?;
-        read.map(|_| text)
-    } else {
-        std::fs::read_to_string(file)
-    };
-    let text = text.with_context(|| format!("{shown} cannot be read; give a roster as UTF-8 CSV or Parquet"));
-    let text = text.map_err(Failure::Input)?;
+    let begins = scenario.plan.as_ref().and_then(|plan| plan.begins);
+    let offset_s = begins.map_or(0, |begins| begins.local_day() * 86_400 + i64::from(begins.clock().seconds()) - begins.unix_s());
+    let text = readers::roster(file, &args.table, offset_s as i32, lang)?;
     let roster = read_roster(scenario, &shown, &text).map_err(|faults| Failure::Input(anyhow!("{faults}")))?;
     let stage = stage(scenario, setup, crew, args.seed.unwrap_or(scenario.seed));
     crew.expects(String::new(), stage.replications);
-    let scored = score(&stage, &roster);
+    let scored = score_with(&stage, &roster, options);
     crew.done();
-    let scored = scored.map_err(|error| Failure::Input(anyhow!("{error}")))?;
+    let (scored, checks) = scored.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     let hours = roster.hours(scenario.group.len());
     let hour = |name: &String| scenario.plan.as_ref().and_then(|plan| plan.cost.get(name)).copied().unwrap_or(1.0);
     let cost = hours.iter().zip(&scenario.group).map(|(hours, group)| hours * hour(&group.name)).sum();
-    let (people, breaches) = (roster.people.len(), roster.breaches(scenario));
-    Ok((Returned { config_sha256, people, hours, cost, breaches, scored }, roster))
+    let (people, breaches) = (roster.people.len(), roster.breaches_with(scenario, options));
+    Ok((Returned { config_sha256, people, hours, cost, breaches, checks, scored }, roster))
 }
 
 /// Writes the files that were asked for.
@@ -114,12 +113,7 @@ pub fn files(
         let rules = rules(scenario).map_err(|error| input(&error))?;
         write(path, format!("{rules:#}\n").as_bytes())?;
     }
-    let Some(roster) = roster else {
-        let asked = [&args.calendar, &args.write_roster].into_iter().flatten().next();
-        let missing =
-            |path: &std::path::PathBuf| Err(input(&format!("{}: there are no shifts (write [[plan.shift]])", path.display())));
-        return asked.map_or(Ok(()), missing);
-    };
+    let Some(roster) = roster else { return Ok(()) };
     if let Some(path) = &args.calendar {
         write(path, calendar(scenario, roster, None).map_err(|error| input(&error))?.as_bytes())?;
     }
@@ -143,7 +137,8 @@ fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 }
 
 /// Prints shifts that were made.
-pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
+pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
+    let Some(made) = &solution.shifts else { return Ok(()) };
     writeln!(out, "\n{}", lang.say("shifts", "班次"))?;
     let clock = |min: u64| text::clock(scenario, min as f64 * 60.0);
     for shift in &made.cover.shifts {
@@ -162,8 +157,12 @@ pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Wri
         let [shifts, persons, hours, cost] = words;
         writeln!(
             out,
-            "  {}: {} {shifts}, {people} {persons}, {:.1} {hours}, {cost} {:.1}",
-            group.name, group.shifts, group.hours, group.cost
+            "  {}: {} {shifts}, {people} {persons}, {:.1} {hours}, {:.1} FTE, {cost} {:.1}",
+            group.name,
+            group.shifts,
+            group.hours,
+            group.hours / solution.workforce.hours_per_fte,
+            group.cost
         )?;
     }
     let Repaired { cover, rounds, .. } = made;
@@ -177,33 +176,68 @@ pub fn print(scenario: &Scenario, made: &Repaired, lang: Lang, out: &mut dyn Wri
         lang.say("repair rounds", "轮修补")
     )?;
     cover.gaps.iter().try_for_each(|gap| writeln!(out, "  {}: {gap}", lang.say("not covered", "未覆盖")))?;
-    scored(scenario, &made.scored, lang, out)
+    solution.breaches.iter().try_for_each(|breach| writeln!(out, "  {}: {breach}", lang.say("rule violation", "违反规则")))?;
+    people(scenario, solution, lang, out)?;
+    scored(scenario, &made.scored, &solution.checks, lang, out)
+}
+
+/// Each named person's share of the work.
+fn people(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
+    let is_named = |group: &String| scenario.plan.as_ref().is_some_and(|plan| plan.people.names.contains_key(group));
+    let head = [
+        lang.say("agent", "坐席"),
+        lang.say("group", "组"),
+        lang.say("shifts", "班次"),
+        lang.say("hours", "工时"),
+        lang.say("nights", "夜班"),
+        lang.say("weekend shifts", "周末班"),
+    ];
+    let mut rows = vec![head.map(String::from).to_vec()];
+    rows.extend(solution.people.iter().filter(|person| is_named(&person.group)).map(|person| {
+        let [shifts, nights, weekends] = [person.shifts, person.nights, person.weekends].map(|count| count.to_string());
+        vec![person.name.clone(), person.group.clone(), shifts, format!("{:.1}", person.hours), nights, weekends]
+    }));
+    if rows.len() == 1 {
+        return Ok(());
+    }
+    writeln!(out, "\n{}", lang.say("roster", "班表"))?;
+    aligned(&rows, 2).lines().try_for_each(|line| writeln!(out, "  {line}"))
 }
 
 /// Prints what the floor made of a returned roster.
 pub fn print_returned(scenario: &Scenario, returned: &Returned, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
-    let standing = if returned.scored.holds {
-        lang.say("targets met", "目标达成")
-    } else {
+    let standing = if !returned.scored.holds {
         lang.say("targets NOT CONFIRMED", "未能确认达标")
+    } else if !returned.breaches.is_empty() {
+        lang.say("the roster BREAKS working-time rules", "排班表违反工时规则")
+    } else if returned.scored.targets.is_empty() {
+        lang.say("no target was checked", "未检验任何目标")
+    } else {
+        lang.say("targets met", "目标达成")
     };
     writeln!(out, "{}: {standing}", scenario.name)?;
     let hours: f64 = returned.hours.iter().sum();
     let [people, worked, cost] = [lang.say("agents", "人"), lang.say("hours", "工时"), lang.say("cost", "成本")];
     writeln!(out, "  {} {people}, {hours:.1} {worked}, {cost} {:.1}", returned.people, returned.cost)?;
     returned.breaches.iter().try_for_each(|breach| writeln!(out, "  {}: {breach}", lang.say("rule violation", "违反规则")))?;
-    scored(scenario, &returned.scored, lang, out)?;
+    scored(scenario, &returned.scored, &returned.checks, lang, out)?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", returned.config_sha256, returned.scored.digest)
 }
 
-fn scored(scenario: &Scenario, scored: &Scored, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
+fn scored(scenario: &Scenario, scored: &Scored, checks: &Checks, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
     writeln!(out, "\n{}", lang.say("simulation of these shifts, with breaks and shrinkage", "班次仿真（含小休与损耗）"))?;
-    for one in tidegate_plan::worst(&scored.targets) {
-        let good = if one.holds { lang.say("met", "达标") } else { lang.say("not confirmed", "未确认") };
-        writeln!(out, "  {}: {}, {good}", text::asked(scenario, &one, lang), text::held(scenario, &one, lang))?;
-    }
+    tidegate_plan::worst(&scored.targets).iter().try_for_each(|one| writeln!(out, "  {}", text::target(scenario, one, lang)))?;
+    checks.occupancy.iter().try_for_each(|highest| writeln!(out, "  {}", text::occupancy(scenario, highest, lang)))?;
     let report = &scored.report;
-    let wanted = scenario.plan.iter().flat_map(|plan| &plan.target).filter_map(|target| target.served_within).fold(0.0, f64::max);
+    if checks.unanswered >= 0.05 {
+        let words =
+            lang.say("contacts are never answered, because no agent is left for them", "个会话始终无人接待（已无在岗坐席）");
+        writeln!(out, "  {:.1} {words}", checks.unanswered)?;
+    }
+    // The intervals show all demands together, so one demand's target says nothing about them.
+    let targets =
+        scenario.plan.iter().flat_map(|plan| &plan.target).filter(|target| target.demand.is_none() || scenario.demand.len() == 1);
+    let wanted = targets.filter_map(|target| target.served_within).fold(0.0, f64::max);
     let all = report.intervals.len() <= LINES_MAX;
     for interval in &report.intervals {
         let level = &interval.served_within_of_offered;

@@ -131,6 +131,8 @@ fn floor_config(checked: config::Checked) -> anyhow::Result<FloorConfig> {
         oidc: None,
         admins: Vec::new(),
         rates: Default::default(),
+        http: Default::default(),
+        file: None,
         tune: |_| {},
     })
 }

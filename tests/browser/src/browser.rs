@@ -128,6 +128,12 @@ impl Browser {
         element.send_keys(keys).await.unwrap_or_else(|error| panic!("{selector}: {error}"));
     }
 
+    /// Types into whatever has the focus.
+    pub async fn type_keys(&self, keys: &str) {
+        let element = self.client.active_element().await.expect("an element with the focus");
+        element.send_keys(keys).await.unwrap_or_else(|error| panic!("{keys}: {error}"));
+    }
+
     /// Presses the element that a selector names, once it is there.
     pub async fn press(&self, selector: &str) {
         self.until(&format!("document.querySelector({selector:?})")).await;

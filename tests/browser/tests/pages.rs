@@ -9,7 +9,10 @@ use support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, chat, desk, nightly, pictur
 use tidegate_browser::{Browser, Cutter, Node, Way};
 use tidegate_channels::client::DeskClient;
 
+mod clocks;
+mod face;
 mod floor;
+mod keys;
 mod past;
 mod pixel;
 mod strangers;

@@ -261,7 +261,9 @@ async fn a_desk_lists_three_chats_and_shows_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_desk_names_who_transferred_the_contact() {
-    let node = Node::start().await;
+    // The support queue must not widen to anyone: as the only ready agent, the sender would get the contact back.
+    let policy = patient().replace("lasts = \"60s\"\n  skip_if = \"no-seat\"", "lasts = \"10min\"");
+    let node = Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     served(&browser, &node, node.base()).await;
     browser.keys("body", &format!("{ALT}t")).await;

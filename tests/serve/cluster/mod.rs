@@ -1,5 +1,6 @@
 //! Three real processes that carry the same conversations: people at any of them, leaders that are killed, stopped, drained, emptied.
 
+mod access;
 mod ai;
 mod cells;
 mod crowd;
@@ -12,6 +13,7 @@ mod moves;
 mod nodes;
 mod replayed;
 mod restored;
+mod resume;
 mod rig;
 mod rolling;
 mod stale;

@@ -108,7 +108,12 @@ impl Stand {
         let files: Vec<PathBuf> =
             made["configurations"].as_array().expect("files").iter().map(|f| f.as_str().expect("a path").into()).collect();
         for file in &files {
-            let text = std::fs::read_to_string(file).expect("a configuration");
+            let mut text = std::fs::read_to_string(file).expect("a configuration");
+            // The release before has no allow-lists.
+            if let (Some(_), Some(from), Some(to)) = (&program, text.find("[tenant.inbox.allow]"), text.find("[tenant.inbox.face]"))
+            {
+                text.replace_range(from..to, "");
+            }
             // A node fills each new segment with zeroes. At the default size, three starting nodes saturate a disk for seconds.
             std::fs::write(file, format!("segment_mib = 4\n{text}{more}")).expect("written");
         }

@@ -242,6 +242,7 @@ fn log_entries() {
         ("account profile", Input::Admin(Admin::Account { account, profile: BODY })),
         ("limits", Input::Admin(Admin::Limits(limits))),
         ("version", Input::Admin(Admin::Version(6))),
+        ("names", Input::Admin(Admin::Names { names: BODY })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader started", Input::LeaderStarted { term: Term(21), gap: Millis(22) }),

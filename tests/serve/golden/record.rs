@@ -132,7 +132,8 @@ impl Story {
         self.site.write("POST", "/v1/tenants/1/webhooks", webhook).await;
         self.site.write("PUT", "/v1/tenants/1/agents/3", json!({"name": "王芳", "skills": {"support": 2}, "units": 2})).await;
         let mut page = self.site.customer(0, "shop", "timed-out").await;
-        soon("begin", page.begin(&Begin { class: Some("brief".into()), ..Begin::default() })).await;
+        let brief = || Some("brief".to_owned());
+        soon("begin", page.begin(&Begin { queue: brief(), class: brief(), ..Begin::default() })).await;
         // Not a call for a person: the assistant answers that only if it comes a millisecond or more after the queueing.
         self.say(1, &mut page, "Do you sell lids? 卖壶盖吗？").await;
         self.site.until(0, WEBHOOK, |webhook| webhook["failures"] != 0).await;

@@ -32,6 +32,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),
     ("tidegate-report", &["tidegate-plan", "tidegate-sim"]),
+    ("tidegate-python", &["tidegate-exchange", "tidegate-plan", "tidegate-sim"]),
     ("tidegate-console", &[]),
 ];
 

@@ -36,6 +36,7 @@ fn apply(machine: &mut Tenant, entry: &[u8]) -> Vec<Output> {
 
 fn main() {
     let mut router = Router { log: Vec::new(), now: 0, machine: Tenant::new(TENANT, Limits::SMALL, Guard::none()) };
+    router.submit(&Input::Admin(Admin::Version(tidegate_core::SEM_VERSION))); // a new machine starts at version 1
     let plan = policy::encode(&policy::parse("policy.toml", POLICY).expect("a good policy"));
     router.submit(&Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
     let account = payload::account(&AccountProfile::new("web", Delivery::View));

@@ -80,8 +80,8 @@ impl Stand {
 /// Queues of a policy that have rules, and those that interrupt others.
 pub(crate) fn ruled(policy: &Policy) -> impl Iterator<Item = &Queue> {
     let has_rule = |q: &Queue| q.exclusive || !q.interrupted_by.is_empty() || q.per_agent_max.is_some() || q.quiet_after.is_some();
-    let interrupts = |name: &String| policy.queues.iter().any(|q| q.interrupted_by.contains(name));
-    policy.queues.iter().filter(move |q| has_rule(q) || interrupts(&q.name))
+    let interrupting: alloc::collections::BTreeSet<&String> = policy.queues.iter().flat_map(|q| &q.interrupted_by).collect();
+    policy.queues.iter().filter(move |q| has_rule(q) || interrupting.contains(&q.name))
 }
 
 impl Capacity {
@@ -116,6 +116,26 @@ impl Capacity {
     /// The queue by whose mark the lanes of `queue` go: its own, or that of all queues without rules.
     pub(crate) fn marked_as(&self, queue: QueueName) -> QueueName {
         self.rule(queue).map_or(QueueName::NONE, |rule| rule.queue)
+    }
+
+    /// The mark of a seat that has too little room for contacts of the queue.
+    pub(crate) fn mark_of(&self, queue: QueueName) -> SkillName {
+        mark(self.marked_as(queue))
+    }
+
+    pub(crate) fn is_exclusive(&self, queue: QueueName) -> bool {
+        self.rule(queue).is_some_and(|rule| rule.exclusive)
+    }
+
+    /// Whether contacts of `queue` are parked for those of `to`.
+    pub(crate) fn gives_way(&self, queue: QueueName, to: QueueName) -> bool {
+        self.rule(queue).zip(self.place(to)).is_some_and(|(rule, at)| rule.gives_way >> at & 1 == 1)
+    }
+
+    /// Whether these claims reach the queue's `per_agent_max`.
+    pub(crate) fn is_at_limit(&self, held: &[Held], queue: QueueName) -> bool {
+        let same = held.iter().filter(|h| h.queue == queue && h.doing != Doing::Quiet).count();
+        self.rule(queue).is_some_and(|rule| same >= usize::from(rule.most))
     }
 
     /// After which silence a contact of the queue is quiet.

@@ -5,13 +5,14 @@
 //! has an overdue tier or an explicit end, or all slopes are equal). It knows rows by name and no text.
 
 use super::capacity;
-use super::plan::{Plan, rule_of};
+use super::plan::{Plan, QueuePlan, rule_of};
 use super::text::who::ALTERNATIVES_MAX;
 use super::wait;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use thiserror::Error;
-use tidegate_matcher::market::{BoundsError, PREFERENCES_MAX, PREFERENCES_MAX_MS, check_bounds, check_rule};
+use tidegate_matcher::market::{BoundsError, PREFERENCES_MAX, PREFERENCES_MAX_MS, WEIGHT_MAX_MS, check_bounds, check_rule};
 use tidegate_model::hours::{DAY_MINUTES, Hours};
 use tidegate_model::limits::{NAME_BYTES_MAX, STEPS_MAX};
 use tidegate_model::policy::{Closed, Order, Policy, Queue, Requirement, SLOPE_MAX_Q16, Step};
@@ -38,19 +39,19 @@ fn fault(field: String, problem: impl ToString) -> PolicyFault {
 }
 
 fn names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), PolicyFault> {
-    let mut seen: Vec<(u64, &str)> = Vec::new();
+    let mut seen: BTreeMap<u64, &str> = BTreeMap::new();
     for name in names {
         let field = alloc::format!("{what} \"{name}\"");
         if name.is_empty() || name.len() > NAME_BYTES_MAX {
             return Err(fault(field, alloc::format!("a name must have 1 to {NAME_BYTES_MAX} bytes, found {}", name.len())));
         }
         let symbol = tidegate_model::name::symbol(name);
-        match seen.iter().find(|(s, _)| *s == symbol) {
-            Some((_, other)) if other == name => return Err(fault(field, "duplicate name")),
-            Some((_, other)) => {
+        match seen.insert(symbol, name) {
+            Some(other) if other == name => return Err(fault(field, "duplicate name")),
+            Some(other) => {
                 return Err(fault(field, alloc::format!("the name's hash collides with that of \"{other}\": rename one of them")));
             }
-            None => seen.push((symbol, name)),
+            None => {}
         }
         if seen.len() > ROWS_MAX {
             return Err(fault(what.to_string(), alloc::format!("at most {ROWS_MAX} are allowed")));
@@ -70,16 +71,48 @@ fn optional(field: String, value: Option<Millis>, least: Millis) -> Result<(), P
     value.map_or(Ok(()), |value| span(field, value, least))
 }
 
-fn among<'a>(field: String, what: &str, name: &str, mut names: impl Iterator<Item = &'a String>) -> Result<(), PolicyFault> {
-    if names.any(|known| known == name) { Ok(()) } else { Err(fault(field, alloc::format!("no {what} \"{name}\""))) }
+/// What the checks of single queues need to know of the whole policy, computed once.
+struct Whole<'p> {
+    policy: &'p Policy,
+    skills: BTreeSet<&'p str>,
+    hours: BTreeSet<&'p str>,
+    queues: BTreeMap<&'p str, &'p Queue>,
+    has_equal_slopes: bool,
+    /// Queues with capacity rules.
+    ruled: usize,
 }
 
-fn requirements(field: &str, list: &[Requirement], skills: &[String]) -> Result<(), PolicyFault> {
+impl<'p> Whole<'p> {
+    fn of(policy: &'p Policy) -> Self {
+        // A slope rises with both of its factors, so the extremes tell whether all are equal.
+        let classes = || policy.classes.iter().map(|class| class.slope_q16);
+        let urgencies = || policy.queues.iter().flat_map(|queue| &queue.steps).map(|step| step.urgency_q16);
+        let slope = |class: Option<i64>, urgency: Option<i64>| Some(wait::slope(class?, urgency?));
+        Self {
+            policy,
+            skills: policy.skills.iter().map(String::as_str).collect(),
+            hours: policy.hours.iter().map(|hours| hours.name.as_str()).collect(),
+            queues: policy.queues.iter().map(|queue| (queue.name.as_str(), queue)).collect(),
+            has_equal_slopes: slope(classes().min(), urgencies().min()) == slope(classes().max(), urgencies().max()),
+            ruled: capacity::ruled(policy).count(),
+        }
+    }
+
+    fn queue(&self, field: String, name: &str) -> Result<&'p Queue, PolicyFault> {
+        self.queues.get(name).copied().ok_or_else(|| fault(field, alloc::format!("no queue \"{name}\"")))
+    }
+}
+
+fn among(field: String, what: &str, name: &str, names: &BTreeSet<&str>) -> Result<(), PolicyFault> {
+    if names.contains(name) { Ok(()) } else { Err(fault(field, alloc::format!("no {what} \"{name}\""))) }
+}
+
+fn requirements(field: &str, list: &[Requirement], skills: &BTreeSet<&str>) -> Result<(), PolicyFault> {
     if list.len() > tidegate_model::limits::EXCLUSIONS_MAX {
         return Err(fault(field.to_string(), "a requirement may name at most 8 skills"));
     }
     for r in list {
-        if !skills.contains(&r.skill) {
+        if !skills.contains(r.skill.as_str()) {
             return Err(fault(field.to_string(), alloc::format!("skill \"{}\" is not declared in [[skill]]", r.skill)));
         }
         if r.level < Level(1) || r.level > Level::MAX {
@@ -92,7 +125,7 @@ fn requirements(field: &str, list: &[Requirement], skills: &[String]) -> Result<
     Ok(())
 }
 
-/// Checks every rule of a policy; O(policy).
+/// Checks every rule of a policy; O(policy · log policy).
 ///
 /// # Errors
 /// The first [`PolicyFault`], with its field.
@@ -111,9 +144,10 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     if policy.classes.is_empty() {
         return Err(fault("class".into(), "at least one [[class]] is needed"));
     }
-    let (queues, classes) = (|| policy.queues.iter().map(|q| &q.name), || policy.classes.iter().map(|c| &c.name));
-    among("default_queue".into(), "queue", &policy.default_queue, queues())?;
-    among("default_class".into(), "class", &policy.default_class, classes())?;
+    let whole = Whole::of(policy);
+    let classes: BTreeSet<&str> = policy.classes.iter().map(|class| class.name.as_str()).collect();
+    whole.queue("default_queue".into(), &policy.default_queue)?;
+    among("default_class".into(), "class", &policy.default_class, &classes)?;
     if policy.affinity_ms < 0 {
         return Err(fault("affinity".into(), alloc::format!("expected at least 0, found {}", policy.affinity_ms)));
     }
@@ -142,20 +176,16 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     for tag in &policy.tags {
         let at = |field: &str| alloc::format!("tag \"{}\".{field}", tag.tag);
         if let Some(name) = &tag.queue {
-            among(at("queue"), "queue", name, queues())?;
+            whole.queue(at("queue"), name)?;
         }
         if let Some(name) = &tag.class {
-            among(at("class"), "class", name, classes())?;
+            among(at("class"), "class", name, &classes)?;
         }
     }
-    let mut slopes = policy.classes.iter().flat_map(|c| {
-        let urgencies = policy.queues.iter().flat_map(|q| &q.steps).map(|s| s.urgency_q16);
-        urgencies.map(|urgency| wait::slope(c.slope_q16, urgency))
-    });
-    let first = slopes.next();
-    let equal_slopes = slopes.all(|slope| Some(slope) == first);
+    let mut acyclic = BTreeSet::new();
     for queue in &policy.queues {
-        check_queue(queue, policy, equal_slopes)?;
+        check_queue(queue, &whole)?;
+        check_overflow(queue, &whole, &mut acyclic)?;
     }
     for refusal in &policy.refusals {
         names("refuse.reason", core::iter::once(&refusal.reason))?;
@@ -166,12 +196,12 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     names("order_kind", policy.orders.iter().map(|o| &o.name))?;
     for order in &policy.orders {
         let at = |field: &str| alloc::format!("order_kind \"{}\".{field}", order.name);
-        among(at("queue"), "queue", &order.queue, queues())?;
+        whole.queue(at("queue"), &order.queue)?;
         if let Some(name) = &order.class {
-            among(at("class"), "class", name, classes())?;
+            among(at("class"), "class", name, &classes)?;
         }
         if let Some(name) = &order.escalates_to {
-            among(at("escalates_to"), "queue", name, queues())?;
+            whole.queue(at("escalates_to"), name)?;
         }
         span(at("due"), order.due, Millis(1_000))?;
         span(at("urgent_due"), order.urgent_due, Millis(1_000))?;
@@ -180,7 +210,7 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     for (i, survey) in policy.surveys.iter().enumerate() {
         let at = |field: &str| alloc::format!("survey {}.{field}", i + 1);
         if let Some(name) = &survey.queue {
-            among(at("queue"), "queue", name, queues())?;
+            whole.queue(at("queue"), name)?;
         }
         if survey.questions == Questions::NONE {
             return Err(fault(at("asks"), "at least one of \"solved\", \"satisfied\", \"recommends\""));
@@ -210,14 +240,14 @@ fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
     Ok(())
 }
 
-fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(), PolicyFault> {
+fn check_queue(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.steps.is_empty() || queue.steps.len() > STEPS_MAX {
         return Err(fault(at("step"), alloc::format!("expected 1 to {STEPS_MAX} steps, found {}", queue.steps.len())));
     }
     names(&at("step"), queue.steps.iter().map(|s| &s.name))?;
     for (i, step) in queue.steps.iter().enumerate() {
-        check_step(queue, policy, i, step)?;
+        check_step(queue, whole, i, step)?;
     }
     span(at("offer_timeout"), queue.offer_timeout, Millis(100))?;
     span(at("wrap_up"), queue.wrap_up, Millis(0))?;
@@ -225,11 +255,11 @@ fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(),
     optional(at("gives_up_after"), queue.gives_up_after, Millis(1))?;
     optional(at("promise"), queue.promise, Millis(1))?;
     optional(at("takes"), queue.takes, Millis(1))?;
-    if queue.overdue_after.is_none() && queue.gives_up_after.is_none() && !equal_slopes {
+    if queue.overdue_after.is_none() && queue.gives_up_after.is_none() && !whole.has_equal_slopes {
         let problem = "with unequal slopes a queue needs overdue_after or gives_up_after, or a contact could wait forever";
         return Err(fault(at("overdue_after"), problem));
     }
-    if policy.order == Order::Promise && queue.promise.is_none() {
+    if whole.policy.order == Order::Promise && queue.promise.is_none() {
         return Err(fault(at("promise"), "required for every queue when order = \"promise\""));
     }
     if queue.share_percent > 100 {
@@ -238,17 +268,17 @@ fn check_queue(queue: &Queue, policy: &Policy, equal_slopes: bool) -> Result<(),
     if queue.length_max == 0 {
         return Err(fault(at("length_max"), "must be at least 1"));
     }
-    check_capacity(queue, policy)?;
+    check_capacity(queue, whole)?;
     if let Some(name) = &queue.hours {
-        among(at("hours"), "hours", name, policy.hours.iter().map(|h| &h.name))?;
+        among(at("hours"), "hours", name, &whole.hours)?;
     }
     if queue.closed == Closed::Overflow && queue.overflow.is_none() {
         return Err(fault(at("closed"), "\"overflow\" needs a queue: overflow = \"…\""));
     }
-    check_overflow(queue, policy)
+    Ok(())
 }
 
-fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
+fn check_capacity(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.per_agent_max == Some(0) {
         return Err(fault(at("per_agent_max"), "must be at least 1"));
@@ -261,22 +291,20 @@ fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
     if queue.quiet_keeps_percent > 100 {
         return Err(fault(at("quiet_keeps"), "expected 0 to 100"));
     }
-    if capacity::ruled(policy).count() > capacity::RULES_MAX {
+    if whole.ruled > capacity::RULES_MAX {
         let problem = "at most 64 queues may set exclusive, interrupted_by, per_agent_max or quiet_after, or interrupt others";
         return Err(fault(at("interrupted_by"), problem));
     }
     // Whoever interrupts may not be interrupted in turn by what it interrupts: two contacts would stand still for each other.
     let mut above: Vec<&str> = alloc::vec![&queue.name];
+    let mut seen = BTreeSet::new();
     let mut looked = 0;
     while let Some(&name) = above.get(looked) {
-        let Some(next) = policy.queues.iter().find(|q| q.name == name) else {
-            return Err(fault(at("interrupted_by"), alloc::format!("no queue \"{name}\"")));
-        };
-        for by in &next.interrupted_by {
+        for by in &whole.queue(at("interrupted_by"), name)?.interrupted_by {
             if *by == queue.name {
                 return Err(fault(at("interrupted_by"), alloc::format!("\"{}\" and \"{name}\" interrupt each other", queue.name)));
             }
-            if !above.contains(&by.as_str()) {
+            if seen.insert(by) {
                 above.push(by);
             }
         }
@@ -285,14 +313,14 @@ fn check_capacity(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
     Ok(())
 }
 
-fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(), PolicyFault> {
+fn check_step(queue: &Queue, whole: &Whole<'_>, i: usize, step: &Step) -> Result<(), PolicyFault> {
     let field = alloc::format!("queue \"{}\".step \"{}\"", queue.name, step.name);
     if step.any_of.is_empty() || step.any_of.len() > ALTERNATIVES_MAX {
         return Err(fault(field + ".who", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
     }
     for alternative in &step.any_of {
-        requirements(&alloc::format!("{field}.requires"), &alternative.requires, &policy.skills)?;
-        requirements(&alloc::format!("{field}.who"), &alternative.without, &policy.skills)?;
+        requirements(&alloc::format!("{field}.requires"), &alternative.requires, &whole.skills)?;
+        requirements(&alloc::format!("{field}.who"), &alternative.without, &whole.skills)?;
     }
     let last = i + 1 == queue.steps.len();
     match step.lasts {
@@ -321,12 +349,12 @@ fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(
             return Err(fault(field + ".prefers", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
         }
         for alternative in &preferred.any_of {
-            requirements(&alloc::format!("{field}.prefers"), &alternative.requires, &policy.skills)?;
-            requirements(&alloc::format!("{field}.prefers"), &alternative.without, &policy.skills)?;
+            requirements(&alloc::format!("{field}.prefers"), &alternative.requires, &whole.skills)?;
+            requirements(&alloc::format!("{field}.prefers"), &alternative.without, &whole.skills)?;
         }
     }
     if let Some(lender) = &step.lender {
-        among(alloc::format!("{field}.lender"), "queue", &lender.queue, policy.queues.iter().map(|q| &q.name))?;
+        whole.queue(alloc::format!("{field}.lender"), &lender.queue)?;
         span(alloc::format!("{field}.lender_waits_under"), lender.waits_under, Millis(1))?;
         if i == 0 || lender.queue == queue.name {
             return Err(fault(field + ".lender", "the lender must be another queue, and the first step cannot have one"));
@@ -335,19 +363,34 @@ fn check_step(queue: &Queue, policy: &Policy, i: usize, step: &Step) -> Result<(
     Ok(())
 }
 
-fn check_overflow(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
+/// `acyclic` holds the queues whose overflow is known to end, so that no chain is followed twice.
+fn check_overflow<'p>(queue: &'p Queue, whole: &Whole<'p>, acyclic: &mut BTreeSet<&'p str>) -> Result<(), PolicyFault> {
     let field = || alloc::format!("queue \"{}\".overflow", queue.name);
     let mut way = alloc::vec![queue.name.as_str()];
-    let mut next = queue.overflow.as_ref();
-    while let Some(name) = next {
-        among(field(), "queue", name, policy.queues.iter().map(|q| &q.name))?;
+    let mut seen = BTreeSet::from([queue.name.as_str()]);
+    let mut next = queue.overflow.as_deref();
+    while let Some(name) = next.filter(|name| !acyclic.contains(name)) {
+        next = whole.queue(field(), name)?.overflow.as_deref();
         way.push(name);
-        if way[..way.len() - 1].contains(&name.as_str()) {
+        if !seen.insert(name) {
             return Err(fault(field(), alloc::format!("overflow forms a cycle: {}", way.join(" → "))));
         }
-        next = policy.queues.iter().find(|q| q.name == *name).and_then(|q| q.overflow.as_ref());
     }
+    acyclic.extend(way);
     Ok(())
+}
+
+/// Whether the lanes of a queue are within the market's bounds for every class up to this slope, by an estimate from above.
+fn is_surely_bounded(queue: &QueuePlan, class_slope_q16: i64) -> bool {
+    let steepest = queue.steps.iter().map(|step| wait::slope(class_slope_q16, step.urgency_q16)).max().unwrap_or(1);
+    if steepest > SLOPE_MAX_Q16 {
+        return false;
+    }
+    // Each step bends the score by at most the steepest slope times the time before it.
+    let elapsed: i64 = queue.steps.iter().filter_map(|step| step.lasts).map(|lasts| lasts.0 as i64).sum();
+    let bend = queue.steps.len() as i64 * (((steepest * elapsed) >> 16) + 1);
+    let weight = |step: &super::plan::StepPlan| queue.weight_ms.saturating_add(step.weight_ms).saturating_abs();
+    queue.steps.iter().all(|step| weight(step) <= WEIGHT_MAX_MS - bend)
 }
 
 /// The market's own proof for every lane that may come of it, so that nothing passes here that it would refuse where nothing may
@@ -355,7 +398,8 @@ fn check_overflow(queue: &Queue, policy: &Policy) -> Result<(), PolicyFault> {
 fn check_scores(policy: &Policy) -> Result<(), PolicyFault> {
     let plan = Plan::of_checked([0; 32], policy.clone());
     let rule = rule_of(policy);
-    for (q, queue) in policy.queues.iter().enumerate() {
+    let steepest = plan.classes.iter().map(|class| class.slope_q16).max().unwrap_or(1);
+    for (q, queue) in policy.queues.iter().enumerate().filter(|(q, _)| !is_surely_bounded(&plan.queues[*q], steepest)) {
         for class in 0..plan.classes.len() {
             for (weight_ms, slope_q16) in wait::terms(&plan.queues[q], plan.classes[class]) {
                 check_bounds(&rule, weight_ms, slope_q16, 0)

@@ -20,7 +20,8 @@
 //! Every field is optional; lists that are absent have defaults. It is versioned with the file, by its hash, and no decision
 //! reads it: neither the compiled policy nor an entry holds any of it.
 
-use super::text::Faults;
+use super::text::{Declared, Faults};
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -88,13 +89,14 @@ pub(super) fn build(raw: RawDesk, queues: &[String], faults: &mut Faults<'_>) ->
         let problem = format!("{} ms is not after warn_after, {} ms", breach.0, warn.0);
         faults.add(at, "desk.breach_after", problem, "set warn_after above 0s and breach_after above warn_after".into());
     }
-    let names: Vec<&str> = queues.iter().map(String::as_str).collect();
+    let names: Declared<'_> = queues.iter().map(String::as_str).collect();
     let mut said: Vec<DeskQueue> = Vec::new();
+    let mut seen = BTreeSet::new();
     for queue in &raw.queue {
         let (name, at) = (queue.name.get_ref(), queue.name.span().start);
-        if !names.contains(&name.as_str()) {
-            faults.unknown(at, "desk.queue.name", name, &names);
-        } else if said.iter().any(|other| other.name == *name) {
+        if !names.contains(name) {
+            faults.unknown(at, "desk.queue.name", name, &names.list);
+        } else if !seen.insert(name) {
             faults.add(at, "desk.queue.name", format!("\"{name}\" appears twice"), "use one [[desk.queue]] for each queue".into());
         }
         let en = queue.en.clone().unwrap_or_else(|| name.clone());
@@ -152,6 +154,7 @@ fn codes(field: &str, list: &Spanned<Vec<Spanned<RawCode>>>, faults: &mut Faults
         faults.add(list.span().start, field, problem, "remove the least used ones".into());
     }
     let mut found: Vec<Code> = Vec::new();
+    let mut seen = BTreeSet::new();
     for entry in list.get_ref() {
         let (at, raw) = (entry.span().start, entry.get_ref());
         let zh = raw.zh.as_deref().unwrap_or(&raw.en);
@@ -161,7 +164,7 @@ fn codes(field: &str, list: &Spanned<Vec<Spanned<RawCode>>>, faults: &mut Faults
         if raw.en.is_empty() || raw.en.len().max(zh.len()) > SHOWN_BYTES_MAX {
             faults.add(at, field, format!("a label must have 1 to {SHOWN_BYTES_MAX} bytes"), String::new());
         }
-        if found.iter().any(|other| other.code == raw.code) {
+        if !seen.insert(&raw.code) {
             faults.add(at, field, format!("code \"{}\" appears twice", raw.code), "rename or remove one of them".into());
         }
         found.push(Code::new(&raw.code, &raw.en, zh));

@@ -8,18 +8,27 @@ pub(crate) mod check;
 mod desk;
 mod duration;
 mod nearest;
+mod options;
 mod place;
+mod places;
 pub(crate) mod plan;
 mod text;
 pub(crate) mod wait;
 
 pub use check::{PolicyFault, check};
-pub use text::{FileFault, FileFaults, parse, parse_whole};
+pub use nearest::nearest;
+pub use options::Options;
+pub use text::{FileFault, FileFaults, parse, parse_whole, parse_with_options};
 
 use alloc::vec::Vec;
 use tidegate_model::policy::Policy;
 
-/// Payload of `Admin::Policy.plan`.
+/// Payload of `Admin::Policy.plan`, with default [`Options`].
 pub fn encode(policy: &Policy) -> Vec<u8> {
     crate::payload::policy(policy)
+}
+
+/// Payload of `Admin::Policy.plan`. A tenant below version 7 refuses it unless the options are the defaults.
+pub fn encode_with_options(policy: &Policy, options: Options) -> Vec<u8> {
+    crate::payload::policy_with_options(policy, options)
 }

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 /// The nearest of `names` to `wrong`, if it is near enough to be a slip (a third of the letters, at least one).
-pub(crate) fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+pub fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let within = (wrong.chars().count() / 3).max(1);
     names.map(|name| (distance(wrong, name), name)).filter(|(d, _)| *d <= within).min().map(|(_, name)| name)
 }

@@ -3,8 +3,10 @@
 //! Compilation is pure and follows [`check`], which has refused by field whatever would break a premise that the machine rests
 //! on. What a wait means under a plan stands in [`super::wait`]; what a request meets at the door of a queue stands here.
 
+use super::Options;
 use super::capacity::Capacity;
 use super::check::{PolicyFault, check};
+use super::places::Places;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, Need, Preference, Rule, Skill};
@@ -57,7 +59,6 @@ pub(crate) struct QueuePlan {
     pub(crate) marked_as: Option<QueueName>,
     pub(crate) callback_attempts: u8,
     pub(crate) callback_again_after: Millis,
-    replaces: Vec<QueueName>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -88,12 +89,14 @@ pub(crate) struct OrderPlan {
 pub(crate) struct Plan {
     pub(crate) hash: [u8; 32],
     pub(crate) policy: Policy,
+    pub(crate) options: Options,
     pub(crate) queues: Vec<QueuePlan>,
     pub(crate) classes: Vec<ClassPlan>,
     /// What the policy says of capacity beyond units.
     pub(crate) capacity: Option<Capacity>,
     pub(crate) default_queue: u16,
     pub(crate) default_class: u16,
+    places: Places,
     refusals: Vec<(TagName, ReasonName)>,
     tags: Vec<(TagName, Option<u16>, Option<u16>)>,
     surveys: Vec<(Option<QueueName>, Questions, u8)>,
@@ -110,8 +113,9 @@ impl Plan {
     /// The plan of a policy whose names are known to be there.
     pub(super) fn of_checked(hash: [u8; 32], policy: Policy) -> Self {
         let capacity = Capacity::of(&policy);
+        let places = Places::of(&policy);
         let queue = |q| {
-            let plan = queue_plan(q, &policy);
+            let plan = queue_plan(q, &policy, &places);
             QueuePlan { marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)), ..plan }
         };
         let queues = policy.queues.iter().map(queue).collect();
@@ -128,8 +132,22 @@ impl Plan {
         let refusals = policy.refusals.iter().map(|r| (TagName::of(&r.tag), ReasonName::of(&r.reason))).collect();
         let surveys = policy.surveys.iter().map(|s| (s.queue.as_deref().map(QueueName::of), s.questions, s.percent)).collect();
         let (default_queue, default_class, tags, orders) = (0, 0, Vec::new(), Vec::new());
-        let mut plan =
-            Self { hash, queues, classes, capacity, default_queue, default_class, refusals, tags, surveys, orders, policy };
+        let options = Options::default();
+        let mut plan = Self {
+            hash,
+            queues,
+            classes,
+            capacity,
+            default_queue,
+            default_class,
+            places,
+            refusals,
+            tags,
+            surveys,
+            orders,
+            policy,
+            options,
+        };
         plan.default_queue = plan.queue(QueueName::of(&plan.policy.default_queue)).unwrap_or(0);
         plan.default_class = plan.class(ClassName::of(&plan.policy.default_class)).unwrap_or(0);
         plan.tags = plan
@@ -161,16 +179,20 @@ impl Plan {
     }
 
     pub(crate) fn queue(&self, name: QueueName) -> Option<u16> {
-        self.queues.iter().position(|q| q.name == name).map(|i| i as u16)
+        self.places.queues.get(&name.0).copied()
+    }
+
+    pub(crate) fn declares_skill(&self, skill: SkillName) -> bool {
+        self.places.skills.contains_key(&skill.0)
     }
 
     /// The queue of this name, or the one that replaces it.
     pub(crate) fn heir(&self, name: QueueName) -> Option<u16> {
-        self.queue(name).or_else(|| self.queues.iter().position(|q| q.replaces.contains(&name)).map(|i| i as u16))
+        self.queue(name).or_else(|| self.places.heirs.get(&name.0).copied())
     }
 
     pub(crate) fn class(&self, name: ClassName) -> Option<u16> {
-        self.classes.iter().position(|c| c.name == name).map(|i| i as u16)
+        self.places.classes.get(&name.0).copied()
     }
 
     /// The reason for which a request with these tags is refused, if any: first rule first.
@@ -240,8 +262,8 @@ pub(crate) fn skills(requirements: &[Requirement]) -> Vec<Skill> {
     requirements.iter().map(|r| Skill { skill: SkillName::of(&r.skill), level: r.level }).collect()
 }
 
-fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy) -> QueuePlan {
-    let place = |name: &String| policy.queues.iter().position(|q| q.name == *name).map(|i| i as u16);
+fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &Places) -> QueuePlan {
+    let place = |name: &String| places.queues.get(&QueueName::of(name).0).copied();
     let clause = |a: &Alternative| Clause::new(skills(&a.requires), skills(&a.without));
     let need = |any_of: &[Alternative]| Need::any(any_of.iter().map(clause).collect()).unwrap_or_default();
     let step = |s: &Step| StepPlan {
@@ -266,14 +288,13 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy) -> QueuePl
         gives_up_after: queue.gives_up_after,
         length_max: queue.length_max,
         share: u16::from(queue.share_percent) * 10,
-        hours: queue.hours.as_ref().and_then(|name| policy.hours.iter().position(|h| h.name == *name)).map(|i| i as u16),
+        hours: queue.hours.as_ref().and_then(|name| places.hours.get(&tidegate_model::name::symbol(name)).copied()),
         closed: queue.closed,
         overflow: queue.overflow.as_ref().and_then(place),
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,
         callback_again_after: queue.callback_again_after,
-        replaces: queue.replaces.iter().map(|name| QueueName::of(name)).collect(),
     }
 }
 

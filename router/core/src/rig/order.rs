@@ -6,7 +6,7 @@
 //!
 //! Whoever cannot be answered is passed over rightly: it counts answers, too, from the rows that open and what became of them.
 
-use crate::{SEM_VERSION, payload};
+use crate::{SEM_VERSION, liveness, payload};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -25,6 +25,9 @@ pub const ONE_STEP: &str = "name = \"one step\"\ndefault_queue = \"sales\"\ndefa
     [[queue]]\nname = \"sales\"\noffer_timeout = \"10s\"\n[[queue.step]]\nname = \"a\"\nrequires = { sales = 1 }\n\
     [[queue]]\nname = \"support\"\noffer_timeout = \"8s\"\n";
 
+/// An agent who declines a contact for the second time is spared it for at least this long.
+const SHORTEST_PAUSE: Millis = Millis(5_000);
+
 type Lane = (QueueName, AccountId, [(u64, u8); 4]);
 
 #[derive(Clone, Debug)]
@@ -33,7 +36,12 @@ struct Contact {
     lane: Lane,
     /// Virtual arrival, which may lie before zero.
     place: (i64, ContactId),
+    /// Seats that may pass it over. When that ends is judged by [`super::liveness`].
     excluded: BTreeSet<SeatId>,
+    /// Seats that declined it since exclusions lapse, and the earliest time of their next offer.
+    declined: BTreeMap<SeatId, Timestamp>,
+    /// The colleague that it was transferred to, who gets it out of turn.
+    named: Option<SeatId>,
     reserved_until: Timestamp,
     waits: bool,
 }
@@ -42,6 +50,7 @@ struct Contact {
 #[derive(Clone, Debug, Default)]
 pub struct Answers {
     counts: bool,
+    exclusions_lapse: bool,
     most: BTreeMap<AccountId, u16>,
     given: BTreeMap<ConversationId, (AccountId, u16)>,
     rows: BTreeMap<EffectId, ConversationId>,
@@ -53,7 +62,10 @@ impl Answers {
     /// The next input, before it is handled.
     pub fn input(&mut self, input: &Input<'_>) {
         match input {
-            Input::Admin(Admin::Version(version)) => self.counts |= (4..=SEM_VERSION).contains(version),
+            Input::Admin(Admin::Version(version)) => {
+                self.counts |= (4..=SEM_VERSION).contains(version);
+                self.exclusions_lapse |= (liveness::SINCE..=SEM_VERSION).contains(version);
+            }
             Input::Admin(Admin::Account { account, profile }) => {
                 let most = payload::read_account(profile).and_then(|profile| profile.answers);
                 self.most.insert(*account, most.unwrap_or(u16::MAX));
@@ -113,7 +125,7 @@ pub struct Order {
     requested: BTreeMap<ContactId, (Timestamp, AccountId, ContactRequest)>,
     contacts: BTreeMap<ContactId, Contact>,
     offers: BTreeMap<OfferId, (ContactId, SeatId)>,
-    handed_on: Option<(SeatId, bool)>,
+    handed_on: Option<(SeatId, Option<SeatId>)>,
     answers: Answers,
     /// Who seems to have been passed over, when, and how it is told: unless it turns out that his contact ended in that moment, or that
     /// his turn came in it, too. Two who waited for somebody of theirs are free to go to anybody one after the other.
@@ -162,8 +174,8 @@ impl Order {
             },
             Input::Seat(seat) => {
                 self.handed_on = match seat.act {
-                    SeatAct::Transfer { to, .. } => Some((seat.seat, matches!(to, TransferTo::Seat(_)))),
-                    SeatAct::HandOver { .. } => Some((seat.seat, false)),
+                    SeatAct::Transfer { to: TransferTo::Seat(to), .. } => Some((seat.seat, Some(to))),
+                    SeatAct::Transfer { .. } | SeatAct::HandOver { .. } => Some((seat.seat, None)),
                     _ => None,
                 };
             }
@@ -183,14 +195,16 @@ impl Order {
         let mut skills = request.skills.map(|(skill, level)| (skill.0, level.0));
         skills.sort_unstable();
         let reserved = match self.handed_on {
-            Some((_, to_a_seat)) => to_a_seat,
+            Some((_, to)) => to.is_some(),
             None => !again && !request.preferred.is_none(),
         };
         let place = (arrived.0 as i64 - head_start.0 as i64, contact);
         let excluded = self.handed_on.iter().map(|(seat, _)| *seat).collect();
         let reserved_until = if reserved { at + self.preferred_for } else { Timestamp(0) };
         let lane = (queue, account, skills);
-        self.contacts.insert(contact, Contact { conversation, lane, place, excluded, reserved_until, waits: true });
+        let (declined, named) = (BTreeMap::new(), self.handed_on.and_then(|(_, to)| to).filter(|_| self.answers.exclusions_lapse));
+        self.contacts
+            .insert(contact, Contact { conversation, lane, place, excluded, declined, named, reserved_until, waits: true });
     }
 
     /// A contact that waits and that this seat may have now, if the seat is fit for what it asks: its queue, and skills with their levels.
@@ -264,11 +278,12 @@ impl Order {
                         && c.reserved_until <= before
                         && !self.answers.are_spent(c.conversation)
                 });
-                if let Some(earlier) = earlier {
+                if let Some(earlier) = earlier.filter(|_| winner.named != Some(record.seat)) {
                     let breach = format!("I4: {:?} was offered while {:?} waited in the same lane", winner.place, earlier.place);
                     self.passed_over.push((earlier.place.1, record.at, breach));
                 }
-                if winner.excluded.contains(&record.seat) {
+                let too_soon = winner.declined.get(&record.seat).is_some_and(|next| record.at < *next);
+                if too_soon || (!self.answers.exclusions_lapse && winner.excluded.contains(&record.seat)) {
                     return Err(format!("I4: {:?} was offered to {:?} again", record.contact, record.seat));
                 }
             }
@@ -278,6 +293,10 @@ impl Order {
                     contact.waits = true;
                     if matches!(why, Rescind::Declined | Rescind::Expired) {
                         contact.excluded.insert(*seat);
+                    }
+                    if *why == Rescind::Declined && self.answers.exclusions_lapse {
+                        let pause = if contact.declined.contains_key(seat) { SHORTEST_PAUSE } else { Millis(0) };
+                        contact.declined.insert(*seat, self.moment.0 + pause);
                     }
                 }
             }

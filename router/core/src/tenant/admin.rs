@@ -3,26 +3,37 @@
 //! A policy becomes active in its own entry; contacts that wait are carried over in fuelled steps behind it, before any later
 //! input of the tenant is looked at.
 
+use super::names::NAMES_SINCE;
 use super::state::{ACCOUNTS_MAX, Account, NOWHERE, Seat, Step};
 use super::{Delta, Tenant};
 use crate::payload;
 use crate::policy::capacity::UNITS_MAX;
 use crate::policy::plan::{Plan, rule_of};
 use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::vec::Vec;
 use tidegate_matcher::market::check_cost;
 use tidegate_model::input::Admin;
-use tidegate_model::limits::Limits;
+use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use tidegate_model::output::{LimitKind, Outcome, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile};
-use tidegate_model::{AccountId, ContactId, Level, QueueName, SeatId};
+use tidegate_model::{AccountId, ContactId, Level, QueueName, SeatId, SkillName};
 
 #[derive(Debug)]
 pub(super) enum Change {
     Policy(Box<Plan>),
     Agent { seat: SeatId, profile: AgentProfile },
+    Access { seat: SeatId, change: super::AccessChange },
     Account { account: AccountId, profile: AccountProfile },
     Limits(Limits),
     Version(u32),
+    Names(Vec<String>),
+}
+
+fn plan_names(bytes: &[u8]) -> Result<Change, Refusal> {
+    let text = |name: &[u8]| String::from_utf8(name.to_vec()).ok().filter(|name| (1..=NAME_BYTES_MAX).contains(&name.len()));
+    let names: Option<Vec<String>> = bytes.splitn(REQUEST_SKILLS_MAX, |byte| *byte == 0xff).map(text).collect();
+    names.map(Change::Names).ok_or(Refusal::Malformed)
 }
 
 impl Tenant {
@@ -33,36 +44,33 @@ impl Tenant {
             Admin::Account { account, profile } => self.plan_account(*account, profile),
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
+            Admin::Names { names } if self.version >= NAMES_SINCE => plan_names(names),
             _ => Err(Refusal::Malformed),
         };
         change.map_or_else(Delta::Refuse, |change| Delta::Admin(Box::new(change)))
     }
 
     fn plan_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Result<Change, Refusal> {
-        let policy = payload::read_policy(bytes).ok_or(Refusal::Malformed)?;
-        let plan = Plan::compile(hash, policy).map_err(|_| Refusal::Malformed)?;
+        let plan = self.compile_policy(hash, bytes).ok_or(Refusal::Malformed)?;
+        if plan.policy.is_random() && self.version < 7 {
+            return Err(Refusal::Malformed);
+        }
         // Payloads of the first version sent such contacts to the default queue, and logs of then are decided so.
         let first = bytes.first() == Some(&1);
         let named = self.plan.iter().flat_map(|p| &p.queues).zip(&self.queue_lengths);
         if !first && named.filter(|(_, waiting)| **waiting > 0).any(|(old, _)| plan.heir(old.name).is_none()) {
             return Err(Refusal::QueueInUse);
         }
-        // The lanes of every combination in use must fit beside the old ones until those are drained.
-        let needed: usize = self
-            .lane_sets
-            .iter()
-            .map(|set| {
-                let name = self.plan.as_ref().map_or(QueueName::NONE, |p| p.queues[usize::from(set.queue)].name);
-                plan.queues[usize::from(plan.heir(name).unwrap_or(plan.default_queue))].steps.len() * 2
-            })
-            .sum();
-        if needed > self.market.lanes_free() as usize {
+        if !self.swap_lanes_fit(&plan) {
             return Err(Refusal::Limit(LimitKind::Lanes));
         }
         Ok(Change::Policy(Box::new(plan)))
     }
 
     fn plan_agent(&self, seat: SeatId, bytes: &[u8]) -> Result<Change, Refusal> {
+        if let Some(planned) = self.plan_access(seat, bytes) {
+            return planned.map(|change| Change::Access { seat, change });
+        }
         let profile = payload::read_agent(bytes).ok_or(Refusal::Malformed)?;
         let levels = profile.skills.iter().all(|s| (Level(1)..=Level::MAX).contains(&s.level));
         let sound =
@@ -105,12 +113,13 @@ impl Tenant {
         match change {
             Change::Policy(plan) => self.activate(plan),
             Change::Agent { seat, profile } => self.put_agent(seat, &profile),
+            Change::Access { seat, change } => self.commit_access(seat, change),
             Change::Account { account, profile } => {
                 let row = Account {
                     id: account,
                     delivery: profile.delivery,
                     weight: profile.weight,
-                    queue: QueueName::of(&profile.queue),
+                    queue: if profile.queue.is_empty() { QueueName::NONE } else { QueueName(self.intern(&profile.queue)) },
                 };
                 match profile.answerable_for {
                     Some(span) => drop(self.beside.answerable.insert(account, span)),
@@ -132,14 +141,25 @@ impl Tenant {
                 self.limits = limits;
                 self.place_is_free();
             }
-            Change::Version(version) => self.decide_by(version),
+            Change::Version(version) => {
+                let before = self.version;
+                self.decide_by(version);
+                self.upgrade_lanes(before);
+            }
+            Change::Names(names) => {
+                for name in &names {
+                    self.intern(name);
+                }
+            }
         }
+        self.sweep_names();
         Outcome::Done { contact: ContactId::NONE, n: 0 }
     }
 
     fn activate(&mut self, plan: Box<Plan>) {
         self.market.set_rule(rule_of(&plan.policy));
         self.queue_lengths = alloc::vec![0; plan.queues.len()];
+        self.free_empty_lanes();
         let sets = core::mem::take(&mut self.lane_sets);
         self.lane_set_index.clear();
         let parked = self.parks();
@@ -153,14 +173,16 @@ impl Tenant {
     }
 
     fn put_agent(&mut self, id: SeatId, profile: &AgentProfile) {
+        let skills = profile.skills.iter().map(|skill| (SkillName(self.intern(&skill.skill)), skill.level)).collect();
         let Some(slot) = self.seat_slot(id) else {
-            let slot = self.seats.insert(Seat::new(id, profile));
+            let slot = self.seats.insert(Seat { skills, ..Seat::new(id, profile) });
             self.seat_index.insert(u128::from(id.0), slot);
             return self.dirty_seats.mark(slot);
         };
         self.dirty_seats.mark(slot);
         let Some(seat) = self.seats.get_mut(slot) else { return };
         seat.apply(profile);
+        seat.skills = skills;
         let open = seat.open;
         self.tell_market(slot);
         if open {

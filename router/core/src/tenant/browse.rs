@@ -161,6 +161,8 @@ impl Tenant {
             Owner::Seat => Some(OwnerRole::InService),
             Owner::Manual => Some(OwnerRole::Manual),
             Owner::Aside if self.is_called_back(slot) => Some(OwnerRole::Callback),
+            // It waits for a place in its queue.
+            Owner::Aside if !self.is_unanswerable(slot) => Some(OwnerRole::Waiting),
             Owner::Aside => Some(OwnerRole::Unanswerable),
         };
         let contact = role.map(|role| {

@@ -6,6 +6,7 @@
 
 use super::Tenant;
 use super::state::{NOWHERE, Owner, Seat, Stage, Step};
+use crate::liveness::Agents;
 use crate::policy::capacity::{Capacity, Doing, Held};
 use crate::timers::Timed;
 use alloc::vec::Vec;
@@ -14,10 +15,6 @@ use tidegate_model::output::{Parked, SeatNotice};
 use tidegate_model::{QueueName, SeatId, Timestamp};
 
 impl Tenant {
-    fn capacity(&self) -> Option<&Capacity> {
-        self.plan.as_ref()?.capacity.as_ref()
-    }
-
     /// Whether claims may be parked now.
     pub(super) fn parks(&self) -> bool {
         self.beside.parked > 0 || self.capacity().is_some()
@@ -25,7 +22,10 @@ impl Tenant {
 
     /// Whether units alone do not say what the seat can take, or did not when the market was last told.
     fn is_ruled(&self, seat: u32) -> bool {
-        let told = |seat: &Seat| seat.market == NOWHERE || self.market.seat_units(SeatSlot(seat.market)) == seat.units;
+        let told = |seat: &Seat| {
+            let market = SeatSlot(seat.market);
+            seat.market == NOWHERE || (self.market.seat_units(market) == seat.units && !self.liveness.holds.is_holding(market))
+        };
         self.parks() || !self.seats.get(seat).is_none_or(told)
     }
 
@@ -47,6 +47,14 @@ impl Tenant {
     pub(super) fn units_taken(&self, seat: &Seat) -> u16 {
         let taking = seat.engaged.iter().filter_map(|slot| self.engagements.get(*slot)).filter(|e| !e.stage.is_parked());
         taking.map(|e| e.units).sum()
+    }
+
+    /// Units of the seat that a contact of the queue finds free, whether or not they are held for another one.
+    pub(super) fn free_for(&self, seat: &Seat, queue: QueueName) -> u16 {
+        match self.capacity() {
+            Some(capacity) => capacity.free(seat.units, &self.held(seat), queue),
+            None => seat.units.saturating_sub(self.units_taken(seat)),
+        }
     }
 
     /// Units that are left for a contact which a supervisor hands out, or for a guest's place, whomever the seat's room was kept for:
@@ -87,6 +95,10 @@ impl Tenant {
         } else {
             let free = if self.capacity().is_some() { 0 } else { free };
             self.market.seat_resize(market, used + free);
+        }
+        self.agent_changed(market);
+        if self.liveness.holds.is_holding(market) {
+            self.market.seat_resize(market, used);
         }
         told
     }

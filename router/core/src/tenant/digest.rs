@@ -65,6 +65,7 @@ impl Tenant {
             chain.word(word);
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
+        self.access.fold(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -127,6 +128,10 @@ impl Tenant {
             chain.word(u64::from(*slot) << 16 | u64::from(*answers));
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
+        if self.keeps_live() {
+            chain.bytes(&postcard::to_extend(&(&self.liveness, self.policy_options()), alloc::vec::Vec::new()).unwrap_or_default());
+        }
+        self.access.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

@@ -178,6 +178,7 @@ impl Tenant {
             },
             Bar::Level { skill, has, needs } => Why::Level { skill: self.skill_name(skill), has, needs },
             Bar::KeptBack => Why::KeptBack,
+            Bar::Full { .. } if self.holds_for_another(seat, ticket) => Why::KeptBack,
             Bar::Full { free, needs } => Why::Full { free, needs },
             Bar::Excluded => Why::Excluded,
             Bar::Reserved(seat) => Why::Reserved { seat },
@@ -185,6 +186,11 @@ impl Tenant {
             _ => Why::Unfit,
         };
         self.market.bars(ticket, SeatSlot(seat.market)).into_iter().map(why).collect()
+    }
+
+    fn holds_for_another(&self, seat: &Seat, ticket: TicketSlot) -> bool {
+        let (holds, seat) = (&self.liveness.holds, SeatSlot(seat.market));
+        holds.is_holding(seat) && !holds.holders(ticket).contains(&seat)
     }
 
     fn named(&self, changes: Vec<Change>) -> Vec<Changed> {
@@ -210,6 +216,7 @@ impl Tenant {
 
     fn skill_name(&self, skill: SkillName) -> String {
         let known = self.plan.iter().flat_map(|plan| &plan.policy.skills).find(|name| symbol(name) == skill.0);
-        known.cloned().unwrap_or_else(|| alloc::format!("#{:016x}", skill.0))
+        let known = known.map(String::as_str).or_else(|| self.kept_name(skill.0));
+        known.map_or_else(|| alloc::format!("#{:016x}", skill.0), String::from)
     }
 }

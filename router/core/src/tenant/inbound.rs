@@ -348,6 +348,7 @@ impl Tenant {
     /// Puts the contact into its queue; `arrived` is its seniority, `excluded` a seat that has just handed it on.
     pub(super) fn enqueue(&mut self, slot: u32, asked: &Asked, arrived: Timestamp, excluded: Option<SeatId>) {
         let lane_set = self.lane_set(asked);
+        self.join_lane_set(slot, lane_set);
         let Some(plan) = &self.plan else { return };
         let (queue, class) = (&plan.queues[usize::from(asked.queue)], plan.classes[usize::from(asked.class)]);
         let preferred_for = plan.policy.preferred_for;
@@ -361,7 +362,6 @@ impl Tenant {
         c.weight = asked.weight;
         c.queue_name = name;
         c.class_name = class.name;
-        c.lane_set = lane_set;
         c.step = 0;
         c.overdue = false;
         c.engagement = NOWHERE;
@@ -421,6 +421,7 @@ impl Tenant {
         // The item first: while the seat still owns the contact, its desk sees the end.
         self.item(slot, Item::Ended { exit });
         self.leave_owner(slot);
+        self.leave_lane_set(slot);
         if self.is_called_back(slot) {
             self.beside.callbacks.remove(&slot);
         }
@@ -491,7 +492,7 @@ impl Tenant {
             self.queue_lengths[queue] -= 1;
         }
         if ticket != NOWHERE {
-            self.market.ticket_remove(TicketSlot(ticket));
+            self.remove_ticket(TicketSlot(ticket));
         }
         if owner == Owner::Seat {
             self.dismiss_guests(slot);
@@ -514,6 +515,7 @@ impl Tenant {
         if let Some(c) = self.conversations.get_mut(slot) {
             c.owner = Owner::Manual;
         }
+        self.leave_lane_set(slot);
         self.ledger.manual += 1;
         self.rearm(slot);
         contact
@@ -566,6 +568,7 @@ impl Tenant {
         let order = self.order_next(slot);
         let held = self.conversations.get(slot).is_some_and(|c| self.awaits_order(c.id));
         let unanswerable = self.is_unanswerable(slot);
+        let keeps_live = self.keeps_live();
         let Some(plan) = &self.plan else { return };
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order.
@@ -574,11 +577,16 @@ impl Tenant {
         let deadline = match c.owner {
             Owner::Lane => {
                 let answerable_for = self.beside.answerable.get(&c.account).copied();
-                wait::deadline(&plan.queues[usize::from(c.queue)], &c.wait(patient, answerable_for)).min(idle)
+                let changes = wait::deadline(&plan.queues[usize::from(c.queue)], &c.wait(patient, answerable_for));
+                // From version 7, inactivity does not end a contact that waits.
+                let ends = if keeps_live { order.unwrap_or(Timestamp::NEVER) } else { idle };
+                changes.min(ends).min(self.liveness.exclusions.deadline(TicketSlot(c.ticket)))
             }
             Owner::Aside => match callback {
                 Some(callback) => callback.due.min(order.unwrap_or(Timestamp::NEVER)),
                 None if unanswerable => idle,
+                // A customer who keeps writing must not put off the next attempt.
+                None if keeps_live => c.timer.deadline.min(self.at + AGAIN_AFTER),
                 None => self.at + AGAIN_AFTER,
             },
             Owner::Nobody if held => Timestamp::NEVER,
@@ -613,10 +621,22 @@ impl Tenant {
         self.market.ticket_return(TicketSlot(ticket));
         if reserved_until <= self.at {
             // It ran out while the offer was out: nobody later in the lane may pass because of it.
-            return self.free_reservation(slot);
+            self.free_reservation(slot);
+        } else {
+            self.rearm(slot);
+            self.steps.push_back(Step::FindSeat { conversation: slot, contact });
         }
-        self.rearm(slot);
-        self.steps.push_back(Step::FindSeat { conversation: slot, contact });
+        // Deadlines do not fire during an offer. One that has passed goes first, or offers in a row would put it off for ever.
+        if self.keeps_live() && self.wait_is_due(slot) {
+            self.steps.push_front(Step::ConversationDue { conversation: slot });
+        }
+    }
+
+    /// Whether the policy has something due for a waiting contact.
+    fn wait_is_due(&self, slot: u32) -> bool {
+        let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return false };
+        let wait = c.wait(self.is_order(slot) || self.is_called_back(slot), self.answerable_for(c.account));
+        wait::deadline(&plan.queues[usize::from(c.queue)], &wait).min(self.order_next(slot).unwrap_or(Timestamp::NEVER)) <= self.at
     }
 
     /// An offer is out for the contact.

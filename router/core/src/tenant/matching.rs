@@ -72,6 +72,9 @@ impl Tenant {
         if !self.offer_fits() {
             return (Delta::Matched(Change::HeldBack), 0);
         }
+        if let Some(choice) = self.transfer_of(TicketSlot(c.ticket)) {
+            return (Delta::Matched(Change::Offer { face: Face::SelectAgent, choice, again: None }), 1);
+        }
         let selected = self.market.select_agent(TicketSlot(c.ticket), self.at);
         let Some(choice) = selected.choice else { return (Delta::Matched(Change::Nothing), selected.work) };
         if self.steps.is_empty() {
@@ -94,6 +97,9 @@ impl Tenant {
     pub(super) fn plan_find_contact(&self, slot: u32) -> (Delta, u32) {
         let none = (Delta::Matched(Change::Nothing), 0);
         let Some(seat) = self.seats.get(slot) else { return none };
+        if let Some(choice) = self.transfer_to(seat).filter(|_| self.offer_fits()) {
+            return (Delta::Matched(Change::Offer { face: Face::SelectContact, choice, again: None }), 1);
+        }
         if !seat.open || self.market.seat_free_units(SeatSlot(seat.market)) == 0 {
             return none;
         }
@@ -140,6 +146,11 @@ impl Tenant {
             return (Delta::Matched(Change::LookOn { from: (from + batch) % end, left: left - batch }), 0);
         };
         let (slot, next) = ((from + passed) % end, (from + passed + 1) % end);
+        // Places may be left after an offer: all seats have their turn once more.
+        let again = Some(Step::LookAgain { from: next, left: end });
+        if let Some(choice) = self.seats.get(slot).and_then(|seat| self.transfer_to(seat)) {
+            return (Delta::Matched(Change::Offer { face: Face::SelectContact, choice, again }), 1);
+        }
         let market = self.seats.get(slot).map_or(NOWHERE, |seat| seat.market);
         let found = self.market.select_contact(SeatSlot(market), self.at);
         let Some(first) = found.choice else {
@@ -149,8 +160,6 @@ impl Tenant {
         let chosen = preferred.choice.map(|agent| self.market.select_contact(agent.seat, self.at));
         let work = found.work + preferred.work + chosen.as_ref().map_or(0, |chosen| chosen.work);
         let choice = chosen.and_then(|chosen| chosen.choice).unwrap_or(first);
-        // Places may be left: all seats have their turn once more.
-        let again = Some(Step::LookAgain { from: next, left: end });
         (Delta::Matched(Change::Offer { face: Face::SelectContact, choice, again }), work)
     }
 
@@ -262,6 +271,7 @@ impl Tenant {
         if face == Face::SelectContact {
             self.steps.push_back(Step::FindContact { seat });
         }
+        self.recheck_holds(choice.ticket);
     }
 
     pub(super) fn open_effect(&mut self, effect: Effect, valid_until: Timestamp, expires: bool) -> EffectId {
@@ -292,7 +302,7 @@ impl Tenant {
             return true;
         }
         let lanes = plan.queues[usize::from(asked.queue)].steps.len() * 2;
-        self.market.lanes_free() as usize >= lanes
+        self.market.lanes_free() as usize >= lanes + self.lanes_withheld_from(plan, asked)
     }
 
     fn find_lane_set(&self, asked: &Asked) -> Option<u32> {
@@ -312,10 +322,8 @@ impl Tenant {
         for [normal, overdue] in specs {
             lanes.push([self.remembered_lane(&normal), self.remembered_lane(&overdue)]);
         }
-        let set = self.lane_sets.len() as u32;
-        self.lane_sets.push(LaneSet { queue: asked.queue, class: asked.class, weight: asked.weight, extra: asked.extra, lanes });
-        self.lane_set_index.insert((asked.queue, asked.class, asked.weight, asked.extra), set);
-        set
+        let Asked { queue, class, weight, extra, .. } = *asked;
+        self.store_lane_set(LaneSet { queue, class, weight, extra, lanes, contacts: 0 })
     }
 
     /// Interns a lane and pins it at once: the next one interned must not take its place.
@@ -367,6 +375,11 @@ impl Tenant {
         let ticket = TicketSlot(c.ticket);
         let reserved = if c.reserved_until == Timestamp::NEVER { None } else { self.market.ticket_reserved(ticket) };
         self.market.ticket_move(ticket, lane, reserved);
+        if reserved.is_none() {
+            self.liveness.transfers.remove(&ticket.0);
+        }
+        self.review_soon(ticket);
+        self.recheck_holds(ticket);
     }
 
     /// Sets free what was reserved for a seat that signed out, a batch a step; then the seat leaves the market.
@@ -455,6 +468,7 @@ impl Tenant {
     fn carry_over(&mut self, carry: &Carried) -> bool {
         let slot = carry.conversation;
         let set = self.lane_set(&carry.asked);
+        self.count_lane_contact(set);
         let Some(plan) = &self.plan else { return false };
         let name = plan.queues[usize::from(carry.asked.queue)].name;
         self.dirty_conversations.mark(slot);

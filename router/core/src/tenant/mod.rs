@@ -10,6 +10,7 @@
 //! delays decisions and never changes them. One file a small machine: `inbound` (conversations), `identity`, `seat`, `matching` (the
 //! distributor), `timing`, `outbox`, `admin`; and `residence`, by which the whole goes from one log into another.
 
+mod access;
 mod admin;
 mod beside;
 mod browse;
@@ -20,7 +21,10 @@ mod explain;
 mod guests;
 mod identity;
 mod inbound;
+mod lanes;
+mod liveness;
 mod matching;
+mod names;
 mod order;
 mod outbox;
 mod residence;
@@ -32,9 +36,11 @@ mod state;
 mod timing;
 mod views;
 
+pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
+pub use names::NAMES_SINCE;
 pub use order::{ORDERS_MAX, OrderStage, OrderView};
 pub use residence::{Abode, MOVES_MAX, MOVES_SINCE, Move};
 pub use snapshot::RestoreError;
@@ -110,7 +116,10 @@ pub struct Tenant {
     ledger: Ledger,
     held_back: HeldBack,
     beside: Beside,
+    liveness: liveness::Liveness,
+    names: names::Names,
     residence: Residence,
+    access: access::AccessTable,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -148,6 +157,7 @@ enum Delta {
     Gap(tidegate_model::Millis),
     Matched(matching::Change),
     Timed(timing::Change),
+    Liveness(liveness::Change),
 }
 
 impl Tenant {
@@ -193,7 +203,10 @@ impl Tenant {
             ledger: Ledger::default(),
             held_back: HeldBack::default(),
             beside: Beside::default(),
+            liveness: liveness::Liveness::default(),
+            names: names::Names::default(),
             residence: Residence::default(),
+            access: access::AccessTable::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),
@@ -447,7 +460,7 @@ impl Tenant {
     fn commit_input(&mut self, input: &Input<'_>, delta: Delta) {
         let done = Outcome::Done { contact: ContactId::NONE, n: 0 };
         let outcome = match delta {
-            Delta::Nothing | Delta::Matched(_) | Delta::Timed(_) | Delta::Fold { .. } => done,
+            Delta::Nothing | Delta::Matched(_) | Delta::Timed(_) | Delta::Liveness(_) | Delta::Fold { .. } => done,
             Delta::Refuse(refusal) => {
                 self.ledger.refused_inputs += 1;
                 Outcome::Refused(refusal)
@@ -465,7 +478,14 @@ impl Tenant {
                 }
                 done
             }
-            Delta::Admin(change) => self.commit_admin(*change),
+            Delta::Admin(change) => {
+                let was_older = !self.keeps_live();
+                let outcome = self.commit_admin(*change);
+                if was_older && self.keeps_live() {
+                    self.steps.push_back(Step::Upgrade { from: 0 });
+                }
+                outcome
+            }
             // Answered behind its last step.
             Delta::Hash => return self.steps.push_front(Step::Fold { table: 0, from: 0 }),
             Delta::Gap(gap) => {
@@ -492,6 +512,7 @@ impl Tenant {
         match planned.0 {
             Delta::Matched(change) => self.commit_matched(change),
             Delta::Timed(change) => self.commit_timed(change),
+            Delta::Liveness(change) => self.commit_liveness(change),
             Delta::Fold { table, from } => self.fold_some(table, from),
             _ => {}
         }
@@ -499,11 +520,14 @@ impl Tenant {
     }
 
     fn plan_step(&self, step: Step) -> (Delta, u32) {
+        let vetted = |planned| self.unless_overtaking(self.unless_unanswerable(planned, step), step);
         match step {
-            Step::FindSeat { conversation, contact } => self.unless_unanswerable(self.plan_find_seat(conversation, contact), step),
-            Step::FindContact { seat } => self.unless_unanswerable(self.plan_find_contact(seat), step),
-            Step::LookAgain { from, left } => self.unless_unanswerable(self.plan_look_again(from, left), step),
-            Step::ConversationDue { conversation } => (self.plan_conversation_due(conversation), 0),
+            Step::FindSeat { conversation, contact } => vetted(self.plan_find_seat(conversation, contact)),
+            Step::FindContact { seat } => vetted(self.plan_find_contact(seat)),
+            Step::LookAgain { from, left } => vetted(self.plan_look_again(from, left)),
+            Step::ConversationDue { conversation } => self.plan_conversation_due(conversation),
+            Step::Review { conversation } => self.plan_review(conversation),
+            Step::Upgrade { from } => (Delta::Liveness(liveness::Change::Upgrade { from }), liveness::UPGRADE_BATCH),
             Step::EngagementDue { engagement } => (self.plan_engagement_due(engagement), 0),
             Step::EffectDue { effect } => (Delta::Timed(timing::Change::EffectInDoubt { effect }), 0),
             Step::LeaveMarket { seat } => (Delta::Matched(matching::Change::LeaveMarket { seat }), 0),
@@ -538,7 +562,7 @@ impl Tenant {
         }
         self.ledger.poisoned += 1;
         let contact = match step {
-            Step::FindSeat { conversation, .. } => self.park_for_people(conversation),
+            Step::FindSeat { conversation, .. } | Step::Review { conversation } => self.park_for_people(conversation),
             Step::ConversationDue { conversation } => self.poisoned_deadline(conversation),
             Step::EngagementDue { engagement } if self.guest_role(engagement).is_some() => {
                 self.rescind(engagement, tidegate_model::output::Rescind::TimedOut);
@@ -564,6 +588,7 @@ impl Tenant {
             | Step::Fold { .. }
             | Step::Seats { .. }
             | Step::ShiftDue { .. }
+            | Step::Upgrade { .. }
             | Step::Resume { .. } => ContactId::NONE,
         };
         self.emit(Output::Poisoned { seq: self.seq, contact });

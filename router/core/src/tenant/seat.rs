@@ -75,6 +75,9 @@ impl Tenant {
     fn plan_seat_act(&self, slot: u32, act: &SeatAct<'_>) -> Result<Act, Refusal> {
         let seat = self.seats.get(slot).ok_or(Refusal::UnknownSeat)?;
         if let SeatAct::SignIn = act {
+            if self.seat_access(seat.id).disabled {
+                return Err(Refusal::UnknownSeat);
+            }
             if seat.market == NOWHERE && (self.market.seats_free() == 0 || self.market.class_free() == 0) {
                 return Err(Refusal::Limit(LimitKind::Classes));
             }
@@ -181,6 +184,11 @@ impl Tenant {
                 let target = self.seat_slot(seat).and_then(|s| self.seats.get(s)).ok_or(Refusal::UnknownSeat)?;
                 if !target.signed_in() {
                     return Err(Refusal::NotSignedIn);
+                }
+                // Naming a colleague overrides skills, but not who may serve the customer's class or how much an agent can carry.
+                let needs_a_person = target.is_ai() && plan.classes[usize::from(c.class)].people_only;
+                if self.keeps_live() && (target.units < c.weight || needs_a_person) {
+                    return Err(Refusal::Unfit);
                 }
                 (c.queue, seat)
             }
@@ -290,6 +298,11 @@ impl Tenant {
         seat.presence = presence;
         let id = seat.id;
         self.notify(id, SeatNotice::Presence { presence });
+        let is_back = presence == Presence::Ready && self.beside.shifts.get(&slot).is_some_and(|shift| shift.leaves <= self.at);
+        if is_back && self.keeps_live() {
+            // The break or the end of shift that the agent announced is over.
+            self.leaves_at(slot, Timestamp::NEVER);
+        }
         self.settle_open(slot);
     }
 
@@ -308,10 +321,15 @@ impl Tenant {
             self.steps.push_back(Step::FindContact { seat: slot });
         } else {
             self.market.seat_shut(market);
+            if self.liveness.holds.is_holding(market) {
+                self.tell_market(slot);
+            } else {
+                self.agent_changed(market);
+            }
         }
     }
 
-    fn sign_out(&mut self, slot: u32) {
+    pub(super) fn sign_out(&mut self, slot: u32) {
         let Some(seat) = self.seats.get_mut(slot) else { return };
         seat.presence = Presence::SignedOut;
         seat.linked = false;
@@ -355,7 +373,7 @@ impl Tenant {
         self.ledger.in_offer -= 1;
         self.ledger.in_service += 1;
         self.queue_lengths[queue] -= 1;
-        self.market.ticket_remove(TicketSlot(ticket));
+        self.remove_ticket(TicketSlot(ticket));
         self.notify(seat_id, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Assigned { seat: seat_id });
         self.rearm(conversation);
@@ -376,8 +394,15 @@ impl Tenant {
         let seat_id = self.seats.get(engagement.seat).map_or(SeatId::NONE, |s| s.id);
         let ticket = self.conversations.get(conversation).map_or(NOWHERE, |c| c.ticket);
         if why != Rescind::SeatGone && ticket != NOWHERE {
-            self.market.ticket_exclude(TicketSlot(ticket), seat_id);
+            self.exclude(TicketSlot(ticket), seat_id, why == Rescind::Declined);
+            // Nobody waits on for the agent who has just turned the contact down.
+            let (ends, at) = (self.keeps_live() && self.market.ticket_reserved(TicketSlot(ticket)).is_some(), self.at);
+            if let Some(c) = self.conversations.get_mut(conversation).filter(|_| ends) {
+                c.reserved_until = at;
+            }
         }
+        // Before the seat looks for its next contact, which may be this one again.
+        self.review_soon(TicketSlot(ticket));
         self.rescind(slot, why);
         self.back_to_lane(conversation);
     }
@@ -488,6 +513,9 @@ impl Tenant {
         self.item(conversation, Item::Transferred);
         let seniority = self.conversations.get(conversation).map_or(self.at, |c| c.requested_at);
         self.enqueue(conversation, asked, seniority, from);
+        if let Some(from) = from {
+            self.transferred(conversation, from, asked.preferred, why.is_some());
+        }
         self.end_segment(slot);
         contact
     }
@@ -505,6 +533,9 @@ impl Tenant {
         let seniority = c.requested_at;
         if self.market.tickets_free() > 0 {
             self.enqueue(conversation, &asked, seniority, None);
+        } else if self.keeps_live() {
+            // It returns to its queue when a ticket is free.
+            self.set_aside(conversation);
         } else {
             // Tickets are limited and all taken: nobody is lost, people look after this one.
             self.leave_owner(conversation);

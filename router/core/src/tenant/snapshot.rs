@@ -23,6 +23,8 @@ use tidegate_model::TenantId;
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::Policy;
 
+/// Version 8 followed by the policy's options and the state of `liveness`. Written for tenants that decide by version 7 or later.
+const VERSION_LIVENESS: u8 = 9;
 /// Version 7 with a residence behind the records. Only what has to do with a move is written so: the release before reads all else.
 const VERSION_MOVED: u8 = 8;
 const VERSION: u8 = 7;
@@ -42,7 +44,7 @@ const VERSION_FIRST_POLICIES: u8 = 2;
 #[non_exhaustive]
 pub enum RestoreError {
     /// Another version of the format.
-    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 8")]
+    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 9")]
     Version(u8),
     /// Decided by a newer release.
     #[error(
@@ -88,13 +90,22 @@ impl Tenant {
         // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
         out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
         let has_moved = self.residence != Residence::default();
-        out.push(if has_moved { VERSION_MOVED } else { VERSION });
+        let version = match (self.keeps_live(), has_moved) {
+            (true, _) => VERSION_LIVENESS,
+            (false, true) => VERSION_MOVED,
+            (false, false) => VERSION,
+        };
+        out.push(version);
         let length_at = out.len();
         out.extend_from_slice(&[0; 8]);
         let mut bytes = postcard::to_extend(&records, core::mem::take(out)).unwrap_or_default();
-        if has_moved {
+        if version >= VERSION_MOVED {
             bytes = postcard::to_extend(&self.residence, bytes).unwrap_or_default();
         }
+        if version >= VERSION_LIVENESS {
+            bytes = postcard::to_extend(&(self.policy_options(), &self.liveness, &self.names), bytes).unwrap_or_default();
+        }
+        bytes = self.access.append(bytes);
         let length = (bytes.len() - length_at - 8) as u64;
         bytes[length_at..length_at + 8].copy_from_slice(&length.to_le_bytes());
         self.market.encode(&mut bytes);
@@ -108,7 +119,7 @@ impl Tenant {
     pub fn restore(bytes: &[u8], guard: Guard) -> Result<Self, RestoreError> {
         let unreadable = RestoreError::Unreadable;
         let (&version, rest) = bytes.split_first().ok_or(unreadable("empty"))?;
-        if !(VERSION_FIRST_POLICIES..=VERSION_MOVED).contains(&version) {
+        if !(VERSION_FIRST_POLICIES..=VERSION_LIVENESS).contains(&version) {
             return Err(RestoreError::Version(version));
         }
         let (length, rest) = rest.split_first_chunk::<8>().ok_or(unreadable("cut short"))?;
@@ -116,7 +127,7 @@ impl Tenant {
         let (records, market) = rest.split_at_checked(length).ok_or(unreadable("cut short"))?;
         let market = Market::decode(market).map_err(|_| unreadable("market"))?;
         let read = match version {
-            VERSION | VERSION_MOVED => Self::read::<Policy, Beside>,
+            VERSION | VERSION_MOVED | VERSION_LIVENESS => Self::read::<Policy, Beside>,
             VERSION_UNCOUNTED => Self::read::<Policy, Uncounted>,
             VERSION_UNBOUNDED => Self::read::<Policy, Unbounded>,
             VERSION_UNORDERED => Self::read::<v2::Policy, Unordered>,
@@ -125,9 +136,21 @@ impl Tenant {
         };
         let mut fields = Fields(records);
         let mut tenant = read(&mut fields, market, guard)?;
-        if version == VERSION_MOVED {
+        if version >= VERSION_MOVED {
             tenant.residence = fields.next()?;
         }
+        if version >= VERSION_LIVENESS {
+            let options;
+            (options, tenant.liveness, tenant.names) = fields.next()?;
+            if let Some(plan) = &mut tenant.plan {
+                plan.options = options;
+            }
+            let mut named = tenant.liveness.exclusions.tickets().chain(tenant.liveness.holds.tickets());
+            if named.any(|ticket| tenant.market.ticket_contact(ticket).is_none()) {
+                return Err(unreadable("ticket"));
+            }
+        }
+        tenant.access = super::access::AccessTable::read(&mut fields)?;
         Ok(tenant)
     }
 
@@ -205,8 +228,9 @@ impl Tenant {
         for (slot, c) in self.customers.iter() {
             self.customer_index.insert(u128::from(c.id.0), slot);
         }
-        self.lane_set_index =
-            self.lane_sets.iter().enumerate().map(|(i, s)| ((s.queue, s.class, s.weight, s.extra), i as u32)).collect();
+        let sets = self.lane_sets.iter().enumerate().filter(|(_, set)| !set.lanes.is_empty());
+        self.lane_set_index = sets.map(|(i, s)| ((s.queue, s.class, s.weight, s.extra), i as u32)).collect();
+        self.recount_lane_contacts();
         Ok(())
     }
 }

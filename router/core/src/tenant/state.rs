@@ -14,7 +14,7 @@ use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Effect, Outcome, Presence};
-use tidegate_model::policy::{AgentProfile, Delivery};
+use tidegate_model::policy::{AI_SKILL, AgentProfile, Delivery};
 use tidegate_model::{
     AccountId, ClassName, CommandId, ContactId, ConversationId, CustomerId, EffectId, Level, Millis, OfferId, QueueName, SeatId,
     SkillName, Timestamp,
@@ -228,6 +228,10 @@ impl Seat {
         self.skills.iter().map(|&(skill, level)| Skill { skill, level }).collect()
     }
 
+    pub(crate) fn is_ai(&self) -> bool {
+        self.skills.iter().any(|(skill, _)| *skill == SkillName::of(AI_SKILL))
+    }
+
     pub(crate) fn signed_in(&self) -> bool {
         self.presence != Presence::SignedOut
     }
@@ -292,7 +296,11 @@ pub(crate) struct LaneSet {
     pub(crate) class: u16,
     pub(crate) weight: u16,
     pub(crate) extra: Extra,
+    /// Empty in a vacant place.
     pub(crate) lanes: Vec<[u16; 2]>,
+    /// Open contacts that refer to it; counted from version 7 on.
+    #[serde(skip)]
+    pub(crate) contacts: u32,
 }
 
 /// Who was held back by a full table of engagements or effect rows.
@@ -333,4 +341,8 @@ pub(crate) enum Step {
     ShiftDue { seat: u32 },
     /// A seat with free units has looked for contacts: what it had parked may go on.
     Resume { seat: u32 },
+    /// A waiting contact's exclusions may have lapsed.
+    Review { conversation: u32 },
+    /// The tenant has reached version 7: older exclusions get deadlines, from this conversation on.
+    Upgrade { from: u32 },
 }

@@ -8,10 +8,11 @@ use super::state::{Owner, Stage, Step};
 use super::{Delta, Tenant};
 use crate::policy::wait::{self, WaitDue};
 use crate::timers::Timed;
+use tidegate_matcher::market::TicketSlot;
 use tidegate_model::input::EffectResult;
 use tidegate_model::output::Rescind;
 use tidegate_model::record::Exit;
-use tidegate_model::{EffectId, Millis, Timestamp};
+use tidegate_model::{EffectId, Millis, SeatId, Timestamp};
 
 #[derive(Debug)]
 pub(super) enum Change {
@@ -20,6 +21,7 @@ pub(super) enum Change {
     Forget { conversation: u32 },
     Exit { conversation: u32, exit: Exit },
     SegmentTimedOut { conversation: u32, engagement: u32 },
+    Requeue { engagement: u32 },
     FreeReservation { conversation: u32 },
     Overdue { conversation: u32 },
     NextStep { conversation: u32, step: u8 },
@@ -35,8 +37,13 @@ pub(super) enum Change {
 }
 
 impl Tenant {
-    pub(super) fn plan_conversation_due(&self, slot: u32) -> Delta {
-        Delta::Timed(self.conversation_due(slot))
+    pub(super) fn plan_conversation_due(&self, slot: u32) -> (Delta, u32) {
+        let waiting = self.conversations.get(slot).filter(|c| c.owner == Owner::Lane);
+        let lapses = waiting.is_some_and(|c| self.liveness.exclusions.deadline(TicketSlot(c.ticket)) <= self.at);
+        match self.conversation_due(slot) {
+            Change::Rearm { .. } if lapses => self.plan_review(slot),
+            change => (Delta::Timed(change), 0),
+        }
     }
 
     fn conversation_due(&self, slot: u32) -> Change {
@@ -50,10 +57,13 @@ impl Tenant {
         };
         let held = is_order || (c.owner == Owner::Nobody && self.awaits_order(c.id));
         let idle = !held && c.last_event_at + idle_close_after(plan, c) <= self.at;
+        // The customer of an interrupted claim is waiting, too.
+        let is_interrupted = || self.engagements.get(c.engagement).is_some_and(|e| e.stage == Stage::Interrupted);
         match c.owner {
             Owner::Nobody if idle => Change::Forget { conversation },
             Owner::Bot if idle => Change::Exit { conversation, exit: Exit::TimedOut },
             Owner::Manual if idle => Change::Exit { conversation, exit: Exit::Failed },
+            Owner::Seat if idle && self.keeps_live() && is_interrupted() => Change::Requeue { engagement: c.engagement },
             Owner::Seat if idle => Change::SegmentTimedOut { conversation, engagement: c.engagement },
             Owner::Aside if self.may_come_back(slot) => Change::ComesBack { conversation },
             Owner::Aside if idle && !self.is_called_back(slot) => Change::Exit { conversation, exit: Exit::TimedOut },
@@ -61,7 +71,7 @@ impl Tenant {
                 let queue = &plan.queues[usize::from(c.queue)];
                 match wait::due(queue, &c.wait(is_order || self.is_called_back(slot), self.answerable_for(c.account)), self.at) {
                     WaitDue::GiveUp => Change::Exit { conversation, exit: Exit::TimedOut },
-                    _ if idle => Change::Exit { conversation, exit: Exit::TimedOut },
+                    _ if idle && !self.keeps_live() => Change::Exit { conversation, exit: Exit::TimedOut },
                     WaitDue::FreeReservation => Change::FreeReservation { conversation },
                     WaitDue::Overdue => Change::Overdue { conversation },
                     WaitDue::NextStep(step) => Change::NextStep { conversation, step },
@@ -91,6 +101,7 @@ impl Tenant {
                 self.exit(conversation, Exit::TimedOut);
                 self.end_segment(engagement);
             }
+            Change::Requeue { engagement } => self.give_back(engagement, SeatId::NONE),
             Change::FreeReservation { conversation } => self.free_reservation(conversation),
             Change::Overdue { conversation } => {
                 let Some(c) = self.conversations.get_mut(conversation) else { return };

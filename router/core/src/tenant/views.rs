@@ -5,7 +5,7 @@
 use super::Tenant;
 use super::state::{Owner, Stage};
 use alloc::vec::Vec;
-use tidegate_matcher::market::SeatSlot;
+use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::output::{Effect, Parked, Presence};
 use tidegate_model::port::{OpenClaim, OpenOffer, SeatSnapshot};
@@ -277,7 +277,7 @@ impl Tenant {
                 Owner::Nobody => {}
                 Owner::Bot => counted.with_bot += 1,
                 Owner::Lane => counted.waiting += 1,
-                Owner::Aside if !self.is_called_back(slot) && !self.beside.answered.contains_key(&slot) => {
+                Owner::Aside if !self.keeps_live() && !self.is_called_back(slot) && !self.beside.answered.contains_key(&slot) => {
                     return Err("I3: a contact is set aside for nothing");
                 }
                 Owner::Aside => counted.waiting += 1,
@@ -295,7 +295,10 @@ impl Tenant {
                     }
                 }
             }
-            let timed = c.timer.deadline != Timestamp::NEVER || c.owner == Owner::Offer;
+            // From version 7 a contact may wait without a deadline, unless an exclusion is to lapse.
+            let lapses = self.liveness.exclusions.deadline(TicketSlot(c.ticket)) != Timestamp::NEVER;
+            let just_waits = self.keeps_live() && c.owner == Owner::Lane && !lapses;
+            let timed = c.timer.deadline != Timestamp::NEVER || c.owner == Owner::Offer || just_waits;
             if !c.contact.is_none() && !timed && self.steps.is_empty() && self.backlog.is_empty() {
                 return Err("I3: an open contact has no deadline");
             }
@@ -308,6 +311,9 @@ impl Tenant {
             if self.units_taken(s) > s.units {
                 return Err("I2: a seat is over its capacity");
             }
+        }
+        if !self.are_lane_contacts_counted() {
+            return Err("a lane set does not count the contacts that refer to it");
         }
         if self.engagements.iter().filter(|(_, e)| e.stage.is_parked()).count() != self.beside.parked as usize {
             return Err("parked claims are not those that were counted");

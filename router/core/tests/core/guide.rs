@@ -11,7 +11,7 @@
 //! li asks for a call in 2h          keeps the place; "ann misses li" when the agent reaches nobody
 //! li writes                        a customer says something; "ann writes to li" the agent
 //! ```
-//! Offers are accepted at once, unless the agent is named in `declines`. Lines without an arrow expect nothing.
+//! Offers are accepted at once, unless the agent is named in `declines` and not in a later `accepts`. Lines without an arrow expect nothing.
 
 use crate::scenario::{Floor, WEB};
 use std::collections::BTreeMap;
@@ -79,7 +79,8 @@ fn moment(text: &str) -> Timestamp {
 
 impl Story {
     fn new(policy: &str) -> Self {
-        let floor = Floor::new(policy, 0);
+        let mut floor = Floor::new(policy, 0);
+        floor.send(&Input::Admin(Admin::Version(tidegate_core::SEM_VERSION)));
         let (agents, customers) = (Vec::new(), Vec::new());
         Self {
             floor,
@@ -194,6 +195,10 @@ impl Story {
             [name, "declines"] => {
                 let seat = self.agent(name).expect("an agent");
                 self.refusing.push(seat);
+            }
+            [name, "accepts"] => {
+                let seat = self.agent(name).expect("an agent");
+                self.refusing.retain(|refusing| *refusing != seat);
             }
             [name, "picks", customer] => {
                 let seat = self.agent(name).expect("an agent");

@@ -9,12 +9,27 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::{Disk, DiskFile};
 
 /// The name of the lock file; it never shows in [`Disk::list`].
 const LOCK_FILE: &str = "lock";
+
+/// Descriptors that are held only to be closed when the process has no other; see [`RealDisk::keep_spare_descriptors`].
+static SPARES: Mutex<Vec<File>> = Mutex::new(Vec::new());
+
+/// Opens something, and gives up spare descriptors for as long as it fails for want of one.
+fn with_spares<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    use rustix::io::Errno;
+    let free_one = || SPARES.lock().unwrap_or_else(PoisonError::into_inner).pop().is_some();
+    loop {
+        match open() {
+            Err(error) if matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE)) && free_one() => {}
+            opened => return opened,
+        }
+    }
+}
 
 /// A locked directory.
 #[derive(Debug, Clone)]
@@ -64,6 +79,14 @@ impl RealDisk {
         Ok(Self { inner: Arc::new(Inner { directory, handle, lock: None }) })
     }
 
+    /// Holds up to `count` file descriptors for all disks of this process, so that a new segment or key file can be created when
+    /// sockets have taken all others. Call it regularly, to replace those that were used.
+    pub fn keep_spare_descriptors(count: usize) {
+        let mut spares = SPARES.lock().unwrap_or_else(PoisonError::into_inner);
+        let lacking = count.saturating_sub(spares.len());
+        spares.extend((0..lacking).map_while(|_| File::open("/dev/null").ok()));
+    }
+
     /// The directory.
     #[must_use]
     pub fn directory(&self) -> &Path {
@@ -85,16 +108,16 @@ impl Disk for RealDisk {
 
     fn create(&self, name: &str) -> io::Result<File> {
         self.changes()?;
-        OpenOptions::new().read(true).write(true).create_new(true).open(self.path(name))
+        with_spares(|| OpenOptions::new().read(true).write(true).create_new(true).open(self.path(name)))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        OpenOptions::new().read(true).write(self.inner.lock.is_some()).open(self.path(name))
+        with_spares(|| OpenOptions::new().read(true).write(self.inner.lock.is_some()).open(self.path(name)))
     }
 
     fn list(&self) -> io::Result<Vec<String>> {
         let mut names = Vec::new();
-        for entry in fs::read_dir(&self.inner.directory)? {
+        for entry in with_spares(|| fs::read_dir(&self.inner.directory))? {
             let entry = entry?;
             if !entry.file_type()?.is_file() {
                 continue;

@@ -8,7 +8,7 @@
 //! saturates or wraps; whoever skips these checks meets an assertion, never a wrong decision.
 
 use super::Rule;
-use tidegate_model::policy::{SLOPE_MAX_Q16, Selection};
+use tidegate_model::policy::{RANDOM_LEVEL_WEIGHT, SLOPE_MAX_Q16, Selection};
 
 /// The term of the overdue tier: above every normal score.
 pub const OVERDUE: i64 = 1 << 58;
@@ -107,7 +107,7 @@ pub fn check_rule(rule: &Rule) -> Result<(), BoundsError> {
     if !(0..=SHARE_WEIGHT_MAX_MS).contains(&rule.share_weight_ms) {
         return Err(BoundsError::ShareWeight(rule.share_weight_ms));
     }
-    if rule.level_weight_ms < 0 {
+    if rule.level_weight_ms < 0 && !rule.is_random() {
         return Err(BoundsError::LevelWeight(rule.level_weight_ms));
     }
     let most = level_units_max(rule.selection);
@@ -115,6 +115,14 @@ pub fn check_rule(rule: &Rule) -> Result<(), BoundsError> {
         return Err(BoundsError::LevelScore { weight_ms: rule.level_weight_ms, most });
     }
     Ok(())
+}
+
+impl Rule {
+    /// Whether seats of equal score are chosen at random: see [`RANDOM_LEVEL_WEIGHT`].
+    #[inline]
+    pub const fn is_random(&self) -> bool {
+        self.level_weight_ms == RANDOM_LEVEL_WEIGHT && matches!(self.selection, Selection::LongestIdle)
+    }
 }
 
 /// The most that a level weight may multiply. A level is a byte: whoever reads a roster keeps it to ten, the proof does

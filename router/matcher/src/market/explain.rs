@@ -86,7 +86,7 @@ pub struct Candidate {
     pub seat: SeatSlot,
     /// Every term of the score.
     pub terms: Terms,
-    /// Among equal scores the lower one wins: idle place, or virtual arrival and contact.
+    /// Among equal scores the lower one wins: idle place or draw, or virtual arrival and contact.
     rank: (i64, u64),
 }
 
@@ -212,7 +212,9 @@ impl Market {
 
     /// The pair as a contact that looks for a seat compares it, whether or not anything bars it.
     pub fn by_seat(&self, t: TicketSlot, s: SeatSlot, now: Timestamp) -> Candidate {
-        Candidate { ticket: t, seat: s, terms: self.terms(t, s, now), rank: (self.live_seat(s).link.key, 0) }
+        let place = self.live_seat(s).link.key;
+        let rank = if self.rule.is_random() { self.draw(t, s, now) } else { place };
+        Candidate { ticket: t, seat: s, terms: self.terms(t, s, now), rank: (rank, 0) }
     }
 
     /// The pair as a seat that looks for a contact compares it, whether or not anything bars it.
@@ -227,6 +229,8 @@ impl Market {
         let other = self.by_seat(winner.ticket, s, now);
         let wins = |terms: Terms, rank: (i64, u64)| Candidate { terms, rank, ..other }.order() < winner.order();
         let normal = other.terms.overdue == 0;
+        // Opened now, it would stand behind all who are idle.
+        let rank_if_opened = if self.rule.is_random() { other.rank } else { (i64::MAX, 0) };
         let mut changes = Vec::new();
         match self.bars(winner.ticket, s)[..] {
             [] if other.order() > winner.order() => {
@@ -250,8 +254,7 @@ impl Market {
                 changes.extend(skills.copied().find_map(|r| self.level_change(&other, &r, &wins)));
             }
             [Bar::Level { skill, needs, .. }] => changes.extend(self.level_change(&other, &Skill { skill, level: needs }, &wins)),
-            // Opened now, it would stand behind all who are idle.
-            [Bar::Shut] if wins(Terms { idle: 0, ..other.terms }, (i64::MAX, 0)) => changes.push(Change::Open),
+            [Bar::Shut] if wins(Terms { idle: 0, ..other.terms }, rank_if_opened) => changes.push(Change::Open),
             [Bar::Excluded] if wins(other.terms, other.rank) => changes.push(Change::Allowed),
             _ => {}
         }
@@ -284,6 +287,8 @@ impl Market {
         let short = winner.terms.score() - other.terms.score();
         // Past whoever won by place alone.
         let ahead = if other.rank < winner.rank { 0 } else { since(other.seat) - since(winner.seat) + 1 };
+        // No idle time changes a draw.
+        let ahead = if self.rule.is_random() && other.rank >= winner.rank { i64::MAX } else { ahead };
         let by = match (slope, short) {
             (0, 0) => ahead,
             (0, _) => return None,

@@ -24,6 +24,7 @@ mod marks;
 mod need;
 mod pair;
 mod pick;
+mod random;
 mod ranks;
 mod seats;
 mod select;
@@ -123,6 +124,8 @@ pub struct Market {
     tickets_freed: Vec<u32>,
     /// Tickets that are not held.
     waiting: u32,
+    /// Tickets standing in overdue lanes whose contacts may need more than one free unit, by lane.
+    overdue_large: BTreeMap<LaneId, u32>,
     /// Lanes that prefer some seats.
     preferring: u32,
     /// Tickets that stand in lanes, by queue; kept only where shares have a weight.
@@ -167,6 +170,7 @@ impl Market {
             tickets: Vec::new(),
             tickets_freed: Vec::new(),
             waiting: 0,
+            overdue_large: BTreeMap::new(),
             preferring: 0,
             queues: BTreeMap::new(),
             exclusions: Vec::new(),

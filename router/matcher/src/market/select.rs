@@ -175,8 +175,8 @@ pub(super) fn span(now: i64, since: i64) -> i64 {
 }
 
 impl Market {
-    /// The seat for a waiting ticket: highest score, then longest idle. A reserved ticket looks at its own seat only.
-    /// A held ticket finds nothing. O(idle classes that the lane admits); in a market of more than [`super::CROWD`] classes,
+    /// The seat for a waiting ticket: highest score, then longest idle or a random draw. A reserved ticket looks at its own seat
+    /// only. A held ticket finds nothing. O(idle classes that the lane admits); in a market of more than [`super::CROWD`] classes,
     /// where many of them may serve the lane, O(seats that have been idle for longer than the runner-up).
     #[inline(always)]
     pub fn select_agent(&self, t: TicketSlot, now: Timestamp) -> Selected {
@@ -189,6 +189,9 @@ impl Market {
         }
         if self.idle.count() == 0 {
             return nothing(1);
+        }
+        if self.rule.is_random() {
+            return self.select_at_random(t, now);
         }
         let lane = usize::from(ticket.lane.0);
         if self.walks(lane) { self.walk(t, now) } else { self.compare(t, now) }

@@ -6,7 +6,7 @@
 //! tickets do not have, live in a pool.
 
 use super::line::{Link, Linked, NIL};
-use super::{Exclusions, LaneId, Market, SeatSlot, TicketSlot, TicketSpec, signed_ms};
+use super::{Exclusions, LaneId, Market, SeatSlot, TicketSlot, TicketSpec, Tier, signed_ms};
 use tidegate_model::limits::EXCLUSIONS_MAX;
 use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
 
@@ -136,7 +136,7 @@ impl Market {
         }
     }
 
-    /// Never offer the ticket to `seat` again. `false` when it has more than eight exclusions: it stands with its lane's
+    /// Do not offer the ticket to `seat` until [`Self::ticket_readmit`]. `false` when it has more than eight exclusions: it stands with its lane's
     /// exceptions (when it stands, and is not reserved), with all semantics of the lane.
     pub fn ticket_exclude(&mut self, t: TicketSlot, seat: SeatId) -> bool {
         let held = self.live_ticket(t).stands == Stands::Held;
@@ -160,6 +160,32 @@ impl Market {
             self.stand(t.0);
         }
         !self.exceptional.contains_key(&t.0)
+    }
+
+    /// Lifts the ticket's exclusion of `seat`, if it has one. O(its exclusions).
+    pub fn ticket_readmit(&mut self, t: TicketSlot, seat: SeatId) {
+        let held = self.live_ticket(t).stands == Stands::Held;
+        if !self.ticket_excludes(t, seat) {
+            return;
+        }
+        let others = self.ticket_exclusions(t).into_iter().filter(|other| *other != seat);
+        self.unstand(t.0);
+        self.exclusions_freed.push(core::mem::replace(&mut self.tickets[t.0 as usize].pool, NIL));
+        self.exceptional.remove(&t.0);
+        for other in others {
+            self.ticket_exclude(t, other);
+        }
+        if !held {
+            self.stand(t.0);
+        }
+    }
+
+    /// The seats that a ticket excludes, in order of id.
+    pub fn ticket_exclusions(&self, t: TicketSlot) -> alloc::vec::Vec<SeatId> {
+        self.live_ticket(t);
+        let mut seats: alloc::vec::Vec<SeatId> = self.exclusions_of(t.0).collect();
+        seats.sort_unstable();
+        seats
     }
 
     /// An offer is out: the ticket stands in no lane and keeps its slot. Holding a held ticket changes nothing.
@@ -275,6 +301,7 @@ impl Market {
             self.tickets[at as usize].reserved = NIL;
         }
         self.count_standing(l, true);
+        self.count_overdue(l, true);
         if pool != NIL && self.exceptional.contains_key(&at) {
             self.lanes[l].exceptions.insert((key, contact, at));
             self.tickets[at as usize].stands = Stands::Exceptions;
@@ -301,6 +328,7 @@ impl Market {
         let (lane, seat) = (ticket.lane, ticket.reserved);
         if matches!(stood, Stands::Line | Stands::Exceptions) {
             self.count_standing(l, false);
+            self.count_overdue(l, false);
         }
         match stood {
             Stands::Vacant | Stands::Held => return,
@@ -329,6 +357,24 @@ impl Market {
             }
         }
         self.waiting -= 1;
+    }
+
+    /// One ticket more, or less, stands in a lane: see [`Self::overdue_large_lanes`].
+    #[inline]
+    fn count_overdue(&mut self, l: usize, more: bool) {
+        if self.lane_heads[l].seat_mask() != 0 {
+            return;
+        }
+        let (lane, spec) = (LaneId(l as u16), &self.lane_specs[l].spec);
+        debug_assert_eq!(spec.tier, Tier::Overdue);
+        if spec.weight == 1 && spec.requires.clauses().iter().all(|clause| clause.lacks().is_empty()) {
+            return;
+        }
+        let standing = self.overdue_large.entry(lane).or_default();
+        *standing = if more { *standing + 1 } else { *standing - 1 };
+        if *standing == 0 {
+            self.overdue_large.remove(&lane);
+        }
     }
 
     /// The exclusions of a ticket, by seat id.

@@ -2,9 +2,10 @@
 
 use super::line::NIL;
 use super::tickets::Stands;
-use super::{ClassId, LaneId, LaneSpec, Market, SeatSlot, TicketSlot};
+use super::{ClassId, LaneId, LaneSpec, Market, SeatSlot, Skill, TicketSlot};
 use crate::primitive::{prefetch_read, prefetch_slice, prefetch_whole};
-use tidegate_model::{Millis, SeatId, Timestamp};
+use alloc::vec::Vec;
+use tidegate_model::{Millis, SeatId, SkillName, Timestamp};
 
 impl Market {
     /// What the lane asks for.
@@ -38,6 +39,34 @@ impl Market {
     pub fn lane_tickets(&self, lane: LaneId) -> impl Iterator<Item = TicketSlot> {
         let lane = &self.lanes[usize::from(lane.0)];
         lane.line.walk(&self.tickets).chain(lane.exceptions.iter().map(|entry| entry.2)).map(TicketSlot)
+    }
+
+    /// Overdue lanes in which a ticket stands and for which one free unit may not be enough: their weight is higher, or they rule
+    /// out a skill, as callers do to mark a seat without room.
+    pub fn overdue_large_lanes(&self) -> impl Iterator<Item = LaneId> {
+        self.overdue_large.keys().copied()
+    }
+
+    /// Whether there are any [`Self::overdue_large_lanes`].
+    #[inline]
+    pub fn has_overdue_large(&self) -> bool {
+        !self.overdue_large.is_empty()
+    }
+
+    /// Seats that have existed: their slots are 0 to this, exclusive; some may be free.
+    pub fn seat_count(&self) -> u32 {
+        self.seats.len() as u32
+    }
+
+    /// Whether the seat has the skills that the lane asks for, or would have without the skill `apart_from`.
+    pub fn seat_qualifies(&self, slot: SeatSlot, lane: LaneId, apart_from: Option<SkillName>) -> bool {
+        let class = self.live_seat(slot).class;
+        let skills = &self.classes[class as usize].skills;
+        if !apart_from.is_some_and(|name| skills.iter().any(|s| s.skill == name)) {
+            return self.may_serve(class, u32::from(lane.0));
+        }
+        let others: Vec<Skill> = skills.iter().copied().filter(|s| Some(s.skill) != apart_from).collect();
+        self.lane_specs[usize::from(lane.0)].spec.requires.admits(&others)
     }
 
     /// Tickets that wait: all but the held ones.

@@ -17,6 +17,7 @@ pub mod graft;
 pub mod results;
 pub mod table;
 
+mod sheets;
 mod xml;
 
 /// Unpacked bytes of a part that is changed.

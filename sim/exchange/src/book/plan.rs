@@ -5,25 +5,23 @@
 //! with the means that stand there, as in the formulas that planners compare with; for anything finer there is the scenario's own
 //! file, and the workbook can be printed as one. Every mistake of all sheets is collected before anything is said.
 
+use super::sheets::{NAME_BYTES_MAX, NAMES_MAX, QueueTarget, Sheets, Shift, Team};
 use super::words::{self, Name};
 use crate::amount::Amount;
-use crate::dialect::parse::problem_of;
 use crate::intake::{Account, ReadError, Reading, Refusal, Sink};
 use crate::moment::{Moment, Zone};
-use crate::problem::{Complaint, Fault, Faults, Place, Problem, shown};
+use crate::problem::{Complaint, Fault, Faults, Place, Problem};
 use crate::row::{IntervalRow, Measure};
-use crate::sheet::{Book, Row, Value};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::sheet::Book;
+use crate::table::{Options, Understood};
+use std::collections::BTreeMap;
 use std::io::{Read, Seek};
 use thiserror::Error;
 use tidegate_sim::scenario::{
-    Arrivals, AtEnd, ClockTime, Cover, Demand, Group, Over, People, Plan, Profile, Scenario, Span, Spread, Staffing, Target,
+    Arrivals, AtEnd, ClockTime, Cover, Demand, Group, Plan, Profile, Scenario, ShiftRule, Shrinkage, ShrinkageCode, Span, Spread,
+    Staffing,
 };
 
-/// Longest name of a queue or group, in bytes: what a policy takes.
-const NAME_BYTES_MAX: usize = 64;
-/// Queues and groups: what a scenario takes.
-const NAMES_MAX: usize = 512;
 /// Intervals from the first to the last.
 const INTERVALS_MAX: i64 = 600_000;
 /// The policy's one class of customers.
@@ -38,6 +36,24 @@ pub struct Planned {
     pub start: Moment,
     /// What was noticed in the intervals.
     pub account: Account,
+}
+
+/// A workbook's scenario, and what it tells `plan` beside it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Contents {
+    /// The scenario.
+    pub planned: Planned,
+    /// The rows of the Agents sheet as daily shifts.
+    pub shifts: Vec<ShiftRule>,
+    /// The occupancy cap.
+    pub max_occupancy: Option<f64>,
+    /// Paid hours a week of one FTE.
+    pub fte_hours: Option<f64>,
+    /// The name of the People sheet, if it has anything below its first row.
+    pub people_sheet: Option<String>,
+    /// How each sheet was read.
+    pub understood: Vec<Understood>,
 }
 
 /// Why a workbook means nothing.
@@ -57,16 +73,25 @@ pub enum PlanError {
 /// # Errors
 /// [`PlanError`].
 pub fn scenario<R: Read + Seek>(book: &mut Book<R>, name: &str, reading: &Reading) -> Result<Planned, PlanError> {
+    Ok(contents(book, name, reading)?.planned)
+}
+
+/// As [`scenario`], with the settings and shifts that a scenario has no place for.
+///
+/// # Errors
+/// [`PlanError`].
+pub fn contents<R: Read + Seek>(book: &mut Book<R>, name: &str, reading: &Reading) -> Result<Contents, PlanError> {
     // Without a zone the clock is taken as one that is never moved: only distances matter here.
     let zone: Option<Zone> = reading.zone.clone().or_else(|| "+00:00".parse().ok());
     let reading = Reading { zone: zone.clone(), ..reading.clone() };
     let sheet = book.named(&crate::sheet::INTERVALS).ok_or_else(|| no_sheet(book.file(), words::INTERVALS))?;
     let mut came = Came::default();
-    let account = book.read_rows(&sheet, &reading, &mut came)?;
-    let mut faults = account.faults.clone();
+    let (account, understood) = book.read_intervals(&sheet, &reading, &Options::default(), &mut came)?;
     let clock = Clock { zone, start: came.start(), length_s: came.length_s() };
-    let groups = groups(book, &came, &clock, &mut faults)?;
-    let targets = targets(book, &came, &mut faults)?;
+    let mut sheets = Sheets { book, queues: &came.queues, faults: account.faults.clone(), understood: vec![understood] };
+    let teams = sheets.teams()?.ok_or_else(|| no_sheet(sheets.book.file(), words::AGENTS))?;
+    let (targets, settings) = (sheets.targets()?, sheets.settings()?);
+    let Sheets { book, mut faults, understood, .. } = sheets;
     let demand = came.demands(&targets);
     if demand.is_empty() && faults.total() == 0 {
         let (file, field, found) = (book.file().to_owned(), Measure::Offered.name().to_owned(), "0".to_owned());
@@ -91,24 +116,38 @@ pub fn scenario<R: Read + Seek>(book: &mut Book<R>, name: &str, reading: &Readin
         replications: 30,
         seed: 1,
         demand,
-        group: groups,
+        group: teams.iter().map(|team| team.group(&clock, i64::from(came.interval_s.max(60)))).collect(),
         ai: Vec::new(),
         channel: Vec::new(),
         plan: (!target.is_empty()).then(|| Plan {
             confidence: 0.95,
             target,
             interval: None,
-            cost: BTreeMap::new(),
-            most: BTreeMap::new(),
+            cost: teams.iter().filter_map(|team| Some((team.name.clone(), team.mean(|shift| shift.cost)?))).collect(),
+            most: teams.iter().filter_map(|team| Some((team.name.clone(), team.most()?))).collect(),
             ai: BTreeMap::new(),
             shift: Vec::new(),
-            people: People::default(),
+            people: settings.people,
             cover: Cover::default(),
             begins: None,
         }),
         fairness: None,
     };
-    Ok(Planned { scenario, start: clock.start, account })
+    let (people_sheet, mut people_rows) = (book.named(&[words::PEOPLE.0, words::PEOPLE.1]), 0);
+    if let Some(sheet) = &people_sheet {
+        book.rows(sheet, &mut |_| {
+            people_rows += 1;
+            Ok(())
+        })?;
+    }
+    Ok(Contents {
+        planned: Planned { scenario, start: clock.start, account },
+        shifts: teams.iter().flat_map(|team| team.rules(&clock)).collect(),
+        max_occupancy: settings.max_occupancy,
+        fte_hours: settings.fte_hours,
+        people_sheet: people_sheet.filter(|_| people_rows > 1),
+        understood,
+    })
 }
 
 fn no_sheet(file: &str, name: Name) -> ReadError {
@@ -257,136 +296,59 @@ struct Clock {
     length_s: i64,
 }
 
-/// A small table of a sheet: its columns by name.
-struct Grid<'a> {
-    file: &'a str,
-    sheet: &'a str,
-    columns: &'a [Option<u32>],
-    row: &'a Row,
-}
-
-impl Grid<'_> {
-    fn text(&self, column: usize) -> Result<String, Problem> {
-        let value = self.columns[column].and_then(|column| self.row.value(column));
-        value.map_or(Ok(String::new()), |value| value.text().map(|text| text.trim().to_owned()))
-    }
-
-    fn fault(&self, column: usize, name: Name, problem: Problem) -> Fault {
-        let place = Place::Cell(self.sheet.to_owned(), self.row.number, self.columns[column].unwrap_or_default());
-        let found = shown(&self.text(column).unwrap_or_default());
-        Fault { file: self.file.to_owned(), place, field: name.0.to_owned(), found, problem }
-    }
-}
-
-/// Reads a table whose head has at least the first `needed` of these names; each row is judged by `each`.
-fn table<R: Read + Seek>(
-    book: &mut Book<R>,
-    name: Name,
-    columns: &[Name],
-    needed: usize,
-    each: &mut dyn FnMut(&Grid<'_>) -> Result<(), Fault>,
-    faults: &mut Faults,
-) -> Result<bool, ReadError> {
-    let Some(sheet) = book.named(&[name.0, name.1]) else { return Ok(false) };
-    let file = book.file().to_owned();
-    let mut places: Option<Vec<Option<u32>>> = None;
-    book.rows(&sheet, &mut |row| {
-        let Some(places) = &places else {
-            let at = |wanted: &Name| {
-                let is = |value: &Value| matches!(value, Value::Text(text) if wanted.is(text));
-                row.cells.iter().find(|(_, value)| is(value)).map(|(column, _)| *column)
-            };
-            let found: Vec<Option<u32>> = columns.iter().map(at).collect();
-            if found[..needed].iter().all(Option::is_some) {
-                places = Some(found);
-            }
-            return Ok(());
-        };
-        let grid = Grid { file: &file, sheet: &sheet, columns: places, row };
-        let blank = (0..columns.len()).all(|column| grid.text(column).is_ok_and(|text| text.is_empty()));
-        if !blank && let Err(fault) = each(&grid) {
-            faults.add(fault);
-        }
-        Ok(())
-    })?;
-    if places.is_none() {
-        let field = columns[..needed].iter().map(|name| name.0).collect::<Vec<_>>().join(", ");
-        faults.add(Fault { file, place: Place::Sheet(sheet), field, found: String::new(), problem: Problem::Header });
-    }
-    Ok(true)
-}
-
-/// Agents of one group: what they answer, and the times of the day at which some are there.
-#[derive(Default)]
-struct Team {
-    skills: BTreeSet<String>,
-    shifts: Vec<(i64, i64, u32)>,
-}
-
-fn groups<R: Read + Seek>(book: &mut Book<R>, came: &Came, clock: &Clock, faults: &mut Faults) -> Result<Vec<Group>, ReadError> {
-    let columns = [words::GROUP, words::QUEUES, words::FROM, words::UNTIL, words::NUMBER];
-    let mut teams: Vec<(String, Team)> = Vec::new();
-    let mut each = |grid: &Grid<'_>| {
-        let wrong = |column: usize, problem| grid.fault(column, columns[column], problem);
-        let text = |column: usize| {
-            let text = grid.text(column).map_err(|problem| wrong(column, problem))?;
-            if text.is_empty() { Err(wrong(column, Problem::Missing)) } else { Ok(text) }
-        };
-        let (name, queues) = (text(0)?, text(1)?);
-        if name.len() > NAME_BYTES_MAX {
-            return Err(wrong(0, Problem::Name));
-        }
-        let skills: BTreeSet<String> = queues.split([',', ';', '，', '、', '；']).map(|queue| queue.trim().to_owned()).collect();
-        if skills.iter().any(|queue| !came.by_queue.contains_key(queue)) {
-            return Err(wrong(1, Problem::Unknown));
-        }
-        let time = |column| time_of_day(&text(column)?).ok_or_else(|| wrong(column, Problem::Time));
-        let (from, until) = (time(2)?, time(3)?);
-        let number = Amount::parse(&text(4)?).map_err(|error| wrong(4, problem_of(error)))?;
-        let agents = u32::try_from(number.floor()).ok().filter(|agents| number.is_whole() && *agents <= 1_000_000);
-        let agents = agents.ok_or_else(|| wrong(4, Problem::People))?;
-        let known = teams.iter().position(|(known, _)| *known == name);
-        let at = known.unwrap_or(teams.len());
-        if known.is_none() {
-            if teams.len() >= NAMES_MAX {
-                return Err(wrong(0, Problem::Pieces));
-            }
-            teams.push((name, Team { skills: skills.clone(), shifts: Vec::new() }));
-        }
-        let team = &mut teams[at].1;
-        if team.skills != skills {
-            return Err(wrong(1, Problem::Skills));
-        }
-        team.shifts.push((from, until, agents));
-        Ok(())
-    };
-    if !table(book, words::AGENTS, &columns, columns.len(), &mut each, faults)? {
-        return Err(no_sheet(book.file(), words::AGENTS));
-    }
-    Ok(teams.into_iter().map(|(name, team)| team.group(name, clock, i64::from(came.interval_s.max(60)))).collect())
-}
-
 impl Team {
+    /// A value of the group's rows that have one, weighted by their agent hours.
+    fn mean(&self, of: fn(&Shift) -> Option<f64>) -> Option<f64> {
+        let weighted =
+            self.shifts.iter().filter_map(|shift| Some((of(shift)?, (i64::from(shift.agents.max(1)) * shift.lasts_s()) as f64)));
+        let each: Vec<(f64, f64)> = weighted.collect();
+        let (first, weights) = (each.first()?.0, each.iter().map(|(_, weight)| weight).sum::<f64>());
+        Some(first + each.iter().map(|(value, weight)| (value - first) * weight / weights).sum::<f64>())
+    }
+
+    /// Most agents at work at once, if every row has a limit.
+    fn most(&self) -> Option<u32> {
+        self.shifts.iter().try_fold(0, |most: u32, shift| Some(most.saturating_add(shift.max_agents?).min(1_000_000)))
+    }
+
+    fn rules(&self, clock: &Clock) -> Vec<ShiftRule> {
+        let rule = |shift: &Shift| {
+            let earliest = span(((shift.from - clock.start.local_s()).rem_euclid(86_400) / 60 * 60) as f64);
+            ShiftRule {
+                name: format!("{:02}:{:02}", shift.from / 3_600, shift.from / 60 % 60),
+                group: vec![self.name.clone()],
+                lasts: span(shift.lasts_s() as f64),
+                earliest,
+                latest: Some(earliest),
+                every: None,
+                agents_max: shift.max_agents,
+                pauses: Vec::new(),
+            }
+        };
+        self.shifts.iter().map(rule).collect()
+    }
+
     /// How many are there in each interval of a grid on which all beginnings and ends stand.
-    fn group(self, name: String, clock: &Clock, interval_s: i64) -> Group {
+    fn group(&self, clock: &Clock, interval_s: i64) -> Group {
         let begin = clock.start.local_s();
-        let marks = self.shifts.iter().flat_map(|(from, until, _)| [from - begin, until - begin]);
+        let marks = self.shifts.iter().flat_map(|shift| [shift.from - begin, shift.until - begin]);
         let grid = marks.fold(interval_s, |grid, mark| gcd(grid, mark.rem_euclid(86_400))).max(60);
         let there = |at: i64| {
             let utc_s = clock.start.utc_s + at * grid;
             let time = clock.zone.as_ref().map_or(clock.start.later(at * grid), |zone| zone.at(utc_s)).local_s().rem_euclid(86_400);
             let now =
                 |from: i64, until: i64| if from < until { (from..until).contains(&time) } else { time >= from || time < until };
-            self.shifts.iter().filter(|(from, until, _)| now(*from, *until)).map(|(_, _, agents)| agents).sum()
+            self.shifts.iter().filter(|shift| now(shift.from, shift.until)).map(|shift| shift.agents).sum()
         };
         let by_interval = (0..(clock.length_s / grid).max(1)).map(there).collect();
+        let shrinkage = self.mean(|shift| shift.shrinkage).filter(|share| *share > 0.0);
         Group {
-            name,
-            skills: self.skills.into_iter().map(|skill| (skill, 1)).collect(),
+            name: self.name.clone(),
+            skills: self.skills.iter().map(|skill| (skill.clone(), 1)).collect(),
             units: 1,
             cost: Span::ZERO,
             staffing: Staffing { by_interval: Some(by_interval), grid: Some(span(grid as f64)), ..Staffing::default() },
-            shrinkage: Vec::new(),
+            shrinkage: shrinkage.map(|share| Shrinkage { code: ShrinkageCode::Other, share, spell: None }).into_iter().collect(),
             accept: None,
             hidden_idle: None,
             steps_away: None,
@@ -400,72 +362,4 @@ impl Team {
 
 fn gcd(a: i64, b: i64) -> i64 {
     if b == 0 { a } else { gcd(b, a % b) }
-}
-
-/// `08:30`, `24:00`, or a spreadsheet's part of a day, in seconds on whole minutes.
-fn time_of_day(text: &str) -> Option<i64> {
-    if let Ok(part) = text.parse::<f64>() {
-        return (0.0..=1.0).contains(&part).then(|| (part * 1_440.0).round() as i64 * 60);
-    }
-    let (hours, rest) = text.split_once([':', '：'])?;
-    let minutes = rest.split([':', '：']).next()?;
-    let number = |text: &str| text.parse::<u8>().ok().map(i64::from);
-    let minutes = number(hours)? * 60 + number(minutes).filter(|minutes| *minutes < 60)?;
-    (minutes <= 1_440).then_some(minutes * 60)
-}
-
-/// What a queue's row of targets says.
-struct QueueTarget {
-    within: Option<Span>,
-    patience: Option<Span>,
-    plan: Vec<Target>,
-}
-
-fn targets<R: Read + Seek>(
-    book: &mut Book<R>,
-    came: &Came,
-    faults: &mut Faults,
-) -> Result<BTreeMap<String, QueueTarget>, ReadError> {
-    let columns = [words::QUEUE, words::SERVED, words::WITHIN, words::PATIENCE, words::ABANDONED];
-    let mut targets = BTreeMap::new();
-    let mut each = |grid: &Grid<'_>| {
-        let wrong = |column: usize, problem| grid.fault(column, columns[column], problem);
-        let text = |column: usize| grid.text(column).map_err(|problem| wrong(column, problem));
-        let queue = text(0)?;
-        if !came.by_queue.contains_key(&queue) {
-            return Err(wrong(0, if queue.is_empty() { Problem::Missing } else { Problem::Unknown }));
-        }
-        let seconds = |column: usize| {
-            let text = text(column)?;
-            let number = (!text.is_empty()).then(|| Amount::parse(&text).map_err(|error| wrong(column, problem_of(error))));
-            let span = number
-                .transpose()?
-                .map(|seconds| Span::from_seconds(seconds.as_f64()).ok_or_else(|| wrong(column, Problem::Large)));
-            span.transpose()
-        };
-        let share = |column: usize| {
-            let text = text(column)?;
-            if text.is_empty() {
-                return Ok(None);
-            }
-            let (number, of) = text.strip_suffix(['%', '％']).map_or((text.as_str(), 1.0), |number| (number, 100.0));
-            let share = number.trim().parse::<f64>().ok().map(|number| number / of);
-            share.filter(|share| (0.0..=1.0).contains(share)).map(Some).ok_or_else(|| wrong(column, Problem::Share))
-        };
-        let (served_within, within, patience, abandoned) = (share(1)?, seconds(2)?, seconds(3)?, share(4)?);
-        if patience.is_some_and(|patience| patience.seconds() <= 0.0) {
-            return Err(wrong(3, Problem::Zero));
-        }
-        let demand = Some(queue.clone());
-        let target = Target { demand, served_within: None, abandoned: None, wait: None, over: Over::Day };
-        let served = served_within.map(|share| Target { served_within: Some(share), ..target.clone() });
-        let gone = abandoned.map(|share| Target { abandoned: Some(share), ..target.clone() });
-        let plan = served.into_iter().chain(gone).collect();
-        if targets.insert(queue, QueueTarget { within, patience, plan }).is_some() {
-            return Err(wrong(0, Problem::Overlap));
-        }
-        Ok(())
-    };
-    table(book, words::TARGETS, &columns, 1, &mut each, faults)?;
-    Ok(targets)
 }

@@ -1,4 +1,4 @@
-//! A new workbook for a planner: four sheets with an example that runs as it is.
+//! A new workbook for a planner: sheets with an example that runs as it is.
 //!
 //! The example's numbers are made up, chosen so that the day can be read: two queues, a morning peak, a group that answers both.
 //! Dates are real dates and times real times, so that a spreadsheet program can count on with them.
@@ -30,20 +30,32 @@ const OFFERED: [(u32, u32); 16] = [
 ];
 
 /// What the first sheet says.
-const LINES: [Name; 11] = [
+const LINES: [Name; 15] = [
     Name("Tidegate staffing workbook", "潮闸人力规划工作簿"),
     Name("", ""),
     Name(
-        "Intervals: contacts offered to each queue, and the AHT (talk plus wrap-up). Enter the AHT as a number of seconds, not as a time.",
-        "时段：每个队列每个时段的呼入量，以及平均处理时长（AHT，通话加话后处理）。AHT 请填秒数，不要使用时间格式。",
+        "Intervals: contacts offered to each queue, and the AHT (talk plus wrap-up), in seconds or as a time.",
+        "时段：每个队列每个时段的呼入量，以及平均处理时长（AHT，通话加话后处理）。AHT 可填秒数或时间。",
     ),
     Name(
         "Agents: the queues that each group serves, its daily hours and its number of agents. Separate queues with commas.",
         "坐席：各技能组负责的队列、每天的起止时间和人数。多个队列用逗号分隔。",
     ),
     Name(
+        "Agents, optional: shrinkage (such as 30%), the cost of a paid hour, and the most agents that a plan may put on the row's shift.",
+        "坐席（选填）：损耗（如 30%）、每个计薪工时的成本，以及方案在该班次上最多可安排的人数。",
+    ),
+    Name(
         "Targets: the service level (share answered within so many seconds), and the mean time that customers wait before they abandon.",
         "目标：服务水平（若干秒内接通的比例），以及客户放弃前的平均等待时长。",
+    ),
+    Name(
+        "Settings, optional, in one row: an occupancy cap (85%), the weekly hours of one FTE (40), and each agent's rest and shifts a week.",
+        "设置（选填，一行）：占用率上限（85%）、一个 FTE 的每周工时（40），以及每名坐席的班间休息和每周班次上限。",
+    ),
+    Name(
+        "People, optional: each agent's weekly hours, weekdays (Mon-Fri), available times (08:00-18:00) and leave (2026-11-11..2026-11-13).",
+        "人员（选填）：每名坐席的每周工时、可排星期（周一至周五）、可排时段（08:00-18:00）和休假（2026-11-11..2026-11-13）。",
     ),
     Name("", ""),
     Name(
@@ -56,6 +68,10 @@ const LINES: [Name; 11] = [
     ),
     Name("", ""),
     Name("Then run: tidegate simulate plan.xlsx", "然后运行：tidegate simulate plan.xlsx --lang zh"),
+    Name(
+        "To find how many agents each shift needs: tidegate plan plan.xlsx",
+        "求各班次所需人数：tidegate plan plan.xlsx --lang zh",
+    ),
     Name(
         "The results are added to this workbook as new sheets. Each run replaces them.",
         "结果会写入本工作簿；修改后再次运行即可更新。",
@@ -105,7 +121,7 @@ fn written(language: Language) -> Result<Vec<u8>, XlsxError> {
 
     let time = Format::new().set_num_format("hh:mm");
     let sheet = book.add_worksheet().set_name(say(words::AGENTS))?;
-    head(sheet, &[words::GROUP, words::QUEUES, words::FROM, words::UNTIL, words::NUMBER])?;
+    head(sheet, &words::AGENT_COLUMNS)?;
     let both = queues.join(", ");
     let teams = [
         (Name("early", "早班"), queues[0], 8, 14, 10),
@@ -128,5 +144,7 @@ fn written(language: Language) -> Result<Vec<u8>, XlsxError> {
         sheet.write_number(row, 2, within_s)?.write_number(row, 3, patience_s)?;
         sheet.write_number_with_format(row, 4, abandoned, &share)?;
     }
+    head(book.add_worksheet().set_name(say(words::SETTINGS))?, &words::SETTING_COLUMNS)?;
+    head(book.add_worksheet().set_name(say(words::PEOPLE))?, &words::PEOPLE_COLUMNS)?;
     book.save_to_buffer()
 }

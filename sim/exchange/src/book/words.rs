@@ -31,6 +31,10 @@ pub const INTERVALS: Name = Name("Intervals", "时段");
 pub const AGENTS: Name = Name("Agents", "坐席");
 /// What must hold.
 pub const TARGETS: Name = Name("Targets", "目标");
+/// Limits that apply to the whole plan.
+pub const SETTINGS: Name = Name("Settings", "设置");
+/// Named agents and their terms.
+pub const PEOPLE: Name = Name("People", "人员");
 /// Results, as a whole, by interval, by group.
 pub const RESULT: Name = Name("Result", "结果");
 /// By interval.
@@ -57,6 +61,27 @@ pub const FROM: Name = Name("from", "从");
 pub const UNTIL: Name = Name("until", "到");
 /// How many.
 pub const NUMBER: Name = Name("agents", "人数");
+
+/// Columns of the agents; the first five are required.
+pub const AGENT_COLUMNS: [Name; 8] =
+    [GROUP, QUEUES, FROM, UNTIL, NUMBER, Name("shrinkage", "损耗"), Name("hourly_cost", "时薪"), Name("max_agents", "人数上限")];
+/// Columns of the settings.
+pub const SETTING_COLUMNS: [Name; 4] = [
+    Name("max_occupancy", "占用率上限"),
+    Name("fte_hours", "全职周工时"),
+    Name("rest_hours", "班间休息_小时"),
+    Name("shifts_a_week", "每周班次上限"),
+];
+/// Columns of the people.
+pub const PEOPLE_COLUMNS: [Name; 7] = [
+    Name("agent", "姓名"),
+    GROUP,
+    Name("min_hours", "最少工时"),
+    Name("max_hours", "最多工时"),
+    Name("weekdays", "可排星期"),
+    Name("available", "可排时段"),
+    Name("leave", "休假"),
+];
 
 /// A queue.
 pub const QUEUE: Name = Name("queue", "队列");

@@ -15,10 +15,11 @@ mod write;
 
 pub use write::{ColumnWriter, TableError, write_table};
 
-use crate::dialect::{Dialect, generic_role};
+use crate::dialect::headers::is_known;
 use crate::intake::{Account, ReadError, Reading, Sink};
+use crate::intervals::{combined, from_table};
 use crate::problem::{Fault, Place, Problem, shown};
-use crate::text::read_text;
+use crate::table::{Options, Table};
 use cells::{Cell, Values};
 use csv::WriterBuilder;
 use footer::{Column, Footer, Stored};
@@ -177,7 +178,7 @@ impl<R: Read + Seek + Send + 'static> Read for Columns<R> {
             self.fault = self.next_rows().err();
         }
         if let Some(fault) = &self.fault {
-            return Err(io::Error::other(fault.to_string()));
+            return Err(io::Error::other(ReadError::Fault(fault.clone())));
         }
         let read = (&self.text[self.given..]).read(to)?;
         self.given += read;
@@ -195,13 +196,6 @@ pub fn read_columns(
     reading: &Reading,
     sink: &mut dyn Sink,
 ) -> Result<Account, ReadError> {
-    let known = |column: &str| {
-        let own = |dialect: &Dialect| dialect.layout().columns.iter().any(|own| own.name.eq_ignore_ascii_case(column));
-        generic_role(column).is_some() || Dialect::ALL.iter().any(own)
-    };
-    // Names that are given stand for columns by their place.
-    let mut columns = Columns::open(file, name, &|column| !reading.columns.is_empty() || known(column))?;
-    let read = read_text(&mut columns, name, reading, sink);
-    columns.ended()?;
-    read
+    let options = combined(reading, &Options::default());
+    Ok(from_table(Table::of_parquet(file, name, &options, &is_known)?, reading, &options, sink)?.0)
 }

@@ -12,6 +12,7 @@
 //! `parse` turns a row of any of them into an [`IntervalRow`](crate::row::IntervalRow), `write` turns one back. What a dialect cannot hold is
 //! counted and told, never dropped in silence.
 
+pub(crate) mod headers;
 pub(crate) mod parse;
 pub(crate) mod write;
 
@@ -75,25 +76,6 @@ impl Dialect {
             Self::Forecast => &FORECAST,
         }
     }
-
-    /// The dialect that a first row shows; `None` when it is none that can be told by it.
-    pub(crate) fn of(first: &[String]) -> Option<Self> {
-        let has = |name: &str| first.iter().any(|field| field.eq_ignore_ascii_case(name));
-        if first.iter().any(|name| generic_role(name) == Some(Role::Start)) {
-            Some(Self::Generic)
-        } else if has("unique_id") && has("ds") {
-            Some(Self::Forecast)
-        } else if has("Interval Start UTC Date") {
-            Some(Self::Genesys)
-        } else if has("IntervalDuration") {
-            Some(if has("ContactsHandled") { Self::ConnectHistory } else { Self::Connect })
-        } else if has("date") && has("period") {
-            Some(Self::Iex)
-        } else {
-            let second = first.get(1).and_then(|field| crate::moment::compact(field));
-            second.filter(|_| (6..=7).contains(&first.len())).map(|_| Self::Calabrio)
-        }
-    }
 }
 
 impl fmt::Display for Dialect {
@@ -121,6 +103,7 @@ pub(crate) enum Role {
     /// Seconds a contact.
     AverageHandle,
     AverageTalk,
+    AverageHold,
     AverageWrap,
     /// The beginning, as a moment with its offset.
     Start,

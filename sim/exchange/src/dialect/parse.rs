@@ -1,44 +1,32 @@
 //! One row of any dialect becomes an [`IntervalRow`]: columns by their meaning, averages to totals, local times to moments.
 //!
-//! It reads through [`Cells`], so a line of text and a row of a sheet are the same to it, and complains by column; whoever brings
-//! the cells knows the file and the place. It refuses to know whether rows overlap.
+//! It complains by column; whoever brings the row knows the file and the place. It does not know whether rows overlap.
 
-use super::{Column, Dialect, Role, generic_role};
+use super::headers::Columns;
+use super::{Dialect, Role};
 use crate::amount::{Amount, Average, NotAnAmount};
+use crate::intake::Reading;
+use crate::intervals::ALL;
 use crate::moment::{self, Clock, Written, Zone};
 use crate::order::Order;
-use crate::problem::{Complaint, Problem};
+use crate::problem::{Complaint, Fault, Problem};
 use crate::row::{IntervalRow, Label, Measure};
-use jiff::civil::{Date, DateTime, Time};
-use std::borrow::Cow;
+use crate::table::cell::is_placeholder;
+use crate::table::{Row, Table, commonest, dates, note};
+use jiff::civil::{Date, DateTime};
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// Longest interval: a day of 25 hours.
 pub(crate) const LENGTH_MAX_S: u32 = 90_000;
-
-/// The fields of a row.
-pub(crate) trait Cells {
-    /// How many there are.
-    fn count(&self) -> usize;
-    /// One as text; empty where there is nothing.
-    fn text(&self, column: usize) -> Result<Cow<'_, str>, Complaint>;
-}
-
-impl Cells for [&str] {
-    fn count(&self) -> usize {
-        self.len()
-    }
-
-    fn text(&self, column: usize) -> Result<Cow<'_, str>, Complaint> {
-        Ok(Cow::Borrowed(self.get(column).copied().unwrap_or_default()))
-    }
-}
+const DAY_S: u32 = 86_400;
+/// A shorter average handle time is a spreadsheet's fraction of a day: 0.1 is 2.4 hours.
+const AHT_MIN_S: f64 = 0.1;
 
 /// Reads the rows of one file.
-#[derive(Debug)]
 pub(crate) struct Parser {
     dialect: Dialect,
-    /// By column of the file; `None` for one that means nothing here.
-    columns: Vec<Option<Column>>,
+    columns: Columns,
     clock: Clock,
     length_s: Option<u32>,
     key: String,
@@ -52,38 +40,74 @@ struct Times {
     start: Option<Written>,
     end: Option<DateTime>,
     date: Option<Date>,
-    period: Option<Time>,
+    period_ms: Option<u32>,
     named: bool,
     length_s: Option<u32>,
     daily: bool,
 }
 
+impl Times {
+    fn start(&self) -> Option<Written> {
+        self.start.or(self.date.zip(self.period_ms).map(|(date, ms)| Written::Local(dates::at(date, ms))))
+    }
+}
+
 impl Parser {
-    /// A parser for columns of these names.
-    pub fn new(dialect: Dialect, names: &[String], clock: Clock, length_s: Option<u32>) -> Result<Self, Complaint> {
-        let layout = dialect.layout();
-        let mut columns: Vec<Option<Column>> = Vec::with_capacity(names.len());
-        for (at, name) in names.iter().enumerate() {
-            let own = layout.columns.iter().find(|column| column.name.eq_ignore_ascii_case(name)).copied();
-            // The fields of an IEX export are named in our words.
-            let open = matches!(dialect, Dialect::Generic | Dialect::Iex);
-            let column = own.or_else(|| {
-                let role = generic_role(name).filter(|_| open)?;
-                let required = matches!(role, Role::Start | Role::Label(Label::Queue));
-                Some(Column { name: "", role, required })
-            });
-            if column.is_some_and(|column| columns.iter().flatten().any(|other| other.role == column.role)) {
-                return Err(Complaint::new(Problem::Twice, "", name).at(at));
+    /// A parser for these columns. What the file leaves out is inferred from its first rows, and noted.
+    pub fn new(
+        table: &mut Table<'_>,
+        dialect: Dialect,
+        columns: Columns,
+        reading: &Reading,
+        wall_clock: bool,
+    ) -> Result<Self, Fault> {
+        let (clock, length_s) = (Clock::new(reading.zone.clone(), reading.hour), dialect.layout().length_s.or(reading.interval_s));
+        let mut parser = Self { dialect, columns, clock, length_s, key: String::new(), named: Default::default() };
+        if parser.columns.when.is_some_and(|when| !when.is_dated()) {
+            if !wall_clock {
+                return Err(table.header_fault("date", Problem::Header));
             }
-            columns.push(column);
+            table.note(note!(
+                "no dates: the rows are one day, or one week if they name weekdays",
+                "没有日期：各行视为同一天；注明星期时视为同一周"
+            ));
         }
-        for wanted in layout.columns.iter().filter(|column| column.required) {
-            if !columns.iter().flatten().any(|column| column.role == wanted.role) {
-                return Err(Complaint::new(Problem::Header, wanted.name, &names.join(",")));
+        match parser.column(|role| role == Role::Label(Label::Queue)) {
+            Some(queue) => table.compare_spellings(queue),
+            None => table.note(note!("no queue column: one queue, called “{}”", "没有队列列：视为一个队列，名为“{}”", ALL)),
+        }
+        let times: Vec<Times> = table.sample().filter_map(|row| parser.times(row).ok()).collect();
+        let is_local = |times: &Times| matches!(times.start(), Some(Written::Local(_))) && !times.named;
+        if wall_clock && parser.clock.zone.is_none() && times.iter().any(is_local) {
+            parser.clock.zone = "+00:00".parse().ok();
+        }
+        let is_length = |role| matches!(role, Role::LengthSeconds | Role::LengthMinutes | Role::LengthWord | Role::EndCompact);
+        if parser.length_s.is_none() && parser.column(is_length).is_none() && times.iter().all(|times| times.length_s.is_none()) {
+            parser.length_s = usual_step_s(&times);
+            if let Some(minutes) = parser.length_s.map(|seconds| seconds / 60) {
+                table.note(note!(
+                    "intervals are {minutes} minutes long, the usual step between rows (see --interval)",
+                    "时段长度为 {minutes} 分钟，即相邻行最常见的间隔（见 --interval）"
+                ));
             }
         }
-        let length_s = layout.length_s.or(length_s);
-        Ok(Self { dialect, columns, clock, length_s, key: String::new(), named: Default::default() })
+        for (at, _) in parser.columns.roles.iter().filter(|(_, column)| column.role.total().is_some()) {
+            let seconds = |row: &Row| row.duration(*at, 1.0, false).ok()?.parse::<f64>().ok();
+            // Typing 4:30 into a spreadsheet gives four and a half hours.
+            let is_clock = |row: &&Row| {
+                row.found(*at).matches(':').count() == 1 || row.found(*at).contains(':') && seconds(row) >= Some(3_600.0)
+            };
+            let example = table.sample().find(is_clock).and_then(|row| Some((row.found(*at).to_owned(), seconds(row)?)));
+            if let Some((text, seconds)) = example {
+                let name = table.names()[*at].text.clone();
+                table.note(note!("{name}: {text} is {seconds} seconds", "{name}：{text} 即 {seconds} 秒"));
+            }
+        }
+        Ok(parser)
+    }
+
+    fn column(&self, is: impl Fn(Role) -> bool) -> Option<usize> {
+        self.columns.roles.iter().find(|(_, column)| is(column.role)).map(|(at, _)| *at)
     }
 
     /// See [`Clock::came_once`].
@@ -91,24 +115,30 @@ impl Parser {
         self.clock.came_once()
     }
 
-    /// Reads a row into `row`, whose memory is used again.
-    pub fn row(&mut self, cells: &(impl Cells + ?Sized), row: &mut IntervalRow) -> Result<(), Complaint> {
+    /// Reads `cells` into `row`, whose memory is used again.
+    pub fn row(&mut self, cells: &Row, row: &mut IntervalRow) -> Result<(), Complaint> {
         row.clear();
-        let mut times = Times::default();
-        let (mut handle, mut talk, mut wrap) = (None, None, None);
-        for at in 0..self.columns.len() {
-            let Some(column) = self.columns[at] else { continue };
-            let text = cells.text(at).map_err(|complaint| complaint.at(at))?;
-            let text = text.trim();
-            let wrong = |problem| Complaint::new(problem, column.name, text).at(at);
+        row.set_label(Label::Queue, ALL);
+        let mut averages = Vec::new();
+        for &(at, column) in &self.columns.roles {
+            let wrong = |problem| Complaint::new(problem, column.name, cells.found(at)).at(at);
+            if let Some(measure) = column.role.total()
+                && cells.raw(at) != Ok("")
+            {
+                averages.push((at, column, measure));
+                continue;
+            }
+            let text = cells.raw(at).map_err(wrong)?;
             if text.is_empty() {
                 if column.required {
                     return Err(wrong(Problem::Missing));
                 }
                 continue;
             }
-            let amount = || Amount::parse(text).map_err(|error| wrong(problem_of(error)));
-            let average = || Average::parse(text).map(Some).map_err(|error| wrong(problem_of(error)));
+            let amount = || {
+                let number = if column.role.is_duration() { cells.duration(at, 1.0, false) } else { cells.decimal(at) };
+                number.and_then(|number| Amount::parse(&number).map_err(problem_of)).map_err(wrong)
+            };
             match column.role {
                 Role::Label(Label::Channel) => {
                     let known = self.dialect.layout().channels;
@@ -120,17 +150,34 @@ impl Parser {
                 Role::Label(label) => row.set_label(label, text),
                 Role::Measure(measure) => row.set(measure, Some(amount()?)),
                 Role::HandleTotal => row.set(Measure::Handle, Some(amount()?)),
-                Role::AverageHandle => handle = average()?,
-                Role::AverageTalk => talk = average()?,
-                Role::AverageWrap => wrap = average()?,
-                _ => self.time(column.role, text, &mut times).map_err(wrong)?,
+                _ => {}
             }
         }
+        if let Some(at) = self.columns.shrinkage {
+            // A bare 30 can only be a percentage.
+            let percent = || cells.number(at).ok().flatten().filter(|percent| (1.0..100.0).contains(percent));
+            let share = cells.share(at).or_else(|_| percent().map(|percent| Some(percent / 100.0)).ok_or(()));
+            let share = share.map_err(|()| Complaint::new(Problem::Share, "shrinkage", cells.found(at)).at(at))?;
+            row.shrinkage = share.and_then(|share| Amount::from_f64(share).ok());
+        }
         Order::key(row, &mut self.key);
+        let times = self.times(cells)?;
         self.interval(&times, row)?;
         // Averages of an import are of the handled where it has them, of a forecast of all who come.
-        for (average, measure) in [(handle, Measure::Handle), (talk, Measure::Talk), (wrap, Measure::Wrap)] {
-            let Some(average) = average else { continue };
+        for (at, column, measure) in averages {
+            let wrong = |problem| Complaint::new(problem, column.name, cells.found(at)).at(at);
+            // Reports print a dash or an error for the average of no contacts.
+            if row.worked_on() == Some(Amount::ZERO)
+                && (is_placeholder(cells.found(at)) || cells.raw(at) == Err(Problem::CellError))
+            {
+                continue;
+            }
+            let seconds = cells.duration(at, 1.0, false).map_err(wrong)?;
+            let average = Average::parse(&seconds).map_err(|error| wrong(problem_of(error)))?;
+            let is_tiny = seconds.parse::<f64>().is_ok_and(|seconds| seconds > 0.0 && seconds < AHT_MIN_S);
+            if is_tiny && self.dialect == Dialect::Generic && matches!(measure, Measure::Handle | Measure::Talk) {
+                return Err(wrong(Problem::DayFraction));
+            }
             if row.amount(measure).is_some() {
                 return Err(Complaint::new(Problem::Twice, measure.name(), &average.to_string()));
             }
@@ -141,33 +188,49 @@ impl Parser {
         Ok(())
     }
 
-    /// A field that says something about the row's time.
-    fn time(&mut self, role: Role, text: &str, times: &mut Times) -> Result<(), Problem> {
+    /// Everything that a row says about its time.
+    fn times(&mut self, cells: &Row) -> Result<Times, Complaint> {
+        let wrong = |(at, problem)| Complaint::new(problem, "", cells.found(at)).at(at);
+        let mut times = Times::default();
+        if let Some(when) = self.columns.when {
+            let (start, length_s) = when.read(cells).map_err(wrong)?;
+            (times.start, times.length_s) = (Some(start), length_s);
+        }
+        for index in 0..self.columns.roles.len() {
+            let (at, column) = self.columns.roles[index];
+            if !cells.found(at).is_empty() {
+                self.time(column.role, cells, at, &mut times).map_err(|problem| wrong((at, problem)))?;
+            }
+        }
+        Ok(times)
+    }
+
+    /// A field that may say something about the row's time.
+    fn time(&mut self, role: Role, cells: &Row, at: usize, times: &mut Times) -> Result<(), Problem> {
+        let text = cells.found(at);
         match role {
-            Role::Start | Role::StartPlain => times.start = Some(moment::parse(text).ok_or(Problem::Moment)?),
+            Role::StartPlain => times.start = Some(cells.stamp(at)?),
             Role::StartUniversal => {
                 // The column says that it is universal time, with or without a Z.
-                let written = moment::parse(text).ok_or(Problem::Moment)?;
-                let universal = |local| Clock::new("+00:00".parse().ok(), Default::default()).moment(Written::Local(local), "");
-                times.start = Some(match written {
-                    Written::Exact(moment) => Written::Exact(moment.universal()),
-                    Written::Local(local) => Written::Exact(universal(local)?),
-                });
+                times.start = Some(Written::Exact(match cells.stamp(at)? {
+                    Written::Exact(moment) => moment.universal(),
+                    Written::Local(local) => dates::with_offset(local, 0),
+                }));
             }
             Role::StartCompact => times.start = Some(Written::Local(moment::compact(text).ok_or(Problem::Moment)?)),
             Role::EndCompact => times.end = Some(moment::compact(text).ok_or(Problem::Moment)?),
             Role::Date => times.date = Some(moment::american(text).ok_or(Problem::Moment)?),
-            Role::Period => times.period = Some(moment::time_of_day(text).ok_or(Problem::Moment)?),
+            Role::Period => times.period_ms = Some(cells.time_ms(at)?),
             Role::ZoneName => {
                 if self.named.0 != text {
                     self.named = (text.to_owned(), text.parse().ok());
                 }
                 times.named = true;
             }
-            Role::LengthSeconds => times.length_s = Some(text.parse().map_err(|_| Problem::Length)?),
-            Role::LengthMinutes => {
-                let minutes = text.parse::<u32>().ok().and_then(|minutes| minutes.checked_mul(60));
-                times.length_s = Some(minutes.ok_or(Problem::Length)?);
+            Role::LengthSeconds | Role::LengthMinutes => {
+                let seconds = cells.duration(at, if role == Role::LengthMinutes { 60.0 } else { 1.0 }, true).ok();
+                let whole = seconds.and_then(|seconds| Amount::parse(&seconds).ok()).filter(|seconds| seconds.is_whole());
+                times.length_s = Some(whole.and_then(|seconds| u32::try_from(seconds.floor()).ok()).ok_or(Problem::Length)?);
             }
             Role::LengthWord => match text.to_ascii_lowercase().as_str() {
                 "15mins" => times.length_s = Some(900),
@@ -182,13 +245,12 @@ impl Parser {
 
     /// Beginning and length of the row, of all that it says.
     fn interval(&mut self, times: &Times, row: &mut IntervalRow) -> Result<(), Complaint> {
-        let both = times.date.zip(times.period).map(|(date, period)| Written::Local(date.to_datetime(period)));
-        let written = times.start.or(both).ok_or_else(|| Complaint::new(Problem::Missing, "interval_start", ""))?;
+        let written = times.start().ok_or_else(|| Complaint::new(Problem::Missing, "interval_start", ""))?;
         let found = match written {
             Written::Exact(moment) => moment.to_string(),
             Written::Local(local) => local.to_string(),
         };
-        let at = self.columns.iter().position(|column| column.is_some_and(|column| column.role.begins()));
+        let at = self.columns.when.map(|when| when.column()).or_else(|| self.column(Role::begins));
         let wrong = |problem| Complaint { column: at, ..Complaint::new(problem, "interval_start", &found) };
         let own = self.named.1.clone().filter(|_| times.named).or_else(|| self.clock.zone.clone());
         row.start = self.clock.moment_in(own.as_ref(), written, &self.key).map_err(wrong)?;
@@ -201,6 +263,10 @@ impl Parser {
                 Some(length.ok_or_else(|| Complaint::new(Problem::End, "end", &end.to_string()))?)
             }
             _ if times.daily => Some(moment::day_s(own.as_ref(), row.start)),
+            // A day on a local clock has 23 or 25 hours when daylight saving time starts or ends.
+            _ if times.length_s.is_none() && self.length_s == Some(DAY_S) && matches!(written, Written::Local(_)) => {
+                Some(moment::day_s(own.as_ref(), row.start))
+            }
             _ => times.length_s.or(self.length_s),
         };
         let fits = |length: &u32| (60..=LENGTH_MAX_S).contains(length) && length.is_multiple_of(60);
@@ -208,6 +274,17 @@ impl Parser {
         row.interval_s = length.filter(fits).ok_or_else(|| Complaint::new(Problem::Length, "interval_s", &told))?;
         Ok(())
     }
+}
+
+/// The most frequent step between the rows' starts, the shortest among equals, if an interval can be that long.
+fn usual_step_s(times: &[Times]) -> Option<u32> {
+    let seconds = |written| match written {
+        Written::Exact(moment) => moment.utc_s,
+        Written::Local(local) => dates::with_offset(local, 0).utc_s,
+    };
+    let starts: BTreeSet<i64> = times.iter().filter_map(Times::start).map(seconds).collect();
+    let (_, Reverse(step)) = commonest(starts.iter().zip(starts.iter().skip(1)).map(|(one, next)| Reverse(next - one)));
+    u32::try_from(step).ok().filter(|step| (60..=DAY_S).contains(step) && DAY_S.is_multiple_of(*step) && step.is_multiple_of(60))
 }
 
 impl Role {

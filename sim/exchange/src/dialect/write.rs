@@ -118,6 +118,8 @@ impl Encoder {
                     let wrap = row.amount(Measure::Wrap).unwrap_or_default();
                     put(&Average::of(wrap, row.worked_on().unwrap_or_default()));
                 }
+                // Only read: no layout has it.
+                Role::AverageHold => {}
                 Role::Start => put(&row.start),
                 Role::StartUniversal => put(&row.start.universal()),
                 Role::StartCompact => put(&compact(local)),

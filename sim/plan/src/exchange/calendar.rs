@@ -5,7 +5,9 @@
 //! person and the duty, so that a second import replaces the first.
 
 use super::{NoMoment, begins};
-use crate::roster::{Duty, Person, Roster};
+use crate::roster::rules::Rules;
+use crate::roster::{Away, Duty, Person, Roster};
+use crate::solve::Options;
 use tidegate_sim::scenario::{Moment, Scenario, ShrinkageCode};
 
 /// Longest line in octets, without its end.
@@ -17,14 +19,28 @@ const LINE_BYTES_MAX: usize = 75;
 /// [`NoMoment`].
 pub fn calendar(scenario: &Scenario, roster: &Roster, only: Option<&str>) -> Result<String, NoMoment> {
     let begins = begins(scenario)?;
+    let rules = Rules::new(scenario, &Options::default());
     let mut text = String::new();
     for line in ["BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:-//Tidegate//Roster//EN", "CALSCALE:GREGORIAN"] {
         fold(&mut text, line);
     }
     for person in roster.people.iter().filter(|person| only.is_none_or(|name| name == person.name)) {
-        for duty in &person.duties {
-            event(&mut text, scenario, begins, person, duty);
+        let mut duties = person.duties.clone();
+        // The last night of a roster that repeats is shown to its end, as well as at the start.
+        if let [head, .., last] = &mut duties[..]
+            && rules.stints(&person.duties).len() < person.duties.len()
+        {
+            let later = |seconds: u64| seconds + rules.length * 60;
+            let cut = Away { from_s: last.until_s, until_s: later(head.from_s), code: ShrinkageCode::Break };
+            last.away.extend(Some(cut).filter(|cut| cut.from_s < cut.until_s));
+            last.away.extend(head.away.iter().map(|away| Away {
+                from_s: later(away.from_s),
+                until_s: later(away.until_s),
+                ..*away
+            }));
+            last.until_s = later(head.until_s);
         }
+        duties.iter().for_each(|duty| event(&mut text, scenario, begins, person, duty));
     }
     fold(&mut text, "END:VCALENDAR");
     Ok(text)

@@ -179,20 +179,26 @@ impl Reader<'_> {
             self.fault(1, "header", format!("the columns are {}", found.join(", ")), remedy);
             return Vec::new();
         }
+        // The reader's position of a record is before the blank lines, and the line feed of a CRLF, that precede it.
+        let line_of = |position: Option<&csv::Position>| {
+            let Some(position) = position else { return 1 };
+            let ends = text.bytes().skip(position.byte() as usize).take_while(|byte| matches!(byte, b'\r' | b'\n'));
+            position.line() + ends.filter(|byte| *byte == b'\n').count() as u64
+        };
         let mut spells = Vec::new();
         for (i, record) in reader.records().enumerate() {
             if self.faults.len() >= FAULTS_MAX {
                 break;
             }
             match record {
-                Ok(record) if i < ROSTER_ROWS_MAX => spells.extend(self.spell(&record, &places)),
+                Ok(record) if i < ROSTER_ROWS_MAX => spells.extend(self.spell(&record, line_of(record.position()), &places)),
                 Ok(record) => {
-                    let line = record.position().map_or(0, csv::Position::line);
+                    let line = line_of(record.position());
                     self.fault(line, "file", format!("more than {ROSTER_ROWS_MAX} rows"), "write a roster for fewer days");
                     break;
                 }
                 Err(error) => {
-                    let line = error.position().map_or(1, csv::Position::line);
+                    let line = line_of(error.position());
                     self.fault(
                         line,
                         "line",
@@ -208,8 +214,7 @@ impl Reader<'_> {
         spells
     }
 
-    fn spell(&mut self, record: &StringRecord, places: &[usize]) -> Option<Spell> {
-        let line = record.position().map_or(0, csv::Position::line);
+    fn spell(&mut self, record: &StringRecord, line: u64, places: &[usize]) -> Option<Spell> {
         let [agent, group, what, start, end] = [0, 1, 2, 3, 4].map(|column| record.get(places[column]).unwrap_or_default());
         let before = self.faults.len();
         if agent.is_empty() || agent.len() > 256 {

@@ -4,13 +4,20 @@
 //! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`score`]), and when what is missed is covered again, that is
 //! [`repair`]. Moments are seconds after the scenario's start. It knows no file format.
 
+mod contract;
 mod play;
 mod repair;
+pub(crate) mod rules;
 
-pub use play::{RosterError, Scored, Stage, score};
+pub use contract::{Availability, CONTRACT_COLUMNS, Contract, ContractFaults, read_contracts};
+pub use play::{Checks, RosterError, Scored, Stage, score, score_with};
+pub(crate) use repair::repair_with;
 pub use repair::{ROUNDS_MAX, Repaired, repair};
 
-use crate::shifts::clock;
+use crate::shifts::{clock, named};
+use crate::solve::Options;
+use rules::{Obstacle, Rules, Stint, WEEK_MIN};
+use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_sim::scenario::{Pause, Scenario, Shift, ShrinkageCode, Span, Staffing};
 
@@ -48,6 +55,26 @@ pub struct Person {
     pub group: usize,
     /// Duties.
     pub duties: Vec<Duty>,
+}
+
+/// What one person works in all.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Share {
+    /// The name.
+    pub name: String,
+    /// The name of the group.
+    pub group: String,
+    /// Number of shifts.
+    pub shifts: usize,
+    /// Hours without breaks.
+    pub hours: f64,
+    /// Shifts with at least three hours between 23:00 and 06:00.
+    pub nights: usize,
+    /// Shifts that start on a Saturday or Sunday; 0 where dates are not known.
+    pub weekends: usize,
+    /// Start and end of each shift in minutes after the scenario's start. A shift that wraps ends after the scenario.
+    pub times_min: Vec<(u64, u64)>,
 }
 
 /// See the module.
@@ -97,22 +124,78 @@ impl Roster {
 
     /// Where it breaks the scenario's rules for people, in words.
     pub fn breaches(&self, scenario: &Scenario) -> Vec<String> {
-        let Some(rules) = scenario.plan.as_ref().map(|plan| &plan.people) else { return Vec::new() };
-        let rest = rules.rest.whole_ms() / 1_000;
+        self.breaches_with(scenario, &Options::default())
+    }
+
+    /// As [`Self::breaches`], with the terms of the options' people.
+    pub fn breaches_with(&self, scenario: &Scenario, options: &Options) -> Vec<String> {
+        let Some(plan) = &scenario.plan else { return Vec::new() };
+        let (rules, rest) = (Rules::new(scenario, options), plan.people.rest.whole_ms() / 60_000);
         let mut found = Vec::new();
-        for Person { name, duties, .. } in &self.people {
-            for pair in duties.windows(2).filter(|pair| pair[0].until_s + rest > pair[1].from_s) {
-                let (minutes, at) = ((pair[1].from_s - pair[0].until_s) / 60, clock(scenario, pair[1].from_s / 60));
-                found.push(format!("{name}: {minutes} min of rest before {at}, at least {} are promised", rest / 60));
+        for (person, stints) in self.everybody(scenario, options, &rules) {
+            let (name, at) = (&person.name, |minute: u64| clock(scenario, minute));
+            let again = stints.first().filter(|_| rules.repeats && stints.len() > 1).map(|first| first.from + rules.length);
+            for (before, from) in stints.iter().zip(stints.iter().skip(1).map(|next| next.from).chain(again)) {
+                let minutes = from.saturating_sub(before.until);
+                if minutes < rest {
+                    let from = at(from % rules.length);
+                    found.push(format!("{name}: {minutes} min of rest before {from}, at least {rest} are promised"));
+                }
             }
-            let Some(most) = rules.shifts_a_week.map(usize::from) else { continue };
-            let week = |i: usize| duties[i..].iter().take_while(|duty| duty.from_s < duties[i].from_s + 7 * 86_400).count();
-            if let Some(i) = (0..duties.len()).find(|i| week(*i) > most) {
-                let from = clock(scenario, duties[i].from_s / 60);
-                found.push(format!("{name}: {} shifts in seven days from {from}, at most {most} are promised", week(i)));
+            let weeks = stints.iter().map(|first| (rules.in_seven_days(first, &stints), first.from));
+            if let Some(((shifts, from), most)) =
+                rules.shifts_a_week.and_then(|most| Some((weeks.clone().find(|week| week.0 > most)?, most)))
+            {
+                found.push(format!("{name}: {shifts} shifts in seven days from {}, at most {most} are promised", at(from)));
+            }
+            for (stint, obstacle) in stints.iter().filter_map(|stint| Some((stint, rules.barred(&person, stint)?))) {
+                let why = if obstacle == Obstacle::Leave { "during leave" } else { "outside their availability" };
+                found.push(format!("{name}: the shift at {} is {why}", at(stint.from)));
+            }
+            for week in rules.weeks() {
+                let (hours, due, from) = (Rules::hours(week, &stints), rules.due(&person, week), at(week * WEEK_MIN));
+                if let Some(most) = person.max_hours.filter(|most| hours > most + 1e-9) {
+                    found.push(format!("{name}: {hours:.1} hours in the week from {from}, above max_hours of {most}"));
+                } else if hours < due - 1e-9 {
+                    let cause = crate::shifts::no_further_shift(scenario, options, &rules, &person, &stints, week);
+                    found.push(format!("{name}: {hours:.1} hours in the week from {from}, but min_hours asks for {due:.1}{cause}"));
+                }
             }
         }
         found
+    }
+
+    /// Each person's shifts, hours, nights and weekends; named people without a shift are included.
+    pub fn shares(&self, scenario: &Scenario, options: &Options) -> Vec<Share> {
+        let rules = Rules::new(scenario, options);
+        let share = |(person, stints): (Contract, Vec<Stint>)| Share {
+            name: person.name,
+            group: person.group,
+            shifts: stints.len(),
+            hours: stints.iter().map(|stint| stint.worked).sum::<u64>() as f64 / 60.0,
+            nights: stints.iter().filter(|stint| rules.is_night(stint)).count(),
+            weekends: stints.iter().filter(|stint| rules.is_weekend(stint)).count(),
+            times_min: stints.iter().map(|stint| (stint.from, stint.until)).collect(),
+        };
+        self.everybody(scenario, options, &rules).into_iter().map(share).collect()
+    }
+
+    /// The named people and those of the roster, by group, each with their terms and shifts.
+    fn everybody(&self, scenario: &Scenario, options: &Options, rules: &Rules) -> Vec<(Contract, Vec<Stint>)> {
+        let mut all = Vec::new();
+        for (g, group) in scenario.group.iter().enumerate() {
+            let first = all.len();
+            all.extend(named(scenario, options, &group.name).into_iter().flatten().map(|person| (person, Vec::new())));
+            let listed = first..all.len();
+            for person in self.people.iter().filter(|person| person.group == g) {
+                let stints = rules.stints(&person.duties);
+                match listed.clone().find(|at| all[*at].0.name == person.name) {
+                    Some(at) => all[at].1 = stints,
+                    None => all.push((Contract::new(&person.name, &group.name), stints)),
+                }
+            }
+        }
+        all
     }
 }
 

@@ -5,16 +5,17 @@
 //! the scenario that [`Roster::on`] makes.
 
 use super::Roster;
-use crate::goal::{Goal, Seen, goals};
-use crate::levers::Levers;
+use crate::goal::{Goal, Run, Seen, goals};
+use crate::levers::{Levers, serves};
 use crate::planned::{Held, held};
 use crate::shifts::ShiftsError;
+use crate::solve::{Occupancy, Options};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_model::policy::Policy;
 use tidegate_sim::floor::{Setup, SetupError};
-use tidegate_sim::run::{Crew, Outcome, Part, Report, RunConfig};
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::run::{Crew, Outcome, Part, Report};
+use tidegate_sim::scenario::{AtEnd, Scenario};
 
 /// Who plays, and how much.
 #[derive(Clone, Copy)]
@@ -36,7 +37,8 @@ pub struct Stage<'a> {
 pub struct Scored {
     /// Every target, interval by interval where it is asked for so.
     pub targets: Vec<Held>,
-    /// Whether all of them hold with the plan's confidence; true where nothing is asked for.
+    /// Whether all of them hold with the plan's confidence; true where nothing is asked for. A roster that leaves more than 1 % of a
+    /// demand waiting for ever does not hold: those contacts are in no service level.
     pub holds: bool,
     /// Figures by demand, group and interval.
     pub report: Report,
@@ -48,8 +50,22 @@ pub struct Scored {
     pub digest: String,
 }
 
+/// What else a roster is judged by.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Checks {
+    /// The highest occupancy, where there is a cap.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub occupancy: Option<Occupancy>,
+    /// Mean number of contacts that still wait when the last agent who could serve them has gone.
+    pub unanswered: f64,
+}
+
 /// Replications of the last look, as a multiple of the first.
 pub(super) const LOOKS_TIMES: u64 = 16;
+
+/// Share of a demand that may still be waiting when the last agent has gone.
+const LEFT_OVER_MAX: f64 = 0.01;
 
 /// Why there is no score.
 #[derive(Clone, Debug, PartialEq, Error)]
@@ -71,7 +87,15 @@ pub enum RosterError {
 /// # Errors
 /// [`RosterError`].
 pub fn score(stage: &Stage<'_>, roster: &Roster) -> Result<Scored, RosterError> {
-    Ok(look(stage, roster, LOOKS_TIMES, 1)?.scored(stage))
+    Ok(score_with(stage, roster, &Options::default())?.0)
+}
+
+/// As [`score`], under the options' occupancy cap.
+///
+/// # Errors
+/// [`RosterError`].
+pub fn score_with(stage: &Stage<'_>, roster: &Roster, options: &Options) -> Result<(Scored, Checks), RosterError> {
+    Ok(look(stage, options, roster, LOOKS_TIMES, 1)?.scored(stage))
 }
 
 /// A roster as it was seen.
@@ -79,6 +103,7 @@ pub(super) struct Looked {
     setup: Setup,
     part: Part,
     targets: Vec<Held>,
+    checks: Checks,
     pub holds: bool,
     /// Surplus of contacts by interval of the plan, summed over the targets that do not hold: negative where it is lost.
     pub lost: Vec<f64>,
@@ -90,40 +115,44 @@ impl Looked {
         self.lost.iter().map(|lost| (-lost).max(0.0)).sum()
     }
 
-    pub fn scored(self, stage: &Stage<'_>) -> Scored {
+    pub fn scored(self, stage: &Stage<'_>) -> (Scored, Checks) {
         let outcome = Outcome::new(&self.setup, String::new(), stage.seed, false, self.part);
         let replications = outcome.replications.len() as u64;
         let Outcome { report, seed, digest, .. } = outcome;
-        Scored { targets: self.targets, holds: self.holds, report, seed, replications, digest }
+        (Scored { targets: self.targets, holds: self.holds, report, seed, replications, digest }, self.checks)
     }
 }
 
 /// Plays up to `times` as many replications as the first look has. The n-th roster that is judged for one answer may err with α / (n (n + 1)).
-pub(super) fn look(stage: &Stage<'_>, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
+pub(super) fn look(stage: &Stage<'_>, options: &Options, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
     let scenario = stage.scenario;
     let plan = scenario.plan.as_ref().ok_or(RosterError::NoPlan)?;
     let setup = Setup::with_policy(roster.on(scenario), "", "", stage.policy.clone()).map_err(RosterError::Setup)?.by_demand();
     let levers = Levers::new(scenario, plan);
     let intervals = scenario.length.whole_ms().div_ceil(scenario.grid.whole_ms()) as usize;
-    let asked: Vec<Goal> = goals(scenario, &plan.target, intervals).into_iter().filter(|goal| goal.target.is_some()).collect();
-    let config = RunConfig { seed: stage.seed, replications: 0, antithetic: false, precision: None, shard: (1, 1) };
+    let mut asked = goals(scenario, &plan.target, intervals, options.max_occupancy);
+    asked.retain(|goal| !goal.is_left_over());
+    if scenario.at_end == AtEnd::Finish && !plan.target.is_empty() {
+        let served = |d: &usize| scenario.group.iter().any(|group| serves(stage.policy, group, &scenario.demand[*d]));
+        asked.extend((0..scenario.demand.len()).filter(served).map(|d| Goal::left_over(Some(d), LEFT_OVER_MAX)));
+    }
     let first = stage.replications.max(2);
     let judged = f64::from(nth) * (f64::from(nth) + 1.0);
-    let (mut part, mut from, mut until, mut k) = (Part::new(&setup), 0, first, 1.0);
+    let (mut run, mut from, mut until, mut k) = (Run::new(&setup, &asked), 0, first, 1.0);
     loop {
         let error = (1.0 - plan.confidence) / (k * (k + 1.0)) / judged;
-        let numbers: Vec<u64> = (from..until).collect();
-        for more in stage.crew.play(&numbers, &|| Part::new(&setup), &|part, number| part.play(&setup, &config, number)) {
-            part.merge(more);
-        }
-        let seen = Seen::new(&asked, &levers, &part);
+        run.play(&setup, &asked, stage.crew, stage.seed, from..until);
+        let seen = Seen::new(&asked, &levers, &run);
         let mut counted = asked.iter().zip(&seen.sums).filter(|(goal, sums)| goal.counts(sums));
         let holds = counted.clone().all(|(goal, sums)| goal.at_least(sums, error) >= 0.0);
         let missed = counted.any(|(goal, sums)| goal.surplus(sums) + 2.0 * goal.error(sums).unwrap_or(0.0) < 0.0);
         if holds || missed || 2 * until > times * first || stage.crew.stopped() {
             let targets = held(scenario, plan, &asked, &seen, error);
             let lost = lost(&asked, &seen, &levers, error);
-            return Ok(Looked { setup, part, targets, holds, lost });
+            let occupancy = options.max_occupancy.map(|cap| Occupancy::new(cap, scenario, &asked, &seen, error));
+            let left = asked.iter().zip(&seen.sums).filter(|(goal, _)| goal.is_left_over());
+            let checks = Checks { occupancy, unanswered: left.fold(0.0, |all, (_, sums)| all + sums.x as f64 / sums.n as f64) };
+            return Ok(Looked { setup, part: run.part, targets, checks, holds, lost });
         }
         (from, until, k) = (until, 2 * until, k + 1.0);
     }
@@ -137,7 +166,8 @@ fn lost(goals: &[Goal], seen: &Seen, levers: &Levers, error: f64) -> Vec<f64> {
         if !goal.counts(sums) || spare >= 0.0 {
             continue;
         }
-        let worst = (0..places.len()).min_by(|a, b| places[*a].total_cmp(&places[*b]));
+        let of_day = goal.day.as_ref().map_or(0..places.len(), |day| levers.place(day.start)..levers.place(day.end - 1) + 1);
+        let worst = of_day.min_by(|a, b| places[*a].total_cmp(&places[*b]));
         match (goal.interval, worst) {
             (Some(interval), _) => lost[levers.place(interval)] += goal.surplus(sums).min(-0.01),
             // All but shown: the interval with the least to spare is where it is lost.

@@ -5,9 +5,10 @@
 //! of its own. Where they hold at once, less than the requirement is tried. The result says whether the targets hold, whatever became of the rounds.
 
 use super::Roster;
-use super::play::{LOOKS_TIMES, Looked, RosterError, Scored, Stage, look};
+use super::play::{Checks, LOOKS_TIMES, Looked, RosterError, Scored, Stage, look};
 use crate::Staffing;
-use crate::shifts::{Cover, cover};
+use crate::shifts::{Cover, Why, cover_with};
+use crate::solve::Options;
 use serde::Serialize;
 
 /// Rounds of repair at most.
@@ -36,35 +37,48 @@ pub struct Repaired {
 /// # Errors
 /// [`RosterError`].
 pub fn repair(stage: &Stage<'_>, need: &Staffing<f64>) -> Result<Repaired, RosterError> {
+    Ok(repair_with(stage, need, &Options::default())?.0)
+}
+
+/// As [`repair`], under these options.
+pub(crate) fn repair_with(stage: &Stage<'_>, need: &Staffing<f64>, options: &Options) -> Result<(Repaired, Checks), RosterError> {
+    let task = Task { required: need, options };
     // Customers of its own for each round: those of a search have chosen what it found.
     let fresh =
         |round: usize| Stage { seed: stage.seed.wrapping_add((round as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15)), ..*stage };
-    let mut best = Tried::new(&fresh(0), need.clone(), LOOKS_TIMES, 1)?;
+    let mut best = task.attempt(&fresh(0), need.clone(), LOOKS_TIMES, 1)?;
     let mut rounds = 0;
     while !best.looked.holds && rounds < ROUNDS_MAX && !stage.crew.stopped() {
         rounds += 1;
-        let Some(better) = raised(stage, &best)? else { break };
-        best = Tried::new(&fresh(rounds), better, LOOKS_TIMES, rounds as u32 + 1)?;
+        let Some(better) = raised(stage, task, &best)? else { break };
+        best = task.attempt(&fresh(rounds), better, LOOKS_TIMES, rounds as u32 + 1)?;
     }
     // Whole shifts are there before and after they are needed, so a part of the requirement may do: the least that still holds, by halving.
     let (mut low, mut high, whole) = (0.5, 1.0, best.need.clone());
+    let (mut missed, mut cheaper) = (Vec::new(), 0);
     for step in 1..=if best.looked.holds { SHARES } else { 0 } {
         let share = 0.5 * (low + high);
         let agents = whole.agents.iter().map(|of| of.iter().map(|agents| agents * share).collect()).collect();
         let part = Staffing { interval: whole.interval, agents };
-        let tried = Tried::new(&fresh(rounds + step), part, LOOKS_TIMES, (rounds + step) as u32 + 1)?;
-        if !tried.looked.holds {
+        let covered = task.cover(stage, part)?;
+        // Shifts that have been judged already, or save nothing, are not played.
+        if missed.contains(&covered.1.shifts) {
             low = share;
-            continue;
-        }
-        high = share;
-        if tried.cover.cost < best.cover.cost {
-            best = tried;
+        } else if covered.1.cost >= best.cover.cost {
+            high = share;
+        } else {
+            let tried = task.play(&fresh(rounds + step), covered, LOOKS_TIMES, (rounds + missed.len() + cheaper) as u32 + 2)?;
+            if tried.looked.holds {
+                (high, best, cheaper) = (share, tried, cheaper + 1);
+            } else {
+                low = share;
+                missed.push(tried.cover.shifts);
+            }
         }
     }
     let Tried { need, cover, roster, looked, seed } = best;
-    let scored = looked.scored(&Stage { seed, ..*stage });
-    Ok(Repaired { cover, scored, rounds, need: need.agents, roster })
+    let (scored, checks) = looked.scored(&Stage { seed, ..*stage });
+    Ok((Repaired { cover, scored, rounds, need: need.agents, roster }, checks))
 }
 
 struct Tried {
@@ -75,21 +89,46 @@ struct Tried {
     seed: u64,
 }
 
-impl Tried {
-    fn new(stage: &Stage<'_>, need: Staffing<f64>, times: u64, nth: u32) -> Result<Self, RosterError> {
-        let cover = cover(stage.scenario, stage.policy, &need).map_err(RosterError::Shifts)?;
-        let roster = cover.roster(stage.scenario);
-        let looked = look(stage, &roster, times, nth)?;
-        Ok(Self { need, cover, roster, looked, seed: stage.seed })
+/// What stays the same in every round.
+#[derive(Clone, Copy)]
+struct Task<'a> {
+    required: &'a Staffing<f64>,
+    options: &'a Options,
+}
+
+/// An adjusted requirement, its shifts and their people.
+type Covered = (Staffing<f64>, Cover, Roster);
+
+impl Task<'_> {
+    fn cover(self, stage: &Stage<'_>, need: Staffing<f64>) -> Result<Covered, RosterError> {
+        let (cover, roster) =
+            cover_with(stage.scenario, stage.policy, &need, self.required, self.options).map_err(RosterError::Shifts)?;
+        Ok((need, cover, roster))
+    }
+
+    fn play(self, stage: &Stage<'_>, (need, cover, roster): Covered, times: u64, nth: u32) -> Result<Tried, RosterError> {
+        let looked = look(stage, self.options, &roster, times, nth)?;
+        Ok(Tried { need, cover, roster, looked, seed: stage.seed })
+    }
+
+    fn attempt(self, stage: &Stage<'_>, need: Staffing<f64>, times: u64, nth: u32) -> Result<Tried, RosterError> {
+        self.play(stage, self.cover(stage, need)?, times, nth)
     }
 }
 
 /// The requirement with more of the group that helps most for its price; none when no group helps.
-fn raised(stage: &Stage<'_>, from: &Tried) -> Result<Option<Staffing<f64>>, RosterError> {
+fn raised(stage: &Stage<'_>, task: Task<'_>, from: &Tried) -> Result<Option<Staffing<f64>>, RosterError> {
     let lost = &from.looked.lost;
-    let worst = lost.iter().copied().fold(0.0, f64::min);
-    let places: Vec<usize> = (0..lost.len()).filter(|at| lost[*at] < 0.0 && lost[*at] <= 0.25 * worst).collect();
+    let minutes = from.need.interval.whole_ms() / 60_000;
+    // Asking for more where no further shift can be had would only inflate the gap.
+    let stuck = |group: usize, at: u64| {
+        let mut gaps = from.cover.gaps.iter().filter(|gap| gap.group == from.cover.groups[group].name && gap.why != Why::Dearer);
+        gaps.any(|gap| gap.from_min < (at + 1) * minutes && at * minutes < gap.until_min)
+    };
     let more = |group: usize| {
+        let open = || (0..lost.len()).filter(|at| lost[*at] < 0.0 && !stuck(group, *at as u64));
+        let worst = open().map(|at| lost[at]).fold(0.0, f64::min);
+        let places: Vec<usize> = open().filter(|at| lost[*at] <= 0.25 * worst).collect();
         let mut need = from.need.clone();
         for at in &places {
             let there = from.cover.groups[group].there.get(*at).copied().unwrap_or(0.0);
@@ -97,18 +136,17 @@ fn raised(stage: &Stage<'_>, from: &Tried) -> Result<Option<Staffing<f64>>, Rost
             let level = &mut need.agents[group][*at];
             *level = level.max(there) + (0.05 * there).max(1.0);
         }
-        need
+        (!places.is_empty()).then_some(need)
     };
     let groups = 0..from.need.agents.len();
     if groups.len() == 1 {
-        return Ok((!places.is_empty()).then(|| more(0)));
+        return Ok(more(0));
     }
     let same = Stage { seed: from.seed, ..*stage };
-    let before = look(&same, &from.roster, 1, 1)?.missing();
+    let before = look(&same, task.options, &from.roster, 1, 1)?.missing();
     let mut best: Option<(f64, Staffing<f64>)> = None;
-    for group in groups {
-        let need = more(group);
-        let tried = Tried::new(&same, need, 1, 1)?;
+    for need in groups.filter_map(more) {
+        let tried = task.attempt(&same, need, 1, 1)?;
         let won = (before - tried.looked.missing()) / (tried.cover.cost - from.cover.cost).max(1e-3);
         if won > best.as_ref().map_or(0.0, |(best, _)| *best) {
             best = Some((won, tried.need));

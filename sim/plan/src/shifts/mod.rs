@@ -10,21 +10,26 @@
 mod kinds;
 mod people;
 mod program;
+mod staffed;
 mod stands_in;
 mod why;
 
 pub use kinds::{BEGINNINGS_MAX, SLOTS_MAX};
-pub(crate) use why::clock;
+pub(crate) use kinds::{open, repeats};
 pub use why::{Gap, Why};
+pub(crate) use why::{clock, no_further_shift};
 
 use crate::Staffing;
-use crate::roster::{APART_S, Roster};
+use crate::roster::rules::{Rules, Stint};
+use crate::roster::{Away, Contract, Duty, Person, Roster};
+use crate::solve::Options;
 use kinds::Slots;
+use people::{Job, Team};
 use program::{Found, Limits, Program, Row, Taken};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_model::policy::Policy;
-use tidegate_sim::scenario::{Group, Plan, Scenario};
+use tidegate_sim::scenario::{Group, Plan, Scenario, ShiftRule, ShrinkageCode};
 
 /// Why there is no cover. Rules that contradict themselves are faults of the scenario; these show only beside a requirement.
 #[derive(Clone, Debug, PartialEq, Error)]
@@ -83,7 +88,7 @@ pub struct Worked {
     pub kind: String,
     /// Its beginning, in minutes after the scenario's start.
     pub from_min: u64,
-    /// How long it lasts.
+    /// How long it lasts. What lies past the scenario's end is worked at its start.
     pub lasts_min: u64,
     /// Breaks in order.
     pub breaks: Vec<Taking>,
@@ -130,34 +135,114 @@ pub struct Cover {
 /// # Errors
 /// [`ShiftsError`]; a requirement that cannot be covered is answered with gaps.
 pub fn cover(scenario: &Scenario, policy: &Policy, need: &Staffing<f64>) -> Result<Cover, ShiftsError> {
-    let plan = scenario.plan.as_ref().filter(|plan| !plan.shift.is_empty()).ok_or(ShiftsError::NoKind)?;
+    Ok(cover_with(scenario, policy, need, need, &Options::default())?.0)
+}
+
+/// Whether shifts can be planned at all, whatever the requirement.
+pub(crate) fn check(scenario: &Scenario, options: &Options) -> Result<(), ShiftsError> {
+    let plan = scenario.plan.as_ref().ok_or(ShiftsError::NoKind)?;
+    Slots::new(scenario, options, plan.interval(scenario)).map(drop)
+}
+
+/// A cover of `need`, and who works it. What `need` has above `required` is not counted in the gaps.
+pub(crate) fn cover_with(
+    scenario: &Scenario,
+    policy: &Policy,
+    need: &Staffing<f64>,
+    required: &Staffing<f64>,
+    options: &Options,
+) -> Result<(Cover, Roster), ShiftsError> {
+    let kinds = kinds::kinds(scenario, options);
+    let plan = scenario.plan.as_ref().filter(|_| !kinds.is_empty()).ok_or(ShiftsError::NoKind)?;
     if need.agents.len() != scenario.group.len() {
         return Err(ShiftsError::Groups { found: need.agents.len(), expected: scenario.group.len() });
     }
-    let slots = Slots::new(scenario, plan, need.interval)?;
+    let slots = Slots::new(scenario, options, need.interval)?;
+    let rules = Rules::new(scenario, options);
+    let at =
+        |of: &Staffing<f64>, g: usize, slot: usize| of.agents[g].get(slot / slots.of_interval).copied().unwrap_or(0.0).max(0.0);
     let helps = stands_in::stands_in(scenario, policy);
     let row = |(g, group): (usize, &Group)| Row {
-        need: (0..slots.count).map(|slot| need.agents[g].get(slot / slots.of_interval).copied().unwrap_or(0.0).max(0.0)).collect(),
+        need: (0..slots.count).map(|slot| at(need, g, slot)).collect(),
         presence: presence(group),
         cost: hour(plan, group) * slots.slot_min as f64 / 60.0,
-        kinds: plan.shift.iter().map(|rule| rule.group.is_empty() || rule.group.contains(&group.name)).collect(),
+        kinds: kinds.iter().map(|rule| rule.group.is_empty() || rule.group.contains(&group.name)).collect(),
         stands_in: helps[g].clone(),
         people: plan.people.names.get(&group.name).map(|names| names.len() as u32),
     };
     let rows: Vec<Row> = scenario.group.iter().enumerate().map(row).collect();
     let dearest = rows.iter().map(|row| row.cost).fold(0.0, f64::max);
-    let agents_max: Vec<Option<u32>> = plan.shift.iter().map(|rule| rule.agents_max).collect();
+    let agents_max: Vec<Option<u32>> = kinds.iter().map(|rule| rule.agents_max).collect();
     let limits = Limits {
         agents_max: &agents_max,
-        rest: (plan.people.rest.whole_ms() / 1_000).max(APART_S).div_ceil(60 * slots.slot_min) as usize,
+        rest: rules.rest.div_ceil(slots.slot_min) as usize,
         shifts_a_week: plan.people.shifts_a_week,
         week: (7 * 24 * 60 / slots.slot_min) as usize,
     };
-    let program =
-        Program { slots: &slots, rows: &rows, limits, under: plan.cover.under * dearest, over: plan.cover.over * dearest };
-    let found = program.solve().map_err(ShiftsError::Solver)?;
-    let gaps = why::gaps(scenario, plan, &slots, &rows, &limits, &found);
-    Ok(Cover::new(scenario, plan, &slots, &rows, &found, gaps))
+    let (under, over) = (plan.cover.under * dearest, plan.cover.over * dearest);
+    let mut program = Program { slots: &slots, rows: &rows, limits, under, over, bounds: [].into() };
+    let people: Vec<_> = scenario.group.iter().map(|group| named(scenario, options, &group.name)).collect();
+    let (found, teams) = staffed::solve(&mut program, &rules, &people).map_err(ShiftsError::Solver)?;
+    let solved = why::Solved { scenario, kinds, program: &program, found: &found, rules: &rules, teams: &teams };
+    let short = |g: usize, slot: usize, agents: f64| agents - (at(need, g, slot) - at(required, g, slot)).max(0.0);
+    let of_group = |(g, missing): (usize, &Vec<f64>)| missing.iter().enumerate().map(|(slot, n)| short(g, slot, *n)).collect();
+    let mut gaps = solved.gaps(&found.missing.iter().enumerate().map(of_group).collect::<Vec<_>>());
+    if gaps.is_empty() {
+        // The requirement is covered, but not what had to be added to it.
+        gaps = solved.gaps(&found.missing);
+    }
+    let mut roster = Roster::default();
+    for (g, team) in teams.into_iter().enumerate() {
+        let team =
+            team.unwrap_or_else(|| Team::growing(&rules, Vec::new(), &scenario.group[g].name, staffed::jobs(&slots, &found, g)));
+        let mine = found.taken.iter().filter(|taken| taken.group == g);
+        let mut shifts: Vec<(usize, Worked)> =
+            mine.flat_map(|taken| worked(kinds, &slots, taken).into_iter().map(|shift| (taken.beginning, shift))).collect();
+        roster.people.extend(persons(&rules, g, team, &mut shifts));
+    }
+    Ok((Cover::new(scenario, plan, kinds, &slots, &rows, &found, gaps), roster))
+}
+
+/// A group's people with their terms, if it has named people.
+pub(crate) fn named(scenario: &Scenario, options: &Options, group: &str) -> Option<Vec<Contract>> {
+    let terms = |name: &String| options.people.iter().find(|person| person.name == *name).cloned();
+    let names = scenario.plan.as_ref()?.people.names.get(group)?;
+    Some(names.iter().map(|name| terms(name).unwrap_or_else(|| Contract::new(name, group))).collect())
+}
+
+/// Those of a team who work, with their duties. Each job takes one agent from the `shifts` of its number.
+fn persons(rules: &Rules, group: usize, team: Team<'_>, shifts: &mut [(usize, Worked)]) -> Vec<Person> {
+    let mut take = |(number, _): &Job| {
+        let (_, shift) = shifts.iter_mut().find(|(of, shift)| of == number && shift.agents > 0)?;
+        shift.agents -= 1;
+        Some(duties(shift, rules.length))
+    };
+    let working = team.people.into_iter().zip(team.shifts).filter(|(_, jobs)| !jobs.is_empty());
+    let person = |(person, jobs): (Contract, Vec<Job>)| {
+        let mut duties: Vec<Duty> = jobs.iter().filter_map(&mut take).flatten().collect();
+        duties.sort();
+        Person { name: person.name, group, duties }
+    };
+    working.map(person).collect()
+}
+
+/// A shift as a duty, or as two if it wraps around the scenario's end.
+fn duties(shift: &Worked, length_min: u64) -> Vec<Duty> {
+    let part = |begin: u64| {
+        let seconds = |minute: u64| (minute.clamp(begin, begin + length_min) - begin) * 60;
+        let (mut from_s, mut until_s) = (seconds(shift.from_min), seconds(shift.from_min + shift.lasts_min));
+        let mut away = Vec::new();
+        for pause in &shift.breaks {
+            // A duty begins and ends with work, so a break at the cut is left off.
+            match (seconds(pause.from_min), seconds(pause.from_min + pause.lasts_min)) {
+                (begins, ends) if begins <= from_s => from_s = from_s.max(ends),
+                (begins, ends) if ends >= until_s => until_s = until_s.min(begins),
+                (from_s, until_s) => away.push(Away { from_s, until_s, code: ShrinkageCode::Break }),
+            }
+        }
+        (from_s < until_s).then_some(Duty { from_s, until_s, away })
+    };
+    [0, length_min].into_iter().filter_map(part).collect()
 }
 
 /// Share of a group's rostered agents who are there. Absences are drawn by themselves, so their shares multiply.
@@ -170,19 +255,31 @@ fn hour(plan: &Plan, group: &Group) -> f64 {
 }
 
 impl Cover {
-    fn new(scenario: &Scenario, plan: &Plan, slots: &Slots, rows: &[Row], found: &Found, gaps: Vec<Gap>) -> Self {
-        let shifts: Vec<Worked> = found.taken.iter().flat_map(|taken| worked(plan, slots, taken)).collect();
+    fn new(
+        scenario: &Scenario,
+        plan: &Plan,
+        kinds: &[ShiftRule],
+        slots: &Slots,
+        rows: &[Row],
+        found: &Found,
+        gaps: Vec<Gap>,
+    ) -> Self {
+        let shifts: Vec<Worked> = found.taken.iter().flat_map(|taken| worked(kinds, slots, taken)).collect();
         let group = |(g, group): (usize, &Group)| {
             let mine = || found.taken.iter().filter(move |taken| taken.group == g);
             let paid: u64 = mine().map(|t| slots.beginnings[t.beginning].paid() as u64 * u64::from(t.agents)).sum();
             let hours = paid as f64 * slots.slot_min as f64 / 60.0;
             let (mut rostered, mut there) = (vec![0_u32; slots.count], vec![0_u32; slots.count]);
             for shift in shifts.iter().filter(|shift| shift.group == g) {
-                let range = |from: u64, lasts: u64| (from / slots.slot_min) as usize..((from + lasts) / slots.slot_min) as usize;
-                rostered[range(shift.from_min, shift.lasts_min)].iter_mut().for_each(|n| *n += shift.agents);
-                there[range(shift.from_min, shift.lasts_min)].iter_mut().for_each(|n| *n += shift.agents);
+                let range = |from: u64, lasts: u64| {
+                    (from / slots.slot_min..(from + lasts) / slots.slot_min).map(|at| at as usize % slots.count)
+                };
+                for slot in range(shift.from_min, shift.lasts_min) {
+                    rostered[slot] += shift.agents;
+                    there[slot] += shift.agents;
+                }
                 for pause in &shift.breaks {
-                    there[range(pause.from_min, pause.lasts_min)].iter_mut().for_each(|n| *n -= shift.agents);
+                    range(pause.from_min, pause.lasts_min).for_each(|slot| there[slot] -= shift.agents);
                 }
             }
             let fewest =
@@ -203,13 +300,27 @@ impl Cover {
 
     /// The shifts given to people: those that the plan names, or as many as it takes.
     pub fn roster(&self, scenario: &Scenario) -> Roster {
-        people::roster(scenario, &self.shifts)
+        let options = Options::default();
+        let rules = Rules::new(scenario, &options);
+        let of_group = |(g, group): (usize, &Group)| {
+            let mut shifts: Vec<(usize, Worked)> =
+                self.shifts.iter().filter(|shift| shift.group == g).cloned().enumerate().collect();
+            let jobs = shifts.iter().flat_map(|(number, shift)| {
+                let worked = shift.lasts_min - shift.breaks.iter().map(|pause| pause.lasts_min).sum::<u64>();
+                let stint = Stint { from: shift.from_min, until: shift.from_min + shift.lasts_min, worked };
+                std::iter::repeat_n((*number, stint), shift.agents as usize)
+            });
+            let people = named(scenario, &options, &group.name).unwrap_or_default();
+            let team = Team::growing(&rules, people, &group.name, jobs.collect());
+            persons(&rules, g, team, &mut shifts)
+        };
+        Roster { people: scenario.group.iter().enumerate().flat_map(of_group).collect() }
     }
 }
 
 /// The shifts of one beginning, by where their breaks fall. Windows follow each other, so any pairing of breaks is allowed; the earliest
 /// first break goes with the earliest second one.
-fn worked(plan: &Plan, slots: &Slots, taken: &Taken) -> Vec<Worked> {
+fn worked(kinds: &[ShiftRule], slots: &Slots, taken: &Taken) -> Vec<Worked> {
     let beginning = &slots.beginnings[taken.beginning];
     let places = taken.breaks.iter().zip(&beginning.breaks).map(|(counts, window)| {
         let each = counts.iter().enumerate().flat_map(|(i, count)| std::iter::repeat_n(window.earliest + i, *count as usize));
@@ -227,7 +338,7 @@ fn worked(plan: &Plan, slots: &Slots, taken: &Taken) -> Vec<Worked> {
             Some(last) => last.agents += 1,
             None => shifts.push(Worked {
                 group: taken.group,
-                kind: plan.shift[beginning.kind].name.clone(),
+                kind: kinds[beginning.kind].name.clone(),
                 from_min: slots.minute(beginning.from),
                 lasts_min: slots.minute(beginning.lasts),
                 breaks,

@@ -56,6 +56,8 @@ pub(super) struct Program<'a> {
     /// Price of a slot of one agent too few, and too many.
     pub under: f64,
     pub over: f64,
+    /// Fewest and most agents, by group and beginning, where they are limited.
+    pub bounds: std::collections::BTreeMap<(usize, usize), (u32, u32)>,
 }
 
 /// Agents who begin one shift, and how many of them take each break where.
@@ -119,7 +121,8 @@ impl Program<'_> {
             let allowed = self.slots.beginnings.iter().enumerate().filter(move |(_, beginning)| kinds[beginning.kind]);
             allowed.map(move |(beginning, _)| Column { group, beginning }).collect::<Vec<_>>()
         };
-        self.rows.iter().enumerate().flat_map(of_group).collect()
+        let possible = |column: &Column| self.bounds.get(&(column.group, column.beginning)).is_none_or(|(_, most)| *most > 0);
+        self.rows.iter().enumerate().flat_map(of_group).filter(possible).collect()
     }
 
     /// Columns and rows that have nothing to do with each other fall apart: (columns, cells), each cell a group and a slot.
@@ -135,7 +138,7 @@ impl Program<'_> {
         for column in columns {
             let beginning = &self.slots.beginnings[column.beginning];
             let cell = column.group * slots + beginning.from;
-            (1..beginning.lasts).for_each(|at| sets.join(cell, cell + at));
+            self.slots.of(beginning).for_each(|slot| sets.join(cell, column.group * slots + slot));
             if self.limits.agents_max[beginning.kind].is_some() {
                 sets.join(cell, *first_of_limit.entry((true, beginning.kind, beginning.day)).or_insert(cell));
             }
@@ -155,7 +158,8 @@ impl Program<'_> {
                 parts.entry(sets.root(cell)).or_default().1.push((cell / slots, cell % slots));
             }
         }
-        parts.into_values().filter(|(_, cells)| !cells.is_empty()).collect()
+        let demanded = |column: &&Column| self.bounds.get(&(column.group, column.beginning)).is_some_and(|(least, _)| *least > 0);
+        parts.into_values().filter(|(columns, cells)| !cells.is_empty() || columns.iter().any(demanded)).collect()
     }
 
     fn solve_part(&self, part: &Part<'_>, found: &mut Found) -> Result<(), String> {
@@ -202,12 +206,14 @@ impl Program<'_> {
             let (row, beginning) = (&self.rows[column.group], &self.slots.beginnings[column.beginning]);
             // With breaks spread over their window twice the peak is always enough.
             let most = (2.0 * (peak / row.presence).ceil()).clamp(1.0, 1e6) as i32;
-            let agents = number(&mut problem, row.cost * beginning.paid() as f64, most, whole);
-            let cell = column.group * slots + beginning.from;
+            let bounds = self.bounds.get(&(column.group, column.beginning));
+            let (least, most) = bounds.map_or((0, most), |(least, most)| (*least as i32, *most as i32));
+            let agents = number(&mut problem, row.cost * beginning.paid() as f64, (least, most), whole);
+            let cell = |at: usize| column.group * slots + self.slots.at(beginning, at);
             let fixed = |at: usize| {
                 beginning.breaks.iter().any(|w| w.earliest == w.latest && (w.earliest..w.earliest + w.lasts).contains(&at))
             };
-            (0..beginning.lasts).filter(|at| !fixed(*at)).for_each(|at| rows[cell + at].push((agents, row.presence)));
+            (0..beginning.lasts).filter(|at| !fixed(*at)).for_each(|at| rows[cell(at)].push((agents, row.presence)));
             let (presence, mut breaks) = (row.presence, Vec::new());
             for Window { earliest, latest, lasts, .. } in &beginning.breaks {
                 if earliest == latest {
@@ -215,8 +221,8 @@ impl Program<'_> {
                     continue;
                 }
                 let mut place = |at: usize| {
-                    let place = number(&mut problem, 0.0, most, whole);
-                    rows[cell + at..cell + at + lasts].iter_mut().for_each(|row| row.push((place, -presence)));
+                    let place = number(&mut problem, 0.0, (0, most), whole);
+                    (at..at + lasts).for_each(|at| rows[cell(at)].push((place, -presence)));
                     place
                 };
                 let places: Vec<Variable> = (*earliest..=*latest).map(&mut place).collect();
@@ -275,7 +281,7 @@ impl Program<'_> {
             for from in froms {
                 // Whoever works or rests in a slot cannot begin in it: shifts with their rest are intervals, and as many people are needed as
                 // there are of them at once.
-                let engaged = |b: &Beginning| b.from <= from && from < b.from + b.lasts + self.limits.rest;
+                let engaged = |b: &Beginning| self.slots.after(b.from, from).is_some_and(|at| at < b.lasts + self.limits.rest);
                 at_most(&|c| c.group == group && engaged(beginning(c)), people);
                 if let Some(shifts) = self.limits.shifts_a_week {
                     let within = |b: &Beginning| (from..from + self.limits.week).contains(&b.from);
@@ -330,8 +336,8 @@ impl Built<'_> {
     }
 }
 
-fn number(problem: &mut Problem, cost: f64, most: i32, whole: bool) -> Variable {
-    if whole { problem.add_integer_var(cost, (0, most)) } else { problem.add_var(cost, (0.0, f64::from(most))) }
+fn number(problem: &mut Problem, cost: f64, (least, most): (i32, i32), whole: bool) -> Variable {
+    if whole { problem.add_integer_var(cost, (least, most)) } else { problem.add_var(cost, (f64::from(least), f64::from(most))) }
 }
 
 /// Solves to the end, or to the limit of nodes.

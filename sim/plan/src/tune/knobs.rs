@@ -70,7 +70,8 @@ fn has_late(queue: &Queue) -> bool {
 /// The knobs of a policy that can matter in a scenario.
 pub fn knobs(policy: &Policy, scenario: &Scenario) -> Vec<Knob> {
     let mut knobs = Vec::new();
-    if scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1) {
+    // A random choice of agent is a decision about fairness, and stays.
+    if !policy.is_random() && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
         knobs.extend([Knob::Selection, Knob::LevelWeight]);
     }
     let (queues, classes) = (policy.queues.len(), policy.classes.len());
@@ -181,7 +182,7 @@ pub fn simple(policy: &Policy) -> Vec<(String, Policy)> {
         (queue.weight_ms, queue.overdue_after) = (0, None);
     }
     plain.selection = Selection::LongestIdle;
-    let names = ["longest idle", "best skilled", "least skilled", "least loaded"];
+    let names: &[&str] = if plain.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
     let choices = SELECTIONS.into_iter().zip(names);
     let mut simple: Vec<(String, Policy)> =
         choices.map(|(selection, name)| (format!("first come, {name}"), Policy { selection, ..plain.clone() })).collect();

@@ -5,5 +5,6 @@ mod cheapest;
 mod day;
 mod files;
 mod kit;
+mod people;
 mod rules;
 mod words;

@@ -246,7 +246,8 @@ impl Day<'_> {
             canvas.line((x, frame.bottom), (x, frame.bottom + 4.0), AXIS);
             canvas.write((x, frame.bottom + 18.0), Anchor::Middle, SMALL, &self.clock.time(at));
             if several && self.clock.time(at) == "00:00" {
-                let day = words.text("day", &[("n", &self.clock.day(at).to_string())]);
+                let numbered = || words.text("day", &[("n", &self.clock.day(at).to_string())]);
+                let day = self.clock.date(at).map_or_else(numbered, |date| date["2026-".len()..].to_owned());
                 canvas.write((x, frame.bottom + 33.0), Anchor::Middle, SMALL, &day);
             }
         }

@@ -165,6 +165,10 @@ impl View<'_> {
             if *slug == "served" {
                 exits.push(("exit-served".into(), n.saturating_sub(contained)));
                 exits.push(("exit-contained".into(), contained));
+            } else if *slug == "refused" {
+                let blocked = over(tidegate_sim::floor::DemandOutcome::blocked);
+                exits.push(("exit-refused".into(), n.saturating_sub(blocked)));
+                exits.push(("exit-blocked".into(), blocked));
             } else {
                 exits.push((format!("exit-{slug}"), *n));
             }

@@ -106,7 +106,7 @@ impl SimulationPage<'_> {
         let (report, words) = (&outcome.report, Words::new(language));
         assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
         assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
-        let view = View { outcome, scenario, file, words: &words, clock: Clock::starting(scenario.start) };
+        let view = View { outcome, scenario, file, words: &words, clock: Clock::of(scenario) };
         let sections = [
             view.summary(),
             view.day(),
@@ -142,7 +142,7 @@ impl View<'_> {
         let times = words.text(
             "times",
             &[
-                ("from", &self.clock.time(0.0)),
+                ("from", &self.clock.moment(0.0, words)),
                 // Below a day the span says which day it is.
                 ("until", &if length < 86_400.0 { self.clock.time(length) } else { self.clock.moment(length, words) }),
                 ("span", &span(length, words)),

@@ -68,7 +68,7 @@ impl View<'_> {
         let (place, _) = Extreme::Lowest.of(&levels).filter(|_| report.intervals.len() > 1)?;
         let interval_at = &report.intervals[place];
         let until = interval_at.from_s + report.interval_s;
-        let (from, until) = (self.clock.time(interval_at.from_s), self.clock.time(until));
+        let (from, until) = (self.clock.moment(interval_at.from_s, words), self.clock.time(until));
         let level = &levels[place];
         let whole = report.all.service_level.served_within_of_offered;
         if level.ci95.zip(whole.ci95).is_some_and(|([_, high], [low, _])| high >= low) {

@@ -21,6 +21,7 @@ const SOURCES: [Source; 3] = [Source::Observed, Source::Estimated, Source::State
 
 fn spread(spread: &Spread) -> Source {
     match spread {
+        Spread::Empirical { .. } if spread.as_uniform().is_some() => Source::Stated,
         Spread::Empirical { .. } => Source::Observed,
         Spread::Table { .. } => Source::Estimated,
         Spread::Mixture { part } => part.iter().map(|part| self::spread(&part.spread)).max().unwrap_or(Source::Stated),
@@ -106,8 +107,9 @@ impl View<'_> {
 
     fn left_out(&self) -> Vec<Html> {
         let (words, scenario) = (self.words, self.scenario);
+        let lines = if scenario.has_trunks() { "out-blocked" } else { "out-lines" };
         let mut items: Vec<Html> =
-            ["out-offers", "out-affinity", "out-policy", "out-lines"].into_iter().map(|key| words.say(key, &[])).collect();
+            ["out-offers", "out-affinity", "out-policy", lines].into_iter().map(|key| words.say(key, &[])).collect();
         let steady = |demand: &Demand| demand.arrivals.as_ref().is_some_and(|a| a.busyness.is_none() && a.recorded.is_none());
         let same = |demand: &Demand| demand.arrivals.as_ref().is_some_and(|a| a.recorded.is_some());
         let mut without = |key: &str, lacks: &dyn Fn(&Demand) -> bool| {

@@ -87,6 +87,11 @@ pub fn read_bank_from(bytes: impl Read, file: &str, limits: Limits, sink: &mut i
     Ok(report)
 }
 
+/// Whether a file with these column names is a bank trace.
+pub fn is_bank_header(names: &[String]) -> bool {
+    names.join("\t").starts_with(OWNERS) || names.join(",") == HEADER
+}
+
 /// Rows already read, as contacts.
 ///
 /// # Errors

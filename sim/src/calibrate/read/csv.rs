@@ -9,6 +9,7 @@
 //! `ended`. Without an `outcome` a contact is served if it has a service or was answered. It refuses to know what the classes mean.
 
 use super::super::contact::{At, Ended, Observed, Service, Standing};
+use super::lines::{ByLine, line_of};
 use super::moment::{NoMoment, Zone, parse as parse_moment};
 use super::{Finding, Limits, ReadError, ReadReport, Sink, quoted, unpacked};
 use ::csv::{ByteRecord, ReaderBuilder};
@@ -34,6 +35,8 @@ pub enum Encoding {
 
 /// What a column can be.
 pub const ROLES: [&str; 9] = ["time", "class", "outcome", "wait_s", "answered", "handle_s", "ended", "agent", "customer"];
+/// Columns that only the table reader of `tidegate-exchange` takes; it combines them into [`ROLES`].
+const PARTS: [&str; 4] = ["date", "talk_s", "hold_s", "wrap_s"];
 /// Which words stand for what, beside `priority`'s column.
 const WORDS: [&str; 4] = ["served", "abandoned", "left", "high"];
 /// Longest wait or service that is believed: 30 days.
@@ -86,10 +89,10 @@ impl Mapping {
             let (name, value) = (name.trim(), value.trim());
             let twice = if WORDS.contains(&name) {
                 mapping.words.insert(name.to_owned(), value.split('|').map(|word| word.trim().to_lowercase()).collect()).is_some()
-            } else if ROLES.contains(&name) || name == "priority" {
+            } else if ROLES.contains(&name) || PARTS.contains(&name) || name == "priority" {
                 mapping.columns.insert(name.to_owned(), value.to_owned()).is_some()
             } else {
-                let known = ROLES.iter().chain(&["priority"]).chain(&WORDS).copied().collect::<Vec<_>>().join(" ");
+                let known = ROLES.iter().chain(&["priority"]).chain(&PARTS).chain(&WORDS).copied().collect::<Vec<_>>().join(" ");
                 return Err(MappingError::Unknown { found: name.chars().take(40).collect(), known });
             };
             if twice {
@@ -103,6 +106,16 @@ impl Mapping {
     pub fn wants(&self, column: &str) -> bool {
         let named = |role: &&str| self.columns.get(*role).map_or(*role, String::as_str) == column;
         ROLES.iter().chain(&["priority"]).any(named)
+    }
+
+    /// The column that is mapped to a role.
+    pub fn column(&self, role: &str) -> Option<&str> {
+        self.columns.get(role).map(String::as_str)
+    }
+
+    /// The values, in lower case, that are mapped to `served`, `abandoned`, `left` or `high`.
+    pub fn words(&self, kind: &str) -> Option<&[String]> {
+        self.words.get(kind).map(Vec::as_slice)
     }
 
     fn is(&self, word: &str, kind: &str, usual: &[&str]) -> bool {
@@ -148,7 +161,7 @@ pub fn read_csv_from(
     let mut reader = unpacked(bytes).map_err(failed)?;
     let (encoding, mark, delimiter) = sniffed(&mut reader, file, encoding)?;
     reader.consume(mark);
-    let mut rows = ReaderBuilder::new().delimiter(delimiter).flexible(true).has_headers(false).from_reader(reader);
+    let mut rows = ReaderBuilder::new().delimiter(delimiter).flexible(true).has_headers(false).from_reader(ByLine::new(reader));
     let mut record = ByteRecord::new();
     let wrong = |error: ::csv::Error| failed(std::io::Error::other(error));
     if !rows.read_byte_record(&mut record).map_err(wrong)? {
@@ -157,32 +170,79 @@ pub fn read_csv_from(
     let header: Vec<String> =
         record.iter().map(|field| decoded(field, encoding).map_or_else(String::new, |text| text.trim().to_owned())).collect();
     let columns = Columns::of(&header, mapping, file)?;
-    let mut report = ReadReport::default();
-    let reading = Reading { file, mapping, columns: &columns, header: &header, encoding, zone, limits };
-    while report.rows < limits.rows && rows.read_byte_record(&mut record).map_err(wrong)? {
+    let reading = Reading { file, mapping, columns, header, encoding, zone, limits };
+    let mut contacts = ContactRows { reading, report: ReadReport::default() };
+    while !contacts.is_full() && rows.read_byte_record(&mut record).map_err(wrong)? {
         // A blank line is no record to the splitter; a row of empty fields is.
-        report.rows += 1;
-        let line = record.position().map_or(0, ::csv::Position::line);
-        match reading.row(&record, line, sink)? {
-            Ok(Some(contact)) => {
-                report.contacts += 1;
-                sink.take(contact);
-            }
-            Ok(None) => report.ignored += 1,
-            Err(finding) => report.note(*finding, limits),
+        contacts.record(&record, line_of(&rows, &record), sink)?;
+    }
+    contacts.finish()
+}
+
+/// Turns rows of text into contacts, whichever reader splits the file.
+pub struct ContactRows<'a> {
+    reading: Reading<'a>,
+    report: ReadReport,
+}
+
+impl<'a> ContactRows<'a> {
+    /// For rows that hold these columns in this order: each a role (one of [`ROLES`], or `priority`) and its name in the file.
+    pub fn new(file: &'a str, columns: &[(&'static str, &str)], mapping: &'a Mapping, zone: &'a Zone, limits: Limits) -> Self {
+        let header = columns.iter().map(|(_, name)| (*name).to_owned()).collect();
+        let columns = Columns(columns.iter().enumerate().map(|(place, (role, _))| (*role, place)).collect());
+        let reading = Reading { file, mapping, columns, header, encoding: Encoding::Utf8, zone, limits };
+        Self { reading, report: ReadReport::default() }
+    }
+
+    /// Whether [`Limits::rows`] rows have been read.
+    pub fn is_full(&self) -> bool {
+        self.report.rows >= self.reading.limits.rows
+    }
+
+    /// Reads one row: timestamps with the year first, durations in seconds.
+    ///
+    /// # Errors
+    /// [`ReadError::Names`]; a bad row is a finding.
+    pub fn row(&mut self, fields: &[String], line: u64, sink: &mut impl Sink) -> Result<(), ReadError> {
+        self.record(&fields.iter().collect(), line, sink)
+    }
+
+    /// Counts a row that the caller could not read.
+    pub fn reject(&mut self, finding: Finding) {
+        self.report.rows += 1;
+        self.report.note(finding, self.reading.limits);
+    }
+
+    /// Counts a row that is not a contact.
+    pub fn ignore(&mut self) {
+        self.report.rows += 1;
+        self.report.ignored += 1;
+    }
+
+    /// The counts and findings.
+    ///
+    /// # Errors
+    /// [`ReadError::Empty`].
+    pub fn finish(self) -> Result<ReadReport, ReadError> {
+        if self.report.rows == 0 { Err(ReadError::Empty { file: self.reading.file.to_owned() }) } else { Ok(self.report) }
+    }
+
+    fn record(&mut self, record: &ByteRecord, line: u64, sink: &mut impl Sink) -> Result<(), ReadError> {
+        self.report.rows += 1;
+        match self.reading.row(record, line, sink)? {
+            Ok(true) => self.report.contacts += 1,
+            Ok(false) => self.report.ignored += 1,
+            Err(finding) => self.report.note(*finding, self.reading.limits),
         }
+        Ok(())
     }
-    if report.rows == 0 {
-        return Err(ReadError::Empty { file: file.to_owned() });
-    }
-    Ok(report)
 }
 
 struct Reading<'a> {
     file: &'a str,
     mapping: &'a Mapping,
-    columns: &'a Columns,
-    header: &'a [String],
+    columns: Columns,
+    header: Vec<String>,
     encoding: Encoding,
     zone: &'a Zone,
     limits: Limits,
@@ -200,6 +260,9 @@ impl Columns {
             expected,
             remedy: "map the columns with --map, for example time=COLUMN,wait_s=COLUMN,handle_s=COLUMN".to_owned(),
         };
+        if let Some(part) = PARTS.iter().find(|part| mapping.columns.contains_key(**part)) {
+            return Err(wrong(format!("no mapping for {part}, which only tidegate_exchange::calls::read takes")));
+        }
         for role in ROLES.iter().chain(&["priority"]) {
             let named = mapping.columns.get(*role);
             let name = named.map_or(*role, String::as_str);
@@ -227,17 +290,23 @@ type Judged<T> = Result<T, Box<Finding>>;
 
 impl Reading<'_> {
     /// One row: the outer error stops the file, the inner costs the row; one of an hour that does not count gives nothing.
-    fn row(&self, record: &ByteRecord, line: u64, sink: &mut impl Sink) -> Result<Judged<Option<Observed>>, ReadError> {
+    fn row(&self, record: &ByteRecord, line: u64, sink: &mut impl Sink) -> Result<Judged<bool>, ReadError> {
         let parts = match self.parts(record, line) {
             Ok(Some(parts)) => parts,
-            Ok(None) => return Ok(Ok(None)),
+            Ok(None) => return Ok(Ok(false)),
             Err(finding) => return Ok(Err(finding)),
         };
         let named = |source| ReadError::Names { file: self.file.to_owned(), line, source };
         let class = sink.names().class(parts.class.as_deref().unwrap_or("all")).map_err(named)?;
         let agent = parts.agent.as_deref().map(|agent| sink.names().agent(agent)).transpose().map_err(named)?;
-        let Parts { asked, ended, customer, standing, .. } = parts;
-        Ok(Ok(Some(Observed { class, asked, ended, agent, customer, standing })))
+        let Parts { asked, ended, customer, standing, wait_unknown, .. } = parts;
+        let contact = Observed { class, asked, ended, agent, customer, standing };
+        if wait_unknown {
+            sink.take_without_wait(contact);
+        } else {
+            sink.take(contact);
+        }
+        Ok(Ok(true))
     }
 
     fn parts<'r>(&self, record: &'r ByteRecord, line: u64) -> Judged<Option<Parts<'r>>> {
@@ -299,8 +368,9 @@ impl Reading<'_> {
             .or_else(|| over.filter(|_| outcome == Outcome::Abandoned).map(|over| over.since(asked)));
         let ended = match (outcome, waited_ms) {
             (Outcome::Left, _) => Ended::BeforeAsking,
-            (_, None) => {
-                let (expected, remedy) = ("a wait: wait_s, or answered, or ended of an abandoned one", "map one of these columns");
+            (Outcome::Abandoned, None) => Ended::Abandoned { waited_ms: 0 },
+            (Outcome::Served, None) => {
+                let (expected, remedy) = ("the wait of an answered contact", "fill it in, or map the time of answer as answered");
                 return Err(self.found(line, "wait_s", "missing_field", "nothing".into(), expected.into(), remedy));
             }
             (Outcome::Abandoned, Some(waited_ms)) => Ended::Abandoned { waited_ms },
@@ -322,6 +392,7 @@ impl Reading<'_> {
             agent: named(self.text(record, line, "agent")?).map(Cow::Owned),
             asked,
             ended,
+            wait_unknown: outcome == Outcome::Abandoned && waited_ms.is_none(),
             customer: customer.map(|text| number_of(text.trim())),
             standing,
         }))
@@ -390,6 +461,7 @@ struct Parts<'r> {
     agent: Option<Cow<'r, str>>,
     asked: At,
     ended: Ended,
+    wait_unknown: bool,
     customer: Option<u64>,
     standing: Standing,
 }

@@ -9,10 +9,11 @@
 mod bank;
 mod csv;
 mod journal;
+pub(crate) mod lines;
 mod moment;
 
-pub use self::csv::{Encoding, Mapping, MappingError, ROLES, read_csv, read_csv_from};
-pub use bank::{from_rows, read_bank, read_bank_from};
+pub use self::csv::{ContactRows, Encoding, Mapping, MappingError, ROLES, read_csv, read_csv_from};
+pub use bank::{from_rows, is_bank_header, read_bank, read_bank_from};
 pub use journal::{from_records, read_journal, read_journal_before};
 pub use moment::{Hour, Zone};
 
@@ -31,6 +32,10 @@ pub trait Sink {
     fn names(&mut self) -> &mut Names;
     /// One contact.
     fn take(&mut self, contact: Observed);
+    /// An abandoned contact whose wait was not recorded. Its `waited_ms` is 0 and says nothing about patience.
+    fn take_without_wait(&mut self, contact: Observed) {
+        self.take(contact);
+    }
 }
 
 /// What reading will not go past.

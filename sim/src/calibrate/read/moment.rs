@@ -141,6 +141,9 @@ const SLASHED: [&str; 3] = ["%Y/%m/%d %H:%M:%S%.f", "%Y/%m/%d %H:%M:%S", "%Y/%m/
 /// Reads a moment as milliseconds of universal time; one that the zone does not know is taken as the clock's. Years from 1900 to 2199.
 pub(super) fn parse(text: &str, zone: &Zone) -> Result<i64, NoMoment> {
     let text = text.trim();
+    if let Some(local) = serial(text) {
+        return believed(zone.universal(local)?);
+    }
     if let Some(seconds) = number(text) {
         return believed((seconds * 1_000.0) as i64);
     }
@@ -159,10 +162,17 @@ pub(super) fn parse(text: &str, zone: &Zone) -> Result<i64, NoMoment> {
     })
 }
 
+/// A spreadsheet's days since 1899-12-30, from 1970 to 2199, to the nearest second.
+fn serial(text: &str) -> Option<DateTime> {
+    let days = text.parse::<f64>().ok().filter(|days| (25_569.0..109_576.0).contains(days))?;
+    let since = jiff::SignedDuration::from_secs(libm::round(days * 86_400.0) as i64);
+    date(1899, 12, 30).at(0, 0, 0, 0).checked_add(since).ok()
+}
+
 /// Seconds since 1970, plain digits with at most one point; short numbers are no moment.
 fn number(text: &str) -> Option<f64> {
     let digits = text.len() >= 9 && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
-    let value: f64 = text.parse().ok().filter(|_| digits)?;
+    let value: f64 = text.parse().ok().filter(|value| digits && *value >= 1e8)?;
     // From here on it can only be milliseconds.
     Some(if value >= 1e11 { value / 1_000.0 } else { value })
 }
@@ -198,6 +208,7 @@ mod tests {
                 "2026-11-11T04:00:00Z",
                 "1794369600",
                 "1794369600000",
+                "46337.50000000",
             ] {
                 assert_eq!(shown(text, &shanghai), noon, "{text}");
             }

@@ -41,7 +41,7 @@ impl Invariant for Answers {
         verdict.map_err(|wrong| format!("{wrong}: {:?} was answered {outcome:?}", entry.input))
     }
 
-    fn rested(&mut self, _: &Book) -> Result<(), String> {
+    fn rested(&mut self, _: &Book, _: u64) -> Result<(), String> {
         if self.asked.is_empty() { Ok(()) } else { Err(format!("{} inputs were never answered", self.asked.len())) }
     }
 }

@@ -59,7 +59,7 @@ impl Invariant for Effects {
         sum_of(self.open.keys().copied())
     }
 
-    fn rested(&mut self, _: &Book) -> Result<(), String> {
+    fn rested(&mut self, _: &Book, _: u64) -> Result<(), String> {
         if self.open.is_empty() { Ok(()) } else { Err(format!("I15: {} effects stay open for ever", self.open.len())) }
     }
 }

@@ -21,6 +21,7 @@ use book::Book;
 use std::collections::BTreeMap;
 use tidegate_core::Tenant;
 use tidegate_core::rig::auditor::Auditor;
+use tidegate_core::rig::liveness::Liveness;
 use tidegate_core::rig::order::{Answers, Order};
 use tidegate_model::codec::{self, Entry};
 use tidegate_model::input::{Admin, Input};
@@ -52,8 +53,8 @@ pub trait Invariant {
         0
     }
 
-    /// Nobody has said anything for long.
-    fn rested(&mut self, _: &Book) -> Result<(), String> {
+    /// Nobody has said anything for long, and so many contacts are left in queues.
+    fn rested(&mut self, _: &Book, _waiting: u64) -> Result<(), String> {
         Ok(())
     }
 }
@@ -68,6 +69,7 @@ struct Floor {
     /// For an order that begins later.
     answers: Answers,
     idle: idle::Idle,
+    liveness: Liveness,
     is_fed: bool,
     /// Whether its tables have a place for every offer.
     is_ample: bool,
@@ -86,6 +88,15 @@ pub struct Judge {
     gap: Millis,
     last_at: Timestamp,
     is_poisonous: bool,
+    /// Faults have stopped.
+    pub is_healed: bool,
+}
+
+/// Whether no effect is open, and every open contact stands in a queue without an offer, or waits for room in one.
+fn only_waits(tenant: &Tenant) -> bool {
+    let (ledger, queued) = (tenant.ledger(), tenant.queues().iter().map(|queue| u64::from(queue.waiting)).sum::<u64>());
+    let is_full = || tenant.pressure().iter().any(|(table, used, limit)| *table == "tickets" && used >= limit);
+    ledger.open() == ledger.waiting && tenant.open_effects().is_empty() && (ledger.waiting == queued || is_full())
 }
 
 impl Judge {
@@ -103,6 +114,7 @@ impl Judge {
             order: None,
             answers: Answers::default(),
             idle: idle::Idle::default(),
+            liveness: Liveness::default(),
             is_ample: !setting.is_poisonous && floor.limits.engagements.min(floor.limits.effects) >= AMPLE_TABLES,
             is_fed: floor.limits.fuel >= AMPLE_FUEL,
             term: Term(0),
@@ -119,11 +131,20 @@ impl Judge {
             gap: Millis(0),
             last_at: Timestamp(0),
             is_poisonous: setting.is_poisonous,
+            is_healed: false,
         }
     }
 
     pub fn tenant(&self, floor: usize) -> Option<&Tenant> {
         self.straight.tenants.get(&self.floors[floor].id)
+    }
+
+    /// Whether the tenant has nothing left to do: whoever is still there stands in a queue that no ready agent could serve.
+    pub fn is_at_rest(&self, floor: usize) -> bool {
+        self.tenant(floor).is_some_and(|tenant| {
+            let works = tenant.next_deadline().is_some_and(|at| at <= tenant.now());
+            only_waits(tenant) && !works && self.floors[floor].liveness.is_settled()
+        })
     }
 
     /// An entry is on a majority: what comes of it goes into `said`.
@@ -184,6 +205,9 @@ impl Judge {
         if let Some(order) = floor.order.as_ref().filter(|_| floor.is_ample && is_done) {
             floor.idle.holds(tenant.now(), order, &floor.book)?;
         }
+        if self.is_healed {
+            floor.liveness.check(tenant)?;
+        }
         let rows = floor.invariants.iter().map(|invariant| invariant.rows()).sum();
         self.replicas.mark(seq, tenant, rows);
         Ok(())
@@ -221,12 +245,12 @@ impl Judge {
         }
     }
 
-    /// Nobody has said anything for long: nothing may be open, and the log says all of it again.
+    /// Nobody has said anything for long: nothing may be open but contacts that wait, and the log says all of it again.
     pub fn rest(&mut self, log: &[Record]) -> Result<(), String> {
         for (at, floor) in self.floors.iter_mut().enumerate() {
-            floor.invariants.iter_mut().try_for_each(|invariant| invariant.rested(&floor.book))?;
             let Some(tenant) = self.straight.tenants.get(&floor.id) else { continue };
-            if tenant.ledger().open() > 0 || !tenant.open_effects().is_empty() {
+            floor.invariants.iter_mut().try_for_each(|invariant| invariant.rested(&floor.book, tenant.ledger().open()))?;
+            if !only_waits(tenant) {
                 return Err(format!("I5: at rest and still open: {:?}, {:?}", tenant.ledger(), tenant.open_effects()));
             }
             self.told.stands_in(log, at, tenant, Machines::new(self.is_poisonous, self.straight.plant))?;

@@ -14,10 +14,10 @@ impl Invariant for Auditor {
         self.hear(output)
     }
 
-    fn rested(&mut self, _: &Book) -> Result<(), String> {
-        match self.open() {
-            0 => Ok(()),
-            open => Err(format!("I5: {open} contacts never left")),
+    fn rested(&mut self, _: &Book, waiting: u64) -> Result<(), String> {
+        match self.open() as u64 {
+            open if open == waiting => Ok(()),
+            open => Err(format!("I5: {open} contacts never left, and {waiting} wait")),
         }
     }
 }

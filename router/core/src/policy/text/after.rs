@@ -1,6 +1,6 @@
 //! What follows a contact: the `[[survey]]` and `[[order_kind]]` tables of a policy file.
 
-use super::faults::Faults;
+use super::faults::{Declared, Faults};
 use super::queue::known;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -42,14 +42,14 @@ pub(super) struct RawOrder {
     reopens: Option<u8>,
 }
 
-pub(super) fn survey(raw: &RawSurvey, queues: &[&str], faults: &mut Faults<'_>) -> SurveyRule {
+pub(super) fn survey(raw: &RawSurvey, queues: &Declared<'_>, faults: &mut Faults<'_>) -> SurveyRule {
     let known_questions = Question::ALL.map(|question| (question.slug(), question));
     let asked = raw.asks.iter().map(|asked| faults.one_of("survey.asks", Some(asked), &known_questions, Question::Solved));
     let questions = Questions::of(&asked.collect::<Vec<_>>());
     SurveyRule { queue: known("survey.queue", raw.queue.as_ref(), queues, faults), questions, percent: raw.percent.unwrap_or(100) }
 }
 
-pub(super) fn order(raw: &RawOrder, queues: &[&str], classes: &[&str], faults: &mut Faults<'_>) -> OrderRule {
+pub(super) fn order(raw: &RawOrder, queues: &Declared<'_>, classes: &Declared<'_>, faults: &mut Faults<'_>) -> OrderRule {
     let due = faults.span("order_kind.due", raw.due.as_ref(), DUE);
     OrderRule {
         name: raw.name.clone(),

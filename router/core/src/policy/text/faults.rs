@@ -2,6 +2,7 @@
 
 use crate::policy::duration;
 use crate::policy::nearest::nearest;
+use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
@@ -9,6 +10,30 @@ use serde::Deserialize;
 use thiserror::Error;
 use tidegate_model::Millis;
 use toml::Spanned;
+
+/// Faults after which unknown names get no suggestion: each one is compared with every valid name.
+const SUGGESTIONS_MAX: usize = 64;
+/// Valid names that one fault lists.
+const LISTED_MAX: usize = 32;
+
+/// Names that a policy declares, in the order of the file, and indexed for look-up.
+pub(in crate::policy) struct Declared<'a> {
+    pub(in crate::policy) list: Vec<&'a str>,
+    set: BTreeSet<&'a str>,
+}
+
+impl Declared<'_> {
+    pub(in crate::policy) fn contains(&self, name: &str) -> bool {
+        self.set.contains(name)
+    }
+}
+
+impl<'a> FromIterator<&'a str> for Declared<'a> {
+    fn from_iter<I: IntoIterator<Item = &'a str>>(names: I) -> Self {
+        let list: Vec<&str> = names.into_iter().collect();
+        Self { set: list.iter().copied().collect(), list }
+    }
+}
 
 /// One fault of a file that people write: a policy, a scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -75,14 +100,20 @@ pub(in crate::policy) struct Faults<'a> {
     pub(super) file: &'a str,
     pub(super) text: &'a str,
     pub(super) found: Vec<FileFault>,
+    /// The offset at which each line begins.
+    lines: Vec<usize>,
 }
 
-impl Faults<'_> {
+impl<'a> Faults<'a> {
+    pub(super) fn new(file: &'a str, text: &'a str) -> Self {
+        let lines = core::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
+        Self { file, text, found: Vec::new(), lines }
+    }
+
     fn place(&self, offset: usize) -> (u32, u32) {
-        let before = &self.text.as_bytes()[..offset.min(self.text.len())];
-        let line = before.iter().filter(|b| **b == b'\n').count() + 1;
-        let column = before.iter().rev().take_while(|b| **b != b'\n').count() + 1;
-        (line as u32, column as u32)
+        let offset = offset.min(self.text.len());
+        let line = self.lines.partition_point(|start| *start <= offset);
+        (line as u32, (offset - self.lines[line - 1] + 1) as u32)
     }
 
     pub(in crate::policy) fn add(&mut self, offset: usize, field: &str, problem: String, remedy: String) {
@@ -138,8 +169,13 @@ impl Faults<'_> {
     }
 
     pub(in crate::policy) fn unknown(&mut self, offset: usize, field: &str, wrong: &str, names: &[&str]) {
-        let remedy = match nearest(wrong, names.iter().copied()) {
+        let suggested = (self.found.len() < SUGGESTIONS_MAX).then(|| nearest(wrong, names.iter().copied())).flatten();
+        let remedy = match suggested {
             Some(name) => alloc::format!("did you mean \"{name}\"?"),
+            None if self.found.len() >= SUGGESTIONS_MAX => String::new(),
+            None if names.len() > LISTED_MAX => {
+                alloc::format!("valid names: {} and {} more", names[..LISTED_MAX].join(", "), names.len() - LISTED_MAX)
+            }
             None => alloc::format!("valid names: {}", names.join(", ")),
         };
         self.add(offset, field, alloc::format!("unknown name \"{wrong}\""), remedy);

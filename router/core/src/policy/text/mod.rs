@@ -2,7 +2,7 @@
 //!
 //! ```toml
 //! name = "shop"
-//! selection = "longest-idle"      # or round-robin, best-skilled, least-skilled, least-loaded
+//! selection = "longest-idle"      # or round-robin, best-skilled, least-skilled, least-loaded, random
 //! default_queue = "sales"
 //! default_class = "regular"
 //! skills = ["sales", "english"]
@@ -32,10 +32,11 @@ mod hours;
 mod queue;
 pub(crate) mod who;
 
-pub(super) use faults::Faults;
+pub(super) use faults::{Declared, Faults};
 pub use faults::{FileFault, FileFaults};
 
-use super::check::{PolicyFault, check};
+use super::Options;
+use super::check::{PolicyFault, SPAN_MAX, check};
 use super::desk::{self, RawDesk};
 use super::nearest::nearest;
 use alloc::string::String;
@@ -68,6 +69,8 @@ struct RawPolicy {
     affinity: Option<Spanned<String>>,
     #[serde(default)]
     preferred_for: Option<Spanned<String>>,
+    #[serde(default)]
+    exclude_for: Option<Spanned<String>>,
     #[serde(default)]
     last_seat_within: Option<Spanned<String>>,
     #[serde(default)]
@@ -129,7 +132,8 @@ struct RawRefusal {
     reason: String,
 }
 
-/// Reads and checks a policy file. `file` is only named in errors.
+/// Reads and checks a policy file. `file` is only named in errors. To activate the file, use [`parse_with_options`]: this function
+/// checks the [`Options`] but does not return them.
 ///
 /// # Errors
 /// Every fault found, with line, column, field and remedy.
@@ -142,7 +146,19 @@ pub fn parse(file: &str, text: &str) -> Result<Policy, FileFaults> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults> {
-    let mut faults = Faults { file, text, found: Vec::new() };
+    parse_all(file, text).map(|(policy, _, desk)| (policy, desk))
+}
+
+/// As [`parse`], with the settings that [`Policy`] has no field for.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_with_options(file: &str, text: &str) -> Result<(Policy, Options), FileFaults> {
+    parse_all(file, text).map(|(policy, options, _)| (policy, options))
+}
+
+fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Desk), FileFaults> {
+    let mut faults = Faults::new(file, text);
     if text.len() > POLICY_TEXT_BYTES_MAX {
         let problem = alloc::format!("the file has {} bytes; the limit is {POLICY_TEXT_BYTES_MAX}", text.len());
         faults.add(0, "policy", problem, "split the tenant, or shorten the policy".into());
@@ -160,6 +176,7 @@ pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults>
     let mut raw = raw;
     let queue_names: Vec<String> = raw.queue.iter().map(|queue| queue.name.get_ref().clone()).collect();
     let desk = desk::build(core::mem::take(&mut raw.desk), &queue_names, &mut faults);
+    let options = options(&raw, &mut faults);
     let policy = build(raw, &mut faults);
     let checked = if faults.found.is_empty() { check(&policy) } else { Ok(()) };
     if let Err(PolicyFault { field, problem }) = checked {
@@ -167,7 +184,7 @@ pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults>
         faults.add(offset, &field, problem, String::new());
     }
     if faults.found.is_empty() {
-        return Ok((policy, desk));
+        return Ok((policy, options, desk));
     }
     faults.found.sort_by_key(|e| (e.line, e.column));
     Err(FileFaults(faults.found))
@@ -180,6 +197,15 @@ fn unknown_field_remedy(message: &str) -> String {
     nearest(wrong, quoted).map(|name| alloc::format!("did you mean \"{name}\"?")).unwrap_or_default()
 }
 
+fn options(raw: &RawPolicy, faults: &mut Faults<'_>) -> Options {
+    let exclude_for = faults.span("exclude_for", raw.exclude_for.as_ref(), Options::default().exclude_for);
+    if let Some(written) = raw.exclude_for.as_ref().filter(|_| exclude_for > SPAN_MAX) {
+        let problem = alloc::format!("expected 0 ms to {} ms, found {} ms", SPAN_MAX.0, exclude_for.0);
+        faults.add(written.span().start, "exclude_for", problem, String::new());
+    }
+    Options { exclude_for }
+}
+
 fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
     let selections = [
         ("longest-idle", Selection::LongestIdle),
@@ -187,14 +213,19 @@ fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
         ("least-skilled", Selection::LeastSkilled),
         ("least-loaded", Selection::LeastLoaded),
         ("round-robin", Selection::RoundRobin),
+        ("random", Selection::LongestIdle),
     ];
+    let is_random = raw.selection.as_ref().is_some_and(|selection| selection.get_ref() == "random");
+    if let Some(weight) = raw.level_weight.as_ref().filter(|_| is_random) {
+        faults.add(weight.span().start, "level_weight", "has no effect with selection = \"random\"".into(), "remove it".into());
+    }
     let names = Names {
         skills: raw.skills.iter().map(String::as_str).collect(),
         queues: raw.queue.iter().map(|q| q.name.get_ref().as_str()).collect(),
         hours: raw.hours.iter().map(|h| h.name.get_ref().as_str()).collect(),
     };
     known("default_queue", Some(&raw.default_queue), &names.queues, faults);
-    let class_names: Vec<&str> = raw.class.iter().map(|c| c.name.as_str()).collect();
+    let class_names: Declared<'_> = raw.class.iter().map(|c| c.name.as_str()).collect();
     known("default_class", Some(&raw.default_class), &class_names, faults);
     let tag = |t: &RawTag, faults: &mut Faults<'_>| TagRule {
         tag: t.name.clone(),
@@ -206,7 +237,10 @@ fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
         order: faults.one_of("order", raw.order.as_ref(), &[("wait", Order::Wait), ("promise", Order::Promise)], Order::Wait),
         share_weight_ms: faults.span("share_weight", raw.share_weight.as_ref(), Millis(0)).0 as i64,
         idle_slope_q16: faults.slope("idle_slope", raw.idle_slope.as_ref(), 0),
-        level_weight_ms: faults.span("level_weight", raw.level_weight.as_ref(), Millis(60_000)).0 as i64,
+        level_weight_ms: match is_random {
+            true => tidegate_model::policy::RANDOM_LEVEL_WEIGHT,
+            false => faults.span("level_weight", raw.level_weight.as_ref(), Millis(60_000)).0 as i64,
+        },
         affinity_ms: faults.span("affinity", raw.affinity.as_ref(), Millis(0)).0 as i64,
         preferred_for: faults.span("preferred_for", raw.preferred_for.as_ref(), Millis(30_000)),
         last_seat_within: faults.span("last_seat_within", raw.last_seat_within.as_ref(), Millis(0)),

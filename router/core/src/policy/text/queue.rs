@@ -1,6 +1,6 @@
 //! The `[[queue]]` tables of a policy file, with their steps.
 
-use super::faults::{Faults, Number};
+use super::faults::{Declared, Faults, Number};
 use super::who;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -93,16 +93,16 @@ struct RawPreferred {
 
 /// Names that a queue may refer to.
 pub(super) struct Names<'a> {
-    pub(super) skills: Vec<&'a str>,
-    pub(super) queues: Vec<&'a str>,
-    pub(super) hours: Vec<&'a str>,
+    pub(super) skills: Declared<'a>,
+    pub(super) queues: Declared<'a>,
+    pub(super) hours: Declared<'a>,
 }
 
 /// A name that must be one of `names`.
-pub(super) fn known(field: &str, value: Option<&Spanned<String>>, names: &[&str], faults: &mut Faults<'_>) -> Option<String> {
+pub(super) fn known(field: &str, value: Option<&Spanned<String>>, names: &Declared<'_>, faults: &mut Faults<'_>) -> Option<String> {
     let value = value?;
-    if !names.contains(&value.get_ref().as_str()) {
-        faults.unknown(value.span().start, field, value.get_ref(), names);
+    if !names.contains(value.get_ref()) {
+        faults.unknown(value.span().start, field, value.get_ref(), &names.list);
     }
     Some(value.get_ref().clone())
 }
@@ -182,7 +182,7 @@ fn step(raw: &RawStep, names: &Names<'_>, faults: &mut Faults<'_>) -> Step {
     }
 }
 
-fn lender(raw: &RawStep, queues: &[&str], faults: &mut Faults<'_>) -> Option<Lender> {
+fn lender(raw: &RawStep, queues: &Declared<'_>, faults: &mut Faults<'_>) -> Option<Lender> {
     let queue = known("queue.step.lender", raw.lender.as_ref(), queues, faults);
     let waits_under = faults.optional("queue.step.lender_waits_under", raw.lender_waits_under.as_ref());
     if let (None, Some(span)) = (&queue, &raw.lender_waits_under) {
@@ -194,13 +194,13 @@ fn lender(raw: &RawStep, queues: &[&str], faults: &mut Faults<'_>) -> Option<Len
 }
 
 /// The table `requires` and the expression `who`; both together when both are given.
-fn any_of(raw: &RawStep, skills: &[&str], faults: &mut Faults<'_>) -> Vec<Alternative> {
+fn any_of(raw: &RawStep, skills: &Declared<'_>, faults: &mut Faults<'_>) -> Vec<Alternative> {
     let requires: Vec<Requirement> = raw
         .requires
         .iter()
         .map(|(skill, level)| {
-            if !skills.contains(&skill.get_ref().as_str()) {
-                faults.unknown(skill.span().start, "queue.step.requires", skill.get_ref(), skills);
+            if !skills.contains(skill.get_ref()) {
+                faults.unknown(skill.span().start, "queue.step.requires", skill.get_ref(), &skills.list);
             }
             Requirement { skill: skill.get_ref().clone(), level: Level(*level.get_ref()) }
         })
@@ -211,19 +211,19 @@ fn any_of(raw: &RawStep, skills: &[&str], faults: &mut Faults<'_>) -> Vec<Altern
 }
 
 /// An expression's alternatives; anybody for one that cannot be read.
-fn expression(field: &str, text: &Spanned<String>, skills: &[&str], faults: &mut Faults<'_>) -> Vec<Alternative> {
+fn expression(field: &str, text: &Spanned<String>, skills: &Declared<'_>, faults: &mut Faults<'_>) -> Vec<Alternative> {
     who::parse(text.get_ref(), skills).unwrap_or_else(|wrong| {
         // Behind the opening quote.
         let at = text.span().start + 1 + wrong.at;
         match wrong.skill {
-            Some(skill) => faults.unknown(at, field, &skill, skills),
+            Some(skill) => faults.unknown(at, field, &skill, &skills.list),
             None => faults.add(at, field, wrong.problem, wrong.remedy),
         }
         alloc::vec![Alternative::default()]
     })
 }
 
-fn preferred(raw: &RawPreferred, skills: &[&str], faults: &mut Faults<'_>) -> Preferred {
+fn preferred(raw: &RawPreferred, skills: &Declared<'_>, faults: &mut Faults<'_>) -> Preferred {
     let any_of = expression("queue.step.prefers.who", &raw.who, skills, faults);
     Preferred { any_of, weight_ms: faults.signed("queue.step.prefers.weight", Some(&raw.weight)) }
 }

@@ -7,6 +7,7 @@
 //! Negation is driven to the skills and the rest multiplied out: a step holds a few alternatives, so that neither a lane nor a
 //! person ever evaluates a tree. What nobody could meet is a fault of the text.
 
+use super::faults::Declared;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -18,6 +19,8 @@ use tidegate_model::policy::{Alternative, Requirement};
 pub(crate) const ALTERNATIVES_MAX: usize = 16;
 /// Most alternatives on the way, before the impossible and the repeated are dropped.
 const PRODUCT_MAX: usize = 1_024;
+/// Most skills that are copied while one expression is multiplied out.
+const WORK_MAX: usize = 64 * PRODUCT_MAX;
 /// Deepest nesting.
 const DEPTH_MAX: usize = 32;
 
@@ -44,7 +47,7 @@ enum Tree<'t> {
 }
 
 /// Reads an expression over these skills.
-pub(super) fn parse(text: &str, skills: &[&str]) -> Result<Vec<Alternative>, Wrong> {
+pub(super) fn parse(text: &str, skills: &Declared<'_>) -> Result<Vec<Alternative>, Wrong> {
     let mut reader = Reader { text, at: 0, skills };
     let tree = reader.any(0)?;
     reader.blanks();
@@ -55,7 +58,7 @@ pub(super) fn parse(text: &str, skills: &[&str]) -> Result<Vec<Alternative>, Wro
             "combine skills with and, or, not and parentheses",
         ));
     }
-    let mut found: Vec<Alternative> = alternatives(&tree, false)?.into_iter().filter(is_possible).collect();
+    let mut found: Vec<Alternative> = alternatives(&tree, false, &mut 0)?.into_iter().filter(is_possible).collect();
     found.sort_by(|a, b| key(a).cmp(&key(b)));
     found.dedup();
     match found.len() {
@@ -80,23 +83,28 @@ fn is_possible(a: &Alternative) -> bool {
     !a.without.iter().any(|out| a.requires.iter().any(|r| r.skill == out.skill && r.level >= out.level))
 }
 
-/// Multiplies out; `not` says that the tree is negated.
-fn alternatives(tree: &Tree<'_>, not: bool) -> Result<Vec<Alternative>, Wrong> {
+/// Multiplies out; `not` says that the tree is negated, and `work` counts the skills copied so far.
+fn alternatives(tree: &Tree<'_>, not: bool, work: &mut usize) -> Result<Vec<Alternative>, Wrong> {
     match tree {
         Tree::Has(skill, level) => {
             let one = alloc::vec![Requirement { skill: (*skill).into(), level: *level }];
             let (requires, without) = if not { (Vec::new(), one) } else { (one, Vec::new()) };
             Ok(alloc::vec![Alternative { requires, without }])
         }
-        Tree::Not(inner) => alternatives(inner, !not),
-        Tree::Any(list) if !not => sum(list, not),
-        Tree::All(list) if not => sum(list, not),
+        Tree::Not(inner) => alternatives(inner, !not, work),
+        Tree::Any(list) if !not => sum(list, not, work),
+        Tree::All(list) if not => sum(list, not, work),
         Tree::Any(list) | Tree::All(list) => {
             let mut product = alloc::vec![Alternative::default()];
             for tree in list {
-                let next = alternatives(tree, not)?;
+                let next = alternatives(tree, not, work)?;
                 if product.len() * next.len() > PRODUCT_MAX {
                     return Err(wrong(0, "the expression expands to too many alternatives", "replace it with a single skill"));
+                }
+                let skills = |list: &[Alternative]| list.iter().map(|a| a.requires.len() + a.without.len()).sum::<usize>();
+                *work += skills(&product) * next.len() + skills(&next) * product.len();
+                if *work > WORK_MAX {
+                    return Err(wrong(0, "the expression is too long", "name fewer skills, or replace it with a single skill"));
                 }
                 product = product.iter().flat_map(|a| next.iter().map(move |b| both(a, b))).collect();
             }
@@ -105,10 +113,10 @@ fn alternatives(tree: &Tree<'_>, not: bool) -> Result<Vec<Alternative>, Wrong> {
     }
 }
 
-fn sum(list: &[Tree<'_>], not: bool) -> Result<Vec<Alternative>, Wrong> {
+fn sum(list: &[Tree<'_>], not: bool, work: &mut usize) -> Result<Vec<Alternative>, Wrong> {
     let mut all = Vec::new();
     for tree in list {
-        all.extend(alternatives(tree, not)?);
+        all.extend(alternatives(tree, not, work)?);
         if all.len() > PRODUCT_MAX {
             return Err(wrong(0, "the expression expands to too many alternatives", "replace it with a single skill"));
         }
@@ -135,7 +143,7 @@ pub(super) fn both(a: &Alternative, b: &Alternative) -> Alternative {
 struct Reader<'t, 's> {
     text: &'t str,
     at: usize,
-    skills: &'s [&'s str],
+    skills: &'s Declared<'s>,
 }
 
 impl<'t> Reader<'t, '_> {
@@ -193,7 +201,7 @@ impl<'t> Reader<'t, '_> {
         }
         self.blanks();
         let (at, skill) = (self.at, self.skill()?);
-        let known = self.skills.contains(&skill);
+        let known = self.skills.contains(skill);
         if !known {
             return Err(Wrong { skill: Some(skill.into()), ..wrong(at, "", "") });
         }
@@ -254,7 +262,7 @@ mod tests {
 
     /// Alternatives as short text.
     fn read(text: &str) -> String {
-        match parse(text, &SKILLS) {
+        match parse(text, &SKILLS.into_iter().collect()) {
             Ok(found) => {
                 let one = |a: &tidegate_model::policy::Alternative| {
                     let with = a.requires.iter().map(|r| format!("{}{}", r.skill, r.level.0));
@@ -303,7 +311,7 @@ mod tests {
             ("(sales or english) and (english or french) and not (sales and french)", |s, e, f| e && !(s && f)),
         ];
         for (text, means) in cases {
-            let found = parse(text, &SKILLS).unwrap_or_default();
+            let found = parse(text, &SKILLS.into_iter().collect()).unwrap_or_default();
             for who in 0..8_u8 {
                 let has = |skill: &str, level: Level| {
                     level <= Level(1) && who >> SKILLS.iter().position(|s| *s == skill).unwrap_or(7) & 1 == 1
@@ -323,8 +331,11 @@ mod tests {
             let pair = |i: usize| format!("(sales >= {} and english < {} or english >= {})", i + 1, i + 1, i + 1);
             (0..n).map(pair).collect::<Vec<_>>().join(" and ")
         };
-        assert!(parse(&levels(3), &SKILLS).is_ok());
-        assert!(parse(&levels(10), &SKILLS).is_err() || parse(&levels(10), &SKILLS).unwrap_or_default().len() <= ALTERNATIVES_MAX);
+        assert!(parse(&levels(3), &SKILLS.into_iter().collect()).is_ok());
+        assert!(
+            parse(&levels(10), &SKILLS.into_iter().collect()).is_err()
+                || parse(&levels(10), &SKILLS.into_iter().collect()).unwrap_or_default().len() <= ALTERNATIVES_MAX
+        );
         for depth in [33, 34, 330, 100_000] {
             let text = format!("{}sales{}", "(".repeat(depth), ")".repeat(depth));
             assert!(read(&text).contains("parentheses are nested more than"), "{depth}");

@@ -5,7 +5,7 @@
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -32,9 +32,9 @@ impl Readers {
     }
 
     /// A file whose bytes count as they are read.
-    pub fn file(&self, path: &Path, file: File) -> impl Read + use<> {
+    pub fn file(&self, path: &Path, file: File) -> impl Read + Seek + Send + use<> {
         self.progress.set_message(path.display().to_string());
-        self.progress.wrap_read(file)
+        Counted { file, progress: self.progress.clone(), before: self.progress.position() }
     }
 
     /// Says which record is read that does not tell how far it is.
@@ -56,6 +56,25 @@ impl Readers {
     /// Prints a line above the bar.
     pub fn says(&self, line: &str) {
         self.progress.suspend(|| eprintln!("{line}"));
+    }
+}
+
+/// A file whose position is shown after the bytes of the files before it.
+struct Counted {
+    file: File,
+    progress: ProgressBar,
+    before: u64,
+}
+
+impl Read for Counted {
+    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
+        self.file.read(to).inspect(|bytes| self.progress.inc(*bytes as u64))
+    }
+}
+
+impl Seek for Counted {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.file.seek(to).inspect(|position| self.progress.set_position(self.before + position))
     }
 }
 

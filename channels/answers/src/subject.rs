@@ -1,0 +1,125 @@
+//! Near misses: questions that are worded like an entry and ask about something else.
+//!
+//! In a small FAQ, "how long does … take" is as rare as "refund", so similarity alone takes "how long does shipping take?" for "how long
+//! does a refund take?". A [`Subject`] compares only the content words: stems in English, characters in Chinese.
+
+use crate::answer::QUESTIONS_LEARNT_MIN;
+use crate::text::is_han;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+static FUNCTION_WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+    include_str!("../lexicon/function-words.txt")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .flat_map(str::split_whitespace)
+        .collect()
+});
+/// Function words that are left out, so that a greeting does not hide that two texts are worded alike.
+const COURTESIES: [&str; 10] = ["hi", "hello", "hey", "please", "thanks", "请问", "你好", "您好", "谢谢", "亲"];
+/// Characters of the longest Chinese function word.
+const FUNCTION_CHARS_MAX: usize = 3;
+/// Percent of an entry's key words that a question about something unknown must lack to be a near miss.
+const LACKING_PERCENT: usize = 30;
+
+/// A stem cut to six letters, or one Chinese character.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Word {
+    stem: [char; 6],
+    is_content: bool,
+}
+
+/// What one entry's questions are about.
+#[derive(Clone, Debug)]
+pub(crate) struct Subject {
+    phrasings: Vec<Vec<Word>>,
+    /// Content words of any phrasing.
+    known: BTreeSet<Word>,
+    /// Content words of more than half of them.
+    key: Vec<Word>,
+}
+
+impl Subject {
+    /// From an entry's questions as plain text.
+    pub(crate) fn new(questions: impl Iterator<Item = String>) -> Self {
+        let phrasings: Vec<Vec<Word>> = questions.map(|question| words(&question)).collect();
+        let mut counts = BTreeMap::<Word, usize>::new();
+        for word in phrasings.iter().flat_map(|phrasing| content(phrasing).collect::<BTreeSet<_>>()) {
+            *counts.entry(word).or_default() += 1;
+        }
+        let key = counts.iter().filter(|(_, count)| **count * 2 > phrasings.len()).map(|(word, _)| *word).collect();
+        Self { phrasings, known: counts.into_keys().collect(), key }
+    }
+
+    /// Whether a question in plain text is about something else.
+    pub(crate) fn is_missed_by(&self, plain: &str) -> bool {
+        let question = words(plain);
+        let asked: BTreeSet<Word> = content(&question).collect();
+        if asked.is_subset(&self.known) {
+            return false;
+        }
+        if asked.is_disjoint(&self.known) {
+            return true;
+        }
+        let is_covered =
+            |phrasing: &Vec<Word>| content(phrasing).next().is_some() && content(phrasing).all(|word| asked.contains(&word));
+        let lacking = self.key.iter().filter(|word| !asked.contains(word)).count();
+        if (lacking == 0 && !self.key.is_empty()) || self.phrasings.iter().any(is_covered) {
+            return false;
+        }
+        // Among many phrasings, some differ from a good question only by a name or a place.
+        let has_few = self.phrasings.len() < QUESTIONS_LEARNT_MIN;
+        (lacking > 0 && lacking * 100 >= self.key.len() * LACKING_PERCENT)
+            || (has_few && self.phrasings.iter().any(|phrasing| self.is_substitution(&question, phrasing)))
+    }
+
+    /// Whether the question is the phrasing with one part, at most half of it, replaced by something that the entry never mentions.
+    fn is_substitution(&self, question: &[Word], phrasing: &[Word]) -> bool {
+        let head = question.iter().zip(phrasing).take_while(|(a, b)| a == b).count();
+        let (new, old) = (&question[head..], &phrasing[head..]);
+        let tail = new.iter().rev().zip(old.iter().rev()).take_while(|(a, b)| a == b).count();
+        let (new, old) = (&new[..new.len() - tail], &old[..old.len() - tail]);
+        (head + tail) * 2 >= phrasing.len()
+            && content(new).any(|word| !self.known.contains(&word))
+            && content(old).any(|word| !question.contains(&word))
+            && !content(old).any(|word| new.contains(&word))
+    }
+}
+
+fn content(words: &[Word]) -> impl Iterator<Item = Word> {
+    words.iter().copied().filter(|word| word.is_content)
+}
+
+fn words(plain: &str) -> Vec<Word> {
+    let in_word = |letter: char| (letter.is_alphanumeric() && !is_han(letter)) || letter == '\'';
+    let (mut words, mut rest) = (Vec::new(), plain);
+    while let Some(first) = rest.chars().next() {
+        let (mut length, before) = (first.len_utf8(), words.len());
+        if is_han(first) {
+            let ends = rest.char_indices().take(FUNCTION_CHARS_MAX).map(|(at, letter)| at + letter.len_utf8());
+            let function = ends.filter(|end| FUNCTION_WORDS.contains(&rest[..*end])).last();
+            length = function.unwrap_or(length);
+            words.extend(rest[..length].chars().map(|letter| Word { stem: [letter; 6], is_content: function.is_none() }));
+        } else if in_word(first) {
+            length = rest.find(|letter| !in_word(letter)).unwrap_or(rest.len());
+            let word = &rest[..length];
+            let mut letters = stem(word).chars();
+            words.push(Word { stem: [(); 6].map(|()| letters.next().unwrap_or(' ')), is_content: !FUNCTION_WORDS.contains(word) });
+        }
+        if COURTESIES.contains(&&rest[..length]) {
+            words.truncate(before);
+        }
+        rest = &rest[length..];
+    }
+    words
+}
+
+/// An English word without its inflection: ship, ships and shipped are one.
+fn stem(word: &str) -> &str {
+    let bare = ["'s", "ing", "ed", "s"].iter().find_map(|ending| word.strip_suffix(ending).filter(|bare| bare.len() >= 3));
+    let word = bare.unwrap_or(word);
+    match word.as_bytes() {
+        [_, _, .., before, last] if last.is_ascii_alphabetic() && (*last == b'e' || last == before) => &word[..word.len() - 1],
+        _ => word,
+    }
+}

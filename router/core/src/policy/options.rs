@@ -1,0 +1,33 @@
+//! Policy settings that are newer than [`Policy`](tidegate_model::policy::Policy).
+//!
+//! Callers construct `Policy` field by field, so it cannot grow. Newer settings travel beside it: from the file
+//! ([`super::parse_with_options`]) into the log entry ([`super::encode_with_options`]) and the snapshot. A policy that leaves them
+//! at their defaults is encoded as before, so older releases still read it.
+
+use super::check::SPAN_MAX;
+use serde::{Deserialize, Serialize};
+use tidegate_model::Millis;
+
+/// Settings of a policy file that need version 7 of the deciding code.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Options {
+    /// How long an agent who declined, missed or transferred a contact is not offered it again, while another agent could serve it.
+    pub exclude_for: Millis,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { exclude_for: Millis(30_000) }
+    }
+}
+
+impl Options {
+    /// First version of the deciding code that accepts other options than the defaults.
+    pub const SINCE: u32 = crate::liveness::SINCE;
+
+    /// Whether every value is in its range.
+    pub(crate) fn is_valid(&self) -> bool {
+        self.exclude_for <= SPAN_MAX
+    }
+}

@@ -1,0 +1,204 @@
+//! Disabling and removing agents, and the counters by which their old tokens are recognised.
+//!
+//! An [`AccessChange`] travels as a payload of `Admin::Agent`, which versions before [`ACCESS_SINCE`] refuse as malformed. A seat has
+//! a record only once it was disabled. The record outlives the agent, so that the seat's next agent does not inherit a token.
+
+use super::Tenant;
+use super::state::NOWHERE;
+use crate::fields::{Fields, Malformed};
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use serde::{Deserialize, Serialize};
+use tidegate_model::SeatId;
+use tidegate_model::output::{Chain, Refusal};
+
+/// First version of the deciding code that can disable and remove agents.
+pub const ACCESS_SINCE: u32 = 7;
+/// First byte of the payload. Profiles count their versions up from 1.
+const PAYLOAD_TAG: u8 = 0x80;
+
+/// What happens to an agent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum AccessChange {
+    /// The agent may sign in again, with a new token.
+    Enable,
+    /// Signs the agent out, requeues their contacts and ends their tokens.
+    Disable,
+    /// Takes a disabled agent off the roster.
+    Remove,
+}
+
+impl AccessChange {
+    /// The payload for `Admin::Agent`. The change is refused unless [`SeatAccess::removals`] is still `removals`, so a repeated or
+    /// late one never hits the seat's next agent.
+    pub fn payload(self, removals: u32) -> Vec<u8> {
+        postcard::to_extend(&(self, removals), alloc::vec![PAYLOAD_TAG]).unwrap_or_default()
+    }
+
+    fn read(payload: &[u8]) -> Option<(Self, u32)> {
+        let (change, rest) = postcard::take_from_bytes(payload.strip_prefix(&[PAYLOAD_TAG])?).ok()?;
+        rest.is_empty().then_some(change)
+    }
+}
+
+/// Who may use a seat. All zero for a seat that was never disabled.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SeatAccess {
+    /// Tokens of an earlier generation have ended.
+    pub generation: u32,
+    /// How many agents were removed from this seat. It tells the present agent from earlier ones.
+    pub removals: u32,
+    /// Whether the present agent is disabled.
+    pub disabled: bool,
+}
+
+/// The records of a tenant.
+#[derive(Clone, Debug, Default)]
+pub(super) struct AccessTable(BTreeMap<SeatId, SeatAccess>);
+
+impl AccessTable {
+    /// Appends the table to a snapshot's records, as their last part. An empty one takes no bytes.
+    pub(super) fn append(&self, records: Vec<u8>) -> Vec<u8> {
+        if self.0.is_empty() { records } else { postcard::to_extend(&self.0, records).unwrap_or_default() }
+    }
+
+    pub(super) fn read(rest: &mut Fields<'_>) -> Result<Self, Malformed> {
+        if rest.0.is_empty() { Ok(Self::default()) } else { rest.next().map(Self) }
+    }
+
+    pub(super) fn fold(&self, chain: &mut Chain) {
+        for (seat, access) in &self.0 {
+            chain.word(seat.0);
+            chain.word(u64::from(access.generation) << 32 | u64::from(access.removals));
+            chain.word(u64::from(access.disabled));
+        }
+    }
+}
+
+impl Tenant {
+    /// Who may use a seat, whether the roster has it or not. O(log seats).
+    pub fn seat_access(&self, seat: SeatId) -> SeatAccess {
+        self.access.0.get(&seat).copied().unwrap_or_default()
+    }
+
+    /// Whether a seat is signed in and counts as connected. O(1).
+    pub fn is_linked(&self, seat: SeatId) -> bool {
+        self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).is_some_and(|seat| seat.linked)
+    }
+
+    /// `None` when the payload is not an access change.
+    pub(super) fn plan_access(&self, id: SeatId, payload: &[u8]) -> Option<Result<AccessChange, Refusal>> {
+        let (change, removals) = AccessChange::read(payload).filter(|_| self.version >= ACCESS_SINCE)?;
+        let access = self.seat_access(id);
+        let seat = self.seat_slot(id).and_then(|slot| self.seats.get(slot)).filter(|_| access.removals == removals);
+        Some(match seat {
+            None => Err(Refusal::UnknownSeat),
+            // Disabling has taken the seat out of the market, so nothing points at its slot.
+            Some(seat) if change == AccessChange::Remove && !(access.disabled && seat.market == NOWHERE) => Err(Refusal::Unfit),
+            Some(_) => Ok(change),
+        })
+    }
+
+    pub(super) fn commit_access(&mut self, id: SeatId, change: AccessChange) {
+        let Some(slot) = self.seat_slot(id) else { return };
+        let mut access = self.seat_access(id);
+        match change {
+            AccessChange::Enable if access.disabled => access.disabled = false,
+            AccessChange::Disable if !access.disabled => {
+                access.disabled = true;
+                access.generation += 1;
+                // Also when signed out already: the notice makes a desk that is still connected check its token.
+                self.sign_out(slot);
+            }
+            AccessChange::Remove => {
+                access.disabled = false;
+                access.removals += 1;
+                self.seat_index.remove(u128::from(id.0), slot);
+                self.seats.remove(slot);
+            }
+            AccessChange::Enable | AccessChange::Disable => return,
+        }
+        self.dirty_seats.mark(slot);
+        self.access.0.insert(id, access);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Guard, payload};
+    use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
+    use tidegate_model::limits::Limits;
+    use tidegate_model::output::{Outcome, Output};
+    use tidegate_model::policy::AgentProfile;
+    use tidegate_model::{CommandId, Seq, TenantId, Timestamp};
+
+    const SEAT: SeatId = SeatId(3);
+
+    fn tenant(version: u32) -> Tenant {
+        let mut tenant = Tenant::new(TenantId(1), Limits { seats: 1, ..Limits::SMALL }, Guard::none());
+        assert_eq!(refusal(&mut tenant, Input::Admin(Admin::Version(version))), None);
+        assert_eq!(hire(&mut tenant, SEAT), None);
+        tenant
+    }
+
+    fn refusal(tenant: &mut Tenant, input: Input<'_>) -> Option<Refusal> {
+        tenant.handle(Timestamp(1), Seq(tenant.seq.0 + 1), input);
+        let mut outputs = Vec::new();
+        tenant.drain_outputs(&mut outputs);
+        outputs.into_iter().find_map(|output| match output {
+            Output::Reply { outcome: Outcome::Refused(refusal), .. } => Some(refusal),
+            _ => None,
+        })
+    }
+
+    fn hire(tenant: &mut Tenant, seat: SeatId) -> Option<Refusal> {
+        let profile = payload::agent(&AgentProfile { name: "Wang".into(), skills: Vec::new(), units: 1, cost_ms: 0 });
+        refusal(tenant, Input::Admin(Admin::Agent { seat, profile: &profile }))
+    }
+
+    fn change(tenant: &mut Tenant, change: AccessChange, removals: u32) -> Option<Refusal> {
+        refusal(tenant, Input::Admin(Admin::Agent { seat: SEAT, profile: &change.payload(removals) }))
+    }
+
+    fn sign_in(tenant: &mut Tenant) -> Option<Refusal> {
+        refusal(tenant, Input::Seat(SeatInput { seat: SEAT, command: CommandId::NONE, act: SeatAct::SignIn }))
+    }
+
+    #[test]
+    fn removal_frees_the_place_and_a_repeat_spares_the_next_agent() {
+        let mut tenant = tenant(ACCESS_SINCE);
+        assert_eq!(sign_in(&mut tenant), None);
+        assert_eq!(change(&mut tenant, AccessChange::Remove, 0), Some(Refusal::Unfit));
+        assert_eq!(change(&mut tenant, AccessChange::Disable, 0), None);
+        assert_eq!(sign_in(&mut tenant), Some(Refusal::UnknownSeat));
+        assert!(hire(&mut tenant, SeatId(4)).is_some(), "the roster is full");
+        assert_eq!(change(&mut tenant, AccessChange::Remove, 0), None);
+
+        let mut snapshot = Vec::new();
+        tenant.snapshot(&mut snapshot);
+        let mut restored = Tenant::restore(&snapshot, Guard::none()).expect("a snapshot");
+        assert_eq!(restored.full_digest(), tenant.full_digest());
+        assert_eq!(hire(&mut restored, SEAT), None);
+        assert_eq!(change(&mut restored, AccessChange::Disable, 0), Some(Refusal::UnknownSeat));
+        assert_eq!(restored.seat_access(SEAT), SeatAccess { generation: 1, removals: 1, disabled: false });
+        assert_eq!(sign_in(&mut restored), None);
+    }
+
+    #[test]
+    fn earlier_versions_refuse_the_payload() {
+        let mut tenant = tenant(ACCESS_SINCE - 1);
+        assert_eq!(change(&mut tenant, AccessChange::Disable, 0), Some(Refusal::Malformed));
+        assert_eq!(sign_in(&mut tenant), None);
+    }
+
+    #[test]
+    fn stored_bytes_stay_the_same() {
+        let payloads = [AccessChange::Enable, AccessChange::Disable, AccessChange::Remove].map(|change| change.payload(5));
+        assert_eq!(payloads, [[0x80, 0, 5], [0x80, 1, 5], [0x80, 2, 5]]);
+        let table = AccessTable([(SEAT, SeatAccess { generation: 4, removals: 2, disabled: true })].into());
+        assert_eq!(table.append(Vec::new()), [1, 3, 4, 2, 1]);
+    }
+}

@@ -1,0 +1,86 @@
+//! Which keys a directory holds, without the keys themselves: what a backup compares before it replaces an older copy.
+
+use super::slots::{self, FILE_SLOTS, KeysError, Slot};
+use std::collections::{BTreeMap, HashMap};
+use tidegate_journal::Disk;
+use tidegate_model::ids::{ConversationId, TenantId};
+
+/// See the module head.
+#[derive(Debug, Default)]
+pub struct Listing {
+    /// A hash of the wrap key.
+    wrap: [u8; 32],
+    /// The slots of a standalone node.
+    slots: Vec<Entry>,
+    /// The keys of a cluster, which have no fixed slots.
+    shared: HashMap<(TenantId, ConversationId), SharedEntry>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Entry {
+    /// Unused or damaged.
+    Nothing,
+    Destroyed,
+    Key {
+        draw: u32,
+        is_first: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug)]
+struct SharedEntry {
+    slot: u32,
+    generation: u32,
+    is_grave: bool,
+}
+
+impl Listing {
+    /// Reads the key files on `disk` with the `wrap.key` on `wrap_disk`, and changes nothing. `is_shared` says that they are a
+    /// cluster node's. O(keys). Blocking.
+    ///
+    /// # Errors
+    /// As [`super::Keys::open`].
+    pub fn read<D: Disk>(disk: &D, wrap_disk: &D, is_shared: bool) -> Result<Self, KeysError> {
+        let wrap = slots::read_wrap(wrap_disk)?.ok_or(KeysError::Wrap)?;
+        let mut listing = Self { wrap: blake3::hash(&wrap.0).into(), ..Self::default() };
+        slots::read(disk, &wrap, is_shared, |slot| {
+            let entry = match slot {
+                Slot::Unused | Slot::Broken => Entry::Nothing,
+                Slot::Destroyed => Entry::Destroyed,
+                Slot::Key(held) => match held.shared.map(|mark| mark.version) {
+                    None => Entry::Key { draw: held.draw, is_first: held.is_first },
+                    Some(version) => {
+                        let (slot, generation, is_grave) = (listing.slots.len() as u32, version.generation, version.is_grave);
+                        listing.shared.insert((held.tenant, held.conversation), SharedEntry { slot, generation, is_grave });
+                        Entry::Nothing
+                    }
+                },
+            };
+            listing.slots.push(entry);
+        })?;
+        Ok(listing)
+    }
+
+    /// The files with keys that `newer` neither holds nor records as erased, each with the number of those keys.
+    #[must_use]
+    pub fn lost_in(&self, newer: &Self) -> Vec<(String, u64)> {
+        let is_lost = |(slot, old): &(u32, &Entry)| match (old, newer.slots.get(*slot as usize)) {
+            (Entry::Nothing | Entry::Destroyed, _) => false,
+            _ if self.wrap != newer.wrap => true,
+            (Entry::Key { draw: old, .. }, Some(Entry::Key { draw, is_first })) => draw != old && *is_first,
+            (_, Some(Entry::Destroyed)) => false,
+            (_, Some(Entry::Nothing) | None) => true,
+        };
+        // A later generation follows an erasure.
+        let is_kept = |name, old: &SharedEntry| newer.shared.get(name).is_some_and(|new| new.generation >= old.generation);
+        let shared = self.shared.iter().filter(|(name, old)| !old.is_grave && !is_kept(*name, old)).map(|(_, old)| old.slot);
+        by_file((0..).zip(&self.slots).filter(is_lost).map(|(slot, _)| slot).chain(shared))
+    }
+}
+
+/// The files that hold these slots, each with their number.
+pub(super) fn by_file(slots: impl Iterator<Item = u32>) -> Vec<(String, u64)> {
+    let mut files = BTreeMap::new();
+    slots.for_each(|slot| *files.entry((slot / FILE_SLOTS) as usize).or_default() += 1);
+    files.into_iter().map(|(file, count)| (slots::name(file), count)).collect()
+}

@@ -1,0 +1,211 @@
+//! Which column of a call log is what, by our own names and common English and Chinese headers.
+
+use crate::problem::{Fault, Problem};
+use crate::table::cell::flag;
+use crate::table::names::{key, listed};
+use crate::table::when::When;
+use crate::table::{Name, Table, note};
+use jiff::civil::Time;
+use tidegate_sim::calibrate::read::Mapping;
+
+// Each role has tiers of headers, the best first. The first tier is our own name.
+const TIME: [&str; 4] = [
+    "time",
+    "queuedat queued enqueuedat enqueuetimestamp arrivedat arrived arrival arrivaltime 到达时间 排队开始时间 进线时间",
+    "start starttime startedat callstart calltime calldate datetime timestamp initiationtimestamp createdat created opened \
+     开始时间 呼入时间 来电时间 呼叫时间 创建时间",
+    "date day startdate clock timeofday 日期 时间",
+];
+const CLASS: [&str; 3] =
+    ["class", "queue queuename skill skillname skillgroup split 队列 队列名称 技能组 技能", "calltype 业务类型"];
+const OUTCOME: [&str; 2] = [
+    "outcome",
+    "result callresult calloutcome status callstatus disposition calldisposition 结果 通话结果 呼叫结果 状态 通话状态 接听状态",
+];
+const IS_ANSWERED: [&str; 1] = ["answered answeredyn isanswered pickedup connected handled served 是否接通 是否接听"];
+const IS_ABANDONED: [&str; 1] = ["abandoned abandonedyn isabandoned 是否放弃"];
+const ANSWERED: [&str; 2] = [
+    "answered",
+    "answer answeredat answertime connectedat connecttime connectedtoagenttimestamp pickuptime 接通时间 应答时间 接听时间",
+];
+const ENDED: [&str; 2] =
+    ["ended", "end endtime endedat callend hangupat hanguptime disconnecttime disconnecttimestamp 结束时间 挂断时间 挂机时间"];
+const WAIT: [&str; 3] = [
+    "waits",
+    "wait waited waittime waitingtime waitduration queuetime queueduration timeinqueue timetoanswer speedofanswer speedofanswerin \
+     等待 等待时长 等待时间 排队 排队时长 排队时间",
+    "ring ringtime ringduration 振铃时长",
+];
+const HANDLE: [&str; 2] = ["handles", "handle handletime handlingtime handleduration servicetime 处理时长 处理时间"];
+const TALK: [&str; 3] = [
+    "talks",
+    "talk talktime talkduration avgtalkduration billsec agentinteractionduration 通话 通话时长 通话时间",
+    "duration callduration calllength 时长",
+];
+const HOLD: [&str; 2] = ["holds", "hold holdtime holdduration 保持时长"];
+const WRAP: [&str; 2] = [
+    "wraps",
+    "wrap wraptime wrapup wrapuptime acw acwtime aftercallwork aftercontactworkduration 话后处理时长 后处理时长 整理时长",
+];
+const AGENT: [&str; 2] = ["agent", "agentid agentname rep operator answeredby 坐席 座席 坐席工号 坐席姓名 工号 客服"];
+const CUSTOMER: [&str; 2] =
+    ["customer", "customerid caller callerid callernumber ani phone phonenumber 客户 主叫 主叫号码 来电号码"];
+const PRIORITY: [&str; 2] = ["priority", "优先级"];
+
+/// Words for each outcome.
+const OUTCOMES: [(&str, &str); 3] = [
+    ("served", "served answered handled agent completed complete connected 接通 已接通 接听 已接听 已应答"),
+    (
+        "abandoned",
+        "abandoned abandon hang hangup lost missed noanswer notanswered unanswered 放弃 已放弃 排队放弃 未接通 未接 未接听",
+    ),
+    ("left", "left bot ivr 自助"),
+];
+
+/// Whether a column of this name can mean something in a call log.
+pub(crate) fn is_known(name: &Name) -> bool {
+    let roles: [&[&str]; 15] = [
+        &TIME,
+        &CLASS,
+        &OUTCOME,
+        &IS_ANSWERED,
+        &IS_ABANDONED,
+        &ANSWERED,
+        &ENDED,
+        &WAIT,
+        &HANDLE,
+        &TALK,
+        &HOLD,
+        &WRAP,
+        &AGENT,
+        &CUSTOMER,
+        &PRIORITY,
+    ];
+    roles.iter().copied().flatten().chain(&[super::asterisk::HEADERS]).any(|tier| name.is_in(tier))
+}
+
+/// `served`, `abandoned` or `left`, for a usual word's key.
+pub(super) fn outcome_of(key: &str) -> Option<&'static str> {
+    OUTCOMES.iter().find(|(_, words)| listed(words, key)).map(|(kind, _)| *kind)
+}
+
+/// Where each part of a contact is.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Columns {
+    pub when: When,
+    pub class: Option<usize>,
+    pub outcome: Option<usize>,
+    /// For an outcome of yes or no.
+    pub yes_is_served: Option<bool>,
+    pub wait: Option<usize>,
+    pub answered: Option<usize>,
+    /// The whole handle time, or talk, hold and wrap-up.
+    pub handle: [Option<usize>; 3],
+    pub ended: Option<usize>,
+    pub agent: Option<usize>,
+    pub customer: Option<usize>,
+    pub priority: Option<usize>,
+}
+
+type Fits<'a> = &'a dyn Fn(&Table<'_>, usize) -> bool;
+
+/// A column under our own name is taken whatever it holds, so that its mistakes are reported; any other must also `fit`.
+fn pick(table: &mut Table<'_>, role: &str, tiers: &[&str], strict: bool, fits: Fits<'_>) -> Result<Option<usize>, Fault> {
+    let own = key(role);
+    table.pick(role, tiers, strict, &|table, at| table.names()[at].key == own || fits(table, at))
+}
+
+impl Columns {
+    pub fn of(table: &mut Table<'_>, mapping: &Mapping) -> Result<Self, Fault> {
+        let is_flag: Fits<'_> = &|table, at| table.mostly(at, |row| flag(row.found(at)).is_some());
+        let is_time: Fits<'_> = &|table, at| table.mostly(at, |row| row.stamp(at).is_ok() || row.time_ms(at).is_ok());
+        let is_length: Fits<'_> = &|table, at| !table.mostly(at, |row| row.duration(at, 1.0, false) == Err(Problem::Duration));
+        let is_name: Fits<'_> = &|table, at| table.names()[at].unit.is_none();
+        let has_words = ["served", "abandoned"].iter().any(|kind| mapping.words(kind).is_some());
+        let is_outcome: Fits<'_> = &|table, at| has_words || table.sample().any(|row| outcome_of(&key(row.found(at))).is_some());
+        let mut outcome = pick(table, "outcome", &OUTCOME, false, is_outcome)?;
+        // Yes or no under “outcome” means answered unless the header itself says abandoned.
+        let says_abandoned = |at: usize| Name::new(&table.names()[at].text).is_in(IS_ABANDONED[0]);
+        let mut yes_is_served = outcome.filter(|at| table.names()[*at].mapped && is_flag(table, *at)).map(|at| !says_abandoned(at));
+        for (tiers, role, served) in [(IS_ANSWERED, "answered (yes or no)", true), (IS_ABANDONED, "abandoned (yes or no)", false)] {
+            if let Some(at) = table.pick(role, &tiers, false, is_flag)?
+                && outcome.is_none()
+            {
+                (outcome, yes_is_served) = (Some(at), Some(served));
+            }
+        }
+        let answered = pick(table, "answered", &ANSWERED, false, is_time)?;
+        let ended = pick(table, "ended", &ENDED, false, is_time)?;
+        let wait = pick(table, "wait_s", &WAIT, true, is_length)?;
+        let mut handle = [pick(table, "handle_s", &HANDLE, true, is_length)?, None, None];
+        if handle[0].is_none() {
+            // “Duration” may include the wait, so the times of answer and end come first.
+            let tiers = if answered.and(ended).is_some() { &TALK[..2] } else { &TALK[..] };
+            handle[0] = pick(table, "talk_s", tiers, true, is_length)?;
+            if handle[0].is_some() {
+                handle[1] = pick(table, "hold_s", &HOLD, true, is_length)?;
+                handle[2] = pick(table, "wrap_s", &WRAP, true, is_length)?;
+            }
+        }
+        let when = When::find(table, "time", &TIME, None)?.ok_or_else(|| table.header_fault("time", Problem::Mapping))?;
+        let starts = || table.sample().filter_map(|row| when.read(row).ok());
+        let all_midnight = starts().nth(1).is_some() && starts().all(|(start, _)| start.clock().time() == Time::midnight());
+        if !when.is_dated() || all_midnight {
+            return Err(table.header_fault(if all_midnight { "time" } else { "date" }, Problem::Mapping));
+        }
+        let columns = Self {
+            when,
+            outcome,
+            yes_is_served,
+            wait,
+            answered,
+            handle,
+            ended,
+            class: pick(table, "class", &CLASS, false, is_name)?,
+            agent: pick(table, "agent", &AGENT, false, is_name)?,
+            customer: pick(table, "customer", &CUSTOMER, false, is_name)?,
+            priority: pick(table, "priority", &PRIORITY, false, is_name)?,
+        };
+        columns.class.into_iter().chain(columns.agent).for_each(|at| table.compare_spellings(at));
+        if !columns.shows_outcome() {
+            table.note(note!(
+                "no column for the outcome (see --map): every contact counts as answered",
+                "没有表示结果的列（见 --map）：所有会话均按已接通计"
+            ));
+        } else if outcome.is_none() {
+            table.note(note!(
+                "no column for the outcome (see --map): contacts without an answer or handle time count as abandoned",
+                "没有表示结果的列（见 --map）：没有接通时间或处理时长的会话按放弃计"
+            ));
+        }
+        if !columns.has_waits() {
+            table.note(note!(
+                "no column for the wait (see --map): answered contacts count as answered at once, and patience is unknown",
+                "没有表示等待的列（见 --map）：已接通的会话按立即接通计，耐心未知"
+            ));
+        }
+        Ok(columns)
+    }
+
+    /// Whether answered and abandoned contacts can be told apart.
+    pub fn shows_outcome(&self) -> bool {
+        self.outcome.or(self.answered).or(self.handle[0]).is_some()
+    }
+
+    pub fn has_waits(&self) -> bool {
+        self.wait.or(self.answered).is_some()
+    }
+
+    /// The column that findings about a role name.
+    pub fn of_role(&self, role: &str) -> Option<usize> {
+        match role {
+            "time" => Some(self.when.column()),
+            "outcome" => self.outcome,
+            "wait_s" => self.wait,
+            "answered" => self.answered,
+            "handle_s" => self.handle[0],
+            "ended" => self.ended,
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! Any call log, read into the contacts that calibration fits: a table with one row per contact, Asterisk's `queue_log` and CDR, or
+//! the bank trace.
+//!
+//! This module finds the columns and rewrites their cells in one spelling. What a row means is decided by [`ContactRows`].
+
+mod asterisk;
+mod headers;
+
+pub(crate) use headers::is_known;
+
+use crate::dialect::headers::has_volumes;
+use crate::intake::ReadError;
+use crate::moment::Written;
+use crate::problem::{Fault, Language, Problem};
+use crate::table::cell::{flag, is_placeholder};
+use crate::table::names::{key, listed};
+use crate::table::{Options, Row, Source, Table, Understood, dates, note};
+use headers::Columns;
+use jiff::SignedDuration;
+use tidegate_sim::calibrate::read::{
+    ContactRows, Finding, Limits, Mapping, ReadReport, Sink, Zone, is_bank_header, read_bank_from,
+};
+
+/// The fields that are handed to [`ContactRows`].
+const ROLES: [&str; 10] = ["time", "class", "outcome", "wait_s", "answered", "handle_s", "ended", "agent", "customer", "priority"];
+/// What else `--map` can name.
+const MAPPED: [&str; 4] = ["date", "talk_s", "hold_s", "wrap_s"];
+
+/// One contact as text: timestamps with the year first, durations in seconds, empty where unknown.
+#[derive(Clone, Debug, Default)]
+struct Contact {
+    time: String,
+    class: String,
+    outcome: String,
+    wait_s: String,
+    answered: String,
+    handle_s: String,
+    ended: String,
+    agent: String,
+    customer: String,
+    priority: String,
+}
+
+impl Contact {
+    /// In the order of [`ROLES`].
+    fn fields(self) -> [String; 10] {
+        let Self { time, class, outcome, wait_s, answered, handle_s, ended, agent, customer, priority } = self;
+        [time, class, outcome, wait_s, answered, handle_s, ended, agent, customer, priority]
+    }
+}
+
+/// Reads a call log into `sink`. `mapping` names the columns and outcomes that are not recognised.
+///
+/// # Errors
+/// [`ReadError`]; a bad row is no error but a finding in the report.
+pub fn read(
+    source: &mut Source,
+    options: &Options,
+    mapping: &Mapping,
+    zone: &Zone,
+    limits: Limits,
+    sink: &mut impl Sink,
+) -> Result<(ReadReport, Understood), ReadError> {
+    let mut options = options.clone();
+    let mapped = ROLES.iter().chain(&MAPPED).filter_map(|role| Some(((*role).to_owned(), mapping.column(role)?.to_owned())));
+    options.map.extend(mapped);
+    let file = source.file().to_owned();
+    let mut table = source.find(&options, &[], &is_known)?;
+    if is_bank(&table) && options.map.is_empty() {
+        drop(table);
+        let report = read_bank_from(source.rewound()?, &file, limits, sink)?;
+        return Ok((report, Understood { file, format: note!("bank call trace", "银行话务记录"), notes: Vec::new() }));
+    }
+    if let Some(log) = asterisk::Log::of(&table).filter(|_| options.map.is_empty()) {
+        let plain = Mapping::default();
+        let mut contacts = ContactRows::new(&file, &ROLES.map(|role| (role, role)), &plain, zone, limits);
+        log.read(&mut table, &mut contacts, sink)?;
+        return Ok((contacts.finish()?, table.understood()));
+    }
+    let columns = Columns::of(&mut table, mapping);
+    if options.map.is_empty() && has_volumes(&table) && !columns.as_ref().is_ok_and(Columns::has_waits) {
+        return Err(table.header_fault("", Problem::NotCalls).into());
+    }
+    let columns = columns?;
+    let names = ROLES.map(|role| columns.of_role(role).map_or(role, |at| &table.names()[at].text).to_owned());
+    let named: Vec<(&str, &str)> = ROLES.into_iter().zip(names.iter().map(String::as_str)).collect();
+    let mut contacts = ContactRows::new(&file, &named, mapping, zone, limits);
+    let mut reader = Reader { columns, mapping, placeholders: 0 };
+    while !contacts.is_full() {
+        let Some(row) = table.next_row()? else { break };
+        match reader.contact(&row) {
+            Ok(contact) => contacts.row(&contact.fields(), row.line(), sink)?,
+            Err(fault) => contacts.reject(finding(fault, row.line())),
+        }
+    }
+    if reader.placeholders > 0 {
+        let count = reader.placeholders;
+        table
+            .note(note!("cells such as “-” or “n/a” that were read as empty: {count}", "按空值读取的“-”“n/a”等单元格：{count} 个"));
+    }
+    Ok((contacts.finish()?, table.understood()))
+}
+
+fn is_bank(table: &Table<'_>) -> bool {
+    is_bank_header(&table.names().iter().map(|name| name.text.clone()).collect::<Vec<_>>())
+}
+
+/// Whether it is a call log of a format with fixed columns.
+pub(crate) fn has_fixed_format(table: &Table<'_>) -> bool {
+    is_bank(table) || asterisk::Log::of(table).is_some()
+}
+
+/// Whether its columns can be read as a call log.
+pub(crate) fn has_contacts(table: &mut Table<'_>) -> bool {
+    let Ok(columns) = Columns::of(table, &Mapping::default()) else { return false };
+    // Nothing but times on whole minutes is an interval file whose volumes have an unknown header.
+    let has_seconds = |row: &Row| columns.when.read(row).is_ok_and(|(start, _)| start.clock().second() != 0);
+    columns.has_waits() || columns.shows_outcome() || table.sample().any(has_seconds)
+}
+
+fn finding(Fault { file, field, found, problem, .. }: Fault, line: u64) -> Finding {
+    let (expected, remedy) = problem.told(Language::English);
+    let problem = match problem {
+        Problem::Columns => "wrong_column_count",
+        Problem::Encoding => "wrong_encoding",
+        Problem::Missing => "missing_field",
+        Problem::Moment | Problem::Time => "bad_moment",
+        Problem::Duration => "not_a_number",
+        other => other.code(),
+    };
+    let field = if field.is_empty() { "line".to_owned() } else { field };
+    let found = if found.is_empty() { "nothing".to_owned() } else { format!("“{found}”") };
+    let (problem, expected, remedy) = (problem.to_owned(), expected.to_owned(), remedy.to_owned());
+    Finding { file, line, field, problem, found, expected, remedy, used: false }
+}
+
+/// A timestamp as [`ContactRows`] reads it.
+fn spelled(written: Written) -> String {
+    match written {
+        Written::Exact(moment) => moment.to_string(),
+        Written::Local(local) => local.to_string(),
+    }
+}
+
+/// A cell's timestamp. ISO and Unix times stay as they are, because [`Written`] drops fractions of a second.
+fn respelled(text: &str, written: Written) -> String {
+    let is_iso = text.get(4..5) == Some("-") && text.contains('.') && text.parse::<jiff::Timestamp>().is_ok();
+    let is_unix = matches!(written, Written::Exact(_)) && text.parse::<f64>().is_ok_and(|number| (1e9..5e12).contains(&number));
+    if is_iso || is_unix { text.to_owned() } else { spelled(written) }
+}
+
+struct Reader<'a> {
+    columns: Columns,
+    mapping: &'a Mapping,
+    placeholders: u64,
+}
+
+impl Reader<'_> {
+    fn contact(&mut self, row: &Row) -> Result<Contact, Fault> {
+        row.check()?;
+        let columns = self.columns;
+        let (start, _) = columns.when.read(row).map_err(|(at, problem)| row.fault(at, problem))?;
+        let mut contact = Contact {
+            time: respelled(columns.when.single().map_or("", |at| row.found(at)), start),
+            class: row.text(columns.class)?.unwrap_or_default().to_owned(),
+            outcome: self.outcome(row)?,
+            wait_s: self.seconds(row, &[columns.wait])?,
+            answered: self.timestamp(row, columns.answered, start)?,
+            handle_s: self.seconds(row, &columns.handle)?,
+            ended: self.timestamp(row, columns.ended, start)?,
+            agent: self.name(row, columns.agent)?,
+            customer: self.name(row, columns.customer)?,
+            priority: self.name(row, columns.priority)?,
+        };
+        if listed("anonymous unknown restricted private withheld 匿名 未知", &contact.customer.to_lowercase()) {
+            contact.customer.clear();
+        }
+        if contact.outcome.is_empty() && !columns.shows_outcome() {
+            contact.outcome = self.word("served");
+        }
+        if !columns.has_waits() {
+            let has_length = contact.handle_s.parse::<f64>().is_ok_and(|seconds| seconds > 0.0);
+            if contact.outcome.is_empty() && has_length || self.is("served", &contact.outcome) {
+                contact.wait_s = "0".to_owned();
+            } else {
+                // Against answered contacts that seem not to wait, this wait would make patience look short.
+                contact.ended.clear();
+            }
+        }
+        Ok(contact)
+    }
+
+    /// The column, unless its cell is empty or stands for no value.
+    fn filled(&mut self, row: &Row, column: Option<usize>) -> Option<usize> {
+        let placeholder = column.is_some_and(|at| is_placeholder(row.found(at)));
+        self.placeholders += u64::from(placeholder);
+        column.filter(|_| !placeholder)
+    }
+
+    /// A name or identifier; data frames write the number 77 as `77.0`.
+    fn name(&mut self, row: &Row, column: Option<usize>) -> Result<String, Fault> {
+        let text = row.text(self.filled(row, column))?.unwrap_or_default();
+        Ok(text.strip_suffix(".0").filter(|whole| whole.parse::<u64>().is_ok()).unwrap_or(text).to_owned())
+    }
+
+    /// The sum of these columns; empty if the first is, because wrap-up alone is no handle time.
+    fn seconds(&mut self, row: &Row, columns: &[Option<usize>]) -> Result<String, Fault> {
+        let mut sum = None;
+        for column in columns {
+            match (row.seconds(self.filled(row, *column))?, sum) {
+                (None, None) => break,
+                (seconds, _) => sum = Some(sum.unwrap_or(0.0) + seconds.unwrap_or(0.0)),
+            }
+        }
+        Ok(sum.map_or_else(String::new, |sum: f64| sum.to_string()))
+    }
+
+    /// A timestamp, or a time of day on the day of `start`.
+    fn timestamp(&mut self, row: &Row, column: Option<usize>, start: Written) -> Result<String, Fault> {
+        let column = self.filled(row, column);
+        let (Some(at), Some(text)) = (column, row.text(column)?) else { return Ok(String::new()) };
+        let Ok(ms) = row.time_ms(at) else {
+            return row.stamp(at).map(|written| respelled(text, written)).map_err(|problem| row.fault(at, problem));
+        };
+        let mut local = dates::at(start.clock().date(), ms);
+        if start.clock().duration_since(local) > SignedDuration::from_hours(21) {
+            local = local.saturating_add(SignedDuration::from_hours(24));
+        } else if ms == 0 && local < start.clock() {
+            // Reports print midnight for what did not happen.
+            return Ok(String::new());
+        }
+        Ok(spelled(match start {
+            Written::Exact(start) => Written::Exact(dates::with_offset(local, start.offset_s)),
+            Written::Local(_) => Written::Local(local),
+        }))
+    }
+
+    /// The outcome in a word that [`ContactRows`] knows, or as it stands.
+    fn outcome(&mut self, row: &Row) -> Result<String, Fault> {
+        let Some(text) = row.text(self.filled(row, self.columns.outcome))? else { return Ok(String::new()) };
+        let is_mapped =
+            ["served", "abandoned", "left"].iter().any(|kind| self.mapping.words(kind).is_some() && self.is(kind, text));
+        let by_flag =
+            || self.columns.yes_is_served.zip(flag(text)).map(|(served, yes)| if served == yes { "served" } else { "abandoned" });
+        let kind = by_flag().or_else(|| headers::outcome_of(&key(text)));
+        Ok(kind.filter(|_| !is_mapped).map_or_else(|| text.to_owned(), |kind| self.word(kind)))
+    }
+
+    /// A word for this outcome under the mapping.
+    fn word(&self, kind: &str) -> String {
+        self.mapping.words(kind).and_then(<[String]>::first).map_or(kind, String::as_str).to_owned()
+    }
+
+    fn is(&self, kind: &str, word: &str) -> bool {
+        self.mapping.words(kind).map_or(word == kind, |words| words.contains(&word.to_lowercase()))
+    }
+}

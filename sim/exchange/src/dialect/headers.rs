@@ -1,0 +1,213 @@
+//! Which column of an interval file is what: by a vendor's layout, by our own names, or by common English and Chinese headers.
+
+use super::{Column, Dialect, GENERIC, OTHER_NAMES, Role};
+use crate::moment;
+use crate::problem::{Fault, Problem};
+use crate::row::{Label, Measure};
+use crate::table::names::key;
+use crate::table::when::{When, slot_minutes};
+use crate::table::{Name, Options, Table, dates};
+use std::sync::LazyLock;
+
+/// Names of the start, or of its date and its time, the most specific first.
+const START: [&str; 3] = [
+    "intervalstart 开始时间",
+    "start starttime startdate intervalstarttime periodstart datetime timestamp ds 起始时间 日期时间 统计时间",
+    "date day time interval timeinterval period timeperiod slot timeslot timeofday hour hourofday halfhour from weekday dayofweek \
+     日期 统计日期 时间 时段 时间段 小时 星期",
+];
+
+const SHRINKAGE: [&str; 1] = ["shrinkage shrinkagepct pctshrinkage shrinkagepercent 损耗 损耗率 损耗率pct"];
+
+/// Common headers: the role, its name in messages, the unmistakable headers, and the vaguer ones. “Talk time” and “Handle time” are
+/// missing on purpose: they may be totals or averages.
+const COMMON: &[(Role, &str, &str, &str)] = &[
+    (
+        Role::Label(Label::Queue),
+        "queue",
+        "queuename skill skillname skillgroup splitskill split workgroup 队列名称 技能 技能组名称",
+        "team campaign service lob lineofbusiness department 业务 业务线 业务类型",
+    ),
+    (Role::Label(Label::Channel), "channel", "mediatype channeltype media", ""),
+    (Role::LengthMinutes, "interval_min", "intervalminutes intervalmins intervallength 时段长度", ""),
+    (
+        Role::Measure(Measure::Offered),
+        "offered",
+        "callsoffered contactsoffered chatsoffered offeredcalls offeredcontacts nco 呼入数 来电量 进线量 来话量 请求量",
+        "calls contacts chats volume callvolume contactvolume received callsreceived incoming incomingcalls inbound inboundcalls \
+         totalcalls numberofcalls callcount arrivals interactions conversations transactions tickets emails forecast forecastvolume \
+         forecastcalls 话务量 会话量 业务量 电话量 来量 预测量",
+    ),
+    (
+        Role::Measure(Measure::Handled),
+        "handled",
+        "callshandled contactshandled handledcalls callsanswered answeredcalls acdcalls 接听量 接起量 应答量 接通数",
+        "answered",
+    ),
+    (
+        Role::Measure(Measure::Abandoned),
+        "abandoned",
+        "callsabandoned contactsabandoned abandonedcalls abancalls 放弃数 呼损量",
+        "abandons lostcalls",
+    ),
+    (
+        Role::AverageHandle,
+        "aht_s",
+        "aht ahtsec averagehandletime avghandletime averagehandlingtime avghandlingtime avghandle meanhandletime 平均处理时长 平均处理时间",
+        "forecastaht",
+    ),
+    (
+        Role::AverageTalk,
+        "average talk_s",
+        "att averagetalktime avgtalktime avgtalk averagetalkduration avgtalkduration talkdurationavg avgacdtime 平均通话时长 平均通话时间",
+        "",
+    ),
+    (Role::AverageHold, "average hold_s", "averageholdtime avgholdtime avghold 平均保持时长", ""),
+    (
+        Role::AverageWrap,
+        "average wrap_s",
+        "averageacw avgacw avgacwtime averagewraptime avgwraptime avgwrap averagewrapuptime avgwrapuptime averageaftercallwork \
+         平均话后处理时长 平均后处理时长 平均整理时长",
+        "",
+    ),
+    (Role::Measure(Measure::Handle), "handle_s", "totalhandletime totalhandle 总处理时长", ""),
+    (Role::Measure(Measure::Talk), "talk_s", "totaltalktime totaltalk 总通话时长", ""),
+    (Role::Measure(Measure::Hold), "hold_s", "totalholdtime totalhold 总保持时长", ""),
+    (Role::Measure(Measure::Wrap), "wrap_s", "totalwraptime totalacw totalacwtime 总话后处理时长", ""),
+];
+
+/// Every role but the start: its name in messages, and its headers in three tiers of which the first is our own.
+static ROLES: LazyLock<Vec<(Role, &str, [String; 3])>> = LazyLock::new(|| {
+    let own = || GENERIC.columns.iter().map(|column| (column.name, column.role)).chain(OTHER_NAMES.iter().copied());
+    let mut roles: Vec<(Role, &str, [String; 3])> = Vec::new();
+    for (name, role) in own().chain(COMMON.iter().map(|(role, name, ..)| (*name, *role))) {
+        if role != Role::Start && roles.iter().all(|(known, ..)| *known != role) {
+            let keys: Vec<String> = own().filter(|(_, other)| *other == role).map(|(name, _)| key(name)).collect();
+            let (clear, vague) = COMMON.iter().find(|(other, ..)| *other == role).map_or(("", ""), |common| (common.2, common.3));
+            roles.push((role, name, [keys.join(" "), clear.to_owned(), vague.to_owned()]));
+        }
+    }
+    roles
+});
+
+/// The keys of all headers above and of all vendors.
+static KEYS: LazyLock<std::collections::BTreeSet<String>> = LazyLock::new(|| {
+    let vendors = Dialect::ALL.iter().flat_map(|dialect| dialect.layout().columns).map(|column| key(column.name));
+    let lists = ROLES.iter().flat_map(|(.., tiers)| tiers).map(String::as_str).chain(START).chain(SHRINKAGE);
+    lists.flat_map(str::split_ascii_whitespace).map(str::to_owned).chain(vendors).collect()
+});
+
+/// Whether a column of this name can mean something in an interval file.
+pub(crate) fn is_known(name: &Name) -> bool {
+    KEYS.contains(&name.key) || KEYS.contains(&name.stem) || slot_minutes(name).is_some()
+}
+
+/// Whether the table has a column that only an interval file has.
+pub(crate) fn has_volumes(table: &Table<'_>) -> bool {
+    let telling = |role| matches!(role, Role::Measure(Measure::Offered) | Role::AverageHandle | Role::LengthMinutes);
+    let tiers = || ROLES.iter().filter(|(role, ..)| telling(*role)).flat_map(|(.., tiers)| tiers);
+    let is_number = |at| table.mostly(at, |row| row.duration(at, 1.0, false).is_ok());
+    let tells = |(at, name): (usize, &Name)| name.key == "intervalstart" || tiers().any(|tier| name.is_in(tier)) && is_number(at);
+    dialect_of(table) != Dialect::Generic || table.names().iter().enumerate().any(tells)
+}
+
+/// The dialect that a table's header or first row shows.
+pub(crate) fn dialect_of(table: &Table<'_>) -> Dialect {
+    let at = |key: &str| table.names().iter().position(|name| name.key == key);
+    let has = |key: &str| at(key).is_some();
+    if table.names().iter().any(|name| name.is_in(START[0]) && name.key != "intervalstartutcdate") {
+        Dialect::Generic
+    } else if has("uniqueid") && has("ds") {
+        Dialect::Forecast
+    } else if has("intervalstartutcdate") {
+        Dialect::Genesys
+    } else if has("intervalduration") && has("incomingcontactvolume") {
+        if has("contactshandled") { Dialect::ConnectHistory } else { Dialect::Connect }
+    } else if has("period") && at("date").is_some_and(|at| table.mostly(at, |row| moment::american(row.found(at)).is_some())) {
+        Dialect::Iex
+    } else if table.names().is_empty() && table.mostly(1, |row| row.width() >= 6 && moment::compact(row.found(1)).is_some()) {
+        Dialect::Calabrio
+    } else {
+        Dialect::Generic
+    }
+}
+
+/// What each column means, and where a generic file has its start.
+pub(crate) struct Columns {
+    pub roles: Vec<(usize, Column)>,
+    pub when: Option<When>,
+    pub shrinkage: Option<usize>,
+}
+
+impl Columns {
+    /// Assigns the table's columns; `interval_s` is the length that the user gave.
+    pub fn of(table: &mut Table<'_>, dialect: Dialect, interval_s: Option<u32>, options: &Options) -> Result<Self, Fault> {
+        let layout = dialect.layout();
+        if table.names().is_empty() {
+            if layout.header {
+                return Err(Fault { found: "no header; use --columns".to_owned(), ..table.header_fault("", Problem::Header) });
+            }
+            table.name_columns(layout.columns.iter().map(|column| column.name), layout.columns.len() - 1);
+        }
+        let mut roles = Vec::new();
+        for column in layout.columns.iter().filter(|_| dialect != Dialect::Generic) {
+            match table.pick(column.name, &[key(column.name)], true, &|_, _| true)? {
+                Some(at) => roles.push((at, *column)),
+                None if column.required => return Err(table.header_fault(column.name, Problem::Header)),
+                None => {}
+            }
+        }
+        // The fields of an IEX export are named in our words.
+        for (role, name, tiers) in ROLES.iter().filter(|_| matches!(dialect, Dialect::Generic | Dialect::Iex)) {
+            let has = |wanted: Role| roles.iter().any(|(_, column): &(usize, Column)| column.role == wanted);
+            // Beside a total, an average under a common header only repeats it.
+            let repeats = role.total().is_some_and(|total| has(Role::Measure(total)));
+            let fits = |table: &Table<'_>, at: usize| match role {
+                // “Intervals” may be times of day.
+                Role::LengthSeconds => {
+                    !table.mostly(at, |row| row.found(at).contains(':') && dates::time_ms(row.found(at)) != Some(0))
+                }
+                // “Calls/hour” is no count.
+                _ => role.is_duration() || table.names()[at].unit.is_none() || table.names()[at].mapped,
+            };
+            let is_label = matches!(role, Role::Label(_));
+            if !has(*role)
+                && let Some(at) = table.pick(name, &tiers[..if repeats { 1 } else { 3 }], !is_label, &fits)?
+            {
+                roles.push((at, Column { name, role: *role, required: *role == Role::Label(Label::Queue) }));
+            }
+        }
+        roles.sort_by_key(|(at, _)| *at);
+        let shrinkage = if options.shrinkage { table.pick("shrinkage", &SHRINKAGE, true, &|_, _| true)? } else { None };
+        if dialect != Dialect::Generic {
+            return Ok(Self { roles, when: None, shrinkage });
+        }
+        let when = When::find(table, "interval_start", &START, interval_s)?;
+        let when = when.ok_or_else(|| table.header_fault("interval_start", Problem::Header))?;
+        let is_own = table.names()[when.column()].is_in(START[0]) && table.understood().is_plain();
+        if !is_own && !roles.iter().any(|(_, column)| matches!(column.role, Role::Measure(_))) {
+            return Err(table.header_fault("offered", Problem::Header));
+        }
+        Ok(Self { roles, when: Some(when), shrinkage })
+    }
+}
+
+impl Role {
+    /// The total of which this is the average.
+    pub(crate) fn total(self) -> Option<Measure> {
+        match self {
+            Self::AverageHandle => Some(Measure::Handle),
+            Self::AverageTalk => Some(Measure::Talk),
+            Self::AverageHold => Some(Measure::Hold),
+            Self::AverageWrap => Some(Measure::Wrap),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_duration(self) -> bool {
+        match self {
+            Self::Measure(measure) => measure.name().ends_with("_s"),
+            role => role.total().is_some() || matches!(role, Self::HandleTotal | Self::LengthSeconds | Self::LengthMinutes),
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! What the reader understood of a file, in English and 中文.
+
+use crate::problem::Language;
+
+/// One sentence in both languages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Note(pub String, pub String);
+
+/// A [`Note`] from two templates with the same arguments.
+macro_rules! note {
+    ($english:literal, $chinese:literal $(, $argument:expr)* $(,)?) => {
+        $crate::table::Note(format!($english $(, $argument)*), format!($chinese $(, $argument)*))
+    };
+}
+pub(crate) use note;
+
+/// How a file was read: its format, and everything that was inferred, skipped or ignored.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Understood {
+    pub(crate) file: String,
+    pub(crate) format: Note,
+    pub(crate) notes: Vec<Note>,
+}
+
+impl Understood {
+    /// A line for the file and its format, then an indented line for each note.
+    pub fn lines(&self, language: Language) -> Vec<String> {
+        let say = |note: &Note| if language == Language::Chinese { note.1.clone() } else { note.0.clone() };
+        let notes = self.notes.iter().map(|note| format!("  {}", say(note)));
+        std::iter::once(format!("{}: {}", self.file, say(&self.format))).chain(notes).collect()
+    }
+
+    /// Whether nothing was inferred, skipped or ignored.
+    pub fn is_plain(&self) -> bool {
+        self.notes.is_empty()
+    }
+}
+
+/// The first few items, and how many more there are.
+pub(crate) fn some(items: impl IntoIterator<Item = String>, count: usize) -> String {
+    const SHOWN: usize = 12;
+    let shown = items.into_iter().take(SHOWN).collect::<Vec<_>>().join(", ");
+    if count > SHOWN { format!("{shown}, … (+{})", count - SHOWN) } else { shown }
+}

@@ -1,0 +1,102 @@
+//! What the user can say about a table where the file does not say it.
+
+use super::layout::Known;
+use super::names::{Name, key};
+use std::str::FromStr;
+use thiserror::Error;
+
+/// How to read a table. By default everything is detected.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The encoding of text without a byte order mark.
+    pub encoding: Option<Charset>,
+    /// The sheet of a workbook.
+    pub sheet: Option<String>,
+    /// The order of dates such as 03/04/2026.
+    pub dates: Option<DateOrder>,
+    /// The decimal mark.
+    pub decimal: Option<Decimal>,
+    /// Names of all columns in order, instead of the header's.
+    pub columns: Vec<String>,
+    /// Names of single columns: what each is, then what the header calls it.
+    pub map: Vec<(String, String)>,
+    /// Only the clock matters: intervals need no time zone, and no dates.
+    pub wall_clock: bool,
+    /// The caller uses the shrinkage column of an interval file, which is otherwise listed as ignored.
+    pub shrinkage: bool,
+}
+
+impl Options {
+    /// The known names and the headers that are mapped to them.
+    pub(super) fn with_mapped<'a>(&self, known: Known<'a>) -> impl Fn(&Name) -> bool + use<'a> {
+        let mapped: Vec<String> = self.map.iter().map(|(_, column)| key(column)).collect();
+        move |name| known(name) || mapped.contains(&name.key)
+    }
+}
+
+/// The order of a date's numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DateOrder {
+    /// `dmy`.
+    DayFirst,
+    /// `mdy`.
+    MonthFirst,
+    /// `ymd`, also with two digits for the year.
+    YearFirst,
+}
+
+/// The decimal mark; the other of the two groups thousands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Decimal {
+    /// `1,234.5`.
+    Point,
+    /// `1.234,5`.
+    Comma,
+}
+
+/// A text encoding, by any of its usual names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Charset(pub(crate) &'static encoding_rs::Encoding);
+
+/// Not a value of an option.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("use one of {0}")]
+pub struct OptionError(&'static str);
+
+impl FromStr for DateOrder {
+    type Err = OptionError;
+
+    fn from_str(text: &str) -> Result<Self, OptionError> {
+        match key(text).as_str() {
+            "dmy" | "dayfirst" => Ok(Self::DayFirst),
+            "mdy" | "monthfirst" => Ok(Self::MonthFirst),
+            "ymd" | "yearfirst" => Ok(Self::YearFirst),
+            _ => Err(OptionError("dmy, mdy, ymd")),
+        }
+    }
+}
+
+impl FromStr for Decimal {
+    type Err = OptionError;
+
+    fn from_str(text: &str) -> Result<Self, OptionError> {
+        match text {
+            "point" | "." => Ok(Self::Point),
+            "comma" | "," => Ok(Self::Comma),
+            _ => Err(OptionError("point, comma")),
+        }
+    }
+}
+
+impl FromStr for Charset {
+    type Err = OptionError;
+
+    fn from_str(text: &str) -> Result<Self, OptionError> {
+        let label = text.strip_suffix("-bom").unwrap_or(text);
+        let found = encoding_rs::Encoding::for_label_no_replacement(label.as_bytes());
+        found.map(Self).ok_or(OptionError("utf-8, utf-16, gb18030, big5, shift_jis, euc-kr, windows-1252, …"))
+    }
+}

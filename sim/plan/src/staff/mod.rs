@@ -1,0 +1,77 @@
+//! Agents by interval for a service level target, by Erlang C, Erlang A and simulation, with shrinkage, FTE and cost.
+//!
+//! [`staff`] takes volumes and handle times by [`Interval`]; [`staff_fitted`] takes what was fitted to a call log. Both return a
+//! [`Staffed`], which serialises to the JSON of `tidegate staff`. Nothing here touches a file or the terminal. Replications run on
+//! the caller's [`Crew`]: when its `stopped` returns true, from any thread, the call ends with [`StaffError::Cancelled`].
+//!
+//! ```
+//! use tidegate_plan::staff::{Interval, Options, staff};
+//! use tidegate_sim::run::Alone;
+//!
+//! let mut options = Options::new(0.8, 20.0);
+//! options.shrinkage = Some(0.3);
+//! let staffed = staff(&[Interval::new(0, 1_800, 100.0, Some(180.0))], &options, &Alone)?;
+//! assert_eq!((staffed.intervals[0].agents, staffed.intervals[0].scheduled), (14, 20));
+//! # Ok::<(), tidegate_plan::staff::StaffError>(())
+//! ```
+
+pub(crate) mod formula;
+mod input;
+mod result;
+mod search;
+pub(crate) mod workload;
+
+pub use input::{CONCURRENCY_MAX, INTERVALS_MAX, Interval, Method, Options, SIMULATED_CONTACTS_MAX, StaffError};
+pub use result::{Requirement, Simulation, Staffed, StaffedInterval, Total, Totals, scheduled};
+pub use workload::shows_daily_variation;
+
+use formula::Pool;
+use tidegate_sim::calibrate::Calibration;
+use tidegate_sim::run::Crew;
+use workload::Workload;
+
+/// Staffs every interval. Each queue gets agents of its own; the result is sorted by queue and time.
+///
+/// # Errors
+/// [`StaffError`].
+pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
+    options.check()?;
+    solve(&Workload::of_intervals(intervals, options)?, options, crew)
+}
+
+/// Staffs a typical week, dated as the seven days after the log. All queues share one pool of agents. The options' AHT, patience
+/// and concurrency replace the fitted ones.
+///
+/// # Errors
+/// [`StaffError`].
+pub fn staff_fitted(fitted: &Calibration, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
+    options.check()?;
+    solve(&Workload::of_calibration(fitted, options)?, options, crew)
+}
+
+fn solve(workload: &Workload, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
+    let has_patience = workload.patience_s.is_some();
+    let usual = match (options.simulate && (has_patience || workload.is_fitted), has_patience) {
+        (true, _) => Method::Simulated,
+        (false, true) => Method::ErlangA,
+        (false, false) => Method::ErlangC,
+    };
+    let method = options.method.unwrap_or(usual);
+    if method == Method::ErlangA && !has_patience {
+        return Err(StaffError::NoPatience);
+    }
+    let by_formula = |patience_s| {
+        let each = workload.rows.iter().map(|row| {
+            if crew.stopped() {
+                return Err(StaffError::Cancelled);
+            }
+            let required = Pool::of_row(row, &workload.slow_down, patience_s).required(options);
+            required.map_err(|source| StaffError::Formula { interval: row.name(), source })
+        });
+        each.collect::<Result<Vec<_>, _>>()
+    };
+    let erlang_c = by_formula(None)?;
+    let erlang_a = has_patience.then(|| by_formula(workload.patience_s)).transpose()?;
+    let simulated = options.simulate.then(|| search::run(workload, options, &erlang_c, erlang_a.as_deref(), crew)).transpose()?;
+    Ok(Staffed::new(workload, options, method, &erlang_c, erlang_a.as_deref(), simulated.as_ref()))
+}

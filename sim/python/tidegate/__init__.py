@@ -1,0 +1,23 @@
+"""Contact-centre staffing, forecasting and simulation on pandas and Polars frames.
+
+Durations are in seconds, and shares run from 0 to 1. A function returns the kind of frame that it was given. Otherwise
+``frames="pandas"`` or ``"polars"`` chooses, and the default is pandas if it is installed.
+"""
+
+from ._native import InputError, __version__
+from ._scenarios import Plan, Simulation, load_scenario, plan, simulate, sweep
+from ._tables import erlang, forecast, staff
+
+__all__ = [
+    "InputError",
+    "Plan",
+    "Simulation",
+    "__version__",
+    "erlang",
+    "forecast",
+    "load_scenario",
+    "plan",
+    "simulate",
+    "staff",
+    "sweep",
+]

@@ -1,0 +1,163 @@
+"""Functions from one table to another: Erlang formulas, staffing by interval, and forecasts."""
+
+from __future__ import annotations
+
+import datetime
+import json
+import math
+import os
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal
+
+from ._frames import Frame, Library, Row, call, choose, read_table, to_frame, to_rows
+from ._native import InputError
+
+_METRICS = ("agents", "scheduled", "service_level", "occupancy", "abandonment")
+
+
+def erlang(
+    table: Frame = None,
+    *,
+    offered: float | None = None,
+    aht_s: float | None = None,
+    interval_s: float = 1800,
+    target: float = 0.8,
+    within_s: float = 20,
+    patience_s: float | None = None,
+    shrinkage: float = 0,
+    max_occupancy: float | None = None,
+    agents: float | None = None,
+    frames: Library | None = None,
+) -> Frame:
+    """Erlang C, or Erlang A with a patience, for one queue or for each row of a frame.
+
+    A column named like an argument replaces that argument. Without ``agents`` it finds the fewest that answer ``target`` of the
+    contacts within ``within_s``. The result has the frame's columns, then agents, scheduled, service_level, occupancy,
+    abandonment, asa_s and wait_probability.
+    """
+    library = choose(frames, table)
+    given = {
+        "offered": offered,
+        "aht_s": aht_s,
+        "interval_s": interval_s,
+        "target": target,
+        "within_s": within_s,
+        "patience_s": patience_s,
+        "shrinkage": shrinkage,
+        "max_occupancy": max_occupancy,
+        "agents": agents,
+    }
+    rows = [{"offered": offered, "aht_s": aht_s}] if table is None else to_rows(table)
+    queues = [given | {name: row[name] for name in given if not _is_missing(row.get(name))} for row in rows]
+    for number, queue in enumerate(queues):
+        if queue["offered"] == 0 and queue["aht_s"] is None:
+            queue["aht_s"] = 0
+        if missing := [name for name in ("offered", "aht_s") if queue[name] is None]:
+            raise InputError(f"row {number}: {missing[0]} is missing; give it as a column or as an argument")
+    results = json.loads(call("erlang", queues=queues))
+    for result in results:
+        result["agents"] = int(result["agents"]) if result["agents"].is_integer() else result["agents"]
+        # JSON has no infinity.
+        result["asa_s"] = math.inf if result["asa_s"] is None else result["asa_s"]
+    names = [*(rows[0] if table is None else table.columns), *_METRICS, "asa_s", "wait_probability"]
+    frame = to_frame([row | result for row, result in zip(rows, results, strict=True)], names, library)
+    if library == "pandas" and hasattr(table, "index"):
+        frame.index = table.index
+    return frame
+
+
+def _is_missing(value: Any) -> bool:
+    return value is None or (isinstance(value, float) and math.isnan(value))
+
+
+def staff(
+    table: Frame | str | os.PathLike[str],
+    *,
+    target: float = 0.8,
+    within_s: float = 20,
+    aht_s: float | None = None,
+    patience_s: float | None = None,
+    shrinkage: float | None = None,
+    max_occupancy: float | None = None,
+    concurrency: int | None = None,
+    slow_down: Sequence[float] = (),
+    pool: bool = False,
+    fte_hours: float = 40,
+    hourly_cost: float | None = None,
+    method: Literal["erlang_c", "erlang_a", "simulated"] | None = None,
+    simulate: bool = True,
+    replications: int | None = None,
+    seed: int = 1,
+    interval_s: int | None = None,
+    dates: Literal["dmy", "mdy", "ymd"] | None = None,
+    columns: Mapping[str, str] | None = None,
+    threads: int | None = None,
+    frames: Library | None = None,
+) -> Frame:
+    """Agents by interval, as ``tidegate staff`` finds them, from volumes and AHT by interval or from a call log.
+
+    The columns erlang_c, erlang_a and simulated hold each method's agents. The columns fte and cost add up to the period's.
+    ``columns`` names what the reader does not recognise, such as ``{"offered": "NCO"}``.
+    """
+    library = choose(frames, table)
+    data, hints = read_table(table, interval_s, dates, columns)
+    options = {
+        "service_level": target,
+        "within_s": within_s,
+        "aht_s": aht_s,
+        "patience_s": patience_s,
+        "shrinkage": shrinkage,
+        "max_occupancy": max_occupancy,
+        "concurrency": concurrency,
+        "slow_down": list(slow_down),
+        "pool": pool,
+        "fte_hours": fte_hours,
+        "hourly_cost": hourly_cost,
+        "method": method,
+        "simulate": simulate,
+        "replications": replications,
+        "seed": seed,
+    }
+    result = json.loads(call("staff", data, threads, table=hints, options=options))
+    methods = [name for name, total in result["totals"].items() if total]
+    rows: list[Row] = result["intervals"]
+    for row in rows:
+        hours = row["scheduled"] * row["interval_s"] / 3600
+        row |= {name: row[name]["agents"] for name in methods}
+        row |= {"start": _local(row["start"]), "fte": hours / result["weeks"] / fte_hours, "cost": hours * (hourly_cost or 0)}
+    names = ["queue", "start", "interval_s", "offered", "aht_s", *_METRICS, "mean_wait_s", *methods, "fte"]
+    return to_frame(rows, names if hourly_cost is None else [*names, "cost"], library)
+
+
+def _local(start: str) -> datetime.datetime:
+    """The local time without its offset: a column of several offsets would be no datetime column."""
+    return datetime.datetime.fromisoformat(start[:19])
+
+
+def forecast(
+    history: Frame | str | os.PathLike[str],
+    *,
+    days: int = 7,
+    begin: datetime.date | str | None = None,
+    events: Mapping[Any, str] | None = None,
+    sparse: bool = False,
+    seed: int = 1,
+    interval_s: int | None = None,
+    dates: Literal["dmy", "mdy", "ymd"] | None = None,
+    columns: Mapping[str, str] | None = None,
+    frames: Library | None = None,
+) -> Frame:
+    """Volume and AHT by interval for the days after a history, with the volume's quantiles. ``staff`` takes the result.
+
+    ``events`` maps past and future dates to names. With ``sparse``, a missing row means no contacts.
+    """
+    library = choose(frames, history)
+    data, hints = read_table(history, interval_s, dates, columns)
+    named = {str(day)[:10]: name for day, name in (events or {}).items()}
+    first = None if begin is None else str(begin)[:10]
+    rows: list[Row] = json.loads(
+        call("forecast", data, table=hints, days=days, begin=first, events=named, sparse=sparse, seed=seed)
+    )
+    aht = ["aht_s"] if any(row["aht_s"] is not None for row in rows) else []
+    names = ["queue", "start", "interval_s", "offered", *aht, "q05", "q25", "q50", "q75", "q95"]
+    return to_frame([row | {"start": _local(row["start"])} for row in rows], names, library)

@@ -1,0 +1,92 @@
+//! Average handle time (AHT) by weekday and interval: a recent level times two factors.
+//!
+//! Every estimate is total handle time over total contacts, so a quiet interval with one long call counts for little. A factor
+//! that rests on few contacts is shrunk towards 1.
+
+use crate::calibrate::{At, DayNumber};
+use crate::scenario::{Demand, Span};
+
+/// Age in days at which a day counts half, for the level and for the factors.
+const LEVEL_HALF_LIFE_DAYS: f64 = 14.0;
+const FACTOR_HALF_LIFE_DAYS: f64 = 42.0;
+/// A factor is shrunk as if this many contacts had shown factor 1. Handle times vary by about their mean, so this expects true
+/// factors within about 7 % of 1.
+const PRIOR_CONTACTS: f64 = 200.0;
+
+/// A fitted AHT forecast.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct AhtModel {
+    /// AHT of an ordinary interval, in seconds.
+    pub level_s: f64,
+    /// Factors by weekday, from Monday.
+    pub weekday: [f64; 7],
+    /// Factors by interval of the day, from midnight.
+    pub interval: Vec<f64>,
+}
+
+struct Observation {
+    age_days: f64,
+    weekday: usize,
+    interval: usize,
+    contacts: f64,
+    handle_s: f64,
+}
+
+impl AhtModel {
+    /// Fits the intervals before the day `before`: for each its start, the contacts handled and their total handle seconds.
+    /// `step_s` is the length of an interval and divides the day. `None` if no interval has a handle time.
+    pub fn fit(handled: &[(At, f64, f64)], step_s: u32, before: DayNumber) -> Option<Self> {
+        let known = || handled.iter().filter(|(at, contacts, handle_s)| at.day() < before && *contacts > 0.0 && *handle_s > 0.0);
+        let newest = known().map(|(at, ..)| at.day().0).max()?;
+        let observation = |&(at, contacts, handle_s): &(At, f64, f64)| {
+            let (age_days, interval) = ((newest - at.day().0) as f64, (at.of_day_ms() / 1_000 / step_s) as usize);
+            Observation { age_days, weekday: at.day().weekday(), interval, contacts, handle_s }
+        };
+        let seen: Vec<Observation> = known().map(observation).collect();
+        let mut model = Self { level_s: 1.0, weekday: [1.0; 7], interval: vec![1.0; (86_400 / step_s) as usize] };
+        for _ in 0..3 {
+            model.level_s = model.level(&seen, FACTOR_HALF_LIFE_DAYS)?;
+            let weekday = factors(&seen, 7, |of| (of.weekday, model.level_s * model.interval[of.interval]));
+            model.weekday.copy_from_slice(&weekday);
+            model.interval = factors(&seen, model.interval.len(), |of| (of.interval, model.level_s * model.weekday[of.weekday]));
+        }
+        model.level_s = model.level(&seen, LEVEL_HALF_LIFE_DAYS)?;
+        Some(model)
+    }
+
+    /// The AHT in seconds of the interval that starts `after_s` after the midnight that begins `day`.
+    pub fn at(&self, day: DayNumber, after_s: u64) -> f64 {
+        let interval = (after_s % 86_400) as usize * self.interval.len() / 86_400;
+        self.level_s * self.weekday[DayNumber(day.0 + (after_s / 86_400) as i64).weekday()] * self.interval[interval]
+    }
+
+    /// Gives a demand this AHT, and returns its mean in seconds. `contacts` are those of consecutive intervals from `from_s` on.
+    pub fn apply(&self, demand: &mut Demand, day: DayNumber, from_s: u32, contacts: &[f64]) -> Option<f64> {
+        let step_s = 86_400 / self.interval.len() as u64;
+        let aht_s: Vec<f64> = (0..contacts.len() as u64).map(|n| self.at(day, u64::from(from_s) + n * step_s)).collect();
+        demand.set_aht(Span::from_seconds(step_s as f64)?, &aht_s, contacts)
+    }
+
+    fn level(&self, seen: &[Observation], half_life_days: f64) -> Option<f64> {
+        let (seconds, contacts) = seen.iter().fold((0.0, 0.0), |(seconds, contacts), of| {
+            let weight = libm::exp2(-of.age_days / half_life_days);
+            (
+                seconds + weight * of.handle_s,
+                contacts + weight * of.contacts * self.weekday[of.weekday] * self.interval[of.interval],
+            )
+        });
+        (contacts > 0.0).then(|| seconds / contacts)
+    }
+}
+
+/// One factor for each group. `group` gives an observation's group, and its expected AHT without that group's factor.
+fn factors(seen: &[Observation], groups: usize, group: impl Fn(&Observation) -> (usize, f64)) -> Vec<f64> {
+    let mut sums = vec![(PRIOR_CONTACTS, PRIOR_CONTACTS); groups];
+    for of in seen {
+        let ((at, expected_s), weight) = (group(of), libm::exp2(-of.age_days / FACTOR_HALF_LIFE_DAYS));
+        sums[at].0 += weight * of.handle_s / expected_s;
+        sums[at].1 += weight * of.contacts;
+    }
+    sums.into_iter().map(|(observed, expected)| observed / expected).collect()
+}

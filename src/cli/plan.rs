@@ -1,0 +1,77 @@
+//! Arguments of `plan`.
+
+use super::reading::TableFile;
+use super::values;
+use clap::Args;
+use std::path::PathBuf;
+
+/// `tidegate plan`.
+#[derive(Debug, Args)]
+pub struct Plan {
+    /// Scenario (TOML) with a `plan` table, or planning workbook (.xlsx) with targets.
+    pub scenario: PathBuf,
+    /// Share of paid time that is not available for contacts, such as 30%; replaces every group's own shrinkage.
+    #[arg(long, value_name = "SHARE", value_parser = values::shrinkage)]
+    pub shrinkage: Option<f64>,
+    /// Highest occupancy in any interval, such as 85%.
+    #[arg(long, value_name = "SHARE", value_parser = values::share)]
+    pub max_occupancy: Option<f64>,
+    /// Paid hours a week of one FTE; defaults to the workbook's, or 40.
+    #[arg(long, value_name = "HOURS", value_parser = values::weekly_hours)]
+    pub fte_hours: Option<f64>,
+    /// Roster these people (a table: agent, group, min_hours, max_hours, weekdays, available, leave).
+    #[arg(long, value_name = "FILE")]
+    pub people: Option<PathBuf>,
+    /// Random seed; defaults to the scenario's.
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Scale the scenario's promotion so that it peaks at this multiple of the usual rate, such as 3x, 5x or 8x.
+    #[arg(long, value_name = "TIMES", value_parser = times, conflicts_with = "roster")]
+    pub peak: Option<f64>,
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    pub threads: Option<u16>,
+    /// Break down the required agents by cause, for one interval (10:30), one group, or the whole plan if no value is given.
+    #[arg(long, value_name = "INTERVAL|GROUP", num_args = 0..=1, default_missing_value = "")]
+    pub why: Option<String>,
+    /// Apply the causes of --why in this order instead of averaging over all orders. Comma-separated: randomness, abandonment,
+    /// pooling, concurrency, variation, shrinkage. Unlisted causes come last.
+    #[arg(long, value_name = "CAUSES", value_delimiter = ',', value_parser = cause, requires = "why")]
+    pub order: Vec<tidegate_plan::apart::Cause>,
+    /// Write the staffed scenario, ready for `simulate`. It includes shifts if the `plan` table defines shift types.
+    #[arg(short, long, value_name = "SCENARIO")]
+    pub output: Option<PathBuf>,
+    /// Evaluate another tool's roster instead of planning (a table: agent, group, activity, start, end).
+    #[arg(long, value_name = "FILE", conflicts_with = "need")]
+    pub roster: Option<PathBuf>,
+    /// Write need.json for other rostering tools: the marginal value of one more agent, by interval and skill set.
+    #[arg(long, value_name = "FILE")]
+    pub need: Option<PathBuf>,
+    /// Write rules.json for other rostering tools: shift types, staff and limits.
+    #[arg(long, value_name = "FILE")]
+    pub rules: Option<PathBuf>,
+    /// Write the roster with one row per agent activity, as CSV, or as Parquet if the name ends in .parquet.
+    #[arg(long, value_name = "FILE")]
+    pub write_roster: Option<PathBuf>,
+    /// Write the roster as iCalendar, with one event per agent shift.
+    #[arg(long, value_name = "FILE")]
+    pub calendar: Option<PathBuf>,
+    /// Write a self-contained HTML report in the language of --lang; includes the breakdown of --why.
+    #[arg(long, value_name = "FILE.html", conflicts_with = "roster")]
+    pub report: Option<PathBuf>,
+    /// Print the plan and all its metrics as JSON.
+    #[arg(long)]
+    pub json: bool,
+    #[command(flatten)]
+    pub table: TableFile,
+}
+
+fn times(text: &str) -> Result<f64, String> {
+    text.strip_suffix(['x', 'X']).unwrap_or(text).parse().map_err(|_| "write a number, such as 3x or 3".to_owned())
+}
+
+fn cause(text: &str) -> Result<tidegate_plan::apart::Cause, String> {
+    let all = tidegate_plan::apart::Cause::ALL;
+    let found = all.into_iter().find(|cause| cause.slug() == text);
+    found.ok_or_else(|| format!("write one of {}", all.map(|cause| cause.slug()).join(", ")))
+}

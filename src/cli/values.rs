@@ -1,0 +1,40 @@
+//! Values as planners write them: `80/20`, `180` for seconds, and `30` for 30 %.
+
+use tidegate_sim::erlang::units::{self, Goal, UnitError};
+
+fn is_bare(text: &str) -> bool {
+    text.trim().parse::<f64>().is_ok_and(f64::is_finite)
+}
+
+/// A service level target. A threshold without a unit is in seconds.
+pub fn target(text: &str) -> Result<Goal, UnitError> {
+    match text.split_once('/') {
+        Some((_, within)) if is_bare(within) => units::goal(&format!("{}s", text.trim())),
+        _ => units::goal(text),
+    }
+}
+
+/// A duration in seconds, which are the unit if it has none.
+pub fn seconds(text: &str) -> Result<f64, UnitError> {
+    if is_bare(text) { units::span(&format!("{}s", text.trim())) } else { units::span(text) }
+}
+
+/// A share: `30%`, `0.3`, or `30`.
+pub fn share(text: &str) -> Result<f64, UnitError> {
+    match text.trim().parse::<f64>() {
+        Ok(percent) if percent > 1.0 && percent <= 100.0 => Ok(percent / 100.0),
+        _ => units::share(text),
+    }
+}
+
+/// A share of scheduled time that leaves some of it for work.
+pub fn shrinkage(text: &str) -> Result<f64, String> {
+    let share = share(text).map_err(|error| error.to_string())?;
+    if share <= 0.95 { Ok(share) } else { Err("write a shrinkage from 0% to 95%".into()) }
+}
+
+/// Hours of a week.
+pub fn weekly_hours(text: &str) -> Result<f64, String> {
+    let hours = text.trim().trim_end_matches('h').parse().ok().filter(|hours| (1.0..=168.0).contains(hours));
+    hours.ok_or_else(|| "write hours a week from 1 to 168, such as 37.5".into())
+}

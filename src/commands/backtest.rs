@@ -1,0 +1,154 @@
+//! `tidegate backtest`: fit on the first weeks of a call log, predict the others, and show the error beside Erlang C and A.
+
+use super::columns::aligned;
+use super::crew::Threads;
+use super::staff::call_log_interval_s;
+use super::{heard, print_json, readers};
+use crate::cli::{IntervalFile, values};
+use crate::failure::Failure;
+use crate::say::Lang;
+use anyhow::{Context, anyhow};
+use clap::Args;
+use std::io::Write;
+use std::path::PathBuf;
+use tidegate_exchange::Kind;
+use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options};
+use tidegate_sim::calibrate::History;
+
+/// `tidegate backtest`.
+#[derive(Debug, Args)]
+pub struct Backtest {
+    /// Call log with one row per contact and an agent column. Several files are read as one log.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Weeks at the start of the log to fit on; the rest is predicted [default: the first half].
+    #[arg(long, value_name = "WEEKS", value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    fit_weeks: Option<u32>,
+    /// Service level threshold, such as 20 (seconds) or 2min.
+    #[arg(long, default_value = "20s", value_parser = values::seconds)]
+    within: f64,
+    /// Also show every predicted day.
+    #[arg(long)]
+    days: bool,
+    /// Replications of each predicted day.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    reps: u32,
+    /// Random seed.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    threads: Option<u16>,
+    /// Print the result as JSON.
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    read: IntervalFile,
+}
+
+pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
+    if readers::kind(&args.files[0], &args.read, lang)? != Kind::Calls {
+        let remedy = lang.say(
+            "this file has volumes by interval; give a call log with one row per contact, or check a forecast with `tidegate forecast`",
+            "该文件是分时段来量；请给出每个会话一行的通话记录，或用 `tidegate forecast` 检验预测",
+        );
+        return Err(Failure::Input(anyhow!("{}: {remedy}", args.files[0].display())));
+    }
+    let mut options = Options::default();
+    options.fit_weeks = args.fit_weeks;
+    options.within_s = args.within;
+    options.interval_s = call_log_interval_s(&args.read, lang)?;
+    options.replications = args.reps;
+    options.seed = args.seed;
+    let mut log = History::default();
+    readers::calls(&args.files, &args.read.call_log()?, &mut log, lang)?;
+    let crew = Threads::new(args.threads, 0, None);
+    let result = library::backtest(&log, &options, &crew);
+    crew.done();
+    let result = result.map_err(|error| match error {
+        BacktestError::Cancelled => Failure::check(lang.say("interrupted", "已中断")),
+        BacktestError::TooShort { days } if lang == Lang::Zh => {
+            Failure::Input(anyhow!("记录只有 {days} 天，不足以同时拟合和预测；请给出更长的记录，或减少拟合的周数"))
+        }
+        BacktestError::NoAgents if lang == Lang::Zh => {
+            Failure::Input(anyhow!("记录中没有坐席，无法得知预测日的人力；请添加或映射坐席列"))
+        }
+        error => Failure::Input(error.into()),
+    })?;
+    if args.json {
+        return print_json(&serde_json::to_value(&result).context("the result cannot be written as JSON")?);
+    }
+    heard(std::io::stdout().write_all(text(&result, args.days, lang).as_bytes()))
+}
+
+/// A metric's name, its value in its unit, and the units of the value and of its error.
+type Metric = (String, fn(&Metrics) -> Option<f64>, &'static str, &'static str);
+
+fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
+    let (points, seconds) = (lang.say("points", "个百分点"), lang.say("s", "秒"));
+    let level = format!("{} ({} {seconds})", lang.say("service level", "服务水平"), result.within_s);
+    let metrics: [Metric; 3] = [
+        (level, |of| Some(of.service_level * 100.0), "%", points),
+        (lang.say("abandonment", "放弃率").into(), |of| Some(of.abandonment * 100.0), "%", points),
+        (lang.say("mean wait", "平均等待").into(), |of| of.mean_wait_s, seconds, seconds),
+    ];
+    let names = [lang.say("actual", "实际"), lang.say("simulated", "仿真"), "Erlang C", "Erlang A"].map(str::to_owned);
+    let each = |models: &Models| [Some(models.simulated), Some(models.erlang_c), models.erlang_a];
+    let with_actual = |of: &Comparison| std::iter::once(Some(of.actual)).chain(each(&of.predicted));
+    let cell = |value: Option<f64>, signed: bool| match value {
+        None => "-".to_owned(),
+        Some(value) if signed => format!("{value:+.1}"),
+        Some(value) => format!("{value:.1}"),
+    };
+    let part = |en, zh, of: &Days| match lang {
+        Lang::En => format!("{en} {} to {}: {} days, {} contacts.\n", of.from, of.until, of.days, of.offered),
+        Lang::Zh => format!("{zh} {} 至 {}：{} 天，{} 个会话。\n", of.from, of.until, of.days, of.offered),
+    };
+    let mut text = part("Fitted on", "拟合", &result.fitted) + &part("Predicted", "预测", &result.predicted) + "\n";
+    if by_day {
+        for (name, value, unit, _) in &metrics {
+            let head = [format!("{name}, {unit}"), lang.say("offered", "来量").to_owned()].into_iter().chain(names.clone());
+            let row = |day: &Comparison| {
+                let values = with_actual(day).map(|of| cell(of.as_ref().and_then(value), false));
+                [day.date.clone().unwrap_or_default(), day.offered.to_string()].into_iter().chain(values).collect()
+            };
+            text += &aligned(&std::iter::once(head.collect()).chain(result.days.iter().map(row)).collect::<Vec<_>>(), 1);
+            text.push('\n');
+        }
+    }
+    let mut rows: Vec<Vec<String>> = vec![std::iter::once(String::new()).chain(names).collect()];
+    for (name, value, unit, error_unit) in &metrics {
+        let values = with_actual(&result.total).map(|of| cell(of.as_ref().and_then(value), false));
+        rows.push(std::iter::once(format!("{name}, {unit}")).chain(values).collect());
+        for (label, errors, signed) in [
+            (lang.say("error", "误差"), &result.error, true),
+            (lang.say("mean daily error", "日均绝对误差"), &result.daily_error, false),
+        ] {
+            let errors = each(errors).map(|of| cell(of.as_ref().and_then(value), signed));
+            rows.push([format!("  {label}, {error_unit}"), String::new()].into_iter().chain(errors).collect());
+        }
+    }
+    text += &aligned(&rows, 1);
+    let skipped = format!(
+        "{}{}",
+        lang.say("Left out, because they name no agent: ", "以下日期没有坐席记录，已略过："),
+        result.skipped.join(", ")
+    );
+    let notes = [
+        (result.total.predicted.erlang_c.mean_wait_s.is_none()).then(|| {
+            lang.say(
+                "Erlang C has no mean wait: in some intervals the load exceeds the agents.",
+                "Erlang C 没有平均等待：部分时段的负荷超过坐席数。",
+            )
+        }),
+        (result.total.predicted.erlang_a.is_none()).then(|| {
+            lang.say(
+                "Erlang A is missing: the fitted days do not show customers' patience.",
+                "缺少 Erlang A：无法从拟合的日期得出客户耐心。",
+            )
+        }),
+        (!result.skipped.is_empty()).then_some(&skipped),
+    ];
+    let notes: Vec<&str> = notes.into_iter().flatten().collect();
+    if notes.is_empty() { text } else { format!("{text}\n{}\n", notes.join("\n")) }
+}

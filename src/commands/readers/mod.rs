@@ -1,0 +1,251 @@
+//! How commands read their tables: interval files, call logs, rosters and any other.
+//!
+//! What the reader understood and the mistakes that it found go to stderr.
+
+mod progress;
+
+pub use progress::Readers;
+
+use super::intervals::told;
+use crate::cli::reading::{CallLog, CountedHour, IntervalFile, RecordFormat, TableFile};
+use crate::failure::Failure;
+use crate::say::Lang;
+use anyhow::{Context, anyhow};
+use std::fs::File;
+use std::io::{BufReader, Seek};
+use std::path::{Path, PathBuf};
+use tidegate_exchange::intake::{Account, ReadError, Refusal, Sink};
+use tidegate_exchange::order::{Order, OrderLimits};
+use tidegate_exchange::problem::{Complaint, Problem};
+use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::table::{Options, Source, Table, Understood};
+use tidegate_exchange::{Kind, calls, intervals, roster};
+use tidegate_plan::exchange::ROSTER_BYTES_MAX;
+use tidegate_sim::calibrate::machines::Watch;
+use tidegate_sim::calibrate::read::{self, Hour, Limits, ReadReport};
+
+/// Opens a file. A pipe is copied first, because a table is read from its beginning more than once.
+fn opened(path: &Path) -> Result<File, Failure> {
+    let open = || {
+        let mut file = File::open(path)?;
+        if file.stream_position().is_ok() {
+            return Ok(file);
+        }
+        let mut copy = tempfile::tempfile()?;
+        std::io::copy(&mut file, &mut copy)?;
+        copy.rewind().map(|()| copy)
+    };
+    open().with_context(|| format!("{} cannot be read; check the path and the permissions", path.display())).map_err(Failure::Input)
+}
+
+fn source(path: &Path) -> Result<Source, Failure> {
+    Ok(Source::new(BufReader::new(opened(path)?), &path.display().to_string()))
+}
+
+fn show(understood: &Understood, lang: Lang) {
+    understood.lines(lang.language()).iter().for_each(|line| eprintln!("{line}"));
+}
+
+/// Whether a file holds intervals or calls. A directory is a node's log.
+pub fn kind(path: &Path, file: &IntervalFile, lang: Lang) -> Result<Kind, Failure> {
+    if path.is_dir() {
+        return Ok(Kind::Calls);
+    }
+    // Looking into a pipe would empty it.
+    if path.exists() && !path.is_file() || file.from.is_some() {
+        return Ok(Kind::Intervals);
+    }
+    let mut options = file.options();
+    // These name values of a call log, not columns.
+    options.map.retain(|(name, _)| !["served", "left", "high"].contains(&name.as_str()));
+    if options.map.len() < file.map.len() || options.map.iter().any(|(name, _)| name == "outcome") {
+        return Ok(Kind::Calls);
+    }
+    tidegate_exchange::kind(&mut source(path)?, &options).map_err(|error| told(error, lang))
+}
+
+/// Reads one interval file into `sink`; the caller reports its bad rows.
+pub fn interval_file(
+    path: &Path,
+    file: &IntervalFile,
+    options: &Options,
+    sink: &mut dyn Sink,
+    lang: Lang,
+) -> Result<Account, Failure> {
+    let shown = path.display();
+    path.metadata()
+        .with_context(|| format!("{shown} cannot be read; check the path of the interval file"))
+        .map_err(Failure::Input)?;
+    let mut source = source(path)?;
+    let read = intervals::read(&mut source, &file.reading(), options, sink);
+    let does_not_fit = match &read {
+        Ok((account, _)) => account.faults.total() > account.taken,
+        Err(error) => matches!(error, ReadError::Fault(fault) if fault.problem == Problem::Header),
+    };
+    if does_not_fit && tidegate_exchange::kind(&mut source, options).is_ok_and(|kind| kind == Kind::Calls) {
+        let words = lang.say(
+            "this is a call log with one row per contact, not volumes by interval; use `tidegate calibrate` or `tidegate staff`",
+            "这是每行一个会话的话务记录，而不是分时段的会话量；请使用 `tidegate calibrate` 或 `tidegate staff`",
+        );
+        return Err(Failure::Input(anyhow!("{shown}: {words}")));
+    }
+    let (account, understood) = read.map_err(|error| told(error, lang))?;
+    show(&understood, lang);
+    Ok(account)
+}
+
+/// The failure of a file of which `--skip-bad` leaves nothing.
+pub fn no_valid_row(path: &Path, rows: u64, lang: Lang) -> Failure {
+    let words = lang.say("rows were read and none is valid; correct the errors above", "行均无效；请更正上述错误");
+    Failure::Input(anyhow!("{}: {rows} {words}", path.display()))
+}
+
+/// Compares the rows of several files; each file's own rows were compared already.
+struct Joined<'a> {
+    order: Order,
+    sink: &'a mut dyn Sink,
+}
+
+impl Sink for Joined<'_> {
+    fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
+        let found = || format!("{} {}", row.queue(), row.start);
+        self.order.take(row).map_err(|problem| Refusal::Row(Complaint::new(problem, "interval_start", &found())))?;
+        self.sink.take(row)
+    }
+}
+
+/// Reads interval files as one into `sink`, on their own clock. Bad rows end it, unless they are to be skipped and others are left.
+pub fn intervals_into(
+    paths: &[PathBuf],
+    file: &IntervalFile,
+    mut options: Options,
+    sink: &mut dyn Sink,
+    lang: Lang,
+) -> Result<(), Failure> {
+    options.wall_clock = true;
+    let mut joined = Joined { order: Order::new(OrderLimits::default()), sink };
+    for path in paths {
+        let account = interval_file(path, file, &options, &mut joined, lang)?;
+        account.faults.first.iter().for_each(|fault| eprintln!("{}", fault.told(lang.language())));
+        let total = account.faults.total();
+        if total > 0 && !file.skip_bad {
+            let words =
+                lang.say("errors; correct them, or skip these rows with --skip-bad", "处错误；请更正，或用 --skip-bad 跳过这些行");
+            return Err(Failure::Input(anyhow!("{}: {total} {words}", path.display())));
+        } else if account.taken == 0 {
+            return Err(no_valid_row(path, account.rows, lang));
+        } else if total > 0 {
+            let words = lang.say("valid rows / rows read", "有效行数 / 读取行数");
+            eprintln!("{}: {words}: {} / {}", path.display(), account.taken, account.rows);
+        }
+    }
+    Ok(())
+}
+
+/// The rows of interval files, with their shrinkage; see [`intervals_into`].
+pub fn intervals(paths: &[PathBuf], file: &IntervalFile, lang: Lang) -> Result<Vec<IntervalRow>, Failure> {
+    let (mut rows, mut options) = (Vec::new(), file.options());
+    options.shrinkage = true;
+    intervals_into(paths, file, options, &mut rows, lang)?;
+    Ok(rows)
+}
+
+/// Reads call logs, or the logs of stopped nodes, as one into `sink`.
+pub fn calls(paths: &[PathBuf], log: &CallLog, sink: &mut impl read::Sink, lang: Lang) -> Result<ReadReport, Failure> {
+    Readers::of(paths).calls(paths, log, sink, &mut Watch::default(), lang)
+}
+
+impl Readers {
+    /// As [`calls`]; `watch` sees what the AI agents in a node's log did.
+    pub fn calls(
+        &self,
+        paths: &[PathBuf],
+        log: &CallLog,
+        sink: &mut impl read::Sink,
+        watch: &mut Watch,
+        lang: Lang,
+    ) -> Result<ReadReport, Failure> {
+        let mut report = ReadReport::default();
+        for path in paths {
+            let one = self.call_log(path, log, sink, watch, lang)?;
+            one.findings.iter().for_each(|finding| self.says(&finding.to_string()));
+            let more = one.problems.values().sum::<u64>().saturating_sub(one.findings.len() as u64);
+            if more > 0 {
+                self.says(&format!("{}: {more} {}", path.display(), lang.say("more problems", "个其他问题")));
+            }
+            report.merge(one, Limits { findings: log.findings, ..Limits::default() });
+        }
+        if log.strict && report.rejected > 0 {
+            return Err(Failure::Input(anyhow!(
+                "{} row(s) rejected with --strict; correct them, or omit --strict to skip them",
+                report.rejected
+            )));
+        }
+        Ok(report)
+    }
+
+    fn call_log(
+        &self,
+        path: &Path,
+        log: &CallLog,
+        sink: &mut impl read::Sink,
+        watch: &mut Watch,
+        lang: Lang,
+    ) -> Result<ReadReport, Failure> {
+        let (shown, limits) = (path.display().to_string(), Limits { findings: log.findings, ..Limits::default() });
+        let zone = log.zone.clone().unwrap_or_default().with_hour(match log.hour {
+            None => Hour::Refuse,
+            Some(CountedHour::First) => Hour::First,
+            Some(CountedHour::Second) => Hour::Second,
+        });
+        let input = |error: read::ReadError| Failure::Input(error.into());
+        if log.format.map_or(path.is_dir(), |format| format == RecordFormat::Journal) {
+            self.begins(path);
+            let read = read::read_journal_before(super::log::Log::of(path)?.as_ref(), &zone, sink, watch);
+            self.ended(path);
+            return read.map_err(|error| match error {
+                // A cluster's log is read from a copy, which nobody knows.
+                read::ReadError::Empty { .. } => input(read::ReadError::Empty { file: shown }),
+                error => input(error),
+            });
+        }
+        let bytes = self.file(path, opened(path)?);
+        if log.format == Some(RecordFormat::Bank) {
+            return read::read_bank_from(bytes, &shown, limits, sink).map_err(input);
+        }
+        let (mut source, mut options) = (Source::new(BufReader::new(bytes), &shown), log.table.options());
+        options.columns.clone_from(&log.columns);
+        let read = calls::read(&mut source, &options, &log.map, &zone, limits, sink);
+        let (report, understood) = read.map_err(|error| told(error, lang))?;
+        understood.lines(lang.language()).iter().for_each(|line| self.says(line));
+        Ok(report)
+    }
+}
+
+/// Reads any other table with `read`. `known` has the possible names of each column.
+pub fn table<T>(
+    path: &Path,
+    file: &TableFile,
+    known: &[&[&str]],
+    lang: Lang,
+    read: impl FnOnce(&mut Table<'_>) -> Result<T, ReadError>,
+) -> Result<T, Failure> {
+    let mut source = source(path)?;
+    let mut table = source.table(&file.options(), known).map_err(|error| told(error, lang))?;
+    let value = read(&mut table).map_err(|error| told(error, lang))?;
+    let understood = table.understood();
+    if !understood.is_plain() {
+        show(&understood, lang);
+    }
+    Ok(value)
+}
+
+/// A roster file as the CSV that the planner checks; times without an offset get `offset_s`.
+pub fn roster(path: &Path, file: &TableFile, offset_s: i32, lang: Lang) -> Result<String, Failure> {
+    let read = roster::as_csv(&mut source(path)?, &file.options(), offset_s, ROSTER_BYTES_MAX);
+    let (text, understood) = read.map_err(|error| told(error, lang))?;
+    if !understood.is_plain() {
+        show(&understood, lang);
+    }
+    Ok(text)
+}

@@ -1,0 +1,279 @@
+//! `tidegate staff`: a forecast or a call log in, agents by interval out.
+//!
+//! This module has the arguments and reads the input. `table` holds the result as rows of cells, which `files` and `page` write.
+
+pub(super) mod files;
+mod page;
+mod table;
+
+use super::crew::Threads;
+use super::{heard, print_json, readers};
+use crate::cli::{IntervalFile, values};
+use crate::failure::Failure;
+use crate::say::Lang;
+use anyhow::{Context, anyhow};
+use clap::{Args, ValueEnum};
+use files::Format;
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::path::PathBuf;
+use table::View;
+use tidegate_exchange::Kind;
+use tidegate_exchange::intervals::UNDATED;
+use tidegate_exchange::row::{IntervalRow, Measure};
+use tidegate_plan::staff::{self, Interval, Method, Options, StaffError, Staffed};
+use tidegate_sim::calibrate::{Calibration, DayNumber, Tally, calibrate};
+use tidegate_sim::erlang::units::Goal;
+use tidegate_sim::kernel::Streams;
+
+/// `tidegate staff`.
+#[derive(Debug, Args)]
+pub struct Staff {
+    /// Volumes and AHT by interval, or a call log: CSV, TSV, XLSX or Parquet.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds.
+    #[arg(long, default_value = "80/20", value_parser = values::target)]
+    target: Goal,
+    /// Mean time that a customer waits before abandoning, such as 120 (seconds) or 2min. Fitted from a call log.
+    #[arg(long, value_parser = values::seconds)]
+    patience: Option<f64>,
+    /// Share of scheduled time in which agents are not available, such as 30%; replaces the file's shrinkage column.
+    #[arg(long, value_parser = values::shrinkage)]
+    shrinkage: Option<f64>,
+    /// Maximum occupancy, such as 85%.
+    #[arg(long, value_parser = values::share)]
+    max_occupancy: Option<f64>,
+    /// Chats that an agent handles at once.
+    #[arg(long, value_name = "CHATS", value_parser = clap::value_parser!(u16).range(1..=i64::from(staff::CONCURRENCY_MAX)))]
+    concurrency: Option<u16>,
+    /// For chat: multiples of the AHT when an agent handles 1, 2, … chats at once, such as 1,1.35,1.7.
+    #[arg(long, value_name = "FACTORS", value_delimiter = ',')]
+    slow_down: Vec<f64>,
+    /// Average handle time (AHT) including wrap-up, such as 300 (seconds) or 5min; replaces the file's.
+    #[arg(long, value_parser = values::seconds)]
+    aht: Option<f64>,
+    /// Staff only this queue of an interval file; repeat for several.
+    #[arg(long, value_name = "NAME")]
+    queue: Vec<String>,
+    /// Staff all queues with one pool of agents, instead of each with its own.
+    #[arg(long)]
+    pool: bool,
+    /// Paid hours a week of one full-time agent.
+    #[arg(long, value_name = "HOURS", default_value = "40", value_parser = values::weekly_hours)]
+    fte_hours: f64,
+    /// Cost of a scheduled hour.
+    #[arg(long, value_name = "AMOUNT", visible_alias = "cost")]
+    hourly_cost: Option<f64>,
+    /// Method that gives the agents column [default: simulated with --patience or a call log, otherwise erlang-c].
+    #[arg(long, value_enum)]
+    method: Option<Choice>,
+    /// Use only the Erlang formulas.
+    #[arg(long, conflicts_with = "reps")]
+    no_simulation: bool,
+    /// Replications of the simulation [default: 48 to 600, by volume]. More of them give a leaner plan.
+    #[arg(long, value_parser = clap::value_parser!(u32).range(12..=1_000_000))]
+    reps: Option<u32>,
+    /// Random seed.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Number of threads; defaults to the number of CPUs. It does not affect the result.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    threads: Option<u16>,
+    /// Write the result to a .csv, .xlsx, .html or .json file, or as CSV to - (standard output); repeat for several.
+    #[arg(short, long, value_name = "FILE")]
+    output: Vec<PathBuf>,
+    /// Write a self-contained HTML report in the language of --lang.
+    #[arg(long, value_name = "FILE.html")]
+    report: Option<PathBuf>,
+    /// Print the result as JSON.
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    read: IntervalFile,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Choice {
+    ErlangC,
+    ErlangA,
+    Simulated,
+}
+
+pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
+    let outputs = outputs(args, lang)?;
+    let options = options(args);
+    let mut notes = Vec::new();
+    let crew = || Threads::new(args.threads, 0, None);
+    let (crew, staffed) = if readers::kind(&args.files[0], &args.read, lang)? == Kind::Calls {
+        let fitted = fit(args, lang)?;
+        notes.push(match lang {
+            Lang::En => format!("A typical week, fitted to {} contacts from {} to {}.", fitted.asked, fitted.from, fitted.until),
+            Lang::Zh => format!("平常的一周，根据 {} 至 {} 的 {} 个会话拟合。", fitted.from, fitted.until, fitted.asked),
+        });
+        if !staff::shows_daily_variation(&fitted) {
+            let warning = lang.say(
+                "The log is too short to show how volumes vary from day to day, so the plan has no margin for that; two weeks are enough.",
+                "记录太短，看不出来量的逐日波动，因此方案未留相应余量；两周的记录即可。",
+            );
+            notes.push(warning.to_owned());
+        }
+        let crew = crew();
+        let staffed = staff::staff_fitted(&fitted, &options, &crew);
+        (crew, staffed)
+    } else {
+        let intervals = intervals(args, lang)?;
+        let crew = crew();
+        let staffed = staff::staff(&intervals, &options, &crew);
+        (crew, staffed)
+    };
+    crew.done();
+    let mut staffed = staffed.map_err(|error| refused(error, lang))?;
+    drop_invented_dates(&mut staffed);
+    let view = View::new(&staffed, notes, lang);
+    for (path, format) in &outputs {
+        files::write(path, *format, &view)?;
+    }
+    if outputs.iter().any(|(path, _)| path.as_os_str() == "-") {
+        view.notes.iter().for_each(|note| eprintln!("{note}"));
+        Ok(())
+    } else if args.json {
+        print_json(&serde_json::to_value(&staffed).context("the result cannot be written as JSON")?)
+    } else {
+        heard(std::io::stdout().write_all(view.text(args.output.is_empty()).as_bytes()))
+    }
+}
+
+fn options(args: &Staff) -> Options {
+    let mut options = Options::new(args.target.share, args.target.within_s);
+    options.aht_s = args.aht;
+    options.patience_s = args.patience;
+    options.shrinkage = args.shrinkage;
+    options.max_occupancy = args.max_occupancy;
+    options.concurrency = args.concurrency;
+    options.slow_down.clone_from(&args.slow_down);
+    options.pool = args.pool;
+    options.fte_hours = args.fte_hours;
+    options.hourly_cost = args.hourly_cost;
+    options.method = args.method.map(|choice| match choice {
+        Choice::ErlangC => Method::ErlangC,
+        Choice::ErlangA => Method::ErlangA,
+        Choice::Simulated => Method::Simulated,
+    });
+    options.simulate = !args.no_simulation;
+    options.replications = args.reps;
+    options.seed = args.seed;
+    options
+}
+
+/// The files to write, checked before any work is done.
+fn outputs(args: &Staff, lang: Lang) -> Result<Vec<(PathBuf, Format)>, Failure> {
+    let named = args.output.iter().map(|path| (path, Format::of(path)));
+    let check = |(path, format): (&PathBuf, Option<Format>)| {
+        let bad = |en, zh| Failure::Input(anyhow!("{}: {}", path.display(), lang.say(en, zh)));
+        let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let is_input = |own: PathBuf| args.files.iter().any(|input| input.canonicalize().is_ok_and(|input| input == own));
+        if path.canonicalize().is_ok_and(is_input) {
+            Err(bad("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名"))
+        } else if path.is_dir() || directory.is_some_and(|directory| !directory.is_dir()) {
+            Err(bad("cannot be written; choose a file in an existing directory", "无法写入；请选择已有目录中的文件"))
+        } else if args.json && path.as_os_str() == "-" {
+            Err(bad("--json already uses standard output; give a file name", "--json 已占用标准输出；请给出文件名"))
+        } else {
+            let unknown =
+                || bad("unknown file type; use .csv, .xlsx, .html or .json", "未知的文件类型；请使用 .csv、.xlsx、.html 或 .json");
+            Ok((path.clone(), format.ok_or_else(unknown)?))
+        }
+    };
+    named.chain(args.report.iter().map(|path| (path, Some(Format::Html)))).map(check).collect()
+}
+
+fn fit(args: &Staff, lang: Lang) -> Result<Calibration, Failure> {
+    let bad = |en, zh| Err(Failure::Input(anyhow!(lang.say(en, zh))));
+    if !args.queue.is_empty() {
+        return bad(
+            "--queue: the queues of a call log share one pool; filter the file instead",
+            "--queue：通话记录的各技能组共用坐席；请先筛选文件",
+        );
+    }
+    let interval_s = call_log_interval_s(&args.read, lang)?;
+    let mut tally = Tally::new(interval_s);
+    let report = readers::calls(&args.files, &args.read.call_log()?, &mut tally, lang)?;
+    calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))
+}
+
+/// The interval by which a call log is counted: `--interval`, or half an hour.
+pub(super) fn call_log_interval_s(read: &IntervalFile, lang: Lang) -> Result<u32, Failure> {
+    let minutes = read.interval.unwrap_or(30);
+    if 1_440_u32.is_multiple_of(minutes) {
+        return Ok(minutes * 60);
+    }
+    Err(Failure::Input(anyhow!(lang.say(
+        "--interval: for a call log, write minutes that divide a day, such as 15, 30 or 60",
+        "--interval：对于通话记录，请填写能整除一天的分钟数，如 15、30 或 60"
+    ))))
+}
+
+fn intervals(args: &Staff, lang: Lang) -> Result<Vec<Interval>, Failure> {
+    let mut rows = readers::intervals(&args.files, &args.read, lang)?;
+    let queues: BTreeSet<&str> = rows.iter().map(IntervalRow::queue).collect();
+    if let Some(unknown) = args.queue.iter().find(|name| !queues.contains(name.as_str())) {
+        let known = queues.iter().take(20).copied().collect::<Vec<_>>().join(", ");
+        return Err(Failure::Input(anyhow!(
+            "--queue {unknown}: {} {known}",
+            lang.say("no such queue; choose from", "没有该技能组；可选")
+        )));
+    }
+    rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
+    // Without a zone or an offset, times are those of a wall clock.
+    let has_offsets = args.read.zone.is_some() || rows.iter().any(|row| row.start.offset_s != 0);
+    let interval = |row: &IntervalRow| {
+        let Some(offered) = row.amount(Measure::Offered).or(row.amount(Measure::Handled)) else {
+            let missing = lang.say("the volume is missing; write 0 if there are no contacts", "缺少来量；没有会话时请填 0");
+            return Err(Failure::Input(anyhow!("{} {}: {missing}", row.queue(), row.start)));
+        };
+        let worked = row.handle().zip(row.worked_on()).filter(|(_, contacts)| contacts.as_f64() > 0.0);
+        let aht_s = worked.map(|(seconds, contacts)| seconds.as_f64() / contacts.as_f64());
+        let mut interval = Interval::new(row.start.utc_s, row.interval_s, offered.as_f64(), aht_s);
+        interval.queue = row.queue().to_owned();
+        interval.utc_offset_s = has_offsets.then_some(row.start.offset_s);
+        interval.shrinkage = row.shrinkage();
+        Ok(interval)
+    };
+    rows.iter().map(interval).collect()
+}
+
+/// The reader puts times of day without a date into a fixed week. That leaves the time, and the weekday if there are several.
+fn drop_invented_dates(staffed: &mut Staffed) {
+    let monday = DayNumber::of_date(&UNDATED.to_string()).map_or(0, |day| day.0);
+    let day = |start_s: i64, offset_s: Option<i32>| (start_s + i64::from(offset_s.unwrap_or(0))).div_euclid(86_400) - monday;
+    let days: BTreeSet<i64> = staffed.intervals.iter().map(|interval| day(interval.start_s, interval.utc_offset_s)).collect();
+    if days.iter().all(|day| (0..7).contains(day)) {
+        for interval in &mut staffed.intervals {
+            let time = &interval.start[11..16];
+            let weekday = tidegate_sim::calibrate::contact::WEEKDAYS[day(interval.start_s, interval.utc_offset_s) as usize];
+            interval.start = if days.iter().eq(&[0]) { time.to_owned() } else { format!("{weekday} {time}") };
+        }
+    }
+}
+
+/// The library's error, with the flag that solves it.
+fn refused(error: StaffError, lang: Lang) -> Failure {
+    let (flag, chinese) = match &error {
+        StaffError::Cancelled => return Failure::check(lang.say("interrupted; nothing was written", "已中断；没有写入任何文件")),
+        StaffError::NoHandleTime { queue } => {
+            (" (--aht)", format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"))
+        }
+        StaffError::NoPatience => (" (--patience)", "Erlang A 需要客户放弃前的平均等待时长".into()),
+        StaffError::NotSimulated => (" (--no-simulation)", "simulated 方法需要仿真；请开启仿真，或选择 Erlang 方法".into()),
+        StaffError::TooManyContacts { contacts, replications } => (
+            " (--reps, --no-simulation)",
+            format!("{contacts:.0} 个会话重复 {replications} 次，仿真量过大；请减少次数、缩短时间范围或关闭仿真"),
+        ),
+        StaffError::Overlap { interval } => ("", format!("{interval} 与前一个时段重叠；每个技能组的每个时段只能有一行")),
+        StaffError::NoContacts => ("", "所有时段都没有来量；请检查来量列".into()),
+        StaffError::TooManyIntervals => ("", format!("时段超过 {} 个；请缩短时间范围或减少技能组", staff::INTERVALS_MAX)),
+        _ => return Failure::Input(error.into()),
+    };
+    Failure::Input(if lang == Lang::Zh { anyhow!("{chinese}{flag}") } else { anyhow!("{error}{flag}") })
+}

@@ -1,0 +1,173 @@
+//! Automatic replies on provider channels when the queue is closed or full.
+//!
+//! The chat page reads both from the transcript. A provider's customer sees only messages, so the notice is logged as an automatic
+//! answer and goes through the outbox. A customer gets the same notice once an hour at most, so two auto-responders cannot loop.
+
+use super::{Ear, LOOK_BACK, OLD};
+use jiff::tz::Offset;
+use tidegate_answers::signals::{Language, Signals};
+use tidegate_model::hours::{CLOSED, Closure, QUEUE_FULL};
+use tidegate_model::input::InboundAct;
+use tidegate_model::name::symbol;
+use tidegate_model::output::{About, Item};
+use tidegate_model::policy::{Closed, Policy};
+use tidegate_model::record::Exit;
+use tidegate_model::{ConversationId, Millis, Timestamp};
+use tidegate_router::events::{Event, Fact};
+use tidegate_router::live::OutboxKey;
+
+const REPEAT_AFTER: Millis = Millis(3_600_000);
+
+/// Why no agent will answer now.
+#[derive(Clone, Copy)]
+enum Notice {
+    Full,
+    /// The opening is unknown if the contact was refused by another queue than its account's.
+    Closed(Option<Closure>),
+}
+
+/// Sends one tenant's notices.
+#[derive(Default)]
+pub(super) struct Notices {
+    /// Whether `waiting_policy` is up to date.
+    is_current: bool,
+    /// The active policy if it lets contacts wait while closed. Kept here so that queued contacts cost the deciding thread no query.
+    waiting_policy: Option<Policy>,
+}
+
+impl Notices {
+    pub(super) async fn on_event(&mut self, ear: &Ear, event: &Event) {
+        let at = event.at;
+        match event.fact {
+            Fact::PolicyActivated { .. } => self.is_current = false,
+            Fact::ContactQueued { conversation, queue, .. } => {
+                let closure = self.waiting_policy(ear).await.and_then(|policy| Closure::of(policy, queue, at));
+                if closure.is_some_and(|closure| closure.takes_messages) {
+                    send(ear, conversation, at, Notice::Closed(closure)).await;
+                }
+            }
+            Fact::ContactEnded(record) if matches!(record.exit, Exit::Refused(CLOSED | QUEUE_FULL)) => {
+                if ear.senders.get(OutboxKey { tenant: ear.tenant, account: record.account }).is_none() {
+                    return;
+                }
+                if record.exit == Exit::Refused(QUEUE_FULL) {
+                    return send(ear, record.conversation, at, Notice::Full).await;
+                }
+                let closure = ear.node.query(ear.tenant, move |machine| {
+                    let account = machine.accounts().into_iter().find(|view| view.account == record.account)?;
+                    Closure::of(machine.policy()?, account.queue, at).filter(|closure| !closure.takes_messages)
+                });
+                send(ear, record.conversation, at, Notice::Closed(closure.await.ok().flatten())).await;
+            }
+            _ => {}
+        }
+    }
+
+    async fn waiting_policy(&mut self, ear: &Ear) -> Option<&Policy> {
+        let waits = |policy: &&Policy| policy.queues.iter().any(|queue| queue.hours.is_some() && queue.closed == Closed::Wait);
+        if !self.is_current
+            && let Ok(policy) = ear.node.query(ear.tenant, move |machine| machine.policy().filter(waits).cloned()).await
+        {
+            (self.is_current, self.waiting_policy) = (true, policy);
+        }
+        self.waiting_policy.as_ref()
+    }
+}
+
+/// Answers the customer's last message, unless an agent has it or the same notice was sent lately.
+async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp, notice: Notice) {
+    let Some((view, now)) = ear.view(conversation).await else { return };
+    let is_served = view.contact.is_some() && ear.has(&view).is_none_or(|has| has == super::Has::Machine);
+    if is_served || now.since(at) >= OLD || ear.senders.get(OutboxKey { tenant: ear.tenant, account: view.account }).is_none() {
+        return;
+    }
+    let items = ear.transcript(conversation, view.n.saturating_sub(LOOK_BACK), LOOK_BACK).await;
+    let Some(last) = items.iter().rfind(|item| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer)) else { return };
+    let [english, chinese] = notice.texts();
+    let recent = items.iter().filter(|item| matches!(item.item, Item::Explained { .. }) && at.since(item.at) < REPEAT_AFTER);
+    if recent.map(|item| String::from_utf8_lossy(&item.body)).any(|sent| sent.contains(&english) || sent.contains(&chinese)) {
+        return;
+    }
+    let id = u128::from(at.0 / REPEAT_AFTER.0) << 64 ^ u128::from(symbol(&english));
+    // A placeholder for a picture or a voice message is in both languages.
+    let written = std::str::from_utf8(&last.body).ok().filter(|text| last.item == Item::FromCustomer && !text.starts_with('['));
+    let text = match written.map(|text| Signals::of(text).language) {
+        Some(Language::Chinese) => chinese,
+        Some(Language::English) => english,
+        _ => format!("{chinese}\n\n{english}"),
+    };
+    ear.note(&view, id, InboundAct::Explain { of: last.n, about: About::Wait, body: text.as_bytes() }).await;
+}
+
+impl Notice {
+    /// In English and in Chinese.
+    fn texts(self) -> [String; 2] {
+        let Self::Closed(closure) = self else {
+            return ["Our queue is full. Please write again later.".into(), "当前排队人数已满，请稍后再联系我们。".into()];
+        };
+        let [english, chinese] = match closure.and_then(opening) {
+            Some([english, chinese]) => {
+                [format!("We are closed until {english}."), format!("现在是非服务时间，{chinese}恢复服务。")]
+            }
+            None => ["We are closed at the moment.".into(), "现在是非服务时间。".into()],
+        };
+        if closure.is_some_and(|closure| closure.takes_messages) {
+            [english + " We have your message and will reply when we open.", chinese + "您的留言已收到，我们会在服务时间回复。"]
+        } else {
+            [english + " Please write again when we are open.", chinese + "请在服务时间再联系我们。"]
+        }
+    }
+}
+
+/// The next opening in the queue's time zone, in English and in Chinese.
+fn opening(closure: Closure) -> Option<[String; 2]> {
+    let at = jiff::Timestamp::from_millisecond(i64::try_from(closure.opens_at?.0).ok()?).ok()?;
+    let local = Offset::from_seconds(closure.utc_offset_s).ok()?.to_datetime(at);
+    let minutes = closure.utc_offset_s.unsigned_abs() / 60;
+    let zone = format!("UTC{}{:02}:{:02}", if closure.utc_offset_s < 0 { '-' } else { '+' }, minutes / 60, minutes % 60);
+    let weekday = "一二三四五六日".chars().nth(usize::try_from(local.weekday().to_monday_zero_offset()).ok()?)?;
+    Some([
+        format!("{} ({zone})", local.strftime("%A %-d %B, %H:%M")),
+        format!("{}月{}日（周{weekday}）{}（{zone}）", local.month(), local.day(), local.strftime("%H:%M")),
+    ])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tidegate_model::QueueName;
+
+    /// Saturday 12 December 2026, 12:00 UTC.
+    const SATURDAY: Timestamp = Timestamp(1_797_076_800_000);
+
+    fn closure(sales: &str, at: Timestamp) -> Option<Closure> {
+        let text = format!(
+            r#"name = "p"
+            default_queue = "sales"
+            default_class = "regular"
+            class = [{{ name = "regular" }}]
+            hours = [
+              {{ name = "china", zone = "Asia/Shanghai", open = {{ mon-fri = "09:00-18:00" }} }},
+              {{ name = "canada", zone = "America/St_Johns", open = {{ sun = "10:00-12:00" }} }},
+            ]
+            queue = [{{ name = "sales", hours = "china", {sales} }}, {{ name = "weekend", hours = "canada" }}]"#
+        );
+        Closure::of(&tidegate_core::policy::parse("policy.toml", &text).expect("a policy"), QueueName::NONE, at)
+    }
+
+    #[test]
+    fn the_notice_names_the_first_opening_of_the_queue_or_its_overflow() {
+        let texts = |sales| Notice::Closed(closure(sales, SATURDAY)).texts();
+        assert_eq!(
+            texts("closed = 'refuse'"),
+            [
+                "We are closed until Monday 14 December, 09:00 (UTC+08:00). Please write again when we are open.",
+                "现在是非服务时间，12月14日（周一）09:00（UTC+08:00）恢复服务。请在服务时间再联系我们。"
+            ]
+        );
+        assert!(texts("closed = 'wait'")[0].ends_with("09:00 (UTC+08:00). We have your message and will reply when we open."));
+        let overflow = "closed = 'overflow', overflow = 'weekend'";
+        assert!(texts(overflow)[0].contains("Sunday 13 December, 10:00 (UTC-03:30)"), "{:?}", texts(overflow));
+        assert_eq!(closure(overflow, SATURDAY + Millis(26 * 3_600_000)), None, "the overflow is open");
+    }
+}

@@ -1,0 +1,214 @@
+//! The HTTP listener: limits the number of connections, and closes those of idle and stalled clients.
+//!
+//! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
+//! away. [`connection`] times the accepted ones. [`serve`] runs a router behind both.
+
+mod connection;
+
+use crate::config::HttpSettings;
+use anyhow::ensure;
+use axum::extract::{ConnectInfo, Request};
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse, Response};
+use axum::serve::Listener;
+use connection::{Client, Connection, Timeouts};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use std::io::{self, Write};
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+use tidegate_journal::RealDisk;
+use tidegate_router::gauge::Gauges;
+use tokio::net::TcpListener;
+
+/// Descriptors that only the log, the snapshots and the keys can use.
+const SPARE_DESCRIPTORS: usize = 16;
+/// Connections beyond the limit whose request is read, to answer it with 503 or to let a monitor through.
+const SURPLUS_MAX: u64 = 16;
+/// How long one of those may take.
+const SURPLUS_TIMEOUT: Duration = Duration::from_secs(2);
+/// What they may request. A full node is healthy, and must not be restarted or drop out of monitoring.
+const MONITORING: [&str; 3] = ["/healthz", "/metrics", "/v1/status"];
+/// The least time between two counts of the open files.
+const RECOUNT: Duration = Duration::from_secs(1);
+/// The least time between two warnings about refused connections.
+const WARN_EVERY: Duration = Duration::from_secs(60);
+const PROBLEM_JSON: &str = "application/problem+json";
+const BUSY: &str = concat!(
+    r#"{"type":"/problems/busy","title":"The service is busy","status":503,"#,
+    r#""detail":"this node has too many connections; retry after retry_after_ms","retry_after_ms":1000}"#
+);
+
+/// Raises this process's open-file limit as far as it may. If that fails, the connection limit follows the lower value.
+pub fn raise_open_file_limit() {
+    let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+        tracing::warn!(%error, "the open-file limit could not be raised");
+    }
+}
+
+/// Decides which connections are accepted, and counts them.
+#[derive(Debug, Default)]
+pub struct Admission {
+    settings: HttpSettings,
+    limit: AtomicU64,
+    /// Descriptors of the process that are not accepted connections, at the last count.
+    other_files: AtomicU64,
+    open: AtomicU64,
+    surplus: AtomicU64,
+    refused: AtomicU64,
+    timed_out: AtomicU64,
+}
+
+impl Admission {
+    /// Computes the limit, and keeps it current: the log holds a descriptor for each segment, so it needs more as it grows.
+    ///
+    /// # Errors
+    /// The open-file limit leaves no room for connections.
+    pub fn start(settings: HttpSettings) -> anyhow::Result<Arc<Self>> {
+        let admission = Arc::new(Self { settings, ..Self::default() });
+        let needed = admission.recount();
+        let (files, limit) = (open_file_limit(), admission.limit.load(Relaxed));
+        ensure!(
+            limit > 0,
+            "the open-file limit of {files} leaves no room for connections; the node needs {needed} files itself; raise it with \
+             `ulimit -n` or LimitNOFILE"
+        );
+        if limit < settings.max_connections {
+            tracing::warn!(files, limit, "the open-file limit allows fewer connections than http.max_connections");
+        }
+        tokio::spawn(keep_counting(Arc::downgrade(&admission)));
+        Ok(admission)
+    }
+
+    /// Adds the counts to a node's metrics.
+    pub fn export(self: &Arc<Self>, gauges: &Gauges) {
+        let export = |name, help, field: fn(&Self) -> &AtomicU64| {
+            let admission = Arc::clone(self);
+            gauges.export(name, help, move || field(&admission).load(Relaxed));
+        };
+        export("tidegate_http_connections", "Open connections, including WebSockets and event streams", |it| &it.open);
+        export("tidegate_http_connections_limit", "Most connections that the node accepts now", |it| &it.limit);
+        export("tidegate_http_connections_refused_total", "Connections that arrived beyond the limit", |it| &it.refused);
+        export("tidegate_http_timeouts_total", "Connections closed because the client was idle or stalled", |it| &it.timed_out);
+    }
+
+    /// Sets the limit; returns how many descriptors are not for connections. Blocks for O(open files).
+    fn recount(&self) -> u64 {
+        RealDisk::keep_spare_descriptors(SPARE_DESCRIPTORS);
+        let connections = || self.open.load(Relaxed) + self.surplus.load(Relaxed);
+        let before = connections();
+        if let Ok(descriptors) = std::fs::read_dir("/dev/fd") {
+            let all = descriptors.count() as u64;
+            self.other_files.store(all.saturating_sub(before.min(connections())), Relaxed);
+        }
+        let (files, HttpSettings { max_connections, reserved_files, .. }) = (open_file_limit(), self.settings);
+        let reserved = if reserved_files == 0 { (files / 8).clamp(64, 4_096) } else { reserved_files };
+        let needed = self.other_files.load(Relaxed) + reserved + SURPLUS_MAX;
+        let room = files.saturating_sub(needed);
+        self.limit.store(if max_connections == 0 { room } else { room.min(max_connections) }, Relaxed);
+        needed
+    }
+
+    /// The count that a connection belongs to.
+    const fn count(&self, is_surplus: bool) -> &AtomicU64 {
+        if is_surplus { &self.surplus } else { &self.open }
+    }
+}
+
+fn open_file_limit() -> u64 {
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
+}
+
+async fn keep_counting(admission: Weak<Admission>) {
+    let mut took = Duration::ZERO;
+    loop {
+        // With very many connections a count is slow: it gets a fiftieth of one thread at most.
+        tokio::time::sleep(RECOUNT.max(took * 50)).await;
+        let Some(admission) = admission.upgrade() else { return };
+        let count = move || {
+            let began = Instant::now();
+            admission.recount();
+            began.elapsed()
+        };
+        took = tokio::task::spawn_blocking(count).await.unwrap_or_default().min(RECOUNT);
+    }
+}
+
+/// Serves `routes` until `shutdown` resolves and the requests under way are answered.
+pub async fn serve(
+    listener: TcpListener,
+    admission: Arc<Admission>,
+    routes: axum::Router,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    let routes = routes.layer(middleware::from_fn(handle)).into_make_service_with_connect_info::<Client>();
+    axum::serve(Limited { listener, admission, warned: None }, routes).with_graceful_shutdown(shutdown).await
+}
+
+async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, next: Next) -> Response {
+    // The API limits rates by address.
+    request.extensions_mut().insert(ConnectInfo(client.address));
+    if !client.is_surplus {
+        return client.exchange(request, next).await;
+    }
+    let mut response = if MONITORING.contains(&request.uri().path()) {
+        client.exchange(request, next).await
+    } else {
+        (StatusCode::SERVICE_UNAVAILABLE, [(header::CONTENT_TYPE, PROBLEM_JSON), (header::RETRY_AFTER, "1")], BUSY).into_response()
+    };
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    response
+}
+
+struct Limited {
+    listener: TcpListener,
+    admission: Arc<Admission>,
+    warned: Option<Instant>,
+}
+
+impl Limited {
+    fn note_refusal(&mut self, limit: u64) {
+        let refused = self.admission.refused.fetch_add(1, Relaxed) + 1;
+        if self.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
+            self.warned = Some(Instant::now());
+            tracing::warn!(limit, refused, "connections are being refused: raise the open-file limit or http.max_connections");
+        }
+    }
+}
+
+impl Listener for Limited {
+    type Io = Connection;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (Connection, SocketAddr) {
+        let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
+        loop {
+            let (stream, address) = Listener::accept(&mut self.listener).await;
+            let limit = self.admission.limit.load(Relaxed);
+            let is_surplus = self.admission.open.load(Relaxed) >= limit;
+            let mut timeouts =
+                Timeouts { idle: Duration::from_secs(idle_timeout_s), client: Duration::from_secs(client_timeout_s) };
+            if is_surplus {
+                self.note_refusal(limit);
+                if self.admission.surplus.load(Relaxed) >= SURPLUS_MAX {
+                    // Best effort, without waiting: a client whose request is still unread may see a reset instead.
+                    let head = format!("HTTP/1.1 503 Service Unavailable\r\ncontent-type: {PROBLEM_JSON}\r\nretry-after: 1");
+                    let response = format!("{head}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{BUSY}", BUSY.len());
+                    drop(stream.into_std().and_then(|mut stream| stream.write_all(response.as_bytes())));
+                    continue;
+                }
+                timeouts = Timeouts { idle: SURPLUS_TIMEOUT, client: SURPLUS_TIMEOUT };
+            }
+            // Small frames both ways: waiting to fill a segment would cost tens of milliseconds.
+            drop(stream.set_nodelay(true));
+            return (Connection::new(stream, address, Arc::clone(&self.admission), is_surplus, timeouts), address);
+        }
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.listener.local_addr()
+    }
+}

@@ -1,0 +1,255 @@
+//! One accepted connection, which fails with a timeout when its client keeps the node waiting.
+//!
+//! | the node waits for | limit |
+//! |---|---|
+//! | the first request's headers, or the rest of a later one's | `client`, in all |
+//! | the next request | `idle` |
+//! | more of a request's body, or room to write a response | `client`, without progress |
+//!
+//! Nothing is timed while a handler works, so long polls are not cut. WebSockets and event streams have their own heartbeats and
+//! are exempt. [`Connection`] sees the bytes, [`Client::exchange`] sees the requests, and they share an [`Activity`].
+
+use super::{Admission, Limited};
+use axum::body::{Body, HttpBody};
+use axum::extract::Request;
+use axum::extract::connect_info::Connected;
+use axum::http::{StatusCode, Version, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use axum::serve::IncomingStream;
+use futures_util::task::AtomicWaker;
+use http_body_util::BodyExt;
+use std::io::{self, IoSlice};
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, Sleep, sleep_until};
+use tower_http::timeout::{TimeoutBody, TimeoutError};
+
+/// See the module head.
+#[derive(Clone, Copy, Debug)]
+pub struct Timeouts {
+    pub idle: Duration,
+    pub client: Duration,
+}
+
+/// What the requests of a connection tell its socket.
+#[derive(Debug, Default)]
+struct Activity {
+    /// Requests whose response has not ended.
+    requests: AtomicU32,
+    /// Event streams among them.
+    streams: AtomicU32,
+    /// A response has ended since the socket last looked.
+    has_answered: AtomicBool,
+    is_websocket: AtomicBool,
+    is_http2: AtomicBool,
+    has_stalled_body: AtomicBool,
+    /// The task that reads the socket: it must start the idle timer when a response ends.
+    reader: AtomicWaker,
+}
+
+/// A connection as its requests see it.
+#[derive(Clone, Debug)]
+pub struct Client {
+    pub address: SocketAddr,
+    /// It arrived beyond the connection limit.
+    pub is_surplus: bool,
+    timeouts: Timeouts,
+    activity: Arc<Activity>,
+}
+
+impl Connected<IncomingStream<'_, Limited>> for Client {
+    fn connect_info(stream: IncomingStream<'_, Limited>) -> Self {
+        stream.io().client.clone()
+    }
+}
+
+/// A request, from its headers to the end of its response.
+struct Exchange {
+    activity: Arc<Activity>,
+    is_stream: bool,
+}
+
+impl Drop for Exchange {
+    fn drop(&mut self) {
+        self.activity.streams.fetch_sub(u32::from(self.is_stream), SeqCst);
+        self.activity.has_answered.store(true, SeqCst);
+        self.activity.requests.fetch_sub(1, SeqCst);
+        self.activity.reader.wake();
+    }
+}
+
+impl Client {
+    /// Runs a request. Its body must keep coming, and the connection is not idle until the response has ended.
+    pub async fn exchange(&self, mut request: Request, next: Next) -> Response {
+        let activity = &self.activity;
+        activity.requests.fetch_add(1, SeqCst);
+        activity.is_http2.store(request.version() == Version::HTTP_2, SeqCst);
+        let mut exchange = Exchange { activity: Arc::clone(activity), is_stream: false };
+        let has_stalled = Arc::new(AtomicBool::new(false));
+        if !request.body().is_end_stream() {
+            let has_stalled = Arc::clone(&has_stalled);
+            let note = move |error: axum::BoxError| {
+                has_stalled.store(error.is::<TimeoutError>(), SeqCst);
+                error
+            };
+            request = request.map(|body| Body::new(TimeoutBody::new(self.timeouts.client, body).map_err(note)));
+        }
+        let response = next.run(request).await;
+        if has_stalled.load(SeqCst) {
+            // The handler only knows that it could not read the body.
+            activity.has_stalled_body.store(true, SeqCst);
+            return (StatusCode::REQUEST_TIMEOUT, [(header::CONNECTION, "close")]).into_response();
+        }
+        if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+            activity.is_websocket.store(true, SeqCst);
+        }
+        let media_type = response.headers().get(header::CONTENT_TYPE);
+        exchange.is_stream = media_type.is_some_and(|value| value.as_bytes().starts_with(b"text/event-stream"));
+        activity.streams.fetch_add(u32::from(exchange.is_stream), SeqCst);
+        // The closure ties the exchange to the body; unlike other adapters, `map_err` keeps the body's length.
+        let hold = move |error| {
+            let _held = &exchange;
+            error
+        };
+        response.map(|body| Body::new(body.map_err(hold)))
+    }
+}
+
+/// A deadline that costs nothing until it is waited for.
+#[derive(Default)]
+struct Timer(Option<Pin<Box<Sleep>>>);
+
+impl Timer {
+    fn poll_until(&mut self, deadline: Instant, cx: &mut Context<'_>) -> Poll<()> {
+        let sleep = self.0.get_or_insert_with(|| Box::pin(sleep_until(deadline)));
+        if sleep.deadline() != deadline {
+            sleep.as_mut().reset(deadline);
+        }
+        sleep.as_mut().poll(cx)
+    }
+}
+
+/// A socket that counts against the connection limit for as long as it is open, also as a WebSocket.
+pub struct Connection {
+    stream: TcpStream,
+    client: Client,
+    admission: Arc<Admission>,
+    /// When it was opened, last ended a response or last wrote.
+    idle_since: Instant,
+    /// Since when headers are arriving.
+    headers_since: Option<Instant>,
+    write_blocked_since: Option<Instant>,
+    read_timer: Timer,
+    write_timer: Timer,
+    has_timed_out: bool,
+}
+
+impl Connection {
+    pub fn new(stream: TcpStream, address: SocketAddr, admission: Arc<Admission>, is_surplus: bool, timeouts: Timeouts) -> Self {
+        admission.count(is_surplus).fetch_add(1, Relaxed);
+        let now = Instant::now();
+        Self {
+            stream,
+            client: Client { address, is_surplus, timeouts, activity: Arc::default() },
+            admission,
+            idle_since: now,
+            headers_since: Some(now),
+            write_blocked_since: None,
+            read_timer: Timer::default(),
+            write_timer: Timer::default(),
+            has_timed_out: false,
+        }
+    }
+
+    fn time_out<T>(&mut self) -> Poll<io::Result<T>> {
+        self.has_timed_out = true;
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
+    }
+
+    /// Times a write that the client leaves no room for.
+    fn wrote(&mut self, written: Poll<io::Result<usize>>, cx: &mut Context<'_>) -> Poll<io::Result<usize>> {
+        let activity = &self.client.activity;
+        if activity.is_websocket.load(SeqCst) {
+            return written;
+        }
+        if written.is_ready() {
+            (self.idle_since, self.write_blocked_since) = (Instant::now(), None);
+            return written;
+        }
+        if activity.streams.load(SeqCst) > 0 {
+            return written;
+        }
+        let deadline = *self.write_blocked_since.get_or_insert_with(Instant::now) + self.client.timeouts.client;
+        ready!(self.write_timer.poll_until(deadline, cx));
+        self.time_out()
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        let has_timed_out = self.has_timed_out || self.client.activity.has_stalled_body.load(SeqCst);
+        self.admission.timed_out.fetch_add(u64::from(has_timed_out), Relaxed);
+        self.admission.count(self.client.is_surplus).fetch_sub(1, Relaxed);
+    }
+}
+
+impl AsyncRead for Connection {
+    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let this = self.get_mut();
+        let read = Pin::new(&mut this.stream).poll_read(cx, buffer);
+        let Client { activity, timeouts, .. } = &this.client;
+        if activity.is_websocket.load(SeqCst) {
+            this.read_timer = Timer::default();
+            return read;
+        }
+        activity.reader.register(cx.waker());
+        if activity.requests.load(SeqCst) > 0 {
+            return read;
+        }
+        if activity.has_answered.swap(false, SeqCst) {
+            (this.idle_since, this.headers_since) = (Instant::now(), None);
+        }
+        if read.is_ready() {
+            // HTTP/2 sends frames between requests too.
+            if !activity.is_http2.load(SeqCst) {
+                this.headers_since.get_or_insert_with(Instant::now);
+            }
+            return read;
+        }
+        let deadline = this.headers_since.map_or(this.idle_since + timeouts.idle, |since| since + timeouts.client);
+        ready!(this.read_timer.poll_until(deadline, cx));
+        this.time_out()
+    }
+}
+
+impl AsyncWrite for Connection {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write(cx, bytes);
+        self.wrote(written, cx)
+    }
+
+    fn poll_write_vectored(mut self: Pin<&mut Self>, cx: &mut Context<'_>, parts: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write_vectored(cx, parts);
+        self.wrote(written, cx)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}

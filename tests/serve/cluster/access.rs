@@ -1,0 +1,84 @@
+//! Removal of agents, edits to files and leases, when each node has its own desks and its own configuration file.
+
+use super::stand::Stand;
+use crate::serve::access::{call, done, hire, is_closed, is_refused, link, until};
+use crate::serve::configured::without_agent;
+use crate::serve::talk::{meet, take};
+use serde_json::{Value, json};
+
+fn admin(stand: &Stand) -> String {
+    std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned()
+}
+
+fn rewrite(stand: &Stand, at: usize, edit: impl Fn(&str) -> String) {
+    std::fs::write(stand.directory(at).with_extension("toml"), edit(&stand.configuration(at))).expect("written");
+}
+
+/// Until every node has applied its file once and the newest routing logic is in use.
+async fn settled(stand: &Stand, token: &str) -> usize {
+    let leader = stand.leader();
+    for at in 0..3 {
+        stand.until(at, "the record of the configuration", |_| stand.directory(at).join("configuration.json").exists());
+    }
+    stand.until(leader, "version 7", |_| stand.ask(leader, "DELETE", "/v1/tenants/1/agents/77", &json!({})).status == 404);
+    assert_eq!(call(stand.node(leader), token, "GET", "agents/1", Value::Null).await.0, 200);
+    leader
+}
+
+#[tokio::test]
+async fn a_removal_reaches_every_node_and_an_old_file_does_not_undo_it() {
+    let mut stand = Stand::new();
+    let token = admin(&stand);
+    let leader = settled(&stand, &token).await;
+    let (edited, other) = ((leader + 1) % 3, (leader + 2) % 3);
+    let [lin, wang] = ["Lin", "Wang"].map(|name| link(stand.node(other), name).expect("a link"));
+    let (_page, mut desk, claim) = stand.talk(leader, "Lin").await;
+    done(stand.node(edited), &token, "DELETE", "agents/1", Value::Null).await;
+    is_closed(&mut desk).await;
+    let mut zhao = hire(stand.node(leader), &token, 1, "Zhao").await;
+    assert_eq!(take(&mut zhao).await.contact, claim.contact);
+
+    // Only one node's file is edited, while that node is stopped.
+    stand.kill(edited);
+    rewrite(&stand, edited, |text| {
+        without_agent(text, "Wang").replace("units = 3", "units = 4").replacen("units = 4", "units = 3", 1)
+    });
+    stand.restart(edited);
+    stand.node(edited).says("while the node was stopped: 1 agents, 1 agents removed");
+
+    // The others restart and lead with their old files.
+    (0..3).for_each(|at| stand.kill(at));
+    stand.restart(leader);
+    stand.restart(other);
+    let node = stand.node(stand.leader());
+    done(node, &token, "PUT", "agents/8", json!({"name": "Sun"})).await;
+    let roster = done(node, &token, "GET", "agents", Value::Null).await;
+    let roster: Vec<_> =
+        roster["agents"].as_array().expect("agents").iter().map(|one| json!([one["name"], one["units"]])).collect();
+    assert_eq!(roster, [json!(["Zhao", 1]), json!(["Chen", 4]), json!(["Sun", 1])]);
+    is_refused(node, &lin).await;
+    is_refused(node, &wang).await;
+}
+
+#[tokio::test]
+async fn a_lease_outlives_its_node_and_spares_an_agent_who_is_back_over_http() {
+    let mut stand = Stand::new();
+    let token = admin(&stand);
+    let leader = settled(&stand, &token).await;
+    let (mut page, mut zhao) = (stand.node(leader).customer().await, hire(stand.node(leader), &token, 9, "Zhao").await);
+    meet(&mut page, &mut zhao).await;
+    done(stand.node(leader), &token, "POST", "seats/1/commands", json!({"act": "sign_in"})).await;
+    // The lease runs on a node that dies before it ends.
+    zhao.cut();
+    until(stand.node(leader), &token, "seats/9", "/linked", false).await;
+    for at in 0..3 {
+        stand.kill(at);
+        rewrite(&stand, at, |text| format!("desk.lease_s = 3\n{text}"));
+    }
+    stand.restart_all();
+    let node = stand.node((stand.leader() + 1) % 3);
+    done(node, &token, "POST", "seats/1/commands", json!({"act": "sign_in"})).await;
+    until(node, &token, "seats/9", "/presence", "signed_out").await;
+    done(node, &token, "POST", "seats/1/commands", json!({"act": "ready"})).await;
+    until(node, &token, "seats/1", "/offers/0/conversation", page.conversation()).await;
+}
