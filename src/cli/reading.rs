@@ -2,6 +2,8 @@
 
 use crate::failure::Failure;
 use clap::Args;
+use clap::builder::{PossibleValue, TypedValueParser};
+use std::ffi::OsStr;
 use tidegate_exchange::intake::{Encoding, Reading};
 use tidegate_exchange::moment::Hour;
 use tidegate_exchange::table::{Charset, DateOrder, Decimal, Options};
@@ -20,8 +22,24 @@ pub struct TableFile {
     #[arg(long, value_name = "MARK")]
     pub decimal: Option<Decimal>,
     /// Encoding of text input, such as utf-8, utf-16, gb18030, big5 or windows-1252; detected by default.
-    #[arg(long)]
+    #[arg(long, value_parser = CharsetParser, hide_possible_values = true)]
     pub encoding: Option<Charset>,
+}
+
+/// Takes the label of any encoding. The usual ones are listed, for shell completion.
+#[derive(Clone)]
+struct CharsetParser;
+
+impl TypedValueParser for CharsetParser {
+    type Value = Charset;
+
+    fn parse_ref(&self, command: &clap::Command, argument: Option<&clap::Arg>, value: &OsStr) -> Result<Charset, clap::Error> {
+        str::parse::<Charset>.parse_ref(command, argument, value)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(["utf-8", "utf-8-bom", "utf-16", "gb18030", "big5", "windows-1252"].into_iter().map(PossibleValue::new)))
+    }
 }
 
 impl TableFile {

@@ -222,7 +222,11 @@ fn table(
     }
     for (i, row) in outcome.blocking().iter().take(if alone { 1 } else { usize::MAX }).enumerate() {
         if i == 0 {
-            writeln!(out, "\n{}", lang.say("blocked: all trunks busy (not counted as offered)", "呼损：中继全忙（不计入人工请求量）"))?;
+            writeln!(
+                out,
+                "\n{}",
+                lang.say("blocked: all trunks busy (not counted as offered)", "呼损：中继全忙（不计入人工请求量）")
+            )?;
         }
         line(out, &format!("{}: {}", row.name, lang.say("blocked calls", "呼损量")), &row.blocked, 1.0, "")?;
         line(out, &format!("{}: {}", row.name, lang.say("blocking rate", "呼损率")), &row.blocked_share, 100.0, "%")?;

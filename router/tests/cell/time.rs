@@ -32,7 +32,11 @@ fn seat(cell: &CellHandle, n: u128, act: SeatAct<'_>) {
 }
 
 fn begin(cell: &CellHandle, n: u128) {
-    let request = ContactRequest { queue: QueueName::of("support"), ..ContactRequest::default() };
+    begin_in(cell, n, "support");
+}
+
+fn begin_in(cell: &CellHandle, n: u128, queue: &str) {
+    let request = ContactRequest { queue: QueueName::of(queue), ..ContactRequest::default() };
     let act = InboundAct::Begin { with: FirstOwner::Queue, request };
     let (conversation, event) = (ConversationId(n << 64), EventId(n));
     let inbound = Inbound { account: AccountId(1), conversation, event, customer: CustomerId(0), known_n: 0, act };
@@ -154,7 +158,8 @@ fn a_thread_that_a_long_stop_ended_goes_on_with_its_numbers() {
     };
     let (cell, _) = Cell::start(little_fuel(), disk.clone(), Box::new(NoSink)).unwrap();
     bootstrap(&cell, TENANT);
-    (1..=THREADS).for_each(|n| begin(&cell, n));
+    // This queue gives up after five minutes.
+    (1..=THREADS).for_each(|n| begin_in(&cell, n, "sales"));
     cell.drain().unwrap();
     drop(cell);
     hand.wall_ms.fetch_add(24 * 3_600_000, std::sync::atomic::Ordering::SeqCst);

@@ -258,8 +258,8 @@ async fn bodies_types_paths_and_parameters_have_limits() {
     let long = format!("/v1/tenants/1/seats?max={}", "1".repeat(QUERY_BYTES_MAX));
     assert_eq!(rig.get(ADMIN, &long).await.slug(), "bad-parameter");
     assert_eq!(rig.get(ADMIN, "/v1/nothing").await.slug(), "no-such-route");
-    let got = rig.send(Method::DELETE, agent, &[], Body::empty()).await;
-    assert_eq!((got.status.as_u16(), got.slug(), got.header("allow")), (405, "method", "GET,HEAD,PUT"));
+    let got = rig.send(Method::PATCH, agent, &[], Body::empty()).await;
+    assert_eq!((got.status.as_u16(), got.slug(), got.header("allow")), (405, "method", "GET,HEAD,PUT,DELETE"));
 }
 
 #[tokio::test]

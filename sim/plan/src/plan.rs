@@ -206,11 +206,15 @@ impl Work<'_> {
         self.improve(&rough, &mut best, 0.2, ROUNDS_MAX)?;
         best = search.look(best.levels)?;
         self.improve(&search, &mut best, 0.05, FINE_ROUNDS)?;
-        let mut held_at = Vec::new();
+        let (mut held_at, searched) = (Vec::new(), best.levels.clone());
         for (rule, rough) in rules.iter().zip(scales) {
             // A rule that may beat the plan is scaled afresh. The others go on from where they seemed to hold.
             let scale = rough.map(|(cost, scale)| if cost < CLOSE * best.cost { Vec::new() } else { scale });
             held_at.push(scale.map(|mut scale| self.compete(&search, rule, &mut scale, &mut best)).transpose()?.flatten());
+        }
+        if best.levels != searched {
+            // A rule's plan won. Its pools and its mix of groups have not been searched yet.
+            self.improve(&search, &mut best, 0.2, FINE_ROUNDS)?;
         }
         let mut judgement = 0;
         let verdict = loop {

@@ -15,9 +15,10 @@ use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::run::{Alone, RunConfig, simulate};
 use tidegate_sim::scenario::{Scenario, Span, Target, parse};
 
-/// Replications of the first look at a plan, and the most in all.
+/// Replications of the first look at a plan, and the most in all. The planner may use 20,000 to confirm a tight plan, so fewer
+/// could not confirm it again. The chance that a plan which misses a target passes stays below the plan's stated error.
 const LOOK: u64 = 200;
-const MOST: u64 = 3_200;
+const MOST: u64 = 25_600;
 
 /// How much is played, for the plan and for its reasons.
 #[derive(Clone, Copy)]

@@ -18,7 +18,7 @@ use super::cause::{Cause, Coalition};
 use super::desk::Desk;
 use super::need::{Play, Search, by_pair};
 use super::shape::Shape;
-use super::work::{Coming, Window, known_load, leave_out_lost, mean_ms, steady, varies};
+use super::work::{Coming, Window, known_load, leave_out_lost, steady, varies};
 use super::{ApartError, Question};
 use crate::coming::at_once;
 use crate::shifts::presence;
@@ -224,7 +224,7 @@ impl<'a> Case<'a> {
         let scenario = &self.scenarios[usize::from(!on.has(Cause::Variation))];
         let coming: Vec<Coming<'_>> = scenario.demand.iter().map(|demand| Coming::new(scenario, demand)).collect();
         let weight = |desk: &Desk, window: Window| {
-            let work = |d: usize| coming[d].within(window) * mean_ms(&scenario.demand[d].handle) / window.length();
+            let work = |d: usize| coming[d].within(window) * scenario.demand[d].handle.mean_ms() / window.length();
             let work: f64 = (0..coming.len()).filter(|d| desk.demands[*d]).map(work).sum();
             work + work.sqrt()
         };
@@ -267,7 +267,7 @@ impl<'a> Case<'a> {
     /// Work that a demand is expected to bring by itself, in agents.
     fn expected(&self, d: usize) -> f64 {
         let demand = &self.scenarios[0].demand[d];
-        Coming::new(&self.scenarios[0], demand).within(self.window) * mean_ms(&demand.handle) / self.window.length()
+        Coming::new(&self.scenarios[0], demand).within(self.window) * demand.handle.mean_ms() / self.window.length()
     }
 }
 

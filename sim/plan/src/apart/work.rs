@@ -19,21 +19,6 @@ impl Window {
     }
 }
 
-/// The mean of a spread, in milliseconds; infinite for what is for ever.
-pub(super) fn mean_ms(spread: &Spread) -> f64 {
-    match spread {
-        Spread::Constant { value } => value.ms(),
-        Spread::Exponential { mean } | Spread::LogNormal { mean, .. } | Spread::Gamma { mean, .. } => mean.ms(),
-        Spread::Weibull { scale, shape } => scale.ms() * libm::tgamma(1.0 + 1.0 / shape),
-        Spread::Empirical { values } => values.iter().map(|value| value.ms()).sum::<f64>() / values.len() as f64,
-        Spread::Table { at, survival, rest } => {
-            let (stayed, left) = table(at, survival);
-            if left > 0.0 { stayed + left * rest.map_or(f64::INFINITY, |rest| rest.ms()) } else { stayed }
-        }
-        Spread::Mixture { part } => part.iter().map(|part| part.share * mean_ms(&part.spread)).sum(),
-    }
-}
-
 /// How long somebody waits for each one who hangs up, in milliseconds: the mean where everybody does in the end; time at risk
 /// over ends, as for an exponential with censored waits, where some never do. None where nobody does.
 pub(super) fn patience_ms(demand: &Demand) -> Option<f64> {
@@ -47,7 +32,7 @@ pub(super) fn patience_ms(demand: &Demand) -> Option<f64> {
                 let (risk, ends) = risk_and_ends(&part.spread);
                 (sum.0 + part.share * risk, sum.1 + part.share * ends)
             }),
-            other => (mean_ms(other), 1.0),
+            other => (other.mean_ms(), 1.0),
         }
     }
     let (risk, ends) = risk_and_ends(demand.patience.as_ref()?);
@@ -108,8 +93,8 @@ pub(super) fn known_load(scenario: &Scenario, demand: &Demand, window: Window) -
         return None;
     }
     let coming = Coming::new(scenario, demand);
-    let handled = coming.weighed(demand.handle_profile.as_ref(), window) * mean_ms(&demand.handle);
-    let wrapped = coming.within(window) * demand.wrap_up.as_ref().map_or(0.0, mean_ms);
+    let handled = coming.weighed(demand.handle_profile.as_ref(), window) * demand.handle.mean_ms();
+    let wrapped = coming.within(window) * demand.wrap_up.as_ref().map_or(0.0, Spread::mean_ms);
     Some((handled + wrapped) / window.length())
 }
 
@@ -195,7 +180,7 @@ mod tests {
             let sampler = Sampler::new(&spread).expect("a sampler");
             let mut stream = Mrg32k3a::from_seed(4);
             let sampled = (0..200_000).map(|_| sampler.sample(&mut stream)).sum::<f64>() / 200_000.0;
-            assert!((mean_ms(&spread) / sampled - 1.0).abs() < 0.012, "{spread:?}: {} for {sampled}", mean_ms(&spread));
+            assert!((spread.mean_ms() / sampled - 1.0).abs() < 0.012, "{spread:?}: {} for {sampled}", spread.mean_ms());
         }
     }
 }

@@ -182,7 +182,8 @@ pub fn simple(policy: &Policy) -> Vec<(String, Policy)> {
         (queue.weight_ms, queue.overdue_after) = (0, None);
     }
     plain.selection = Selection::LongestIdle;
-    let names: &[&str] = if plain.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
+    let names: &[&str] =
+        if plain.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
     let choices = SELECTIONS.into_iter().zip(names);
     let mut simple: Vec<(String, Policy)> =
         choices.map(|(selection, name)| (format!("first come, {name}"), Policy { selection, ..plain.clone() })).collect();
