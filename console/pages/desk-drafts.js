@@ -7,6 +7,7 @@ const KEPT = "tidegate.desk.drafts";
 /**
  * @typedef {object} Chat
  * @property {string} claim
+ * @property {string} [contact]
  * @property {string} conversation
  * @property {{ reply: string, note: string }} drafts
  * @property {string[]} unsent Messages that the node refused.
@@ -43,13 +44,14 @@ export function inConsult(chat) {
 /** @param {string} seat @param {Chat[]} chats */
 export function saveDrafts(seat, chats) {
   const kept = chats.filter((chat) => chat.internal || leftovers(chat).length);
+  /** @param {Chat} chat */
   const fields = ({ claim, contact, conversation, drafts, unsent, internal }) => ({ claim, contact, conversation, drafts, unsent, internal });
   sessionStorage.setItem(KEPT, JSON.stringify({ seat, chats: kept.map(fields) }));
 }
 
 /** @param {string} seat @returns {Partial<Chat>[]} This agent's drafts; never those of whoever used the tab before. */
 export function savedDrafts(seat) {
-  const kept = JSON.parse(sessionStorage.getItem(KEPT));
+  const kept = JSON.parse(sessionStorage.getItem(KEPT) ?? "null");
   return kept?.seat === seat ? kept.chats : [];
 }
 

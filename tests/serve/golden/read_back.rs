@@ -15,6 +15,7 @@ use tidegate_channels::client::DeskClient;
 
 pub const WEBHOOK: &str = "/v1/tenants/1/webhooks/1";
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
+const FORMAT_2: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-2");
 
 /// What the recording binary said about its data.
 #[derive(Default, Serialize, Deserialize)]
@@ -62,6 +63,16 @@ async fn format_1_opens_on_one_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn format_1_opens_on_a_cluster() {
     read_back(Path::new(FORMAT_1), "cluster").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_2_opens_on_one_node() {
+    read_back(Path::new(FORMAT_2), "node").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_2_opens_on_a_cluster() {
+    read_back(Path::new(FORMAT_2), "cluster").await;
 }
 
 pub async fn read_back(dir: &Path, name: &str) {
