@@ -29,11 +29,10 @@ pub async fn done(node: &Node, token: &str, method: &str, path: &str, body: Valu
 /// Waits until a response has a value at a JSON pointer.
 pub async fn until(node: &Node, token: &str, path: &str, pointer: &str, value: impl Into<Value>) {
     let (began, value) = (Instant::now(), value.into());
-    loop {
-        let (_, answer) = call(node, token, "GET", path, Value::Null).await;
-        if answer.pointer(pointer) == Some(&value) {
-            return;
-        }
+    let read = || call(node, token, "GET", path, Value::Null);
+    while let (_, answer) = read().await
+        && answer.pointer(pointer) != Some(&value)
+    {
         assert!(began.elapsed() < PATIENCE, "{path}{pointer} is not {value}: {answer}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

@@ -20,6 +20,7 @@ async fn persist<T>(attempt: impl AsyncFn() -> Option<T>) -> T {
         loop {
             match attempt().await {
                 Some(found) => return found,
+                // Paces: a client's retries.
                 None => sleep(Duration::from_millis(20)).await,
             }
         }

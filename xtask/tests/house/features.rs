@@ -18,7 +18,8 @@ fn testing_one_crate_reuses_the_workspace_build() {
     let unified = features(&["-p", "tidegate-features"]);
     assert!(unified.len() > 100, "{unified:?}");
     let has_no_library = |line: &&String| {
-        ["tidegate v", "tidegate-embed-examples v", "tidegate-released v", "xtask v"].iter().any(|name| line.starts_with(name))
+        let names = ["tidegate v", "tidegate-embed-examples v", "tidegate-python v", "tidegate-released v", "xtask v"];
+        names.iter().any(|name| line.starts_with(name))
     };
     let missing: Vec<_> = whole.difference(&unified).filter(|line| !line.is_empty() && !has_no_library(line)).cloned().collect();
     assert_clean("missing from tests/features/Cargo.toml", &missing);
