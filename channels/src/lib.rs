@@ -16,6 +16,7 @@
 
 pub mod allow;
 pub mod auth;
+pub mod channel;
 #[cfg(feature = "client")]
 pub mod client;
 pub mod config;

@@ -1,13 +1,10 @@
-//! Errors as clients see them: RFC 9457 problem details, the same on WebSocket, SSE and HTTP.
+//! Errors of the customer and desk protocols, the same on WebSocket, SSE and HTTP.
 //!
-//! A client learns what to do (type, title, status, the field and what was expected); the log learns the cause. No body,
-//! token or secret is ever part of a problem. `type` is `/problems/<slug>`, a page of the node. Slugs, statuses
-//! and titles stand in the table of `tidegate_model::problem`, which the router's API shares.
+//! This is the compact form that protocol machines pass around. `tidegate_http::Problem` writes it as RFC 9457 problem details.
 
 use serde::Serialize;
 use std::borrow::Cow;
 use tidegate_model::Millis;
-use tidegate_model::mask::mask_text;
 use tidegate_model::output::Refusal;
 use tidegate_model::port::{AuthError, PortError};
 use tidegate_model::problem as table;
@@ -29,30 +26,17 @@ pub struct Problem {
     pub retry_after: Option<Millis>,
 }
 
-#[derive(Serialize)]
-struct Wire<'a> {
-    r#type: String,
-    title: &'a str,
-    status: u16,
-    detail: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    field: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    retry_after_ms: Option<u64>,
+impl From<&Problem> for tidegate_http::Problem {
+    fn from(problem: &Problem) -> Self {
+        let Problem { slug, title, status, detail, field, retry_after } = problem.clone();
+        let status = status.try_into().unwrap_or(axum::http::StatusCode::INTERNAL_SERVER_ERROR);
+        Self { slug, status, title, detail, field: field.map(Into::into), retry_after, more: serde_json::Map::new() }
+    }
 }
 
 impl Serialize for Problem {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Wire {
-            r#type: format!("{}{}", table::URI, self.slug),
-            title: self.title,
-            status: self.status,
-            // What a client sent may stand in both, and what was sent may be somebody's number.
-            detail: mask_text(&self.detail),
-            field: self.field.as_deref().map(mask_text),
-            retry_after_ms: self.retry_after.map(|span| span.0),
-        }
-        .serialize(serializer)
+        tidegate_http::Problem::from(self).serialize(serializer)
     }
 }
 

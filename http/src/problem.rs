@@ -1,4 +1,4 @@
-//! Errors as operators' programs see them: RFC 9457 problem details.
+//! Errors as clients see them: RFC 9457 problem details.
 //!
 //! `type` is `/problems/<slug>`, a page of the node; slug, status and title stand in the table of `tidegate_model::problem`. A client learns what to do (title, status, the
 //! field, what was expected); the log learns the cause. No token, body or secret is part of a problem.
@@ -147,7 +147,8 @@ impl Problem {
     }
 
     /// A problem that another node told, from its [`Self::body`].
-    pub(super) fn told(body: Value) -> Self {
+    #[doc(hidden)]
+    pub fn told(body: Value) -> Self {
         let Value::Object(mut body) = body else { return Self::internal("another node returned an error that cannot be read") };
         let mut text = |name: &str| match body.remove(name) {
             Some(Value::String(text)) => text,
@@ -163,22 +164,25 @@ impl Problem {
 
     /// The problem as JSON.
     pub fn body(&self) -> Value {
-        let mut body = Map::new();
-        body.insert("type".to_owned(), json!(format!("{}{}", table::URI, self.slug)));
-        body.insert("title".to_owned(), json!(self.title));
-        body.insert("status".to_owned(), json!(self.status.as_u16()));
-        // What a caller sent may stand in both, and what was sent may be somebody's number.
-        body.insert("detail".to_owned(), json!(mask_text(&self.detail)));
-        if let Some(field) = &self.field {
-            body.insert("field".to_owned(), json!(mask_text(field)));
-        }
-        if let Some(span) = self.retry_after {
-            body.insert("retry_after_ms".to_owned(), json!(span.0));
-        }
-        for (name, value) in &self.more {
-            body.entry(name.clone()).or_insert_with(|| masked(value));
-        }
-        Value::Object(body)
+        serde_json::to_value(self).unwrap_or_default()
+    }
+}
+
+impl serde::Serialize for Problem {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // Detail and field may quote the request, which may hold a phone number.
+        let members = [
+            ("type", json!(format!("{}{}", table::URI, self.slug))),
+            ("title", json!(self.title)),
+            ("status", json!(self.status.as_u16())),
+            ("detail", json!(mask_text(&self.detail))),
+            ("field", json!(self.field.as_deref().map(mask_text))),
+            ("retry_after_ms", json!(self.retry_after.map(|span| span.0))),
+        ];
+        let own: Vec<_> = members.into_iter().filter(|(_, value)| !value.is_null()).collect();
+        let more = self.more.iter().filter(|(name, _)| !own.iter().any(|(taken, _)| taken == name));
+        let more: Vec<_> = more.map(|(name, value)| (name.as_str(), masked(value))).collect();
+        serializer.collect_map(own.into_iter().chain(more))
     }
 }
 

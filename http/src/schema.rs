@@ -11,10 +11,10 @@ use utoipa::openapi::schema::{
 use utoipa::openapi::{Ref, RefOr};
 
 /// Texts of one line: no control characters.
-pub(super) const LINE: &str = r"^[^\u0000-\u001F\u007F-\u009F]*$";
+pub const LINE: &str = r"^[^\u0000-\u001F\u007F-\u009F]*$";
 
 /// The pattern of a decimal number from 1 to `max`, without sign and leading zeros.
-pub(super) fn decimal(max: u64) -> String {
+pub fn decimal(max: u64) -> String {
     let digits = max.to_string();
     let mut pattern = format!("^(?:[1-9][0-9]{{0,{}}}", digits.len() - 2);
     // Those of the same length: equal up to one digit, less there, anything behind it.
@@ -33,17 +33,17 @@ fn text() -> ObjectBuilder {
 }
 
 /// Any text.
-pub(super) fn any_text() -> RefOr<Schema> {
+pub fn any_text() -> RefOr<Schema> {
     text().build().into()
 }
 
 /// A text of a pattern.
-pub(super) fn pattern(pattern: impl Into<String>) -> RefOr<Schema> {
+pub fn pattern(pattern: impl Into<String>) -> RefOr<Schema> {
     text().pattern(Some(pattern)).build().into()
 }
 
 /// An integer.
-pub(super) fn integer(least: u64, most: u64) -> RefOr<Schema> {
+pub fn integer(least: u64, most: u64) -> RefOr<Schema> {
     let format = SchemaFormat::KnownFormat(KnownFormat::Int64);
     // Past 2^63 a number is no int64 for many readers; none of ours goes there.
     let most = most.min(i64::MAX as u64) as i64;
@@ -57,29 +57,29 @@ pub(super) fn integer(least: u64, most: u64) -> RefOr<Schema> {
 }
 
 /// One of some words.
-pub(super) fn words(words: &[&str]) -> RefOr<Schema> {
+pub fn words(words: &[&str]) -> RefOr<Schema> {
     text().enum_values(Some(words.iter().copied())).build().into()
 }
 
 /// Anything.
-pub(super) fn anything() -> RefOr<Schema> {
+pub fn anything() -> RefOr<Schema> {
     ObjectBuilder::new().schema_type(SchemaType::AnyValue).build().into()
 }
 
 /// An integer that may be negative.
-pub(super) fn signed(least: i64, most: i64) -> RefOr<Schema> {
+pub fn signed(least: i64, most: i64) -> RefOr<Schema> {
     let format = SchemaFormat::KnownFormat(KnownFormat::Int64);
     let builder = ObjectBuilder::new().schema_type(Type::Integer).format(Some(format));
     builder.minimum(Some(least as f64)).maximum(Some(most as f64)).build().into()
 }
 
 /// A text of one line. Lengths are counted in bytes by the reader, which for ASCII is the same.
-pub(super) fn line(least: usize, most: usize) -> RefOr<Schema> {
+pub fn line(least: usize, most: usize) -> RefOr<Schema> {
     text().pattern(Some(LINE)).min_length(Some(least)).max_length(Some(most)).description(bytes(most)).build().into()
 }
 
 /// A text of any characters.
-pub(super) fn prose(least: usize, most: usize) -> RefOr<Schema> {
+pub fn prose(least: usize, most: usize) -> RefOr<Schema> {
     text().min_length(Some(least)).max_length(Some(most)).description(bytes(most)).build().into()
 }
 
@@ -88,12 +88,12 @@ fn bytes(most: usize) -> Option<String> {
 }
 
 /// A list.
-pub(super) fn list(of: RefOr<Schema>, most: usize) -> RefOr<Schema> {
+pub fn list(of: RefOr<Schema>, most: usize) -> RefOr<Schema> {
     ArrayBuilder::new().items(of).max_items(Some(most)).build().into()
 }
 
 /// Levels by skill.
-pub(super) fn levels(most: usize) -> RefOr<Schema> {
+pub fn levels(most: usize) -> RefOr<Schema> {
     let name = text().pattern(Some(LINE)).min_length(Some(1)).max_length(Some(64)).build();
     let says = format!("Level by skill, 1 to 10; at most {most} skills.");
     let builder = ObjectBuilder::new().property_names(Some(Schema::Object(name))).additional_properties(Some(integer(1, 10)));
@@ -101,39 +101,51 @@ pub(super) fn levels(most: usize) -> RefOr<Schema> {
 }
 
 /// An object of these fields (name, whether it must be there, shape) and no others.
-pub(super) fn object(fields: &[(&str, bool, RefOr<Schema>)]) -> RefOr<Schema> {
-    let mut builder = ObjectBuilder::new().additional_properties(Some(AdditionalProperties::<Schema>::FreeForm(false)));
-    for (name, is_required, shape) in fields {
-        builder = builder.property(*name, shape.clone());
-        if *is_required {
-            builder = builder.required(*name);
-        }
-    }
-    builder.build().into()
+pub fn object(fields: &[(&str, bool, RefOr<Schema>)]) -> RefOr<Schema> {
+    with_fields(fields).additional_properties(Some(AdditionalProperties::<Schema>::FreeForm(false))).build().into()
+}
+
+/// As [`object`], but it may have other fields.
+pub fn extensible(fields: &[(&str, bool, RefOr<Schema>)]) -> RefOr<Schema> {
+    with_fields(fields).build().into()
 }
 
 /// An object that has these fields at least.
-pub(super) fn open_object(fields: &[(&str, RefOr<Schema>)]) -> RefOr<Schema> {
-    let mut builder = ObjectBuilder::new();
-    for (name, shape) in fields {
-        builder = builder.property(*name, shape.clone()).required(*name);
+pub fn open_object(fields: &[(&str, RefOr<Schema>)]) -> RefOr<Schema> {
+    extensible(&fields.iter().map(|(name, shape)| (*name, true, shape.clone())).collect::<Vec<_>>())
+}
+
+fn with_fields(fields: &[(&str, bool, RefOr<Schema>)]) -> ObjectBuilder {
+    fields.iter().fold(ObjectBuilder::new(), |builder, (name, is_required, shape)| {
+        let builder = builder.property(*name, shape.clone());
+        if *is_required { builder.required(*name) } else { builder }
+    })
+}
+
+/// A value that may also be null.
+pub fn or_null(mut schema: RefOr<Schema>) -> RefOr<Schema> {
+    if let RefOr::T(Schema::Object(object)) = &mut schema
+        && let SchemaType::Type(own) = object.schema_type.clone()
+    {
+        object.schema_type = SchemaType::from_iter([own, Type::Null]);
+        object.enum_values.iter_mut().for_each(|words| words.push(serde_json::Value::Null));
     }
-    builder.build().into()
+    schema
 }
 
 /// True or false.
-pub(super) fn switch() -> RefOr<Schema> {
+pub fn switch() -> RefOr<Schema> {
     ObjectBuilder::new().schema_type(Type::Boolean).build().into()
 }
 
 /// One of some shapes.
-pub(super) fn one_of(shapes: Vec<RefOr<Schema>>) -> RefOr<Schema> {
+pub fn one_of(shapes: Vec<RefOr<Schema>>) -> RefOr<Schema> {
     let one = shapes.into_iter().fold(OneOfBuilder::new(), OneOfBuilder::item);
     RefOr::T(Schema::OneOf(one.build()))
 }
 
 /// One of some named shapes, told apart by the word in a field: (word, name of the shape).
-pub(super) fn one_of_by(field: &str, words: &[(&str, &str)]) -> RefOr<Schema> {
+pub fn one_of_by(field: &str, words: &[(&str, &str)]) -> RefOr<Schema> {
     let mut names: Vec<_> = words.iter().map(|(_, name)| *name).collect();
     names.sort_unstable();
     names.dedup();
@@ -141,41 +153,6 @@ pub(super) fn one_of_by(field: &str, words: &[(&str, &str)]) -> RefOr<Schema> {
     let one = names.iter().fold(OneOfBuilder::new(), |one, name| one.item(RefOr::<Schema>::Ref(Ref::from_schema_name(*name))));
     let by = Discriminator::with_mapping(field, words.iter().map(|(word, name)| ((*word).to_owned(), to(name))));
     RefOr::T(Schema::OneOf(one.discriminator(Some(by)).build()))
-}
-
-/// An Idempotency-Key.
-pub(super) fn key() -> RefOr<Schema> {
-    pattern(format!("^[!-~]{{1,{}}}$", super::KEY_BYTES_MAX))
-}
-
-/// A cursor of a list.
-pub(super) fn cursor() -> RefOr<Schema> {
-    pattern("^c[0-9a-f]{1,8}$")
-}
-
-/// An event's number: `0` is the beginning.
-pub(super) fn event() -> RefOr<Schema> {
-    pattern("^(0|(0|[1-9][0-9]{0,18})-(0|[1-9][0-9]{0,8}))$")
-}
-
-/// The shape of a parameter in a path, and what it is.
-pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
-    match name {
-        "tenant" => (pattern(decimal(u64::from(u32::MAX))), "The tenant."),
-        "conversation" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The conversation id: 1 to 32 hexadecimal digits, not 0."),
-        "identity" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The identity id: 1 to 32 hexadecimal digits, not 0."),
-        "customer" => {
-            (pattern("^(?!0+$)[0-9a-fA-F]{1,16}$"), "The customer id shown in conversations: 1 to 16 hexadecimal digits, not 0.")
-        }
-        "contact" => (pattern(decimal(u64::MAX)), "The contact id, as a decimal string."),
-        "agent" | "seat" => (pattern(decimal(u64::MAX)), "The agent id, which is also the seat id, as a decimal string."),
-        "account" => (pattern(decimal(u64::from(u32::MAX))), "The channel account."),
-        "id" => (pattern(decimal(u64::from(u32::MAX))), "The webhook."),
-        "cell" => (pattern(decimal(u64::from(u32::MAX))), "The cell."),
-        "event" => (event(), "The event."),
-        "slug" => (pattern("^[a-z-]{1,64}$"), "The problem's slug."),
-        _ => (any_text(), "An id."),
-    }
 }
 
 #[cfg(test)]

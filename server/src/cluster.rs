@@ -109,6 +109,6 @@ async fn resolve(address: &str) -> anyhow::Result<SocketAddr> {
 
 /// A number of the system's, another one each time.
 pub fn entropy() -> anyhow::Result<u64> {
-    let bytes = crate::floor::random()?;
+    let bytes = crate::system::random()?;
     Ok(u64::from_le_bytes(bytes[..8].try_into()?))
 }

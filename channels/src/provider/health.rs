@@ -55,8 +55,8 @@ impl Health {
     /// A healthy account, unless it calls an HTTPS address on a system that has no CA certificates.
     pub(crate) fn new(account: &str, clock: &Clock, uses_https: bool) -> Self {
         let health = Self { account: account.to_owned(), clock: Clock::clone(clock), state: Mutex::default() };
-        if uses_https && !super::http::has_ca_certificates() {
-            health.broken(Operation::Send, super::http::NO_CA_CERTIFICATES);
+        if uses_https && !tidegate_http::client::has_ca_certificates() {
+            health.broken(Operation::Send, tidegate_http::client::NO_CA_CERTIFICATES);
         }
         health
     }

@@ -3,9 +3,9 @@
 //! Ids are decimal text, as everywhere in the API. Terms are milliseconds of virtual wait, the one unit of the score; the terms of a
 //! candidate add up to its score. It refuses to know how a contact is explained: that is `tidegate_core::explain`.
 
-use crate::cell::Explained;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use tidegate_cell::cell::Explained;
 use tidegate_core::explain::{Answer, Changed, ContactSaid, Explanation, Overtaken, SeatSaid, Why};
 use tidegate_matcher::market::Change;
 use tidegate_model::output::Rescind;

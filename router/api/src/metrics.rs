@@ -4,15 +4,13 @@
 //! live halves and every tenant's ledger, and writes them through the exporter's own recorder, so that names, types and
 //! escaping are the library's. Several nodes in one process therefore never mix. It refuses to know who scrapes.
 
-use crate::cell::Intake;
-use crate::cluster::Cluster;
-use crate::live::Census;
-use crate::node::{Cells, GLANCE, NodeHandle};
 use metrics::{
     Counter, Gauge, Histogram, Key, KeyName, Label, Metadata, Recorder, SharedString, Unit, counter, describe_counter,
     describe_gauge, gauge,
 };
 use metrics_exporter_prometheus::PrometheusBuilder;
+use tidegate_cell::cell::Intake;
+use tidegate_cluster::Cluster;
 use tidegate_core::Ledger;
 use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::SeatView;
@@ -20,6 +18,8 @@ use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
 use tidegate_model::name::{ClassName, QueueName};
 use tidegate_model::output::Gravity;
+use tidegate_node::actors::Census;
+use tidegate_node::node::{Cells, GLANCE, NodeHandle};
 use tokio::time::Instant;
 
 /// One tenant's figures, read from its machine.
@@ -224,7 +224,7 @@ fn live(node: &NodeHandle) {
 }
 
 fn events(node: &NodeHandle) {
-    let Some(status) = node.events().map(crate::events::Events::status) else { return };
+    let Some(status) = node.events().map(tidegate_store::events::Events::status) else { return };
     describe_gauge!("tidegate_events_lag_entries", "Entries passed to the event journal that are not yet durable");
     gauge!("tidegate_events_lag_entries").set(status.taken.0.saturating_sub(status.durable.0) as f64);
     gauge!("tidegate_events_failed").set(f64::from(u8::from(status.failure.is_some())));
@@ -299,7 +299,7 @@ fn webhooks(node: &NodeHandle) {
 }
 
 fn traces(node: &NodeHandle) {
-    let Some(status) = node.traces().map(crate::traces::Traces::status) else { return };
+    let Some(status) = node.traces().map(tidegate_node::traces::Traces::status) else { return };
     describe_counter!("tidegate_trace_spans_total", "Trace spans created, and their export outcomes");
     for (what, value) in [
         ("made", status.made),
@@ -357,7 +357,7 @@ fn floor(node: &NodeHandle, figures: &TenantFigures) {
     }
     describe_counter!("tidegate_contacts_refused_total", "Contacts refused outside opening hours, by a full queue or by a rule");
     let refused = node.live().tallies().read(figures.id, |tally| tally.refused()).unwrap_or_default();
-    for (reason, count) in crate::tally::REFUSALS.into_iter().zip(refused) {
+    for (reason, count) in tidegate_node::statistics::REFUSALS.into_iter().zip(refused) {
         counter!("tidegate_contacts_refused_total", "tenant" => tenant.clone(), "reason" => reason).absolute(count);
     }
     let oldest = node.live().oldest(figures.id);

@@ -9,13 +9,7 @@
 //! It refuses to know cookies, paths and what becomes of a person. Drive it: [`Provider::new`], [`Provider::start`],
 //! [`Provider::finish`].
 
-use super::Role;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Bytes;
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
+use http_body_util::Full;
 use openidconnect::core::{
     CoreAuthenticationFlow, CoreClient, CoreGenderClaim, CoreIdTokenVerifier, CoreJsonWebKeySet, CoreJweContentEncryptionAlgorithm,
     CoreJwsSigningAlgorithm, CoreProviderMetadata,
@@ -32,7 +26,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, Mutex as Lock, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_http::client::{self, Client};
 use tidegate_model::ids::{SeatId, TenantId};
+use tidegate_store::auth::Role;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -142,7 +138,7 @@ pub struct Provider {
     logins: arc_swap::ArcSwap<Vec<(String, TenantId, SeatId, u32)>>,
     trusts_unverified_email: bool,
     issuer: IssuerUrl,
-    http: Arc<Http>,
+    http: Client,
     known: Mutex<Option<Known>>,
     pending: Lock<BTreeMap<String, Pending>>,
 }
@@ -204,7 +200,7 @@ impl Provider {
             logins: arc_swap::ArcSwap::from_pointee(logins),
             trusts_unverified_email: false,
             issuer,
-            http: Arc::new(Http::new()?),
+            http: Client::new(REQUEST_TIME_MAX),
             known: Mutex::new(None),
             pending: Lock::default(),
         })
@@ -260,7 +256,7 @@ impl Provider {
         let client = client.set_redirect_uri(self.redirect()?);
         let request = client.exchange_code(AuthorizationCode::new(code.to_owned()));
         let request = request.map_err(|_| OidcError::Provider("it names no token endpoint"))?.set_pkce_verifier(pending.verifier);
-        let http = |request| self.http.clone().call(request);
+        let http = |request| call(self.http.clone(), request);
         let answer = request.request_async(&http).await.map_err(|error| match error {
             openidconnect::RequestTokenError::ServerResponse(_) => OidcError::Code,
             openidconnect::RequestTokenError::Request(_) => OidcError::Provider("its token endpoint does not answer"),
@@ -385,7 +381,7 @@ impl Provider {
             return Ok(known.metadata.clone());
         }
         let issuer = self.issuer.clone();
-        let http = |request| self.http.clone().call(request);
+        let http = |request| call(self.http.clone(), request);
         let metadata = CoreProviderMetadata::discover_async(issuer, &http).await.map_err(|error| {
             tracing::warn!(issuer = self.config.issuer, "OIDC discovery failed");
             match error {
@@ -436,41 +432,6 @@ fn now_s() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_secs() as i64)
 }
 
-/// The client towards the provider.
-struct Http {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
-}
-
-/// Why the provider was not heard.
-#[derive(Debug, thiserror::Error)]
-enum HttpError {
-    #[error("no answer in time")]
-    Late,
-    #[error("no connection")]
-    Connect(#[source] hyper_util::client::legacy::Error),
-    #[error("an answer that is too long or broken off")]
-    Body,
-}
-
-impl Http {
-    fn new() -> Result<Self, OidcError> {
-        let provider = rustls::crypto::ring::default_provider();
-        let builder = HttpsConnectorBuilder::new().with_provider_and_native_roots(provider);
-        let builder = builder.map_err(|_| OidcError::Config("the system's certificates cannot be read".to_owned()))?;
-        // Which scheme is good was decided for the issuer; its endpoints follow it.
-        let connector = builder.https_or_http().enable_http1().build();
-        Ok(Self { client: Client::builder(TokioExecutor::new()).build(connector) })
-    }
-
-    async fn call(self: Arc<Self>, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let (parts, body) = request.into_parts();
-        let request = hyper::Request::from_parts(parts, Full::new(Bytes::from(body)));
-        let answer = async {
-            let response = self.client.request(request).await.map_err(HttpError::Connect)?;
-            let (parts, body) = response.into_parts();
-            let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await.map_err(|_| HttpError::Body)?;
-            Ok(hyper::Response::from_parts(parts, body.to_bytes().to_vec()))
-        };
-        tokio::time::timeout(REQUEST_TIME_MAX, answer).await.map_err(|_| HttpError::Late)?
-    }
+async fn call(client: Client, request: HttpRequest) -> Result<HttpResponse, client::Error> {
+    Ok(client.fetch(request.map(Full::from), ANSWER_BYTES_MAX, REQUEST_TIME_MAX).await?.map(Vec::from))
 }

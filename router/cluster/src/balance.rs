@@ -4,12 +4,12 @@
 //! and by what it sees; nothing hangs on two of them seeing the same. A lead that an operator brought here stays until it is lost in another
 //! way, so that a hot cell can have a node to itself. It refuses to know how much a cell carries.
 
-use super::talk::Question;
+use super::messages::Question;
 use super::{Cluster, HAND_OVER};
-use crate::cell::{CellConfig, Retain};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_cell::cell::{CellConfig, Retain};
 use tidegate_core::Abode;
 use tidegate_journal::Position;
 use tidegate_model::NodeId;
@@ -42,7 +42,7 @@ fn next(me: NodeId, cells: &[Led], well: &[NodeId]) -> Option<(usize, NodeId)> {
 }
 
 /// Spreads the leads of the cells that have tenants, until the node leaves.
-pub(crate) async fn spread(all: Vec<Cluster>) {
+pub async fn spread(all: Vec<Cluster>) {
     let Some(first) = all.first() else { return };
     let mut well = BTreeMap::<NodeId, u32>::new();
     while !first.is_leaving() {
@@ -66,7 +66,7 @@ pub(crate) async fn spread(all: Vec<Cluster>) {
 }
 
 /// Segments of the common log after which every cell makes a snapshot; nothing when all of the log is kept.
-pub(crate) fn round(config: &CellConfig) -> Option<u64> {
+pub fn round(config: &CellConfig) -> Option<u64> {
     let Retain::Bytes(kept) = config.retain else { return None };
     // The log is needed from the older of two snapshots on.
     Some((kept / 2).max(config.snapshot_bytes).div_ceil(u64::from(config.segment_bytes)))
@@ -74,7 +74,7 @@ pub(crate) fn round(config: &CellConfig) -> Option<u64> {
 
 /// Has each cell make a snapshot whenever the log has grown by a [`round`]. By its own count a quiet cell would make none for weeks, and
 /// its old entries would keep every segment that a busy one has filled since.
-pub(crate) async fn keep_snapshots_young(all: Vec<Cluster>, round: u64) {
+pub async fn keep_snapshots_young(all: Vec<Cluster>, round: u64) {
     let Some(first) = all.first() else { return };
     let files = first.inner.site.log.files();
     let segment = |place: tidegate_replica::Place| u64::from(Position::from_bits(place.0).segment);

@@ -3,7 +3,7 @@
 //! A node answers reads from its own replica, which starts at its last snapshot and always trails the leader a little. It must pass
 //! this barrier before it tells a client that something it has seen does not exist, and before it gives a desk the agent's state.
 
-use super::talk::{Answer, Question};
+use super::messages::{Answer, Question};
 use super::{Cluster, peers};
 use futures_util::future::try_join_all;
 use std::time::Duration;
@@ -52,7 +52,8 @@ impl Cluster {
     }
 
     /// As [`Self::catch_up`], for all cells: a node that is behind may not know to which of them a tenant has moved.
-    pub(crate) async fn catch_up_all(&self) -> Result<(), PortError> {
+    #[doc(hidden)]
+    pub async fn catch_up_all(&self) -> Result<(), PortError> {
         let cells: Vec<Self> = self.inner.site.cells().flatten().collect();
         try_join_all(cells.iter().map(Self::catch_up)).await.map(drop)
     }

@@ -5,18 +5,18 @@
 //! up to it, so that whoever is answered here reads here what he wrote. It refuses to know what an input says.
 
 use super::Cluster;
-use super::fitness::Fitness;
-use super::talk::{Said, read, write};
-use crate::cell::{CellHandle, Submitted};
-use crate::keys::Need;
+use super::health::Fitness;
+use super::messages::{Said, read, write};
 use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
+use tidegate_cell::cell::{CellHandle, Submitted};
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, WireError};
 use tidegate_model::{ContactId, Millis, NodeId, SeatId, Seq, TenantId, codec};
+use tidegate_store::keys::Need;
 use tokio::time::{Instant, timeout};
 
 /// For so long an input is asked again; then whoever gave it must.
@@ -41,12 +41,14 @@ type Here = fn(&CellHandle, TenantId, &Input<'_>) -> Submitted;
 
 impl Cluster {
     /// Submits an input here or at the leader's, whichever it is.
-    pub(crate) fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
+    #[doc(hidden)]
+    pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         self.insist(tenant, input, CellHandle::submit)
     }
 
     /// As [`Self::submit`], but answered as soon as the input is durable when this node leads.
-    pub(crate) fn commit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
+    #[doc(hidden)]
+    pub fn commit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         self.insist(tenant, input, CellHandle::commit)
     }
 
@@ -191,7 +193,8 @@ impl Cluster {
     }
 
     /// A seat's act, with what only a cluster knows: its desk may have moved to another node before this one noticed that it lost it.
-    pub(crate) fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
+    #[doc(hidden)]
+    pub fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         let SeatInput { seat, act, .. } = input;
         let key = (tenant, seat);
         if matches!(act, SeatAct::SignIn | SeatAct::SignOut | SeatAct::LinkUp | SeatAct::LinkDown) {
@@ -228,13 +231,15 @@ impl Cluster {
     }
 
     /// A seat was signed in over HTTP: it needs no desk for as long as this node runs.
-    pub(crate) fn hold_without_desk(&self, tenant: TenantId, seat: SeatId) {
+    #[doc(hidden)]
+    pub fn hold_without_desk(&self, tenant: TenantId, seat: SeatId) {
         self.deskless().insert((tenant, seat));
     }
 
     /// Seats that this node answers for: those with a desk here, and those signed in here over HTTP.
-    pub(crate) fn seats_held_here(&self) -> Vec<(TenantId, SeatId)> {
-        let mut held = self.inner.live.get().map(|live| live.desks()).unwrap_or_default();
+    #[doc(hidden)]
+    pub fn seats_held_here(&self) -> Vec<(TenantId, SeatId)> {
+        let mut held = self.inner.desks.get().map(|desks| desks.connected()).unwrap_or_default();
         let (mut deskless, moved) = (self.deskless(), self.moved());
         deskless.retain(|seat| !moved.contains(seat));
         held.extend(deskless.iter());
@@ -250,7 +255,7 @@ impl Cluster {
         for peer in self.others() {
             let cluster = self.clone();
             // Whoever does not hear of it is told by the state that the seat is linked.
-            self.inner.runtime.spawn(async move { cluster.ask(peer, &super::talk::Question::Moved(tenant, seat)).await });
+            self.inner.runtime.spawn(async move { cluster.ask(peer, &super::messages::Question::Moved(tenant, seat)).await });
         }
     }
 }

@@ -18,7 +18,7 @@ pub(crate) enum Encoding {
 
 /// Checks `T` against the file `NAME.tsv`, whose lines are a variant's path, a tab and the message.
 pub(crate) fn check<T: Serialize + DeserializeOwned>(name: &str, encoding: Encoding) {
-    let path = format!("{}/../tests/golden/protocol-1/{name}.tsv", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../../tests/golden/protocol-1/{name}.tsv", env!("CARGO_MANIFEST_DIR"));
     let recorded = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
     let faults = faults::<T>(&recorded, encoding);
     assert!(faults.is_empty(), "{name}.tsv (see docs/contributing/golden-data.md):\n{}\n", faults.join("\n"));

@@ -1,22 +1,22 @@
 //! Golden messages of the cluster's services: control, forwarded inputs, placement, the replicated stores and forwarded requests.
 
-use super::{Passed, depot, helm, placement, talk};
-use crate::golden_tests::Encoding::{Json, Postcard};
-use crate::golden_tests::check;
+use super::{Passed, leader_term, messages, placement, stores};
+use crate::golden_check_tests::Encoding::{Json, Postcard};
+use crate::golden_check_tests::check;
 
 #[test]
 fn control_requests() {
-    check::<talk::Question>("control-request", Json);
+    check::<messages::Question>("control-request", Json);
 }
 
 #[test]
 fn control_responses() {
-    check::<talk::Answer>("control-response", Json);
+    check::<messages::Answer>("control-response", Json);
 }
 
 #[test]
 fn responses_to_forwarded_inputs() {
-    check::<talk::Said>("input-response", Json);
+    check::<messages::Said>("input-response", Json);
 }
 
 #[test]
@@ -31,17 +31,17 @@ fn placement_responses() {
 
 #[test]
 fn store_requests() {
-    check::<depot::Asked>("store-request", Postcard);
+    check::<stores::Asked>("store-request", Postcard);
 }
 
 #[test]
 fn store_responses() {
-    check::<depot::Told>("store-response", Postcard);
+    check::<stores::Told>("store-response", Postcard);
 }
 
 #[test]
 fn forwarded_requests() {
-    check::<helm::Errand>("forwarded-request", Postcard);
+    check::<leader_term::Errand>("forwarded-request", Postcard);
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //!
 //! Time is counted in looks, not by a clock: a node that stood still itself has not seen the others fall silent. Limping is judged
 //! beside the others, so that trouble which all of them share moves nobody (Huang et al., "Gray Failure", HotOS 2017). It refuses to know
-//! clocks and sockets: `lookout` drives it, by one [`Judge::look`] every [`LOOK`].
+//! clocks and sockets: `monitor` drives it, by one [`Judge::look`] every [`LOOK`].
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -3,18 +3,19 @@
 //! So a move copies no key, an erasure has one place, and what is repeated behind a move has the same bytes as before it. It refuses to know
 //! how a key gets here (`settle`).
 
-use super::atlas::Atlas;
 use super::place_of;
-use crate::cell::{LogError, Sealer};
-use crate::keys::Keys;
+use super::routing_table::Atlas;
 use std::sync::Arc;
+use tidegate_cell::cell::{LogError, Sealer};
 use tidegate_model::input::Input;
 use tidegate_model::output::{Item, Output};
 use tidegate_model::port::PortError;
 use tidegate_model::{ClaimId, ConversationId, TenantId};
+use tidegate_store::keys::Keys;
 
 /// See the module head.
-pub(crate) struct Keyring {
+#[doc(hidden)]
+pub struct Keyring {
     pub own: Keys,
     /// Cell 1 first.
     pub all: Arc<[Keys]>,

@@ -6,7 +6,7 @@
 //! leader still does is fenced: his notes by their term, his messages by the log. It refuses to know providers.
 
 use super::Cluster;
-use super::talk::{packed, unpacked};
+use super::messages::{packed, unpacked};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::OnceLock;
@@ -42,7 +42,7 @@ pub(super) enum Errand {
 
 /// Nobody answered: what was asked may have been done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Lost;
+pub struct Lost;
 
 type Answers<T> = OnceLock<Box<dyn Fn(T) -> BoxFuture<Option<T>> + Send + Sync>>;
 
@@ -93,7 +93,8 @@ impl Cluster {
     }
 
     /// Who does here what other nodes are asked of webhooks, while this one leads; once. Nothing from him means that nothing was done.
-    pub(crate) fn answer_webhooks_with(&self, answers: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
+    #[doc(hidden)]
+    pub fn answer_webhooks_with(&self, answers: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
         let _first = self.inner.helm.webhooks.set(Box::new(answers)).is_ok();
     }
 
@@ -112,7 +113,8 @@ impl Cluster {
     ///
     /// # Errors
     /// [`Lost`].
-    pub(crate) async fn pass_to_webhooks(&self, leader: NodeId, wish: Vec<u8>, until: Instant) -> Result<Option<Vec<u8>>, Lost> {
+    #[doc(hidden)]
+    pub async fn pass_to_webhooks(&self, leader: NodeId, wish: Vec<u8>, until: Instant) -> Result<Option<Vec<u8>>, Lost> {
         self.entrust(leader, Errand::Webhooks(wish), until).await
     }
 

@@ -4,74 +4,79 @@
 //! people ─ any node ─ gateway ──> leader's cell ─> replicated log ─> every node's cell ─> its own connections
 //! ```
 //!
-//! Every node applies everything; one leads, takes inputs and lets effects out. [`Cluster`] starts the log (`log`, `shelf`), founds
+//! Every node applies everything; one leads, takes inputs and lets effects out. [`Cluster`] starts the log (`log`, `snapshots`), founds
 //! the group once, sends inputs to whoever leads (`gateway`) and tells the others how this node stands (`peers`). Keys and what accounts
-//! remember lie on a majority of the nodes (`depot`, `settle`, `notes`), and so do webhooks (`hooks`); both work where the cell is led
-//! (`helm`). API tokens are good everywhere (`tokens`). Nodes come and go with their list (`members`). One that is cut off or limps
-//! sends its people to the others (`fitness`, `lookout`). All of that is once a cell. Cells share a log and a transport (`site`), agree on their tenants' homes
-//! (`placement`, `keyring`), hand tenants to each other (`moves`, `atlas`) and have their leads spread (`spread`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](crate::node::Node::join).
+//! remember lie on a majority of the nodes (`stores`), and so do webhooks; both work where the cell is led
+//! (`leader_term`). API tokens are good everywhere. Nodes come and go with their list (`members`). One that is cut off or limps
+//! sends its people to the others (`health`, `monitor`). All of that is once a cell. Cells share a log and a transport (`site`), agree on their tenants' homes
+//! (`placement`, `keyring`), hand tenants to each other (`moves`, `routing_table`) and have their leads spread (`balance`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](tidegate_node::node::Node::join).
+//!
+//! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
 
-mod atlas;
+#![forbid(unsafe_code)]
+
+mod balance;
 mod catch_up;
-mod depot;
-mod files;
-mod fitness;
 mod gateway;
-mod helm;
-mod hooks;
+mod health;
 mod keyring;
+mod leader_term;
 mod log;
-mod lookout;
 mod members;
+mod messages;
+mod monitor;
 mod moves;
-mod notes;
 mod peers;
 mod placement;
-mod settle;
-mod shelf;
+mod routing_table;
 mod site;
-mod spread;
-mod talk;
-mod tokens;
+mod snapshots;
+mod stores;
 mod versions;
 
-pub use helm::{Passed, Reign};
+pub use leader_term::{Passed, Reign};
 pub use moves::MoveError;
-pub use notes::NotesError;
 pub use peers::Standing;
 pub use placement::{CELLS_MAX, PlacementError};
+pub use stores::notes::NotesError;
 
-pub(crate) use atlas::{Atlas, Leg};
-pub(crate) use files::Rack;
-pub(crate) use keyring::Keyring;
-pub(crate) use moves::look_after_moves;
-pub(crate) use placement::Placement;
-pub(crate) use site::{open, place_of};
-pub(crate) use spread::{keep_snapshots_young, round, spread};
+#[doc(hidden)]
+pub use balance::{keep_snapshots_young, round, spread};
+#[doc(hidden)]
+pub use keyring::Keyring;
+#[doc(hidden)]
+pub use moves::look_after_moves;
+#[doc(hidden)]
+pub use placement::Placement;
+#[doc(hidden)]
+pub use routing_table::{Atlas, Leg};
+#[doc(hidden)]
+pub use site::{open, place_of};
+#[doc(hidden)]
+pub use stores::files::Rack;
 
-use crate::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
-use crate::events::Events;
-use crate::live::Live;
 use arc_swap::ArcSwap;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use log::{GroupFiles, Replicated};
-use lookout::Lookout;
+use messages::{Answer, Question, Written};
+use monitor::Lookout;
 use peers::Peers;
-use shelf::Shelf;
 use site::Site;
+use snapshots::Shelf;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
-use talk::{Answer, Question, Written};
+use tidegate_cell::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
 use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire};
 use tidegate_model::{CellId, ConversationId, Millis, NodeId, SeatId, TenantId};
 use tidegate_replica::{ChangeError, Group, Otherwise, Role};
+use tidegate_store::events::Events;
 use tokio::time::{Instant, sleep, timeout};
 
 /// The cell that every cluster has: it does what is done once a node.
@@ -155,10 +160,17 @@ pub struct Cluster {
 type Adopt = Box<dyn Fn(TenantId, &[SeatId]) + Send + Sync>;
 
 /// The texts of policies that this node has. Both block for the disk.
-pub(crate) trait Texts: Send + Sync {
+#[doc(hidden)]
+pub trait Texts: Send + Sync {
     fn find(&self, hash: &[u8; 32]) -> Option<String>;
     /// Whether it is kept.
     fn keep(&self, text: &str) -> bool;
+}
+
+/// The agents whose desks are connected to this node.
+#[doc(hidden)]
+pub trait Desks: Send + Sync {
+    fn connected(&self) -> Vec<(TenantId, SeatId)>;
 }
 
 struct Inner {
@@ -171,13 +183,13 @@ struct Inner {
     runtime: tokio::runtime::Handle,
     decides: u32,
     cell: OnceLock<CellHandle>,
-    live: OnceLock<Live>,
+    desks: OnceLock<Box<dyn Desks>>,
     events: OnceLock<Events>,
     texts: OnceLock<Box<dyn Texts>>,
     adopt: OnceLock<Adopt>,
     peers: Mutex<Peers>,
-    depot: depot::Depot,
-    helm: helm::Helm,
+    depot: stores::Depot,
+    helm: leader_term::Helm,
     lookout: Arc<Lookout>,
     barrier: catch_up::Barrier,
     /// The newest entry that a leader had decided when it was first heard.
@@ -217,13 +229,13 @@ impl Cluster {
             group,
             decides,
             cell: OnceLock::new(),
-            live: OnceLock::new(),
+            desks: OnceLock::new(),
             events: OnceLock::new(),
             texts: OnceLock::new(),
             adopt: OnceLock::new(),
             peers: Mutex::default(),
-            depot: depot::Depot::default(),
-            helm: helm::Helm::default(),
+            depot: stores::Depot::default(),
+            helm: leader_term::Helm::default(),
             barrier: catch_up::Barrier::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
@@ -266,7 +278,8 @@ impl Cluster {
     }
 
     /// Starts the cell on the replicated log; blocks.
-    pub(crate) fn start_cell<D: Disk + Clone>(
+    #[doc(hidden)]
+    pub fn start_cell<D: Disk + Clone>(
         &self,
         config: CellConfig,
         disk: D,
@@ -282,12 +295,13 @@ impl Cluster {
     }
 
     /// The cell and what stands around it are there: the node speaks to the others from now on.
-    pub(crate) fn attach(&self, cell: CellHandle, live: Live, events: Option<Events>, texts: Box<dyn Texts>) {
+    #[doc(hidden)]
+    pub fn attach(&self, cell: CellHandle, desks: Box<dyn Desks>, events: Option<Events>, texts: Box<dyn Texts>) {
         if let Some(events) = events {
             let _first = self.inner.events.set(events).is_ok();
         }
         // Once, by the node that starts.
-        let _first = (self.inner.cell.set(cell).is_ok(), self.inner.live.set(live).is_ok(), self.inner.texts.set(texts).is_ok());
+        let _first = (self.inner.cell.set(cell).is_ok(), self.inner.desks.set(desks).is_ok(), self.inner.texts.set(texts).is_ok());
         for peer in self.others() {
             self.inner.runtime.spawn(self.clone().keep_telling(peer));
         }
@@ -300,12 +314,14 @@ impl Cluster {
     }
 
     /// Who takes over seats that no node has a desk of.
-    pub(crate) fn adopt_with(&self, adopt: Adopt) {
+    #[doc(hidden)]
+    pub fn adopt_with(&self, adopt: Adopt) {
         let _first = self.inner.adopt.set(adopt).is_ok();
     }
 
     /// Hands seats over whose desks have gone with their node.
-    pub(crate) fn adopt(&self, tenant: TenantId, seats: &[SeatId]) {
+    #[doc(hidden)]
+    pub fn adopt(&self, tenant: TenantId, seats: &[SeatId]) {
         let mut moved = self.moved();
         moved.retain(|(of, seat)| *of != tenant || !seats.contains(seat));
         drop(moved);
@@ -367,33 +383,39 @@ impl Cluster {
     }
 
     /// Whether that is so of all cells of this node.
-    pub(crate) fn are_all_ready(&self) -> bool {
+    #[doc(hidden)]
+    pub fn are_all_ready(&self) -> bool {
         self.inner.site.cells().all(|cell| cell.is_some_and(|cell| cell.is_ready()))
     }
 
     /// The transcripts of all cells of this node that run.
-    pub(crate) fn all_transcripts(&self) -> Vec<Arc<crate::transcript::Transcripts>> {
+    #[doc(hidden)]
+    pub fn all_transcripts(&self) -> Vec<Arc<tidegate_cell::transcript::Transcripts>> {
         self.inner.site.cells().filter_map(|cell| Some(cell?.inner.cell.get()?.transcripts())).collect()
     }
 
     /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
-    pub(crate) fn end_bootstrap(&self) {
+    #[doc(hidden)]
+    pub fn end_bootstrap(&self) {
         self.inner.bootstrapped.store(true, Ordering::Release);
     }
 
     /// Whether this node leads and takes inputs.
-    pub(crate) fn leads(&self) -> bool {
+    #[doc(hidden)]
+    pub fn leads(&self) -> bool {
         self.inner.cell.get().is_some_and(peers::leads)
     }
 
     /// The same for whoever asks often and must not keep the cluster alive.
-    pub(crate) fn leading(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
+    #[doc(hidden)]
+    pub fn leading(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
         let inner = Arc::downgrade(&self.inner);
         Arc::new(move || inner.upgrade().is_some_and(|inner| Self { inner }.leads()))
     }
 
     /// The node drains: nobody gives it a lead from now on.
-    pub(crate) fn begin_to_leave(&self) {
+    #[doc(hidden)]
+    pub fn begin_to_leave(&self) {
         self.inner.leaving.store(true, Ordering::Release);
     }
 
@@ -402,12 +424,14 @@ impl Cluster {
     }
 
     /// Whether the node has left.
-    pub(crate) fn has_ended(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_ended(&self) -> bool {
         self.inner.ended.load(Ordering::Acquire)
     }
 
     /// The text of a policy that another node has.
-    pub(crate) async fn policy_text(&self, hash: [u8; 32]) -> Option<String> {
+    #[doc(hidden)]
+    pub async fn policy_text(&self, hash: [u8; 32]) -> Option<String> {
         for peer in self.others() {
             if let Some(Answer::Policy(Some(text))) = self.ask(peer, &Question::Policy(hash)).await {
                 return Some(text);
@@ -418,7 +442,8 @@ impl Cluster {
 
     /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
     /// a release that does not know the question fetches it later.
-    pub(crate) async fn spread_text(&self, text: &str) {
+    #[doc(hidden)]
+    pub async fn spread_text(&self, text: &str) {
         let (others, question) = (self.others(), Question::Text(text.to_owned()));
         let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();
         let kept = answers.filter(|answer| std::future::ready(*answer == Some(Answer::Noted)));
@@ -426,7 +451,8 @@ impl Cluster {
     }
 
     /// Items whose bodies this node does not have, because it was given its state by another one.
-    pub(crate) async fn transcript(
+    #[doc(hidden)]
+    pub async fn transcript(
         &self,
         tenant: TenantId,
         conversation: ConversationId,
@@ -467,7 +493,8 @@ impl Cluster {
     }
 
     /// The node goes: its part in the log ends, cleanly. Behind the cell's own end.
-    pub(crate) async fn leave(&self) {
+    #[doc(hidden)]
+    pub async fn leave(&self) {
         if !self.inner.ended.swap(true, Ordering::AcqRel) {
             // Its replica votes on until the last cell has gone.
             self.inner.group.set_eligible(false);
@@ -488,9 +515,9 @@ async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, n
     let mut told: Option<Instant> = None;
     let mut asked: BTreeSet<NodeId> = nodes.iter().copied().filter(|node| *node != me).collect();
     while let Some(peer) = asked.first().copied() {
-        let request = Request { service: ServiceId::Control, cell, body: talk::write(&Question::Member) };
+        let request = Request { service: ServiceId::Control, cell, body: messages::write(&Question::Member) };
         let answer = transport.request(peer, request, Millis(1_000)).await;
-        match answer.ok().and_then(|answer| talk::read(&answer).ok()) {
+        match answer.ok().and_then(|answer| messages::read(&answer).ok()) {
             Some(Answer::Member(true)) => return false,
             Some(_) => drop(asked.remove(&peer)),
             None => {
@@ -505,5 +532,7 @@ async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, n
     true
 }
 
+#[cfg(test)]
+mod golden_check_tests;
 #[cfg(test)]
 mod golden_tests;

@@ -5,12 +5,12 @@
 //! by the feed, for as long as a majority answers: without one it holds back, and leads on in the same term once it answers again. It
 //! refuses to know what an entry says and how agreement is reached.
 
-use crate::cell::{CellLog, Committed, Lease, LogError, LogFiles, LogStatus, Old, Past, PastError, Read, Role, Turn};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
+use tidegate_cell::cell::{CellLog, Committed, Lease, LogError, LogFiles, LogStatus, Old, Past, PastError, Read, Role, Turn};
 use tidegate_model::{NodeId, Seq, Term, codec};
 use tidegate_replica::{Event, Feed, FeedError, Files, FilesError, Group, Index, Place, ProposeError, Record};
 
@@ -129,7 +129,7 @@ impl CellLog for Replicated {
                 Ok(())
             }
             Err((ProposeError::TooLarge { bytes, .. }, _)) => {
-                let limit = crate::cell::ENTRY_BYTES_MAX;
+                let limit = tidegate_cell::cell::ENTRY_BYTES_MAX;
                 Err((LogError::TooLong { seq: batch.first(), bytes, limit }, batch))
             }
             // Deposed, or so much waits that nobody can be answering. The next turn says whether it leads on.

@@ -120,8 +120,8 @@ fn next(
 
 #[cfg(test)]
 mod tests {
+    use super::super::messages::News;
     use super::super::peers::Peer;
-    use super::super::talk::News;
     use super::*;
 
     const ME: NodeId = NodeId(1);

@@ -3,14 +3,14 @@
 //! Entries on their way to the leader are the cell's own encoding and travel as they are; only the answer is said here. It refuses to
 //! know who is asked and when.
 
-use super::fitness::Vitals;
-use crate::events::{Event, EventNo};
+use super::health::Vitals;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::PortError;
 use tidegate_model::wire::Refused;
 use tidegate_model::{ConversationId, Millis, NodeId, SeatId, Seq, TenantId, Timestamp};
+use tidegate_store::events::{Event, EventNo};
 
 /// One node asks another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

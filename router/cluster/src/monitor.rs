@@ -1,10 +1,10 @@
-//! Looks at this node and the others twenty times a second, and acts on what `fitness` makes of it.
+//! Looks at this node and the others twenty times a second, and acts on what `health` makes of it.
 //!
 //! A node that is apart ends the waits of its inputs; one that sheds tells whoever holds its sockets; one that limps gives the lead away.
 //! Stalls are counted by a thread that does nothing else, so that a busy runtime is no stall: at a peak the leader is the busiest node,
 //! and the next one would be too. It refuses to know channels.
 
-use super::fitness::{Fitness, Judge, LOOK, Other, SYNC_LOOKS, Sight, Vitals};
+use super::health::{Fitness, Judge, LOOK, Other, SYNC_LOOKS, Sight, Vitals};
 use super::{Cluster, FIRST};
 use std::collections::VecDeque;
 use std::sync::Arc;

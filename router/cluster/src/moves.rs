@@ -10,14 +10,14 @@
 //! Each looks at what is and does what is missing, so a move is finished by whoever leads after any death. Only the machine's state is
 //! copied: texts stay in the log that took them, keys and files at the tenant's home. It refuses to know who is connected.
 
-use super::atlas::{self, Atlas};
+use super::routing_table::{self, Atlas};
 use super::{Cluster, place_of};
-use crate::cell::{CellHandle, Stay};
 use futures_util::future::{join_all, select_all};
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cell::cell::{CellHandle, Stay};
 use tidegate_core::tenant::{MOVES_MAX, MOVES_SINCE};
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::input::{Input, MoveAct};
@@ -89,7 +89,7 @@ fn cell_of(all: &[Cluster], cell: CellId) -> Option<&CellHandle> {
 }
 
 /// Draws the atlas as the cells stand, which all run; and from then on follows them, and does this node's part of every move.
-pub(crate) async fn look_after_moves(all: Vec<Cluster>) {
+pub async fn look_after_moves(all: Vec<Cluster>) {
     let Some(first) = all.first().cloned() else { return };
     let mut next = next_move(&all);
     redraw(&all, first.atlas()).await;
@@ -104,12 +104,12 @@ pub(crate) async fn look_after_moves(all: Vec<Cluster>) {
 
 async fn redraw(all: &[Cluster], atlas: &Atlas) {
     for (tenant, stays) in survey(all) {
-        let route = atlas::route(&stays);
+        let route = routing_table::route(&stays);
         // A replica that is given another one's state goes back for a while, and the atlas does not.
         if route.len() <= atlas.place(tenant).map_or(0, |(_, moves)| moves) {
             continue;
         }
-        let legs = atlas::legs(&route);
+        let legs = routing_table::legs(&route);
         for (cell, leg) in legs.iter().filter_map(|leg| Some((cell_of(all, leg.cell)?, leg))) {
             cell.told_up_to(leg.until.unwrap_or(leg.after)).await;
         }
@@ -181,7 +181,8 @@ async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BT
 }
 
 impl Cluster {
-    pub(crate) fn atlas(&self) -> &Arc<Atlas> {
+    #[doc(hidden)]
+    pub fn atlas(&self) -> &Arc<Atlas> {
         &self.inner.site.atlas
     }
 
@@ -191,7 +192,8 @@ impl Cluster {
     }
 
     /// The cell that has a tenant's keys and files.
-    pub(crate) fn home(&self, tenant: TenantId) -> Self {
+    #[doc(hidden)]
+    pub fn home(&self, tenant: TenantId) -> Self {
         self.beside(self.atlas().home(tenant))
     }
 

@@ -4,12 +4,13 @@
 //! goes on from the last one's, and digests, so that a replica that decides differently is found. Nothing here moves a leadership or
 //! loses anything when it is late. It refuses to know what an input says.
 
-use super::talk::{Answer, News, Question, Written, read, write};
-use super::{Cluster, hooks, members};
-use crate::cell::{CellHandle, Digested, Intake};
+use super::messages::{Answer, News, Question, Written, read, write};
+use super::stores::webhooks;
+use super::{Cluster, members};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_cell::cell::{CellHandle, Digested, Intake};
 use tidegate_model::port::{BoxFuture, TranscriptItem};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{Millis, NodeId, SeatId, TenantId, Timestamp};
@@ -111,7 +112,8 @@ impl Cluster {
     }
 
     /// Nodes that were not heard lately.
-    pub(crate) fn silent(&self) -> BTreeSet<NodeId> {
+    #[doc(hidden)]
+    pub fn silent(&self) -> BTreeSet<NodeId> {
         let peers = self.peers();
         let is_silent = |node: &&NodeId| !peers.get(node).is_some_and(Peer::is_there);
         self.others().iter().filter(is_silent).copied().collect()
@@ -208,7 +210,7 @@ impl Cluster {
     /// did not answer.
     async fn learn_desks(&self, peer: NodeId) -> bool {
         let Some(Answer::Desks(theirs)) = self.ask(peer, &Question::Desks).await else { return false };
-        let own: BTreeSet<_> = self.inner.live.get().map(|live| live.desks()).unwrap_or_default().into_iter().collect();
+        let own: BTreeSet<_> = self.inner.desks.get().map(|desks| desks.connected()).unwrap_or_default().into_iter().collect();
         self.moved().extend(theirs.into_iter().filter(|seat| !own.contains(seat)));
         true
     }
@@ -243,7 +245,8 @@ impl Cluster {
     }
 
     /// Seats that have a desk at a node that answers.
-    pub(crate) async fn desks_elsewhere(&self) -> BTreeSet<(TenantId, SeatId)> {
+    #[doc(hidden)]
+    pub async fn desks_elsewhere(&self) -> BTreeSet<(TenantId, SeatId)> {
         let mut held = BTreeSet::new();
         for peer in self.others() {
             if let Some(Answer::Desks(desks)) = self.ask(peer, &Question::Desks).await {
@@ -282,7 +285,7 @@ impl Cluster {
                 Answer::Transcript(read.map(|items| items.into_iter().map(said).collect()))
             }
             Question::Events(tenant, after, upto) => match self.inner.events.get() {
-                Some(events) => Answer::Events(hooks::between(events, tenant, after, upto)),
+                Some(events) => Answer::Events(webhooks::between(events, tenant, after, upto)),
                 // It has only just started.
                 None => Answer::Noted,
             },

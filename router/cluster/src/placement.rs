@@ -2,9 +2,9 @@
 //!
 //! A tenant that a node took for another cell's would be created there anew, beside all its conversations. So a node that starts with a
 //! place that it has not recorded asks a majority, and then has a majority record it; any two majorities meet, and whoever is contradicted does
-//! not start. A start with nothing new asks nobody. It refuses to know what a tenant has, and where it has moved since (`atlas`).
+//! not start. A start with nothing new asks nobody. It refuses to know what a tenant has, and where it has moved since (`routing_table`).
 
-use super::talk::{read, write};
+use super::messages::{read, write};
 use super::{AGAIN, TELL_EVERY, Transport};
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
 use tidegate_model::{CellId, Millis, NodeId, TenantId};
+use tidegate_store::files::{PRIVATE, locate};
+use tidegate_store::notes;
 use tokio::time::{Instant, sleep};
 
 /// Cells of a cluster at most: each has four threads on every node.
@@ -23,7 +25,7 @@ const PATIENCE: Millis = Millis(1_000);
 
 /// So many cells, and the cell of each tenant.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Placement {
+pub struct Placement {
     cells: u32,
     tenants: BTreeMap<u32, u32>,
 }
@@ -77,6 +79,7 @@ pub enum PlacementError {
     Disk(#[from] io::Error),
 }
 
+#[doc(hidden)]
 impl Placement {
     /// From the tenants of each cell.
     pub fn of(cells: &[Vec<TenantId>]) -> Result<Self, PlacementError> {
@@ -134,7 +137,12 @@ pub(super) struct Register {
 impl Register {
     /// Reads the record, and holds what is wanted against it.
     pub fn open(file: Option<PathBuf>, wanted: &Placement) -> Result<Self, PlacementError> {
-        let recorded = match file.as_deref().map(crate::notes::read).transpose()?.flatten() {
+        let recorded = match file
+            .as_deref()
+            .map(|file| locate(file, PRIVATE).and_then(|(dir, name)| notes::read(&dir, name)))
+            .transpose()?
+            .flatten()
+        {
             Some(bytes) => serde_json::from_slice(&bytes).map_err(io::Error::from)?,
             None => Placement::default(),
         };
@@ -177,7 +185,9 @@ impl Register {
                 cells: self.cells,
                 tenants: recorded.tenants.iter().chain(&more.tenants).map(|(t, c)| (*t, *c)).collect(),
             };
-            self.file.as_deref().map_or(Ok(()), |file| crate::notes::write(file, &write(&both)))?;
+            self.file
+                .as_deref()
+                .map_or(Ok(()), |file| locate(file, PRIVATE).and_then(|(dir, name)| notes::write(&dir, name, &write(&both))))?;
             *recorded = both;
         }
         Ok(recorded.clone())

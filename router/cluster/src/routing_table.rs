@@ -5,10 +5,10 @@
 //! logs are the truth and the atlas follows them: one that is behind sends an input to a cell that refuses it, never to one that decides it a
 //! second time. It refuses to know how a tenant gets from one cell to another (`moves`).
 
-use crate::cell::Stay;
 use arc_swap::ArcSwap;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
+use tidegate_cell::cell::Stay;
 use tidegate_core::Move;
 use tidegate_model::{CellId, Seq, TenantId};
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ use tokio::sync::watch;
 pub(crate) type Route = Arc<[Move]>;
 
 /// See the module head.
-pub(crate) struct Atlas {
+pub struct Atlas {
     /// As configured.
     homes: HashMap<TenantId, CellId>,
     /// Of those that have moved; never an empty one.
@@ -27,7 +27,8 @@ pub(crate) struct Atlas {
 
 /// A tenant's time in one cell.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Leg {
+#[doc(hidden)]
+pub struct Leg {
     pub cell: CellId,
     /// Its entries are behind this one,
     pub after: Seq,
@@ -35,6 +36,7 @@ pub(crate) struct Leg {
     pub until: Option<Seq>,
 }
 
+#[doc(hidden)]
 impl Atlas {
     pub fn new(homes: impl Iterator<Item = (TenantId, CellId)>) -> Self {
         Self { homes: homes.collect(), routes: ArcSwap::default(), redrawn: watch::Sender::default() }

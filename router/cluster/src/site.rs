@@ -7,10 +7,10 @@
 //!
 //! Cells are numbered from 1 without a gap, and every node has a replica of each. It refuses to know what happens in one.
 
-use super::atlas::Atlas;
-use super::lookout::Lookout;
+use super::monitor::Lookout;
 use super::placement::{Placement, Register};
-use super::{Cluster, ClusterConfig, Inner, JoinError, Transport, depot, fitness::Fitness, gateway, helm, peers};
+use super::routing_table::Atlas;
+use super::{Cluster, ClusterConfig, Inner, JoinError, Transport, gateway, health::Fitness, leader_term, peers, stores};
 use futures_util::future::try_join_all;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -44,13 +44,13 @@ pub(super) struct Site {
 }
 
 /// Where a cell stands in a list of all.
-pub(crate) fn place_of(cell: CellId) -> Option<usize> {
+pub fn place_of(cell: CellId) -> Option<usize> {
     (cell.0 as usize).checked_sub(1)
 }
 
 /// Opens the node's log, which lies on the first of `disks`, and starts a replica of each cell, whose snapshots lie on its own. The first
 /// start of a cluster returns once its nodes have found each other.
-pub(crate) async fn open<D: Disk + Clone>(
+pub async fn open<D: Disk + Clone>(
     config: ClusterConfig,
     placement: Placement,
     transport: Arc<dyn Transport>,
@@ -163,8 +163,8 @@ impl Service for Switch {
             (ServiceId::Control, None) if request.cell.is_none() => Box::pin(Arc::clone(&self.register).answer(request.body)),
             (ServiceId::Control, Some(cluster)) => peers::Desk(cluster).serve(from, request),
             (ServiceId::Cell, Some(cluster)) => gateway::Counter(cluster).serve(from, request),
-            (ServiceId::Blob, Some(cluster)) => depot::Keeper(cluster).serve(from, request),
-            (ServiceId::Live, Some(cluster)) => helm::Desk(cluster).serve(from, request),
+            (ServiceId::Blob, Some(cluster)) => stores::Keeper(cluster).serve(from, request),
+            (ServiceId::Live, Some(cluster)) => leader_term::Desk(cluster).serve(from, request),
             _ => Box::pin(std::future::ready(Err(Refused::Unknown))),
         }
     }

@@ -3,9 +3,9 @@
 //! They are the keeper's own files (`cell::keeper`). One that comes from a peer is written among them and says itself at which entry it
 //! stands; the feed then has the cell load it. It refuses to know what a state holds.
 
-use crate::cell::{SNAPSHOT_HEAD_BYTES, SNAPSHOT_NAME, snapshot_place};
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use tidegate_cell::cell::{SNAPSHOT_HEAD_BYTES, SNAPSHOT_NAME, snapshot_place};
 use tidegate_journal::{Disk, Position, SnapshotError, SnapshotId, SnapshotReader, SnapshotStore, SnapshotWriter};
 use tidegate_replica::{Index, Snapshot, SnapshotSink, Snapshots};
 
@@ -49,7 +49,7 @@ impl<D: Disk> Loan<D> {
 }
 
 fn failed(error: &SnapshotError) -> io::Error {
-    io::Error::other(crate::cell::chain(error))
+    io::Error::other(tidegate_cell::cell::chain(error))
 }
 
 impl<D: Disk> Shelf<D> {

@@ -4,10 +4,10 @@
 //! hash stands before it, and a damaged one is said to be damaged, never read. Many notes of one account at once cost two
 //! writes: the one under way, and the newest. It refuses to know what a note says. Drive it with [`NoteFiles::open`].
 
+use crate::files::{self, Directory};
 use std::collections::HashMap;
-use std::fs::{self, File};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
@@ -22,7 +22,7 @@ pub struct NoteFiles {
 }
 
 struct Inner {
-    dir: PathBuf,
+    dir: Arc<dyn Directory>,
     slots: Mutex<HashMap<(TenantId, AccountId), Arc<Slot>>>,
 }
 
@@ -45,30 +45,30 @@ impl NoteFiles {
     /// # Errors
     /// As the disk.
     pub fn open(dir: PathBuf) -> io::Result<Self> {
-        fs::create_dir_all(&dir)?;
-        Ok(Self { inner: Arc::new(Inner { dir, slots: Mutex::default() }) })
+        Ok(Self::in_directory(files::open(&dir)?))
+    }
+
+    /// Notes on any disk.
+    pub fn in_directory(dir: Arc<dyn Directory>) -> Self {
+        Self { inner: Arc::new(Inner { dir, slots: Mutex::default() }) }
     }
 
     fn slot(&self, tenant: TenantId, account: AccountId) -> Arc<Slot> {
         Arc::clone(lock(&self.inner.slots).entry((tenant, account)).or_default())
     }
-
-    fn path(&self, tenant: TenantId, account: AccountId) -> PathBuf {
-        self.inner.dir.join(format!("{}-{}.note", tenant.0, account.0))
-    }
 }
 
 impl Notes for NoteFiles {
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
-        let path = self.path(tenant, account);
-        Box::pin(blocking(move || read(&path)))
+        let dir = Arc::clone(&self.inner.dir);
+        Box::pin(blocking(move || read(&*dir, &name(tenant, account))))
     }
 
     fn keep(&self, tenant: TenantId, account: AccountId, note: Vec<u8>) -> BoxFuture<Result<(), NoteError>> {
         if note.len() > NOTE_BYTES_MAX {
             return Box::pin(std::future::ready(Err(NoteError::TooLong)));
         }
-        let (slot, path) = (self.slot(tenant, account), self.path(tenant, account));
+        let (slot, dir) = (self.slot(tenant, account), Arc::clone(&self.inner.dir));
         let mine = {
             let mut wanted = lock(&slot.wanted);
             wanted.number += 1;
@@ -84,7 +84,7 @@ impl Notes for NoteFiles {
                 let wanted = lock(&slot.wanted);
                 (wanted.number, Arc::clone(&wanted.note))
             };
-            blocking(move || write(&path, &note)).await?;
+            blocking(move || write(&*dir, &name(tenant, account), &note)).await?;
             *written = number;
             Ok(())
         })
@@ -97,27 +97,22 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     done.map_err(|error| NoteError::Disk { what: error.to_string() })
 }
 
-pub(crate) fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
-    let bytes = match fs::read(path) {
-        Ok(bytes) => bytes,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error),
-    };
+fn name(tenant: TenantId, account: AccountId) -> String {
+    format!("{}-{}.note", tenant.0, account.0)
+}
+
+#[doc(hidden)]
+pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
+    let Some(bytes) = dir.read(name)? else { return Ok(None) };
     match bytes.split_first_chunk::<HASH_BYTES>() {
         Some((hash, note)) if blake3::hash(note).as_bytes() == hash => Ok(Some(note.to_vec())),
-        _ => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{} is damaged; remove it to start afresh", path.display()))),
+        _ => Err(io::Error::new(io::ErrorKind::InvalidData, format!("{name} is damaged; remove it to start afresh"))),
     }
 }
 
-pub(crate) fn write(path: &Path, note: &[u8]) -> io::Result<()> {
-    let beside = path.with_extension("new");
-    let mut file = File::create(&beside)?;
-    file.write_all(blake3::hash(note).as_bytes())?;
-    file.write_all(note)?;
-    file.sync_all()?;
-    fs::rename(&beside, path)?;
-    // The name must be durable, too.
-    path.parent().map_or(Ok(()), |dir| File::open(dir)?.sync_all())
+#[doc(hidden)]
+pub fn write(dir: &dyn Directory, name: &str, note: &[u8]) -> io::Result<()> {
+    dir.replace(name, &[blake3::hash(note).as_bytes(), note].concat())
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -127,6 +122,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     const KEY: (TenantId, AccountId) = (TenantId(1), AccountId(2));
 
@@ -155,7 +151,7 @@ mod tests {
             let kept = notes.keep(KEY.0, KEY.1, vec![7; bytes]).await;
             assert_eq!(kept, if taken { Ok(()) } else { Err(NoteError::TooLong) }, "{bytes} bytes");
         }
-        let path = notes.path(KEY.0, KEY.1);
+        let path = dir.path().join(name(KEY.0, KEY.1));
         let whole = fs::read(&path).expect("there");
         for damaged in [&whole[..whole.len() - 1], &whole[..10], &[]] {
             fs::write(&path, damaged).expect("written");

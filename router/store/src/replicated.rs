@@ -6,7 +6,7 @@
 //! ```
 //!
 //! An object never changes in place: a newer version takes its name over, and a grave is the newest of its generation, whatever comes
-//! late. So an object that was buried does not come back from a node that was away. How nodes ask each other is `crate::cluster`'s matter,
+//! late. So an object that was buried does not come back from a node that was away. How nodes ask each other is `tidegate_cluster`'s matter,
 //! what an object holds that of its shelf: keys ([`crate::keys`]), notes of accounts ([`crate::notes`]). It refuses to know both.
 
 use serde::{Deserialize, Serialize};
@@ -87,7 +87,7 @@ pub trait Shelf: Send + Sync + 'static {
 }
 
 /// Digests of a shelf, carried on with every change: O(1) each.
-pub(crate) struct Digests(Vec<u64>);
+pub struct Digests(Vec<u64>);
 
 impl Default for Digests {
     fn default() -> Self {
@@ -100,7 +100,7 @@ fn digest(parts: &[u64]) -> u64 {
 }
 
 /// The bucket of a name.
-pub(crate) fn bucket_of(name: &Name) -> usize {
+pub fn bucket_of(name: &Name) -> usize {
     digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64]) as usize % BUCKETS
 }
 
@@ -120,7 +120,7 @@ impl Digests {
 }
 
 /// The newest object of each name.
-pub(crate) fn newest(objects: impl IntoIterator<Item = Object>) -> std::collections::BTreeMap<Name, Object> {
+pub fn newest(objects: impl IntoIterator<Item = Object>) -> std::collections::BTreeMap<Name, Object> {
     let mut found = std::collections::BTreeMap::<Name, Object>::new();
     for object in objects {
         match found.get(&object.name) {

@@ -5,10 +5,10 @@
 //! know what a seat does with its trust.
 
 use super::AiConfig;
+use super::outcomes::learnt;
 use super::trust::{TrustFile, names};
 use crate::backup::{copy_log, standing};
-use crate::commands::outcomes::learnt;
-use crate::home;
+use crate::data_dir;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ pub fn start(
 
 async fn keep(pupils: Vec<Pupil>, cells: Cells, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) {
     loop {
-        let cell_of = |pupil: &Pupil| cells.of(pupil.tenant).cluster().map_or(home::FIRST, Cluster::cell);
+        let cell_of = |pupil: &Pupil| cells.of(pupil.tenant).cluster().map_or(data_dir::FIRST, Cluster::cell);
         let mut due: Vec<_> = pupils.iter().filter(|pupil| pupil.is_due()).map(|pupil| (cell_of(pupil), pupil.clone())).collect();
         // The log is read once a cell.
         due.sort_by_key(|(cell, _)| *cell);
@@ -106,7 +106,7 @@ fn renewed(due: &[(CellId, Pupil)], log: &Path) -> anyhow::Result<Vec<TrustFile>
     let copy = copied(log)?;
     let mut outcomes = Vec::new();
     for alike in due.chunk_by(|one, next| one.0 == next.0) {
-        let home = home::of(copy.path(), alike[0].0);
+        let home = data_dir::of(copy.path(), alike[0].0);
         std::fs::create_dir_all(&home)?;
         outcomes.extend(learnt(&home, alike.iter().map(|(_, pupil)| pupil.tenant))?);
     }

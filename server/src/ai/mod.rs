@@ -7,9 +7,10 @@
 pub mod judged;
 pub mod learning;
 pub mod model;
+pub mod outcomes;
 pub mod trust;
 
-use crate::floor::random;
+use crate::system::random;
 use anyhow::{Context, anyhow};
 use judged::Kept;
 use model::ModelConfig;

@@ -5,15 +5,15 @@
 //! contacts, and by how much trust may move, is `tidegate-outcomes`'s.
 
 use crate::ai::AiConfig;
-use crate::config::file::AiMode;
 use anyhow::Context;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
 use std::path::Path;
 use tidegate_answers::dialogue::{Mode, left_to_people};
 use tidegate_model::{ReasonName, Timestamp};
 use tidegate_outcomes::{Machines, Share, Trust};
+use tidegate_router::files;
 use tidegate_sim::calibrate::Estimate;
 
 /// From which trust on an AI agent answers alone, and from which on it drafts.
@@ -23,6 +23,29 @@ const ASSISTED_MIN: u16 = 300;
 const HEAD: &str = "# Which intents the AI agent may answer, learned from outcomes. Written by: tidegate outcomes LOG --learn \
      CONFIGURATION\n# A node that names this file as an AI agent's `trust` reads it at startup and on reload. To retry an \
      intent, delete its rows.\n\n";
+
+/// Who answers a type of question.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum AiMode {
+    /// The AI agent alone.
+    #[default]
+    Alone,
+    /// The AI agent drafts; a human agent approves or corrects the reply before it is sent.
+    Assisted,
+    /// Human agents only.
+    Person,
+}
+
+impl From<AiMode> for Mode {
+    fn from(mode: AiMode) -> Self {
+        match mode {
+            AiMode::Alone => Self::Alone,
+            AiMode::Assisted => Self::Assisted,
+            AiMode::Person => Self::Person,
+        }
+    }
+}
 
 /// The file.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -78,12 +101,7 @@ impl TrustFile {
     pub fn write(&self, path: &Path) -> anyhow::Result<()> {
         let shown = path.display();
         let text = toml::to_string(self).context("trust cannot be written as TOML")?;
-        let new = path.with_extension("new");
-        let written = std::fs::File::create(&new).and_then(|mut file| {
-            file.write_all([HEAD, &text].concat().as_bytes())?;
-            file.sync_all()
-        });
-        written.and_then(|()| std::fs::rename(&new, path)).with_context(|| format!("{shown} cannot be written"))
+        files::replace(path, files::SHARED, [HEAD, &text].concat().as_bytes()).with_context(|| format!("{shown} cannot be written"))
     }
 
     /// Who answers what.

@@ -4,7 +4,7 @@
 
 use super::manifest::Span;
 use super::{EVENTS, log_of, of_each_cell};
-use crate::home;
+use crate::data_dir;
 use anyhow::{Context, bail, ensure};
 use std::path::Path;
 use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Recovery, SnapshotError, SnapshotStore, Verify};
@@ -72,7 +72,7 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
     let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
     for cell in stopped.cells() {
         let told = stopped.read(cell, |record| {
-            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == home::FIRST) {
+            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == data_dir::FIRST) {
                 checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
             }
             Ok(())
@@ -82,7 +82,7 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
             bail!("this node lost data ({what}) and is being repaired: back up another node");
         }
         // A cell without a snapshot has nothing to be copied there.
-        let snapshots = log_of(&home::of(data, cell)).1;
+        let snapshots = log_of(&data_dir::of(data, cell)).1;
         let newest = if snapshots.is_dir() { newest_snapshot(&snapshots)?.to_bits() } else { 0 };
         checked.goes_on &= told.behind.0 <= newest;
     }

@@ -4,7 +4,7 @@ use super::check::check;
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
 use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top};
-use crate::home;
+use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
 use std::collections::BTreeSet;
@@ -132,7 +132,7 @@ impl Copier<'_> {
         };
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
         for path in files(self.from, "")? {
-            let (top, name) = (top(&path), home::within(&path).strip_prefix(log));
+            let (top, name) = (top(&path), data_dir::within(&path).strip_prefix(log));
             let is_copied = CURSORS.contains(&top) || top == EVENTS || name.is_some_and(|name| !name.contains('/') && is_log(name));
             if !is_copied && top != KEYS {
                 self.file(&path)?;
@@ -196,7 +196,7 @@ impl Copier<'_> {
     fn file(&mut self, path: &str) -> anyhow::Result<()> {
         let from = self.from.join(path);
         // Kept elsewhere on purpose: the copy must not undo that.
-        if home::within(path) == "keys/wrap.key" && from.is_symlink() {
+        if data_dir::within(path) == "keys/wrap.key" && from.is_symlink() {
             let to = fs::read_link(&from).with_context(|| format!("{} cannot be read", from.display()))?;
             let to = to.to_str().with_context(|| format!("{} links to {to:?}, which is not valid UTF-8", from.display()))?;
             self.manifest.links.push(Link { path: path.to_owned(), to: to.to_owned() });

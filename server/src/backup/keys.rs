@@ -2,7 +2,7 @@
 
 use super::manifest::{Holds, Manifest};
 use super::{DATA, KEYS};
-use crate::home;
+use crate::data_dir;
 use anyhow::{Context, ensure};
 use std::path::Path;
 use tidegate_journal::RealDisk;
@@ -11,7 +11,7 @@ use tidegate_router::keys::{KeysError, Listing};
 
 /// The keys of one cell in `copy`, a copy of the data directory `data`; none if it has none.
 fn listing(copy: &Path, data: &Path, cell: CellId) -> Result<Option<Listing>, KeysError> {
-    let [keys, original] = [copy, data].map(|dir| home::of(dir, cell).join(KEYS));
+    let [keys, original] = [copy, data].map(|dir| data_dir::of(dir, cell).join(KEYS));
     if !keys.is_dir() {
         return Ok(None);
     }
@@ -23,14 +23,14 @@ fn listing(copy: &Path, data: &Path, cell: CellId) -> Result<Option<Listing>, Ke
 /// Refuses a new backup of `data` from which no node could start, or which lacks keys that the backup `former` has.
 pub fn check_keys(backup: &Path, former: Option<&Path>, data: &Path) -> anyhow::Result<()> {
     let copy = backup.join(DATA);
-    let mut cells = home::all(data);
-    cells.extend(former.into_iter().flat_map(|former| home::all(&former.join(DATA))));
+    let mut cells = data_dir::all(data);
+    cells.extend(former.into_iter().flat_map(|former| data_dir::all(&former.join(DATA))));
     cells.sort_unstable();
     cells.dedup();
     for cell in cells {
-        let keys = home::of(data, cell).join(KEYS);
+        let keys = data_dir::of(data, cell).join(KEYS);
         let shown = keys.display();
-        ensure!(crate::keys::lost(data, cell).is_none(), "{shown} is missing: restore it before you back up");
+        ensure!(crate::data_dir::keys::lost(data, cell).is_none(), "{shown} is missing: restore it before you back up");
         let new = match listing(&copy, data, cell) {
             // The user who backs up may have no access to a wrap key that is kept elsewhere, and nothing is being replaced.
             Err(KeysError::Wrap | KeysError::Disk(_)) if former.is_none() && keys.join("wrap.key").is_symlink() => continue,

@@ -21,7 +21,7 @@ pub use manifest::{Holds, Manifest};
 pub use place::{Place, free, is_empty};
 pub use restore::{Part, refuse_unfinished, restore};
 
-use crate::{home, inventory};
+use crate::data_dir::{self, inventory};
 use std::path::{Path, PathBuf};
 
 /// Where the copied directory lies in a backup.
@@ -39,12 +39,12 @@ fn log_of(dir: &Path) -> (&'static str, PathBuf) {
 
 /// The first part of a path within its cell's directory.
 fn top(path: &str) -> &str {
-    home::within(path).split('/').next().unwrap_or("")
+    data_dir::within(path).split('/').next().unwrap_or("")
 }
 
 /// The paths of something that each cell has.
 fn of_each_cell(dir: &Path, name: &str) -> Vec<String> {
-    home::all(dir).into_iter().map(|cell| home::prefix(cell) + name).collect()
+    data_dir::all(dir).into_iter().map(|cell| data_dir::prefix(cell) + name).collect()
 }
 
 /// Whether a name is of something that a start clears away or makes anew.

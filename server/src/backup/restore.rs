@@ -105,7 +105,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     create(&mark)?.sync_all().with_context(|| format!("{} cannot be written", mark.display()))?;
     parts.iter().try_for_each(|part| part.copy(dir, bar))?;
     if let [Part { with_keys: false, .. }] = parts {
-        create(&dir.join(crate::inventory::ACCEPT_LOSS))?;
+        create(&dir.join(crate::data_dir::inventory::ACCEPT_LOSS))?;
     }
     let (log, path) = log_of(dir);
     if !log.is_empty() {

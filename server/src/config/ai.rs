@@ -2,12 +2,13 @@
 //!
 //! It refuses to know how an answer is found: a FAQ is read here, and learnt when the node starts.
 
-use super::check::{Faults, check_skills, unknown};
-use super::file::{Ai, AiMode, Tenant};
+use super::check::{Faults, check_skills};
+use super::file::{Ai, Tenant};
 use super::layers::Path as Field;
 use super::model::read_model;
 use crate::ai::trust::TrustFile;
 use crate::ai::{AiConfig, read_faq};
+use crate::suggest::unknown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use tidegate_ai::gate::GateLimits;
@@ -23,7 +24,14 @@ const SLOTS_MAX: u16 = 64;
 const SILENCE_MAX: u32 = 1_440;
 
 /// The AI agents of a tenant.
-pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy, faults: &mut Faults<'_>) -> Vec<AiConfig> {
+pub(super) fn read_ai(
+    base: &Path,
+    tenant: &Tenant,
+    at: &Field,
+    policy: &Policy,
+    elder_classes: &[String],
+    faults: &mut Faults<'_>,
+) -> Vec<AiConfig> {
     let mut found: Vec<AiConfig> = Vec::new();
     for (index, ai) in tenant.ai.iter().enumerate() {
         let at = at.then("ai").at(index);
@@ -50,7 +58,7 @@ pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy,
             tenant: TenantId(tenant.id),
             seat: SeatId(ai.seat),
             profile: profile(ai),
-            agent: agent(ai, for_people(tenant, policy)),
+            agent: agent(ai, for_people(elder_classes, policy)),
             faqs: read_faqs(base, ai, &at, faults),
             model: ai.model.as_ref().and_then(|model| read_model(base, ai, model, &at.then("model"), faults)),
             trust: ai.trust.as_ref().map(|file| base.join(file)),
@@ -72,20 +80,10 @@ fn profile(ai: &Ai) -> AgentProfile {
     AgentProfile { name: ai.name.clone(), skills: skills.chain([machine]).collect(), units: ai.slots, cost_ms: ai.cost_ms }
 }
 
-impl From<AiMode> for Mode {
-    fn from(mode: AiMode) -> Self {
-        match mode {
-            AiMode::Alone => Self::Alone,
-            AiMode::Assisted => Self::Assisted,
-            AiMode::Person => Self::Person,
-        }
-    }
-}
-
 /// Classes that people serve alone: by the policy, or because an inbox puts elders there.
-fn for_people(tenant: &Tenant, policy: &Policy) -> BTreeSet<ClassName> {
+fn for_people(elder_classes: &[String], policy: &Policy) -> BTreeSet<ClassName> {
     let classes = policy.classes.iter().filter(|class| class.people_only).map(|class| &class.name);
-    classes.chain(tenant.inbox.iter().filter_map(|inbox| inbox.face.elder_class.as_ref())).map(|name| ClassName::of(name)).collect()
+    classes.chain(elder_classes).map(|name| ClassName::of(name)).collect()
 }
 
 fn agent(ai: &Ai, for_people: BTreeSet<ClassName>) -> AiAgent {

@@ -1,14 +1,15 @@
 //! What a reload would do: the difference of two checked configurations, or why it needs a restart.
 //!
 //! What a running node can take is a new log level, other administration tokens, rules of reviews, the list of nodes and what AI
-//! agents are trusted with. Policies, accounts, agents and allow-lists are `crate::floor`'s to compare and apply. Everything else is
+//! agents are trusted with. Policies, accounts, agents and allow-lists are `crate::server`'s to compare and apply. Everything else is
 //! named and refused as a whole, so that nobody believes half of a file.
 
 use super::{Checked, Membership, SingleSignOn};
 use crate::ai::AiConfig;
+use crate::channels::Registry;
+use crate::channels::web::{Web, allow_lists};
 use std::collections::BTreeMap;
 use tidegate_answers::dialogue::Mode;
-use tidegate_channels::Inbox;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::node::TenantConfig;
 
@@ -33,7 +34,7 @@ pub struct Change {
 ///
 /// # Errors
 /// What only a restart can change, one line each.
-pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
+pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Change, Vec<String>> {
     let mut restart = Vec::new();
     let mut differs = |what: &str, differs: bool| {
         if differs {
@@ -44,7 +45,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("data_dir", old.data_dir != new.data_dir);
     differs("segment_mib", old.segment_bytes != new.segment_bytes);
     differs("retain_gib", old.retain != new.retain);
-    differs("files, or an inbox's media_types,", old.files != new.files);
+    differs("[files]", old.files != new.files);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("[http]", old.http != new.http);
     differs("[events]", old.events != new.events);
@@ -66,23 +67,15 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[oidc]", without_logins(&old.oidc) != without_logins(&new.oidc));
     differs("[web]", old.web != new.web);
     differs("[desk]", old.desk != new.desk);
-    differs("a provider account, or a file that it names,", old.providers != new.providers);
     differs("an AI agent, or a FAQ that it names,", fixed(&old.ai) != fixed(&new.ai));
     let (before, after) = (by_id(&old.tenants), by_id(&new.tenants));
     for id in before.keys().chain(after.keys()) {
         differs(&format!("the list of tenants (tenant {id})"), before.contains_key(id) != after.contains_key(id));
     }
     differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
-    let pages = |checked: &Checked| -> Vec<_> {
-        checked.inboxes.iter().map(|i| (i.name.clone(), i.tenant, i.account, i.origins.clone())).collect()
-    };
-    differs("an inbox's name, account or origins, or the list of inboxes,", pages(old) != pages(new));
-    let differs_in = |part: fn(&Inbox, &Inbox) -> bool| old.inboxes.iter().zip(&new.inboxes).any(|(old, new)| part(old, new));
-    differs("an inbox's face", differs_in(|old, new| old.face != new.face));
-    let identities_differ = old.identity_keys != new.identity_keys || differs_in(|old, new| old.verified_only != new.verified_only);
-    differs("an inbox's verified_only or identity keys", identities_differ);
+    registry.0.iter().filter_map(|kind| kind.needs_restart(&old.accounts, &new.accounts)).for_each(|what| differs(what, true));
     let found = Change {
-        allow: old.allow != new.allow,
+        allow: allow_lists(&old.accounts.of::<Web>()) != allow_lists(&new.accounts.of::<Web>()),
         level: (old.log.0 != new.log.0).then(|| new.log.0.clone()),
         tokens: old.tokens != new.tokens,
         nodes: new.cluster.clone().filter(|_| old.cluster != new.cluster),

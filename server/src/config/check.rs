@@ -6,34 +6,29 @@
 
 use super::cluster::Membership;
 use super::file::{
-    Admin, Agent, DeskSettings, EventSettings, File, Files, Inbox, LogFormat, OnConflict, Role, Tenant, WebSettings,
-    WebhookSettings,
+    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Tenant, WebSettings, WebhookSettings,
 };
 use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
-use crate::floor::FileSettings;
-use crate::providers::ProviderConfig;
+use crate::channels::web::Web;
+use crate::channels::{Accounts, Registry, Table};
+use crate::suggest::unknown;
 use anyhow::{Context, anyhow};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use tidegate_answers::review::Reviewer;
-use tidegate_channels::allow::AllowList;
-use tidegate_channels::{self as channels, MediaType};
+use tidegate_channels::channel::Check;
 use tidegate_core::policy;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
-use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
-use tidegate_model::{AccountId, CellId, Level, Millis, SeatId, TenantId};
+use tidegate_model::policy::{AgentProfile, Policy, Requirement};
+use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
 use tidegate_router::blobs::BlobLimits;
 use tidegate_router::cell::Retain;
 use tidegate_router::node::{PolicyText, TenantConfig};
 use tidegate_router::traces::TracesConfig;
 use tracing_subscriber::EnvFilter;
-
-/// Longest text of an inbox's face, a language.
-const FACE_BYTES_MAX: usize = 512;
 
 /// A configuration, read and checked.
 #[derive(Debug)]
@@ -60,14 +55,10 @@ pub struct Checked {
     pub tenants: Vec<TenantConfig>,
     /// The cell of each.
     pub homes: BTreeMap<TenantId, CellId>,
-    /// Web inboxes.
-    pub inboxes: Vec<channels::Inbox>,
-    /// Allow-lists of the inboxes that have one.
-    pub allow: BTreeMap<(TenantId, AccountId), AllowList>,
-    /// Warnings about names in those lists, each with its place.
+    /// The accounts of all channels.
+    pub accounts: Accounts,
+    /// Warnings about single settings, each with its place.
     pub unknown_names: Vec<String>,
-    /// A digest of all inboxes' identity keys.
-    pub identity_keys: blake3::Hash,
     /// Limits of customers on the web.
     pub web: WebSettings,
     /// Limits of desks.
@@ -76,16 +67,14 @@ pub struct Checked {
     pub people: BTreeMap<(TenantId, SeatId), Agent>,
     /// Which of two conflicting changes counts.
     pub on_conflict: OnConflict,
-    /// Files: limits of the store, and kinds by inbox.
-    pub files: FileSettings,
+    /// Limits of attachments.
+    pub files: BlobLimits,
     /// Administration tokens with whose they are and what they permit.
     pub tokens: Vec<(String, auth::Role, String)>,
     /// Sign-in of people.
     pub oidc: Option<super::SingleSignOn>,
     /// Traces of contacts.
     pub traces: Option<TracesConfig>,
-    /// Accounts at providers.
-    pub providers: Vec<ProviderConfig>,
     /// AI agents.
     pub ai: Vec<AiConfig>,
     /// Rules by which conversations are reviewed while they run, by tenant.
@@ -94,32 +83,29 @@ pub struct Checked {
     pub cluster: Option<Membership>,
 }
 
-/// Reads and checks a configuration and every file that it names, without an environment.
-///
-/// # Errors
-/// As [`read_with`].
-pub fn read(path: &Path) -> anyhow::Result<Checked> {
-    read_with(path, &Environment::new())
-}
-
 /// Reads and checks a configuration, the environment over it, and every file that it names.
 ///
 /// # Errors
 /// Every fault that can be named at once, with file, line, column and field, or the variable.
 pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Checked> {
+    read_for(path, environment, &Registry::default())
+}
+
+/// The same for a server with other channels.
+pub fn read_for(path: &Path, environment: &Environment, registry: &Registry) -> anyhow::Result<Checked> {
     let text = std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; check the path", path.display()))?;
-    read_text(path, &text, environment)
+    read_text(path, &text, environment, registry)
 }
 
 /// The same of a text that is to stand in the file.
 ///
 /// # Errors
 /// As [`read_with`].
-pub fn read_text(path: &Path, text: &str, environment: &Environment) -> anyhow::Result<Checked> {
-    let layers = layers(&path.display().to_string(), text, environment).map_err(|fault| anyhow!(fault))?;
+pub fn read_text(path: &Path, text: &str, environment: &Environment, registry: &Registry) -> anyhow::Result<Checked> {
+    let layers = layers(&path.display().to_string(), text, environment, registry).map_err(|fault| anyhow!(fault))?;
     let mut faults = Faults { places: &layers.places, found: Vec::new(), warnings: Vec::new() };
     let base = path.parent().unwrap_or(Path::new("."));
-    let checked = check(base, layers.file, &mut faults);
+    let checked = check(base, layers.file, &layers.tables, &mut faults);
     if faults.found.is_empty() {
         return Ok(checked);
     }
@@ -140,7 +126,7 @@ pub fn address(text: &str) -> Result<String, String> {
     }
 }
 
-fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
+fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>) -> Checked {
     if let Err(problem) = address(&file.listen) {
         faults.add(&Field::key("listen"), "listen", problem);
     }
@@ -168,30 +154,24 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         let problem = format!("{error}; write a level such as warn, or directives such as warn,tidegate_router=info");
         faults.add(&Field::key("log").then("level"), "log.level", problem);
     }
-    let mut files = FileSettings { limits: file_limits(&file.files, faults), ..FileSettings::default() };
+    let files = file_limits(&file.files, faults);
     let tokens = read_tokens(base, &file.admin, faults);
     let mut tenants = Vec::new();
-    let mut inboxes: Vec<channels::Inbox> = Vec::new();
-    let mut providers: Vec<ProviderConfig> = Vec::new();
+    let mut accounts = Accounts::default();
     let mut ai = Vec::new();
     let mut reviews = BTreeMap::new();
     let mut ids = BTreeSet::new();
-    let (mut allow, mut people, mut identity_keys) = (BTreeMap::new(), BTreeMap::new(), blake3::Hasher::new());
+    let mut people = BTreeMap::new();
     super::web::check_limits(&file.web, &file.desk, faults);
-    for (index, tenant) in file.tenant.iter().enumerate() {
+    for (index, (tenant, tables)) in file.tenant.iter().zip(tables).enumerate() {
         let at = Field::key("tenant").at(index);
         if tenant.id == 0 || !ids.insert(tenant.id) {
             faults.add(&at.then("id"), "tenant.id", "must be at least 1 and unique among tenants");
         }
         let id = TenantId(tenant.id);
-        read_inboxes(base, tenant, &at, &mut inboxes, &mut identity_keys, faults);
-        allow
-            .extend(tenant.inbox.iter().filter_map(|inbox| Some(((id, AccountId(inbox.account)), super::web::allow_list(inbox)?))));
         people.extend(tenant.agent.iter().map(|agent| ((id, SeatId(agent.seat)), agent.clone())));
-        read_media_types(tenant, &at, &mut files, faults);
-        super::providers::read(base, tenant, &at, &mut providers, faults);
         reviews.extend(read_review(base, tenant, &at, faults).map(|rules| (TenantId(tenant.id), rules)));
-        tenants.extend(read_tenant(base, tenant, &at, &providers, &mut ai, faults));
+        tenants.extend(read_tenant(base, tenant, &at, tables, &mut accounts, &mut ai, faults));
     }
     let oidc = super::people::read_oidc(base, &file, faults);
     let traces = super::traces::read_traces(base, file.traces.as_ref(), faults);
@@ -213,10 +193,8 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         log: (file.log.level, file.log.format),
         tenants,
         homes,
-        inboxes,
-        allow,
+        accounts,
         unknown_names: std::mem::take(&mut faults.warnings),
-        identity_keys: identity_keys.finalize(),
         web: file.web,
         desk: file.desk,
         people,
@@ -225,7 +203,6 @@ fn check(base: &Path, file: File, faults: &mut Faults<'_>) -> Checked {
         tokens,
         oidc,
         traces,
-        providers,
         ai,
         reviews,
         cluster,
@@ -241,35 +218,27 @@ pub(super) struct Faults<'a> {
 }
 
 impl Faults<'_> {
-    pub(super) fn warn(&mut self, at: &Field, field: &str, problem: impl Display) {
-        self.warnings.push(format!("{}: {field}: {problem}", self.places.place(at)));
+    /// Adds what a channel found in one table. A key such as `origins[2]` points at the element, and is shown without its index.
+    fn add_table(&mut self, tenant_at: &Field, table: &Table, check: &Check<'_>) {
+        let (section, name) = (table.kind.section(), &check.account.name);
+        let locate = |key: &str| {
+            let (key, index) =
+                key.split_once('[').map_or((key, None), |(key, index)| (key, index.trim_end_matches(']').parse().ok()));
+            let at = key.split('.').fold(tenant_at.then(section).at(table.index), |at, key| at.then(key));
+            (index.into_iter().fold(at, |at, index| at.at(index)), format!("{section} \"{name}\".{key}"))
+        };
+        for ((at, field), problem) in check.errors.iter().map(|(key, problem)| (locate(key), problem)) {
+            self.add(&at, &field, problem);
+        }
+        for ((at, field), problem) in check.warnings.iter().map(|(key, problem)| (locate(key), problem)) {
+            self.warnings.push(format!("{}: {field}: {problem}", self.places.place(&at)));
+        }
     }
 
     pub(super) fn add(&mut self, at: &Field, field: &str, problem: impl Display) {
         let line = format!("{}: {field}: {problem}", self.places.place(at));
         self.found.push((self.places.order(at), line));
     }
-}
-
-/// The nearest of the names that serde's message lists after the wrong one.
-pub(super) fn did_you_mean(message: &str) -> String {
-    let mut quoted = message.split('`').skip(1).step_by(2);
-    match quoted.next() {
-        Some(wrong) if message.starts_with("unknown ") => nearest(wrong, quoted).map_or_else(String::new, |n| format!("; {n}")),
-        _ => String::new(),
-    }
-}
-
-fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
-    let within = (wrong.chars().count() / 3).max(2);
-    let near = names.map(|name| (strsim::osa_distance(wrong, name), name)).filter(|(d, _)| *d <= within).min();
-    near.map(|(_, name)| format!("did you mean \"{name}\"?"))
-}
-
-/// The message for an unknown name: the nearest valid one, or all of them.
-pub fn unknown(wrong: &str, names: &[&str]) -> String {
-    let remedy = nearest(wrong, names.iter().copied()).unwrap_or_else(|| format!("valid names: {}", names.join(", ")));
-    format!("unknown name \"{wrong}\"; {remedy}")
 }
 
 fn read_tokens(base: &Path, admins: &[Admin], faults: &mut Faults<'_>) -> Vec<(String, auth::Role, String)> {
@@ -334,41 +303,6 @@ fn read_review(base: &Path, tenant: &Tenant, at: &Field, faults: &mut Faults<'_>
     }
 }
 
-fn read_inboxes(
-    base: &Path,
-    tenant: &Tenant,
-    tenant_at: &Field,
-    known: &mut Vec<channels::Inbox>,
-    identity_keys: &mut blake3::Hasher,
-    faults: &mut Faults<'_>,
-) {
-    for (index, inbox) in tenant.inbox.iter().enumerate() {
-        let at = tenant_at.then("inbox").at(index);
-        let field = |part: &str| format!("inbox \"{}\".{part}", inbox.name);
-        if inbox.name.is_empty() || inbox.name.len() > NAME_BYTES_MAX || known.iter().any(|other| other.name == inbox.name) {
-            let problem = format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes");
-            faults.add(&at.then("name"), &field("name"), problem);
-        }
-        let account = (TenantId(tenant.id), AccountId(inbox.account));
-        if account.1.0 == 0 || known.iter().any(|other| (other.tenant, other.account) == account) {
-            faults.add(&at.then("account"), &field("account"), "must be at least 1 and unique within the tenant");
-        }
-        if inbox.weight == 0 {
-            faults.add(&at.then("weight"), &field("weight"), "must be at least 1");
-        }
-        check_weight(inbox.weight, &at, &field("weight"), faults);
-        for (i, origin) in inbox.origins.iter().enumerate() {
-            if let Err(problem) = check_origin(origin) {
-                faults.add(&at.then("origins").at(i), &field("origins"), problem);
-            }
-        }
-        let mut made = web_inbox(account, inbox);
-        made.face = face(inbox, &at.then("face"), faults);
-        made.site_keys = super::web::read_identity_keys(base, inbox, &at, identity_keys, faults);
-        known.push(made);
-    }
-}
-
 fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
     let mut range = |name: &'static str, found: u64, least: u64, most: u64, unit: &str| {
         if !(least..=most).contains(&found) {
@@ -390,85 +324,7 @@ fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
     }
 }
 
-fn read_media_types(tenant: &Tenant, tenant_at: &Field, files: &mut FileSettings, faults: &mut Faults<'_>) {
-    let known: Vec<&str> = MediaType::ALL.iter().map(|kind| kind.as_str()).collect();
-    for (index, inbox) in tenant.inbox.iter().enumerate() {
-        let Some(named) = &inbox.media_types else { continue };
-        let mut kinds = Vec::new();
-        for (i, name) in named.iter().enumerate() {
-            match MediaType::ALL.into_iter().find(|kind| kind.as_str() == name) {
-                Some(kind) => kinds.push(kind),
-                None => {
-                    let at = tenant_at.then("inbox").at(index).then("media_types").at(i);
-                    faults.add(&at, &format!("inbox \"{}\".media_types", inbox.name), unknown(name, &known));
-                }
-            }
-        }
-        files.by_inbox.insert(inbox.name.clone(), kinds);
-    }
-}
-
-fn web_inbox(account: (TenantId, AccountId), inbox: &Inbox) -> channels::Inbox {
-    channels::Inbox {
-        name: inbox.name.clone(),
-        tenant: account.0,
-        account: account.1,
-        origins: inbox.origins.clone(),
-        verified_only: inbox.verified_only,
-        site_keys: None,
-        face: channels::config::Face::named(&inbox.name),
-    }
-}
-
-/// What the inbox's page shows; defaults where the file says nothing.
-fn face(inbox: &Inbox, at: &Field, faults: &mut Faults<'_>) -> channels::config::Face {
-    let mut face = channels::config::Face::named(&inbox.name);
-    let field = |part: &str| format!("inbox \"{}\".face.{part}", inbox.name);
-    let said = [("display", &inbox.face.display), ("title", &inbox.face.title), ("greeting", &inbox.face.greeting)];
-    let places = [&mut face.name, &mut face.title, &mut face.greeting];
-    for ((part, words), place) in said.into_iter().zip(places) {
-        let Some(words) = words else { continue };
-        let longest = words.en.len().max(words.zh.as_deref().map_or(0, str::len));
-        if words.en.is_empty() || longest > FACE_BYTES_MAX {
-            faults.add(&at.then(part), &field(part), format!("must have 1 to {FACE_BYTES_MAX} bytes per language; en is required"));
-        }
-        *place = channels::config::Both::new(&words.en, words.zh.as_deref());
-    }
-    if let Some(languages) = &inbox.face.languages {
-        let known = ["en", "zh"];
-        for (i, language) in languages.iter().enumerate().filter(|(_, language)| !known.contains(&language.as_str())) {
-            faults.add(&at.then("languages").at(i), &field("languages"), unknown(language, &known));
-        }
-        if languages.is_empty() {
-            faults.add(&at.then("languages"), &field("languages"), "must not be empty; list en, zh or both");
-        }
-        face.languages.clone_from(languages);
-    }
-    face.elder_mode = inbox.face.elder_mode.unwrap_or(face.elder_mode);
-    face.human_first = inbox.face.human_first.unwrap_or(face.human_first);
-    face.elder_class.clone_from(&inbox.face.elder_class);
-    face
-}
-
-/// The channels' own rule, asked with an inbox that has this origin and nothing else.
-pub(super) fn check_origin(origin: &str) -> Result<(), String> {
-    let ring = channels::KeyRing::new(vec![channels::Key::new("check", vec![0; 32])]).map_err(|error| error.to_string())?;
-    let authority = Arc::new(channels::TokenAuthority::new(ring, channels::auth::system_clock()));
-    let origins = vec![origin.to_owned()];
-    let inbox = Inbox { name: "check".into(), origins, ..Inbox::default() };
-    let names = channels::NameTable::new(Vec::<String>::new());
-    let inbox = web_inbox((TenantId(1), AccountId(1)), &inbox);
-    channels::Config::new(vec![inbox], authority, names).check().map_err(|error| error.to_string())
-}
-
-fn read_tenant(
-    base: &Path,
-    tenant: &Tenant,
-    tenant_at: &Field,
-    providers: &[ProviderConfig],
-    ai: &mut Vec<AiConfig>,
-    faults: &mut Faults<'_>,
-) -> Option<TenantConfig> {
+fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Faults<'_>) -> Option<(Policy, PolicyText)> {
     let at = base.join(&tenant.policy);
     let shown = at.display().to_string();
     let policy_at = tenant_at.then("policy");
@@ -479,13 +335,28 @@ fn read_tenant(
             return None;
         }
     };
-    let policy = match policy::parse(&shown, &text) {
-        Ok(policy) => policy,
-        Err(errors) => {
-            faults.found.push((faults.places.order(&policy_at), errors.to_string()));
-            return None;
-        }
-    };
+    let policy =
+        policy::parse(&shown, &text).map_err(|errors| faults.found.push((faults.places.order(&policy_at), errors.to_string())));
+    Some((policy.ok()?, PolicyText { file: shown, text }))
+}
+
+fn read_tenant(
+    base: &Path,
+    tenant: &Tenant,
+    tenant_at: &Field,
+    tables: &[Table],
+    accounts: &mut Accounts,
+    ai: &mut Vec<AiConfig>,
+    faults: &mut Faults<'_>,
+) -> Option<TenantConfig> {
+    let (id, policy) = (TenantId(tenant.id), read_policy(base, tenant, tenant_at, faults));
+    let mut profiles = Vec::new();
+    for table in tables {
+        let check = accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy));
+        faults.add_table(tenant_at, table, &check);
+        profiles.push((check.account.account, check.profile));
+    }
+    let (policy, text) = policy?;
     let mut seats = BTreeSet::new();
     for (index, agent) in tenant.agent.iter().enumerate() {
         let at = tenant_at.then("agent").at(index);
@@ -495,28 +366,14 @@ fn read_tenant(
         }
         check_agent(agent, &at, &policy, faults);
     }
-    let queues: Vec<&str> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
-    for (index, inbox) in tenant.inbox.iter().enumerate() {
-        if let Some(queue) = inbox.queue.as_ref().filter(|queue| !queues.contains(&queue.as_str())) {
-            let at = tenant_at.then("inbox").at(index).then("queue");
-            faults.add(&at, &format!("inbox \"{}\".queue", inbox.name), unknown(queue, &queues));
-        }
-    }
-    let classes: Vec<&str> = policy.classes.iter().map(|class| class.name.as_str()).collect();
-    for (index, inbox) in tenant.inbox.iter().enumerate() {
-        super::web::check_allowed(inbox, &tenant_at.then("inbox").at(index), &policy, faults);
-        if let Some(class) = inbox.face.elder_class.as_ref().filter(|class| !classes.contains(&class.as_str())) {
-            let at = tenant_at.then("inbox").at(index).then("face").then("elder_class");
-            faults.add(&at, &format!("inbox \"{}\".face.elder_class", inbox.name), unknown(class, &classes));
-        }
-    }
-    super::providers::check_queues(tenant, tenant_at, &queues, faults);
-    let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, faults);
+    let inboxes = accounts.of::<Web>().into_iter().filter(|(account, _)| account.tenant == id);
+    let elder_classes: Vec<_> = inboxes.filter_map(|(_, inbox)| inbox.face.elder_class).collect();
+    let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, &elder_classes, faults);
     let config = TenantConfig {
-        id: TenantId(tenant.id),
+        id,
         limits: Limits::LARGE,
-        accounts: tenant.inbox.iter().map(account).chain(super::providers::accounts(tenant, providers)).collect(),
-        policy: Some(PolicyText { file: shown, text }),
+        accounts: profiles,
+        policy: Some(text),
         agents: tenant.agent.iter().map(profile).chain(machines.iter().map(AiConfig::profile)).collect(),
     };
     ai.extend(machines);
@@ -546,13 +403,6 @@ pub(super) fn check_skills(
     }
 }
 
-pub(super) fn check_weight(weight: u16, at: &Field, field: &str, faults: &mut Faults<'_>) {
-    let most = tidegate_router::http::UNITS_MAX;
-    if i64::from(weight) > most {
-        faults.add(&at.then("weight"), field, format!("must be 1 to {most}, found {weight}"));
-    }
-}
-
 pub(super) fn check_cost(cost_ms: i64, at: &Field, field: &str, faults: &mut Faults<'_>) {
     let most = tidegate_matcher::market::COST_MAX_MS;
     if !(-most..=most).contains(&cost_ms) {
@@ -571,15 +421,6 @@ fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'
     }
     check_cost(agent.cost_ms, at, &field_of(agent, "cost_ms"), faults);
     check_skills(&agent.skills, policy, at, |part| field_of(agent, part), faults);
-}
-
-fn account(inbox: &Inbox) -> (AccountId, AccountProfile) {
-    let profile = AccountProfile {
-        weight: inbox.weight,
-        queue: inbox.queue.clone().unwrap_or_default(),
-        ..AccountProfile::new(&inbox.name, Delivery::View)
-    };
-    (AccountId(inbox.account), profile)
 }
 
 fn profile(agent: &Agent) -> (SeatId, AgentProfile) {

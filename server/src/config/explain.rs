@@ -5,6 +5,7 @@
 
 use super::file::File;
 use super::layers::{Environment, Path as Field, Place, layers};
+use crate::channels::Registry;
 use anyhow::{Context, anyhow};
 use serde::Serialize;
 use serde_json::Value;
@@ -46,7 +47,7 @@ pub enum Origin {
 pub fn explain(path: &Path, environment: &Environment) -> anyhow::Result<Vec<Setting>> {
     let shown = path.display().to_string();
     let text = std::fs::read_to_string(path).with_context(|| format!("{shown}: cannot be read; check the path"))?;
-    let layers = layers(&shown, &text, environment).map_err(|fault| anyhow!(fault))?;
+    let layers = layers(&shown, &text, environment, &Registry::default()).map_err(|fault| anyhow!(fault))?;
     let mut settings = Vec::new();
     walk(&Field::default(), &value(&layers.file)?, &mut |field, value| {
         let origin = match layers.places.find(field) {

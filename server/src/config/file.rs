@@ -4,13 +4,11 @@
 //! `config explain`. Unknown keys are refused. Ranges are checked in `check`, where a remedy can be named.
 
 mod ai;
-mod providers;
-mod web;
 
+pub use crate::channels::web::settings::{DeskSettings, WebSettings};
 pub use ai::*;
-pub use providers::*;
-pub use web::*;
 
+use crate::channels::one;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -357,7 +355,7 @@ fn service_name() -> String {
 
 /// A tenant.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct Tenant {
     /// Its number, from 1.
     #[schemars(range(min = 1))]
@@ -371,28 +369,16 @@ pub struct Tenant {
     /// Rules for the live quality review, in the format of `tidegate review`; relative to this file.
     #[serde(default)]
     pub review: Option<PathBuf>,
-    /// Web inboxes.
-    #[serde(default)]
-    pub inbox: Vec<Inbox>,
-    /// WeChat official accounts and mini-programs.
-    #[serde(default)]
-    pub wechat: Vec<WeChat>,
-    /// WeCom customer service (微信客服) accounts.
-    #[serde(default)]
-    pub wecom: Vec<WeCom>,
-    /// Provider accounts described by a profile: Feishu, WhatsApp, SMS or your own.
-    #[serde(default)]
-    pub channel: Vec<ProfileAccount>,
+    /// The sections of channels. `layers` reads them, and refuses any other key.
+    #[serde(flatten)]
+    #[schemars(skip)]
+    pub channels: BTreeMap<String, serde_json::Value>,
     /// Agents.
     #[serde(default)]
     pub agent: Vec<Agent>,
     /// AI agents.
     #[serde(default)]
     pub ai: Vec<Ai>,
-}
-
-const fn one() -> u16 {
-    1
 }
 
 /// An agent.

@@ -5,12 +5,14 @@
 //! `TIDEGATE__LOG__LEVEL`. The environment reaches single settings and not the lists of tenants, inboxes and agents: whoever
 //! needs those writes a file. [`Places`] finds a setting again: its line, or the variable that gave it.
 
-use super::file::File;
+use super::file::{File, Tenant};
+use crate::channels::{Common, Registry, Table};
 use config::builder::DefaultState;
 use config::{ConfigBuilder, ConfigError, FileFormat};
+use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fmt;
-use toml::de::{DeTable, DeValue};
+use toml::de::{DeTable, DeValue, ValueDeserializer};
 
 /// The prefix of variables that are settings; levels are separated by two underscores.
 pub const ENVIRONMENT: &str = "TIDEGATE__";
@@ -51,6 +53,8 @@ pub struct Path(pub Vec<Part>);
 pub struct Layers {
     /// The settings.
     pub file: File,
+    /// The channels' tables, by tenant.
+    pub tables: Vec<Vec<Table>>,
     /// Where they come from.
     pub places: Places,
 }
@@ -163,21 +167,20 @@ impl Places {
 ///
 /// # Errors
 /// One message a fault of form: those of the file with line and column, those of the environment with the variable.
-pub fn layers(shown: &str, text: &str, environment: &Environment) -> Result<Layers, String> {
+pub fn layers(shown: &str, text: &str, environment: &Environment, registry: &Registry) -> Result<Layers, String> {
     let mut places = Places { shown: shown.to_owned(), text: text.to_owned(), variables: BTreeMap::new() };
-    // The environment may give what the file lacks, so a file alone need not be whole: only what stands in it is judged.
-    let mut missing = None;
-    if let Err(error) = toml::from_str::<File>(text) {
-        let at = error.span().map_or(0, |span| span.start);
+    let fault = |at: usize, message: &str| {
         let line = text[at.min(text.len())..].lines().next().unwrap_or("").len() + at;
         let line = text.get(..line).and_then(|before| before.lines().last()).unwrap_or("").trim();
-        let remedy = remedy(error.message());
-        let fault = format!("{}: {} in `{line}`{remedy}", places.place_at(at), error.message());
-        if !error.message().starts_with("missing field") {
-            return Err(fault);
-        }
-        missing = Some(fault);
-    }
+        format!("{}: {message} in `{line}`{}", places.place_at(at), remedy(message))
+    };
+    let tables = channel_tables(text, registry).map_err(|(at, message)| fault(at, &message))?;
+    // The environment may give what the file lacks, so a file alone need not be whole: only what stands in it is judged.
+    let missing = match toml::from_str::<File>(text).map_err(located) {
+        Err((at, message)) if message.starts_with("missing field") => Some(fault(at, &message)),
+        Err((at, message)) => return Err(fault(at, &message)),
+        Ok(_) => None,
+    };
     let settings: config::Map<String, String> = environment
         .iter()
         .filter(|(name, _)| name.starts_with(ENVIRONMENT))
@@ -194,15 +197,46 @@ pub fn layers(shown: &str, text: &str, environment: &Environment) -> Result<Laye
     let builder: ConfigBuilder<DefaultState> =
         config::Config::builder().add_source(config::File::from_str(text, FileFormat::Toml)).add_source(variables);
     let merged = builder.build().and_then(config::Config::try_deserialize::<File>);
-    match merged {
-        Ok(file) => Ok(Layers { file, places }),
-        Err(error) => Err(missing.unwrap_or_else(|| environment_fault(&error, &places))),
+    let mut file = merged.map_err(|error| missing.unwrap_or_else(|| environment_fault(&error, &places)))?;
+    for (tenant, tables) in file.tenant.iter_mut().zip(&tables) {
+        let of =
+            |section| tables.iter().filter(|table| table.kind.section() == section).map(|table| table.settings.clone()).collect();
+        tenant.channels = registry.0.iter().map(|kind| (kind.section().to_owned(), of(kind.section()))).collect();
     }
+    Ok(Layers { file, tables, places })
+}
+
+fn located(error: toml::de::Error) -> (usize, String) {
+    (error.span().map_or(0, |span| span.start), error.message().to_owned())
+}
+
+/// Each tenant's channel tables, in the order of the registry; or the offset and message of a fault.
+fn channel_tables(text: &str, registry: &Registry) -> Result<Vec<Vec<Table>>, (usize, String)> {
+    let document = DeTable::parse(text).map_err(located)?;
+    let schema = schemars::schema_for!(Tenant).to_value();
+    let own = schema["properties"].as_object().into_iter().flat_map(|keys| keys.keys().map(String::as_str));
+    let known: Vec<&str> = own.chain(registry.0.iter().map(|kind| kind.section())).collect();
+    let read = |tenant: &DeTable<'_>| {
+        if let Some(key) = tenant.keys().find(|key| !known.contains(&&**key.get_ref())) {
+            return Err((key.span().start, format!("unknown field `{}`, expected one of `{}`", key.get_ref(), known.join("`, `"))));
+        }
+        let mut tables = Vec::new();
+        for (kind, section) in registry.0.iter().filter_map(|kind| Some((kind, tenant.get(kind.section())?))) {
+            let section = || ValueDeserializer::from(section.clone());
+            let (settings, common) =
+                (kind.parse(section()).map_err(located)?, Vec::<Common>::deserialize(section()).map_err(located)?);
+            let each = common.into_iter().zip(settings).enumerate();
+            tables.extend(each.map(|(index, (common, settings))| Table { kind: kind.clone(), index, common, settings }));
+        }
+        Ok(tables)
+    };
+    let tenants = document.get_ref().get("tenant").and_then(|tenants| tenants.get_ref().as_array());
+    tenants.into_iter().flatten().filter_map(|tenant| tenant.get_ref().as_table()).map(read).collect()
 }
 
 /// What to do about a fault of form.
 fn remedy(message: &str) -> String {
-    let near = super::check::did_you_mean(message);
+    let near = crate::suggest::did_you_mean(message);
     if !near.is_empty() {
         return near;
     }
@@ -225,7 +259,7 @@ fn environment_fault(error: &ConfigError, places: &Places) -> String {
         ConfigError::At { key: Some(key), error, .. } => (key.clone(), error.to_string()),
         other => (String::new(), other.to_string()),
     };
-    let hint = super::check::did_you_mean(&what);
+    let hint = crate::suggest::did_you_mean(&what);
     let named = places.variables.iter().find(|(path, _)| **path == key || what.contains(&format!("`{path}`")));
     match named {
         Some((path, variable)) => format!("{variable}: {path}: {what}{hint}"),

@@ -1,17 +1,19 @@
 //! Notices files that have gone from a data directory.
 //!
 //! A store cannot tell a deleted file from one that it never wrote, so the node keeps a list of them in `inventory`. It does not
-//! start without its log, its keys or its [secret](crate::secret), and logs any other file that is missing. An operator who cannot
+//! start without its log, its keys or its [secret](crate::data_dir::secret), and logs any other file that is missing. An operator who cannot
 //! restore such a file creates [`ACCEPT_LOSS`], which holds for one start.
 
-use crate::{home, keys};
+use super::keys;
+use crate::data_dir;
 use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tidegate_router::files;
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
@@ -58,13 +60,12 @@ impl Inventory {
     fn write(&self, dir: &Path) -> io::Result<()> {
         let json = serde_json::to_string_pretty(self)?;
         let text = format!("{}\n{json}", blake3::hash(json.as_bytes()));
-        written(dir, text.as_bytes())?.persist(dir.join(FILE))?;
-        File::open(dir)?.sync_all()
+        files::replace(&dir.join(FILE), files::PRIVATE, text.as_bytes())
     }
 
     fn scan(dir: &Path, token_key: Option<String>) -> io::Result<Self> {
         let mut files = BTreeMap::new();
-        for prefix in home::all(dir).into_iter().map(home::prefix) {
+        for prefix in data_dir::all(dir).into_iter().map(data_dir::prefix) {
             for (name, _) in WATCHED {
                 let path = format!("{prefix}{name}");
                 if !dir.join(&path).try_exists()? {
@@ -97,7 +98,8 @@ impl Inventory {
                 None if now.lacks_webhook(path) => continue,
                 None => "is missing",
             };
-            let meaning = WATCHED.iter().find(|(name, _)| home::within(path).starts_with(name)).map_or("", |(_, meaning)| *meaning);
+            let meaning =
+                WATCHED.iter().find(|(name, _)| data_dir::within(path).starts_with(name)).map_or("", |(_, meaning)| *meaning);
             tracing::error!("{} {problem}: {meaning}; restore it from a backup", dir.join(path).display());
         }
     }
@@ -105,16 +107,8 @@ impl Inventory {
     /// Whether `path` belongs to a webhook of which no file is left: that is how the node deletes one.
     fn lacks_webhook(&self, path: &str) -> bool {
         let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
-        home::within(path).starts_with("webhooks/") && !self.files.keys().any(|other| other.starts_with(stem))
+        data_dir::within(path).starts_with("webhooks/") && !self.files.keys().any(|other| other.starts_with(stem))
     }
-}
-
-/// A synced temporary file in `dir`, readable by its owner alone, to be given its name.
-pub fn written(dir: &Path, bytes: &[u8]) -> io::Result<tempfile::NamedTempFile> {
-    let mut file = tempfile::Builder::new().prefix("tmp-").tempfile_in(dir)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    Ok(file)
 }
 
 /// Whether the operator lets this start go on without what is missing.
@@ -129,9 +123,9 @@ pub fn remedy(dir: &Path) -> String {
 
 /// Refuses a directory that has lost its log or its keys, unless that is accepted. Call it before anything is created there.
 pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
-    for cell in home::all(dir) {
+    for cell in data_dir::all(dir) {
         if accepts_loss(dir) {
-            keys::give_up_missing(&home::of(dir, cell), is_member)?;
+            keys::give_up_missing(&data_dir::of(dir, cell), is_member)?;
         } else if let Some(missing) = keys::lost(dir, cell) {
             bail!("{} is missing: no message can be decrypted without it; {}", missing.display(), remedy(dir));
         }
@@ -141,9 +135,9 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     let has_segment = has_file(&log, "wal-");
     if is_member {
         // Snapshots refer to messages by their place in the log, and a refilled log has other places.
-        let has_snapshot = |cell| has_file(&home::of(dir, cell).join("cluster"), "snap-");
+        let has_snapshot = |cell| has_file(&data_dir::of(dir, cell).join("cluster"), "snap-");
         ensure!(
-            has_segment || !home::all(dir).into_iter().any(has_snapshot),
+            has_segment || !data_dir::all(dir).into_iter().any(has_snapshot),
             "the log (wal-*.seg) in {} is missing; empty the data directory, and the other nodes refill it",
             log.display()
         );
@@ -172,7 +166,9 @@ pub fn report(dir: &Path) -> anyhow::Result<()> {
         None => {}
     }
     for path in now.files.keys() {
-        let Some(hash) = home::within(path).strip_prefix("policies/").and_then(|name| name.strip_suffix(".toml")) else { continue };
+        let Some(hash) = data_dir::within(path).strip_prefix("policies/").and_then(|name| name.strip_suffix(".toml")) else {
+            continue;
+        };
         if !fs::read(dir.join(path)).is_ok_and(|text| blake3::hash(&text).to_hex().as_str() == hash) {
             tracing::error!("{} is damaged: activate this policy again, or restore it from a backup", dir.join(path).display());
         }

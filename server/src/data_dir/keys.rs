@@ -3,7 +3,8 @@
 //! They lie in `keys/` beside the log, for their owner's eyes alone. A copy of the log without that directory is of no use to whoever finds
 //! it; a copy with it can be read until the copy is gone, too.
 
-use crate::{home, inventory, secret};
+use super::{inventory, secret};
+use crate::data_dir;
 use anyhow::{Context, bail};
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
@@ -32,7 +33,7 @@ pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
     }
     let keys = match open_at(&place, is_member)? {
         Err(KeysError::Missing { file }) => {
-            let remedy = inventory::remedy(&home::meant(dir).0);
+            let remedy = inventory::remedy(&data_dir::meant(dir).0);
             bail!("{} is missing: its customers' messages cannot be decrypted; {remedy}", place.join(file).display())
         }
         opened => opened.with_context(|| place.display().to_string())?,
@@ -47,7 +48,7 @@ pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
 /// The key directory of a cell of the data directory `dir`, if the cell had one and it is gone or empty.
 pub fn lost(dir: &Path, cell: CellId) -> Option<PathBuf> {
     // `demo` writes directories with neither a secret nor keys. A cell's events are created after its keys.
-    let home = home::of(dir, cell);
+    let home = data_dir::of(dir, cell);
     let had_keys = (dir.join("cluster").exists() || dir.join(secret::FILE).exists()) && home.join("events").exists();
     let mut names = std::fs::read_dir(directory(&home)).into_iter().flatten().flatten().map(|entry| entry.file_name());
     let has_keys = names.any(|name| name == "wrap.key" || name.to_string_lossy().starts_with("keys-"));

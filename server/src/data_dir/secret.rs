@@ -1,11 +1,12 @@
 //! `token.key`: the secret of a standalone node, which signs its tokens and keys its audit log.
 
-use crate::floor::random;
-use crate::inventory::{self, Inventory};
+use crate::data_dir::inventory::{self, Inventory};
+use crate::system::random;
 use anyhow::{Context, ensure};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
+use tidegate_router::files;
 
 /// Its name in the data directory.
 pub const FILE: &str = "token.key";
@@ -38,8 +39,12 @@ pub fn open(dir: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// After a crash the file is there in full or not at all.
 fn create(dir: &Path, secret: &[u8]) -> io::Result<()> {
-    inventory::written(dir, secret)?.persist_noclobber(dir.join(FILE))?;
-    File::open(dir)?.sync_all()?;
+    // Two nodes that start at once must not replace each other's secret.
+    let _lock = tidegate_journal::RealDisk::open(dir)?;
+    if dir.join(FILE).try_exists()? {
+        return Err(io::ErrorKind::AlreadyExists.into());
+    }
+    files::replace(&dir.join(FILE), files::PRIVATE, secret)?;
     // The data directory may be new too. Its parent need not be readable.
     File::open(dir.join("..")).map_or(Ok(()), |parent| parent.sync_all())
 }

@@ -7,8 +7,9 @@
 
 mod alerts;
 mod closed;
+mod surveys;
 
-use crate::accounts::Senders;
+use crate::channels::Senders;
 use alerts::Alerts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -45,7 +46,7 @@ type Reviews = BTreeMap<TenantId, String>;
 
 /// Everybody who listens on a node.
 #[derive(Debug)]
-pub struct Hearing {
+pub struct LiveReview {
     stop: watch::Sender<bool>,
     reviews: watch::Sender<Reviews>,
     listening: JoinHandle<()>,
@@ -64,7 +65,7 @@ struct Ear {
     senders: Senders,
 }
 
-impl Hearing {
+impl LiveReview {
     /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any.
     pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>, senders: Senders) -> Option<Self> {
         let events = node.events()?.clone();
@@ -161,7 +162,7 @@ impl Ear {
                     Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
                     // Not for entries that are read again: nothing records that a survey was sent.
                     Fact::ContactEnded(record) if event.no.seq.0 > newest => {
-                        crate::surveys::ask(&self.node, &self.senders, self.tenant, record);
+                        surveys::ask(&self.node, &self.senders, self.tenant, record);
                     }
                     _ => {}
                 }

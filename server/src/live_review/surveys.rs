@@ -3,7 +3,7 @@
 //! The deciding code asks only customers who read their transcript, as in web chat. For the others, this applies the same policy
 //! rule to each `contact.ended` event and sends the questions through the account. The answers enter the log like any others.
 
-use crate::accounts::Senders;
+use crate::channels::Senders;
 use std::time::Duration;
 use tidegate_core::Tenant;
 use tidegate_model::output::Effect;
@@ -29,8 +29,8 @@ pub fn ask(node: &NodeHandle, senders: &Senders, tenant: TenantId, record: Conta
             let look =
                 node.query(tenant, move |machine| Some((questions(machine, &record)?, has_unsent_replies(machine, &record))));
             match (look.await, senders.get(key)) {
-                (Ok(Some((questions, false))), Some(sender)) => {
-                    sender.survey(record.conversation, record.contact, questions).await;
+                (Ok(Some((questions, false))), Some((account, channel))) => {
+                    channel.survey(&account, (record.conversation, record.contact), questions).await;
                     return;
                 }
                 (Ok(None), _) | (_, None) => return,

@@ -3,22 +3,21 @@
 //! An item is written when the file changed it since this node last applied it (see [`super::record`]). If it was also changed over
 //! the API, that is a conflict: it is reported at every start and reload, and left alone. Taking access away never waits for one.
 
-use super::Floor;
+use super::Server;
 use super::record::{self, AgentRecord, Record, TenantRecord, Verdict, compare};
 use crate::config::Checked;
-use crate::config::file::{DeskSettings, OnConflict, WebSettings};
+use crate::config::file::OnConflict;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::allow::AllowList;
 use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AgentView, Tenant};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::{AgentGrant, DeskTokens};
-use tidegate_model::{AccountId, SeatId, TenantId};
+use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::http::{AccessError, Api};
 use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig};
@@ -34,12 +33,6 @@ const LINK_LIFE_S: u64 = 86_400;
 
 /// What a node takes from a configuration file and not from a built-in demonstration.
 pub struct FromFile {
-    /// Limits of customers' connections.
-    pub web: WebSettings,
-    /// Limits of desks.
-    pub desk: DeskSettings,
-    /// Allow-lists of the inboxes that have one.
-    pub allow: BTreeMap<(TenantId, AccountId), AllowList>,
     tenants: BTreeMap<TenantId, (TenantConfig, TenantRecord)>,
     overwrite: bool,
 }
@@ -66,9 +59,6 @@ impl FromFile {
             }
         };
         Self {
-            web: checked.web,
-            desk: checked.desk.clone(),
-            allow: checked.allow.clone(),
             tenants: checked.tenants.iter().map(|tenant| (tenant.id, (tenant.clone(), written(tenant)))).collect(),
             overwrite: checked.on_conflict == OnConflict::File,
         }
@@ -432,10 +422,9 @@ impl Run<'_> {
     }
 }
 
-impl Floor {
+impl Server {
     /// Applies a file that was read again.
-    pub async fn apply(&self, file: FromFile) -> Applied {
-        self.channels.allow(file.allow.clone());
+    pub(super) async fn apply(&self, file: FromFile) -> Applied {
         match &self.applier {
             Some(applier) => applier.apply(Some(file)).await,
             None => Applied::default(),
@@ -443,6 +432,7 @@ impl Floor {
     }
 
     /// A desk token for a configured agent, good for a day; none if the agent is disabled or removed.
+    #[doc(hidden)]
     pub async fn configured_agent_token(&self, tenant: TenantId, seat: SeatId) -> anyhow::Result<Option<String>> {
         // A cluster node that has just started may know less than its record does.
         let running = self.cells.of(tenant).query(tenant, move |machine| machine.seat_access(seat)).await.unwrap_or_default();

@@ -1,32 +1,39 @@
-//! A node with its channels on one listener: what `serve` and `demo` both start and stop.
+//! A node with its channels on one listener: starts the parts in order, and drains them.
 //!
 //! One axum server carries customers and desks (`channels`) and administration, health and metrics (`router`). Tokens of
 //! customers and agents come from one authority; administration has tokens of its own.
 
 mod apply;
+mod builder;
 mod record;
+mod reload;
 
-pub use apply::{Applied, FromFile};
+pub use builder::Builder;
+pub use reload::ReloadError;
 
-use crate::accounts::Accounts;
 use crate::ai::learning::{self, Pupil};
 use crate::ai::{self, AiConfig, AiSeats, Beside};
+use crate::channels::web::Web;
+use crate::channels::{self, Accounts, Channels, Registry};
 use crate::cluster;
+use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
-use crate::hearing::Hearing;
-use crate::home;
-use crate::keys;
+use crate::data_dir::{self, inventory::Tracker, keys};
 use crate::listener::{self, Admission};
-use crate::providers::ProviderConfig;
+use crate::live_review::LiveReview;
+use crate::system::{random, wall_ms};
 use anyhow::Context;
+use apply::FromFile;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_answers::dialogue::Mode;
-use tidegate_channels as channels;
-use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
+use tidegate_channels::auth::system_clock;
+use tidegate_channels::channel::Host;
+use tidegate_channels::provider::Ports;
+use tidegate_channels::{Config, Key, KeyRing, NameTable, TokenAuthority};
 use tidegate_journal::RealDisk;
+use tidegate_model::policy::Delivery;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
 use tidegate_router::audit::{Audit, AuditError};
@@ -39,13 +46,17 @@ use tokio::net::TcpListener;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 
-/// How long clients are asked to stay away when the node goes down.
-const RETRY_AFTER: Millis = Millis(1_000);
-/// The same when other nodes are there for them.
+/// How long clients are asked to stay away when other nodes are there for them.
 const MOVE_AFTER: Millis = Millis(100);
 
-/// What a floor is started with.
-pub struct FloorConfig {
+/// Why a server did not start or stop cleanly. Its chain of causes says what to do.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub struct Error(#[from] anyhow::Error);
+
+/// What a server is assembled from. [`Builder`] fills it from a configuration.
+#[derive(Default)]
+pub struct Parts {
     /// Address to listen on.
     pub listen: String,
     /// The node's cells, the first one first; one without a cluster.
@@ -54,16 +65,18 @@ pub struct FloorConfig {
     pub cluster: Option<Membership>,
     /// Whether what people say is stored under keys, which lie beside the log.
     pub sealed: bool,
-    /// Web inboxes.
-    pub inboxes: Vec<Inbox>,
-    /// Accounts at providers.
-    pub providers: Vec<ProviderConfig>,
+    /// The kinds of channel.
+    pub registry: Registry,
+    /// Their accounts.
+    pub accounts: Accounts,
+    /// Limits of customers and desks.
+    pub sockets: (WebSettings, DeskSettings),
     /// AI agents.
     pub ai: Vec<AiConfig>,
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// Files.
-    pub files: FileSettings,
+    pub files: BlobLimits,
     /// The node's secret, behind the tokens of customers and agents, API tokens and the audit's chain; the same after a
     /// restart keeps them valid.
     pub secret: Vec<u8>,
@@ -77,44 +90,25 @@ pub struct FloorConfig {
     pub http: HttpSettings,
     /// What comes from a configuration file; none for a built-in demonstration.
     pub file: Option<FromFile>,
-    /// Lets channels adjust.
-    pub tune: fn(&mut Config),
 }
 
-impl FloorConfig {
-    /// The tenants of all cells.
-    pub fn tenants(&self) -> impl Iterator<Item = &TenantConfig> {
-        self.cells.iter().flat_map(|cell| &cell.tenants)
-    }
-}
-
-/// What files are taken, and how many.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FileSettings {
-    /// Limits of the store.
-    pub limits: BlobLimits,
-    /// Kinds by inbox, of those that have a list.
-    pub by_inbox: BTreeMap<String, Vec<MediaType>>,
-}
-
-/// A running floor.
-pub struct Floor {
+/// A running server.
+pub struct Server {
     /// The node's cells.
     pub cells: Cells,
-    /// Who mints tokens.
+    /// Signs and checks the tokens of customers and agents.
     pub authority: Arc<TokenAuthority>,
-    /// Where it listens.
-    pub address: SocketAddr,
-    /// Notified when an operator asks for a drain.
-    pub drain_wanted: Arc<Notify>,
-    /// The audit of administrative acts.
-    pub audit: Audit,
+    address: SocketAddr,
+    drain_wanted: Arc<Notify>,
+    audit: Audit,
+    reloader: Option<tokio::sync::Mutex<reload::Reloader>>,
+    tracker: Option<Tracker>,
     api: http::Api,
     applier: Option<Arc<apply::Applier>>,
-    channels: Arc<channels::Handle>,
-    providers: Accounts,
+    sockets: Arc<tidegate_channels::Handle>,
+    channels: Channels,
     ai: AiSeats,
-    hearing: Vec<Hearing>,
+    reviews: Vec<LiveReview>,
     learning: Option<JoinHandle<()>>,
     /// The way to the other nodes; the last to go.
     wire: Option<NodeWire>,
@@ -122,39 +116,17 @@ pub struct Floor {
     server: JoinHandle<std::io::Result<()>>,
 }
 
-impl Floor {
-    /// Takes over another list of the cluster's nodes.
-    ///
-    /// # Errors
-    /// An address that cannot be resolved; nothing has changed.
-    pub async fn list(&self, membership: &Membership) -> anyhow::Result<()> {
-        match &self.wire {
-            Some(wire) => cluster::list(membership, wire, &self.cells).await,
-            None => Ok(()),
-        }
+impl Server {
+    /// A builder with the built-in channels.
+    pub fn builder() -> Builder {
+        Builder::default()
     }
 
     /// Starts node, channels and listener; returns once it serves.
-    pub async fn start(config: FloorConfig, dir: &Path) -> anyhow::Result<Self> {
-        let configured: Vec<TenantConfig> = config.tenants().cloned().collect();
-        let FloorConfig {
-            listen,
-            cells,
-            cluster,
-            sealed,
-            inboxes,
-            providers,
-            mut ai,
-            reviews,
-            files,
-            secret,
-            oidc,
-            admins,
-            rates,
-            http: http_settings,
-            file,
-            tune,
-        } = config;
+    #[doc(hidden)]
+    pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
+        let Parts { listen, cells, cluster, mut ai, reviews, secret, file, .. } = parts;
+        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
         // First: the log holds a descriptor for each of its segments.
         listener::raise_open_file_limit();
         ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
@@ -166,32 +138,26 @@ impl Floor {
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), sealed, dir).await?;
-        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, channels::auth::system_clock()));
-        let mut config = Config::new(inboxes, authority.clone(), names);
-        config.files.by_inbox = files.by_inbox;
-        let blobs = start_files(&cells, files.limits, dir).await?;
-        config.blobs = Some(Arc::clone(&blobs));
-        config.channels = providers.iter().map(ProviderConfig::account).map(|a| ((a.tenant, a.account), a.name.clone())).collect();
-        config.assistant = Beside::of(&learnt, dir)?;
-        let (callbacks, providers) = Accounts::open(&providers, &machines, &cells, &blobs, dir)?;
-        if let Some(file) = &file {
-            file.web.apply(&mut config);
-            file.desk.apply(&mut config);
-        }
-        tune(&mut config);
-        let (customers, channels) =
-            channels::router(config, Arc::new(cells.clone()), Arc::new(cells.clone()), authority.clone()).context("channels")?;
-        let channels = Arc::new(channels);
-        channels.allow(file.as_ref().map(|file| file.allow.clone()).unwrap_or_default());
-        for gauge in channels.gauges() {
-            // Weak: the channels hold the node, and the node's gauges must not hold the channels in turn.
-            let (name, handle) = (gauge.name, Arc::downgrade(&channels));
-            let used = move || handle.upgrade()?.gauges().iter().find(|g| g.name == name).map(|g| g.used as u64);
-            cells.first().gauges().register(name, gauge.limit as u64, used);
-        }
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir).await?;
+        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
+        let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
+        let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone());
+        host.ai_seats.clone_from(&machines);
+        let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
+        let adjust = move |config: &mut Config| {
+            let others = accounts.0.iter().filter(|one| one.delivery == Delivery::Push).map(|one| &one.account);
+            config.channels = others.map(|one| ((one.tenant, one.account), one.name.clone())).collect();
+            (config.names, config.assistant) = (names.clone(), assistant.clone());
+            web.apply(config);
+            desk.apply(config);
+        };
+        let web = Web { adjust: Some(Box::new(adjust)), handle: Arc::default() };
+        let sockets = Arc::clone(&web.handle);
+        let (routes, channels) = Channels::start(parts.registry.with(web), parts.accounts, &cells, host).await?;
+        let sockets = Arc::clone(sockets.get().context("the web channel did not start")?);
         for cell in cells.all() {
-            let desks = Arc::downgrade(&channels);
+            let desks = Arc::downgrade(&sockets);
             cell.adopt_seats_with(move |tenant, seats| {
                 if let Some(desks) = desks.upgrade() {
                     desks.adopt_seats(tenant, seats);
@@ -199,7 +165,7 @@ impl Floor {
             });
         }
         if let Some(cluster) = cells.first().cluster() {
-            let doors = Arc::downgrade(&channels);
+            let doors = Arc::downgrade(&sockets);
             cluster.shed_with(move |sheds| {
                 if let Some(doors) = doors.upgrade() {
                     doors.shed(sheds.then_some(MOVE_AFTER));
@@ -211,20 +177,20 @@ impl Floor {
             // Seats that were signed in before a restart: their leases run from now. AI agents keep theirs without one.
             let mut seats = cells.of(tenant).query(tenant, signed_in).await.unwrap_or_default();
             seats.retain(|seat| !machines.contains(&(tenant, *seat)));
-            channels.adopt_seats(tenant, &seats);
+            sockets.adopt_seats(tenant, &seats);
         }
-        let hear = |cell| Hearing::start(cell, reviews.clone(), machines.clone(), providers.senders());
-        let hearing = cells.all().iter().filter_map(hear).collect();
+        let hear = |cell| LiveReview::start(cell, reviews.clone(), machines.clone(), channels.senders());
+        let reviews = cells.all().iter().filter_map(hear).collect();
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
-        if let Some(oidc) = oidc {
+        if let Some(oidc) = parts.oidc {
             let is_https = oidc.config.redirect.starts_with("https:");
             let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https));
         }
-        let others = Some(channels::openapi());
-        let api = http::Api::beside(cells.clone(), table(&admins)?, drain_wanted.clone(), rates, others).guarded(guard);
+        let others = Some(tidegate_channels::openapi());
+        let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,
@@ -235,8 +201,8 @@ impl Floor {
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
-        let routes = customers.merge(callbacks).merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
-        let admission = Admission::start(http_settings)?;
+        let routes = routes.merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
+        let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let shutdown = async {
             let _ = stopped.await;
@@ -250,15 +216,22 @@ impl Floor {
             audit,
             api,
             applier,
+            reloader: None,
+            tracker: None,
+            sockets,
             channels,
-            providers,
             ai,
-            hearing,
+            reviews,
             learning,
             wire,
             stop,
             server,
         })
+    }
+
+    /// Resolves when an operator asks for a drain over the API.
+    pub async fn drain_requested(&self) {
+        self.drain_wanted.notified().await;
     }
 
     /// Base address for clients.
@@ -267,47 +240,32 @@ impl Floor {
     }
 
     /// An agent's token, good for a day.
-    pub fn agent_token(&self, tenant: TenantId, seat: SeatId) -> anyhow::Result<String> {
+    pub fn agent_token(&self, tenant: TenantId, seat: SeatId) -> Result<String, Error> {
         let token = self.authority.mint_agent(&AgentGrant { tenant, seat }, 86_400);
-        token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}"))
-    }
-
-    /// What an AI agent is trusted with from now on.
-    pub fn trust(&self, tenant: TenantId, seat: SeatId, modes: BTreeMap<String, Mode>) {
-        self.ai.trust(tenant, seat, modes);
-    }
-
-    /// Rules by which conversations are reviewed from now on, by tenant.
-    pub fn review(&self, reviews: &BTreeMap<TenantId, String>) {
-        for hearing in &self.hearing {
-            hearing.review(reviews.clone());
-        }
-    }
-
-    /// Other administration tokens from now on.
-    pub fn replace_admins(&self, admins: &[(String, Role, String)]) -> anyhow::Result<()> {
-        self.api.replace_admins(table(admins)?);
-        Ok(())
+        token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}").into())
     }
 
     /// Goes down gracefully: clients are told, what was taken is decided and answered, a snapshot is written.
-    pub async fn drain(self) -> anyhow::Result<()> {
+    pub async fn drain(self) -> Result<(), Error> {
         if let Some(learning) = &self.learning {
             learning.abort();
         }
         self.ai.stop().await;
-        for hearing in self.hearing {
-            hearing.stop().await;
+        for review in self.reviews {
+            review.stop().await;
         }
         self.cells.begin_drain();
-        self.providers.drain().await;
-        self.channels.drain(RETRY_AFTER).await;
+        self.channels.drain().await;
         let _ = self.stop.send(());
         let drained = self.cells.drain().await;
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
-        self.server.await.context("the server panicked")?.context("the listener failed")?;
+        let served = self.server.await;
+        if let Some(tracker) = self.tracker {
+            tracker.stop().await;
+        }
+        served.context("the server panicked")?.context("the listener failed")?;
         drained.context("the node could not drain")?;
         Ok(())
     }
@@ -322,7 +280,7 @@ async fn start_cells(
 ) -> anyhow::Result<(Cells, Option<NodeWire>)> {
     let mut cells = Vec::new();
     for (cell, mut config) in (1..).map(CellId).zip(configs) {
-        let home = home::of(dir, cell);
+        let home = data_dir::of(dir, cell);
         std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
         let log = cluster::log_directory(&home, membership.is_some())?;
         let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
@@ -340,7 +298,7 @@ async fn start_cells(
 async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Arc<dyn Blobs>> {
     let mut files = Vec::new();
     for (cell, node) in (1..).map(CellId).zip(cells.all()) {
-        let tree = Tree::open(home::of(dir, cell).join("blobs")).context("the attachment directory")?;
+        let tree = Tree::open(data_dir::of(dir, cell).join("blobs")).context("the attachment directory")?;
         files.push(Files::start(tree, limits, blobs::wall_clock(), node).await.context("files")?);
     }
     Ok(Arc::new(FilesByCell::new(cells.clone(), files)))
@@ -349,24 +307,13 @@ async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::R
 /// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.
 fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
     let tokens = Tokens::open(&dir.join("tokens.json"), secret, wall_ms).context("API tokens")?;
-    let audit = Audit::open(&dir.join("audit"), audit_key(secret), wall_ms).map_err(|error| {
+    let audit = Audit::open(&dir.join("audit"), tidegate_router::audit::key(secret), wall_ms).map_err(|error| {
         // When even the first record does not verify, the secret is the likelier cause.
         let is_first = matches!(&error, AuditError::Broken { broken, .. } if broken.what.starts_with("record 1 was modified"));
         let other_secret = "token.key (in a cluster, secret_file) may not be the one that wrote the audit log";
         anyhow::Error::new(error).context(if is_first { other_secret } else { "the audit log" })
     })?;
     Ok((tokens, audit))
-}
-
-/// The key of the audit's chain, from the node's secret.
-pub fn audit_key(secret: &[u8]) -> [u8; 32] {
-    tidegate_router::audit::key(secret)
-}
-
-/// Wall clock, in milliseconds since the Unix epoch.
-pub fn wall_ms() -> u64 {
-    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    since.map_or(0, |span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX))
 }
 
 /// The table of administrators' tokens, under a key of its own.
@@ -395,16 +342,4 @@ fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
         }
     }
     names
-}
-
-/// Bytes of the operating system's entropy.
-pub fn random() -> anyhow::Result<[u8; 32]> {
-    let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
-    Ok(bytes)
-}
-
-/// A random token, in hexadecimal.
-pub fn random_token() -> anyhow::Result<String> {
-    Ok(random()?.iter().map(|b| format!("{b:02x}")).collect())
 }

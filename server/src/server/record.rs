@@ -5,13 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io;
 use std::path::Path;
 use tidegate_core::{AccountView, AgentView};
 use tidegate_model::name::{QueueName, symbol};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery};
+use tidegate_router::files;
 
 /// Name of the record in the data directory.
 pub const FILE: &str = "configuration.json";
@@ -120,12 +119,7 @@ pub fn read(path: &Path) -> Record {
 
 /// Replaces the record durably. Blocking.
 pub fn write(path: &Path, record: &Record) -> io::Result<()> {
-    let next = path.with_extension("json.new");
-    let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&next)?;
-    file.write_all(&serde_json::to_vec_pretty(record)?)?;
-    file.sync_all()?;
-    std::fs::rename(&next, path)?;
-    File::open(path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new(".")))?.sync_all()
+    files::replace(path, files::PRIVATE, &serde_json::to_vec_pretty(record)?)
 }
 
 #[cfg(test)]

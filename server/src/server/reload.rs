@@ -1,13 +1,14 @@
 //! A reload of the configuration while the node serves: read, checked and compared as a whole, then done; or refused as a whole.
 //!
-//! Asked for by SIGHUP. A file with a fault, or one that wants what only a restart can do, changes nothing, and the log says
+//! A file with a fault, or one that wants what only a restart can do, changes nothing, and the log says
 //! every reason. An item that conflicts with a change made over the API is left out and named. It refuses to know where settings
 //! stand.
 
+use super::Server;
+use super::apply::{Applied, FromFile};
+use crate::channels::Registry;
+use crate::channels::web::{Web, allow_lists};
 use crate::config::{self, Change, Checked, Environment};
-use crate::floor::{Applied, Floor, FromFile};
-use crate::logs::Logs;
-use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
@@ -15,6 +16,7 @@ use tidegate_router::auth::Role;
 
 /// Why a reload did not go through.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum ReloadError {
     /// A fault, or something that needs a restart. Nothing has changed.
     #[error("{0:#}")]
@@ -25,7 +27,7 @@ pub enum ReloadError {
 }
 
 /// What a running node was configured with, and how to read it again.
-pub struct Reloader {
+pub(super) struct Reloader {
     /// The file.
     pub path: PathBuf,
     /// The environment of the start: it cannot change.
@@ -34,21 +36,32 @@ pub struct Reloader {
     pub current: Checked,
     /// Tokens that no configuration names: drawn at the start.
     pub drawn: Vec<(String, Role, String)>,
+    pub registry: Registry,
+    pub set_log_level: Option<SetLogLevel>,
 }
 
-impl Reloader {
-    /// Reads the configuration again and brings it into force; says what was done.
+pub(super) type SetLogLevel = Box<dyn Fn(&str) + Send + Sync>;
+
+impl Server {
+    /// Reads the configuration file again and applies it; says what was done.
     ///
     /// # Errors
     /// [`ReloadError`].
-    pub async fn reload(&mut self, floor: &Floor, logs: &Logs) -> Result<String, ReloadError> {
+    pub async fn reload(&self) -> Result<String, ReloadError> {
+        let no_file = || ReloadError::Refused(anyhow!("no configuration file was given"));
+        self.reloader.as_ref().ok_or_else(no_file)?.lock().await.reload(self).await
+    }
+}
+
+impl Reloader {
+    async fn reload(&mut self, server: &Server) -> Result<String, ReloadError> {
         // Recorded like any administrative act: asked for before it is done, and how it ended.
-        let audit = floor.audit.clone();
+        let audit = server.audit.clone();
         let asked = tokio::task::spawn_blocking(move || audit.asked("config.reload", Actor::node(), None, &[])).await;
         let unrecorded = || anyhow!("the audit log cannot be written, so nothing was reloaded");
         let asked =
             asked.map_err(|_| unrecorded()).and_then(|asked| asked.with_context(unrecorded)).map_err(ReloadError::Refused)?;
-        let done = self.planned(floor, logs).await;
+        let done = self.planned(server).await;
         let (outcome, what) = match &done {
             Ok(what) => ("done", what.clone()),
             Err(ReloadError::Refused(_)) => ("refused", String::new()),
@@ -61,11 +74,11 @@ impl Reloader {
         done
     }
 
-    async fn planned(&mut self, floor: &Floor, logs: &Logs) -> Result<String, ReloadError> {
+    async fn planned(&mut self, server: &Server) -> Result<String, ReloadError> {
         let (next, change) = self.plan().await.map_err(ReloadError::Refused)?;
-        self.apply(&change, &next, floor, logs).await.map_err(ReloadError::Halfway)?;
-        let applied = floor.apply(FromFile::of(&next)).await;
-        next.warnings(Lang::En).iter().for_each(|warning| tracing::warn!("{warning}"));
+        self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
+        let applied = server.apply(FromFile::of(&next)).await;
+        next.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         self.current = next;
         let done = said(&change, &applied);
         if applied.failures.is_empty() {
@@ -76,28 +89,29 @@ impl Reloader {
     }
 
     async fn plan(&self) -> anyhow::Result<(Checked, Change)> {
-        let (path, environment) = (self.path.clone(), self.environment.clone());
-        let read = tokio::task::spawn_blocking(move || config::read_with(&path, &environment));
+        let (path, environment, registry) = (self.path.clone(), self.environment.clone(), self.registry.clone());
+        let read = tokio::task::spawn_blocking(move || config::read_for(&path, &environment, &registry));
         let next = read.await.context("the configuration could not be read")??;
-        let change = config::change(&self.current, &next).map_err(|reasons| anyhow!(reasons.join("\n")))?;
+        let change = config::change(&self.current, &next, &self.registry).map_err(|reasons| anyhow!(reasons.join("\n")))?;
         Ok((next, change))
     }
 
-    async fn apply(&self, change: &Change, next: &Checked, floor: &Floor, logs: &Logs) -> anyhow::Result<()> {
+    async fn apply(&self, change: &Change, next: &Checked, server: &Server) -> anyhow::Result<()> {
         if change.tokens {
             let tokens: Vec<_> = next.tokens.iter().chain(&self.drawn).cloned().collect();
-            floor.replace_admins(&tokens)?;
+            server.api.replace_admins(super::table(&tokens)?);
         }
-        if let Some(level) = &change.level {
-            logs.set(level)?;
+        if let Some((level, set)) = change.level.as_ref().zip(self.set_log_level.as_ref()) {
+            set(level);
         }
-        if let Some(membership) = &change.nodes {
-            floor.list(membership).await?;
+        if let Some((membership, wire)) = change.nodes.as_ref().zip(server.wire.as_ref()) {
+            crate::cluster::list(membership, wire, &server.cells).await?;
         }
-        if let Some(reviews) = &change.reviews {
-            floor.review(reviews);
+        if let Some(rules) = &change.reviews {
+            server.reviews.iter().for_each(|review| review.review(rules.clone()));
         }
-        change.trusted.iter().for_each(|(tenant, seat, modes)| floor.trust(*tenant, *seat, modes.clone()));
+        change.trusted.iter().for_each(|(tenant, seat, modes)| server.ai.trust(*tenant, *seat, modes.clone()));
+        server.sockets.allow(allow_lists(&next.accounts.of::<Web>()));
         Ok(())
     }
 }

@@ -15,7 +15,6 @@ pub use setup::{Key, Phases, Provider, Setup, SetupError};
 use crate::answer::{End, Event, Limits, Reader, ToolUse, Usage};
 use crate::gate::{Gate, Pass, Shut, Went};
 use crate::prompt::Prompt;
-use crate::road::{Asker, Road, asker};
 use crate::tools::Toolbox;
 use fault::{fault_of, refusal};
 use http_body_util::BodyExt as _;
@@ -24,6 +23,7 @@ use request::{Body, Endpoint};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tidegate_http::client as http;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
@@ -55,7 +55,7 @@ struct Peer {
 /// See the module head. Share it by `Arc`.
 pub struct Client {
     peers: Vec<Peer>,
-    asker: Asker,
+    http: http::Client,
     phases: Phases,
     limits: Limits,
     tries_max: u32,
@@ -129,8 +129,8 @@ impl Client {
     /// # Errors
     /// [`SetupError`].
     pub fn new(setup: Setup) -> Result<Self, SetupError> {
-        let road = Road::net(setup.phases.connect);
-        Self::over(setup, road)
+        let http = http::Client::new(setup.phases.connect);
+        Self::over(setup, http)
     }
 
     /// A client whose every request goes to this stand-in, over connections in memory: time may be virtual.
@@ -139,10 +139,10 @@ impl Client {
     /// As [`Client::new`].
     #[cfg(feature = "standin")]
     pub fn in_memory(setup: Setup, standin: &crate::standin::Standin) -> Result<Self, SetupError> {
-        Self::over(setup, standin.road())
+        Self::over(setup, standin.client())
     }
 
-    fn over(setup: Setup, road: Road) -> Result<Self, SetupError> {
+    fn over(setup: Setup, http: http::Client) -> Result<Self, SetupError> {
         let Setup { providers, phases, limits, tries_max, seed } = setup;
         if providers.is_empty() {
             return Err(SetupError::NoProvider);
@@ -153,7 +153,7 @@ impl Client {
         };
         let peers = providers.into_iter().map(peer).collect::<Result<_, _>>()?;
         let (changed, counts) = (Notify::new(), Mutex::default());
-        Ok(Self { peers, asker: asker(road), phases, limits, tries_max, seed, began: Instant::now(), changed, counts })
+        Ok(Self { peers, http, phases, limits, tries_max, seed, began: Instant::now(), changed, counts })
     }
 
     /// Requests that would be let through now: how many conversations an AI seat may take. 0 while every breaker is open.
@@ -340,9 +340,10 @@ impl Client {
     }
 
     async fn first_word(&self, attempt: &Attempt<'_>) -> Result<(Incoming, Reader), Fault> {
-        let answered = self.asker.request(attempt.endpoint().request(&attempt.body)).await;
-        let (head, mut body) =
-            answered.map_err(|error| if error.is_connect() { Fault::NotReached } else { Fault::Cut })?.into_parts();
+        let answered = self.http.open(attempt.endpoint().request(&attempt.body)).await;
+        let (head, mut body) = answered
+            .map_err(|error| if matches!(error, http::Error::NotSent(_)) { Fault::NotReached } else { Fault::Cut })?
+            .into_parts();
         if !head.status.is_success() {
             let (fault, reason) = refusal(head.status, &head.headers, body).await;
             attempt.endpoint().refused(&attempt.body, Some(head.status.as_u16()), &reason);

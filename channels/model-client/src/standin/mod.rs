@@ -8,7 +8,6 @@ mod play;
 
 pub use play::{Play, TRANSCRIPTS, Transcript};
 
-use crate::road::Road;
 use axum::Json;
 use axum::Router;
 use axum::extract::State;
@@ -20,6 +19,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tidegate_http::client::Client;
 use tokio::io::DuplexStream;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -139,8 +139,8 @@ impl Standin {
         self.stage.connections.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn road(&self) -> Road {
-        Road::Memory(self.door.clone())
+    pub(crate) fn client(&self) -> Client {
+        Client::in_memory(self.door.clone())
     }
 }
 

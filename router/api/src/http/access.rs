@@ -3,14 +3,13 @@
 //! The tenant's log decides who may use a seat. Desk tokens carry the seat's generation, and every node closes its own desks when it
 //! sees the change. API tokens for the seat are revoked here.
 
-use super::asked::Asked;
-use super::problem::Problem;
-use super::{Api, gate};
-use crate::auth::Permission;
+use super::request::Asked;
+use super::{Api, checks};
 use axum::Json;
 use axum::extract::Path;
 use serde_json::{Value, json};
 use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
+use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Outcome, Refusal};
@@ -112,8 +111,8 @@ impl Api {
 
 /// DELETE an agent.
 pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Value>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::WriteRoster, &tenant, &[])?;
-    let seat = SeatId(gate::id("agent", &agent)?);
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let seat = SeatId(checks::id("agent", &agent)?);
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;
     Ok(Json(json!({ "seat": seat.0.to_string() })))

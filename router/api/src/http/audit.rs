@@ -1,28 +1,29 @@
 //! The one place through which administrative acts go: each is in the audit, durably, before it is done.
 //!
-//! [`ACTS`] names every administrative route with its action; whoever adds a route that changes something adds a row, and a
-//! test compares the rows with the routes. A permitted act is `asked` for on the disk first, then done in a task of its own
+//! A route is audited when its declaration in `operations` says so, and a test finds any write that says nothing.
+//! A permitted act is `request` for on the disk first, then done in a task of its own
 //! (a caller who hangs up neither stops it half-way nor hides its outcome), then its `outcome` is recorded. Refused attempts
 //! are recorded too, at a bounded rate, so that nobody fills the disk with them. An audit that cannot be written refuses the
 //! act with the problem `audit-failed` and stops nothing else: customers and agents never come here.
 //!
 //! It refuses to know what an act does. Bodies, tokens and customers' words are never recorded; paths and queries are masked.
 //!
-//! Drive it: [`Security`] into [`super::Api::guarded`]; [`acts`] is laid over the routes.
+//! Drive it: [`Security`] into [`super::Api::guarded`]; [`declared`] is laid over each route.
 
 use super::Api;
-use super::problem::Problem;
-use crate::audit::{Actor, Audit};
-use crate::auth::{AdminGrant, Permission, Tokens};
-use axum::extract::{ConnectInfo, MatchedPath, Request, State};
-use axum::http::{Method, StatusCode, header};
+use super::op::Op;
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::mask::mask_text;
 use tidegate_model::port::DeskTokens;
+use tidegate_store::audit::{Actor, Audit};
+use tidegate_store::auth::{AdminGrant, Permission, Tokens};
 use tokio::time::Instant;
 
 /// Refused attempts that are recorded in [`REFUSED_WINDOW`]; further ones are counted and told with the next.
@@ -66,14 +67,13 @@ const fn act(method: &'static str, path: &'static str, action: &'static str, nee
     Act { method, path, action, need }
 }
 
-/// Every administrative route.
+/// The audited routes of release 0.1. [`audited_routes`] gives the current ones.
 pub const ACTS: &[Act] = &[
     act("POST", "/v1/drain", "node.drain", Permission::Drain),
     act("POST", "/v1/cells/{cell}/lead", "cell.move", Permission::Drain),
     act("PUT", "/v1/cells/{cell}/tenants/{tenant}", "tenant.move", Permission::Drain),
     act("PUT", "/v1/tenants/{tenant}/policy", "policy.activate", Permission::WritePolicy),
     act("PUT", "/v1/tenants/{tenant}/agents/{agent}", "agent.write", Permission::WriteRoster),
-    act("DELETE", "/v1/tenants/{tenant}/agents/{agent}", "agent.remove", Permission::WriteRoster),
     act("PUT", "/v1/tenants/{tenant}/accounts/{account}", "account.write", Permission::WriteAccounts),
     act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/transcript", "transcript.read", Permission::ReadTranscripts),
     act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/messages", "messages.read", Permission::ReadTranscripts),
@@ -102,7 +102,7 @@ pub const ACTS: &[Act] = &[
     act("POST", "/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", "webhook.resend", Permission::ManageWebhooks),
 ];
 
-/// Routes that change something and are not in [`ACTS`], each with its reason.
+/// The routes of release 0.1 that change something and are not audited, each with its reason.
 pub const UNRECORDED: &[(&str, &str, &str)] = &[
     ("POST", "/v1/tenants/{tenant}/conversations", CUSTOMER),
     ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/messages", CUSTOMER),
@@ -113,7 +113,7 @@ pub const UNRECORDED: &[(&str, &str, &str)] = &[
     ("POST", "/v1/tenants/{tenant}/policy/validate", "a policy is tried and nothing changes"),
 ];
 
-const CUSTOMER: &str =
+pub(super) const CUSTOMER: &str =
     "a customer's act: it is an entry of the log and an item of the transcript, and a customer never waits for the audit";
 
 /// What a handler adds to the record of its act's outcome: names, ids and hashes.
@@ -145,7 +145,7 @@ impl Security {
 
 /// What a grant is in the audit.
 pub(super) fn actor(grant: Option<&AdminGrant>, from: &str) -> Actor {
-    let unknown = AdminGrant::of_node("", crate::auth::Role::Viewer);
+    let unknown = AdminGrant::of_node("", tidegate_store::auth::Role::Viewer);
     let known = grant.unwrap_or(&unknown);
     Actor {
         name: known.name.clone(),
@@ -155,24 +155,33 @@ pub(super) fn actor(grant: Option<&AdminGrant>, from: &str) -> Actor {
     }
 }
 
-/// The middleware: nothing for other routes, the audit around administrative ones.
-pub(super) async fn acts(State(api): State<Api>, request: Request, next: Next) -> Response {
-    let found = request.extensions().get::<MatchedPath>().and_then(|path| find(request.method(), path.as_str()));
-    match (found, api.security()) {
-        (Some(act), Some(security)) => guarded(api.clone(), security.clone(), act, request, next).await,
-        _ => next.run(request).await,
+/// Every audited route.
+pub fn audited_routes() -> Vec<Act> {
+    super::operations::all().iter().filter_map(act_of).collect()
+}
+
+pub(super) fn act_of(op: &Op) -> Option<Act> {
+    Some(act(op.route.method, op.path, op.route.action?, op.route.need?))
+}
+
+/// The middleware of one route: it gives the handler the declared permission, and audits the call.
+pub(super) async fn declared(
+    State((api, need, act)): State<(Api, Permission, Option<Act>)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    request.extensions_mut().insert(need);
+    match act.zip(api.security().cloned()) {
+        Some((act, security)) => guarded(api, security, act, request, next).await,
+        None => next.run(request).await,
     }
 }
 
-fn find(method: &Method, path: &str) -> Option<&'static Act> {
-    ACTS.iter().find(|act| act.path == path && method.as_str() == act.method)
-}
-
-async fn guarded(api: Api, security: Arc<Security>, act: &'static Act, request: Request, next: Next) -> Response {
+async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, next: Next) -> Response {
     let grant = api.who(request.headers()).ok();
     let from = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|from| from.0.ip().to_string()).unwrap_or_default();
     let actor = actor(grant.as_ref(), &from);
-    let tenant = tenant_of(act, request.uri().path());
+    let tenant = tenant_of(&act, request.uri().path());
     let details = details_of(&request);
     // A dry run needs less and changes nothing; the route itself refuses whoever lacks even that.
     let is_permitted = grant.is_some_and(|grant| grant.role.may(act.need));
@@ -187,8 +196,8 @@ async fn guarded(api: Api, security: Arc<Security>, act: &'static Act, request: 
     let asked = tokio::task::spawn_blocking(move || audit.asked(act.action, actor, tenant, &details)).await;
     let asked = match asked {
         Ok(Ok(asked)) => asked,
-        Ok(Err(error)) => return failed(act, &error.to_string()),
-        Err(_) => return failed(act, "the audit thread stopped"),
+        Ok(Err(error)) => return failed(&act, &error.to_string()),
+        Err(_) => return failed(&act, "the audit thread stopped"),
     };
     // Of its own: a caller who hangs up, or is too slow, leaves an act whole and with its outcome.
     let done = tokio::spawn(async move {
@@ -228,7 +237,7 @@ pub(super) async fn refused_sign_in(security: &Arc<Security>, actor: Actor, caus
 
 async fn refused(
     security: Arc<Security>,
-    act: &'static Act,
+    act: Act,
     actor: Actor,
     tenant: Option<u32>,
     mut details: Vec<(&'static str, String)>,
@@ -285,60 +294,27 @@ fn tenant_of(act: &Act, path: &str) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    //! The table of acts, and the bound of refused attempts.
-
     use super::*;
     use std::collections::BTreeSet;
 
     #[test]
-    fn acts_stand_once_and_name_their_kind() {
-        let routes: BTreeSet<_> = ACTS.iter().map(|act| (act.method, act.path)).collect();
-        let actions: BTreeSet<_> = ACTS.iter().map(|act| act.action).collect();
-        assert_eq!((routes.len(), actions.len()), (ACTS.len(), ACTS.len()));
-        for act in ACTS {
-            assert!(act.action.split_once('.').is_some_and(|(what, does)| !what.is_empty() && !does.is_empty()), "{act:?}");
-            assert!(find(&Method::from_bytes(act.method.as_bytes()).expect("a method"), act.path).is_some());
+    fn every_write_is_audited_or_says_why_not() {
+        for op in crate::http::operations::all() {
+            let (route, is_audited) = (&op.route, act_of(&op).is_some());
+            assert_eq!(is_audited, route.action.is_some(), "{}: an audited route needs a permission", op.path);
+            let is_exempt = route.exemption.is_some_and(|reason| reason.len() > 20);
+            assert!(route.method == "GET" || is_audited != is_exempt, "{} {}", route.method, op.path);
         }
-        assert!(find(&Method::GET, "/v1/drain").is_none());
-    }
-
-    /// What is missing or too much between what is served and what is recorded.
-    fn faults(served: &[(String, &str, Option<Permission>)], acts: &[Act], unrecorded: &[(&str, &str, &str)]) -> Vec<String> {
-        let mut faults = Vec::new();
-        for (method, path, need) in served {
-            let act = acts.iter().find(|act| act.method == method && act.path == *path);
-            let reasons = unrecorded.iter().filter(|(m, p, _)| m == method && p == path).count();
-            match (act, reasons) {
-                (Some(act), 0) if Some(act.need) == *need => {}
-                (Some(act), 0) => faults.push(format!("{method} {path}: recorded for {}, served for {need:?}", act.need)),
-                (None, 0) if method != "GET" => {
-                    faults.push(format!("{method} {path}: neither in ACTS nor, with a reason, in UNRECORDED"))
-                }
-                (None, 0 | 1) => {}
-                _ => faults.push(format!("{method} {path}: both recorded and excused")),
-            }
-        }
-        let is_served = |method: &str, path: &str| served.iter().any(|(m, p, _)| m == method && *p == path);
-        let rows = acts.iter().map(|act| (act.method, act.path)).chain(unrecorded.iter().map(|(m, p, _)| (*m, *p)));
-        faults.extend(rows.filter(|(m, p)| !is_served(m, p)).map(|(m, p)| format!("{m} {p}: nothing is served there")));
-        faults
     }
 
     #[test]
-    fn whatever_changes_something_is_recorded_or_says_why_not() {
-        let served: Vec<_> = super::super::operations::all().iter().map(super::super::op::Op::facts).collect();
-        assert!(served.iter().filter(|(method, ..)| method != "GET").count() > 20, "{served:?}");
-        assert_eq!(faults(&served, ACTS, UNRECORDED), Vec::<String>::new());
-        assert!(UNRECORDED.iter().all(|(_, _, reason)| reason.len() > 20), "a reason is a sentence");
-        // The check can say no: each row of ACTS left out, each excuse left out, a wrong permission, a row of nothing.
-        for gone in ACTS {
-            let fewer: Vec<_> = ACTS.iter().filter(|act| act.action != gone.action).copied().collect();
-            assert_eq!(faults(&served, &fewer, UNRECORDED).len(), usize::from(gone.method != "GET"), "{gone:?}");
+    fn actions_are_unique_and_the_released_ones_stay() {
+        let acts = audited_routes();
+        assert_eq!(acts.iter().map(|act| act.action).collect::<BTreeSet<_>>().len(), acts.len());
+        let facts = |act: &Act| (act.method, act.path, act.action, act.need);
+        for released in ACTS {
+            assert!(acts.iter().any(|act| facts(act) == facts(released)), "{released:?}");
         }
-        assert_eq!(faults(&served, ACTS, &UNRECORDED[1..]).len(), 1);
-        assert_eq!(faults(&served, ACTS, &[UNRECORDED, &[("PUT", "/v1/nowhere", "")]].concat()).len(), 1);
-        let other = [act("POST", "/v1/drain", "node.drain", Permission::ReadFigures)];
-        assert_eq!(faults(&served, &[&other, &ACTS[1..]].concat(), UNRECORDED).len(), 1);
     }
 
     #[test]

@@ -4,14 +4,14 @@
 //! It refuses to know what a route does. Drive it: [`Api::allow`], [`body`], [`Query`] in each handler.
 
 use super::Api;
-use super::problem::Problem;
-use crate::auth::{AdminGrant, Permission};
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_store::auth::{AdminGrant, Permission};
 
 /// Longest query string, in bytes.
 pub const QUERY_BYTES_MAX: usize = 1_024;

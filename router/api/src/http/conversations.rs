@@ -7,13 +7,11 @@
 //! know queues' rules and who serves whom.
 
 use super::Api;
-use super::asked::{Asked, Ready, Sent};
-use super::gate;
+use super::checks;
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
 use super::names::{self, Names, Warning};
-use super::problem::Problem;
-use crate::auth::Permission;
+use super::request::{Asked, Ready, Sent};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -21,6 +19,7 @@ use axum::response::Response;
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::{ContactView, ConversationView, OwnerRole};
+use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
@@ -282,7 +281,7 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<ConversationView>, Names, Option<String>), Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadFloor, tenant, &["state", "after", "max"])?;
+    let (tenant, query) = asked.read_at(tenant, &["state", "after", "max"])?;
     let api = &asked.api;
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
@@ -326,8 +325,8 @@ pub(super) async fn contacts(Path(tenant): Path<String>, asked: Asked) -> Result
 
 /// GET one open contact. O(resident conversations), in short questions.
 pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<Contact>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
-    let (api, id) = (&asked.api, ContactId(gate::id("contact", &contact)?));
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, ContactId(checks::id("contact", &contact)?));
     let mut from = Some(0);
     while let Some(at) = from {
         let question = api.node(tenant).query(tenant, move |machine| {
@@ -351,8 +350,8 @@ pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, ask
 
 /// GET one conversation.
 pub(super) async fn one(Path((tenant, conversation)): Path<(String, String)>, asked: Asked) -> Result<Json<Conversation>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
-    let (api, id) = (&asked.api, gate::conversation(&conversation)?);
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, checks::conversation(&conversation)?);
     let view = resident(api, tenant, id).await?;
     let names = Names::read_with_skills(api, tenant, vec![id]).await?;
     Ok(Json(row(&view, &names)))
@@ -412,7 +411,7 @@ fn request(fields: &Fields) -> Result<(ContactRequest, Vec<String>), Problem> {
 
 /// POST conversations: begins a contact.
 pub(super) async fn begin(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
-    let (tenant, key, ready) = sent.keyed_at(Permission::ActAsCustomer, &tenant, "conversations", ACT_BYTES_MAX).await?;
+    let (tenant, key, ready) = sent.keyed_at(&tenant, "conversations", ACT_BYTES_MAX).await?;
     link(&ready, tenant, key);
     let api = &ready.api;
     let act = async {
@@ -475,10 +474,10 @@ async fn act(
     sent: Sent,
     read: impl FnOnce(&Fields) -> Result<Act, Problem>,
 ) -> Result<Response, Problem> {
-    let id = gate::conversation(&conversation);
+    let id = checks::conversation(&conversation);
     // One spelling of the path, however many zeros stand before the id.
     let path = format!("conversations/{:x}/{name}", id.as_ref().map_or(0, |id| id.0));
-    let (tenant, key, ready) = sent.keyed_at(Permission::ActAsCustomer, &tenant, &path, ACT_BYTES_MAX).await?;
+    let (tenant, key, ready) = sent.keyed_at(&tenant, &path, ACT_BYTES_MAX).await?;
     let (id, api) = (id?, &ready.api);
     link(&ready, tenant, key);
     let act = async {

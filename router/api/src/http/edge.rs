@@ -4,13 +4,13 @@
 //! our own style is loaded. It refuses to know what a route does, and reads no body.
 
 use super::Api;
-use super::gate;
-use super::problem::Problem;
+use super::checks;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use std::net::{IpAddr, SocketAddr};
+use tidegate_http::Problem;
 
 /// Under which a page is shown: no script, no foreign origin, our own style.
 const PAGE_POLICY: &str = "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -39,7 +39,7 @@ fn admitted(api: &Api, address: Option<IpAddr>, request: &Request) -> Result<Opt
     if let Some(address) = address {
         rates.address(address)?;
     }
-    let grant = gate::bearer(request.headers()).and_then(|token| api.holder(token));
+    let grant = checks::bearer(request.headers()).and_then(|token| api.holder(token));
     grant.map(|grant| rates.token(&grant.name)).transpose()
 }
 

@@ -8,20 +8,19 @@
 //! The audit has the act before it is done; it names the conversations and nothing that was said. It refuses to know keys and files: that
 //! is the node's matter.
 
-use super::asked::Sent;
-use super::gate;
-use super::guard::Details;
+use super::audit::Details;
+use super::checks;
 use super::idempotency::Answer;
 use super::json::Fields;
-use super::problem::Problem;
-use crate::auth::Permission;
-use crate::keys::{EraseError, Whom};
+use super::request::Sent;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::ids::{ConversationId, CustomerId};
+use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
 
 /// Largest body here, in bytes.
@@ -48,7 +47,7 @@ pub(super) async fn customer(Path((tenant, customer)): Path<(String, String)>, s
 
 /// POST the end of whoever speaks in a conversation.
 pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let whom = gate::conversation(&conversation).map(Whom::Conversation);
+    let whom = checks::conversation(&conversation).map(Whom::Conversation);
     erase(sent, &tenant, whom, &format!("conversations/{conversation}")).await
 }
 
@@ -59,7 +58,7 @@ fn customer_of(text: &str) -> Result<CustomerId, Problem> {
 }
 
 async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str) -> Result<Response, Problem> {
-    let (id, ready) = sent.json_at(Permission::EraseCustomers, tenant, BODY_BYTES_MAX).await?;
+    let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
     fields.end()?;
@@ -76,8 +75,11 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
         let erased = node.erase(id, whom, with_linked).await.map_err(|error| match error {
             EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
             EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
-            EraseError::Disk(cause) => {
-                tracing::error!(%cause, "keys or files of a customer being erased cannot be removed");
+            cause => {
+                tracing::error!(
+                    cause = tidegate_cell::cell::chain(&cause),
+                    "keys or files of a customer being erased cannot be removed"
+                );
                 Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
             }
         })?;

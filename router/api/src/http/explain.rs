@@ -2,14 +2,13 @@
 //!
 //! It refuses to know how a contact is explained (`tidegate_core::explain`) and how the answer looks (`crate::explain`).
 
-use super::asked::Asked;
-use super::gate;
-use super::problem::Problem;
-use crate::auth::Permission;
-use crate::cell::{Ask, ExplainError};
+use super::checks;
+use super::request::Asked;
 use crate::explain::ContactExplanation;
 use axum::Json;
 use axum::extract::Path;
+use tidegate_cell::cell::{Ask, ExplainError};
+use tidegate_http::Problem;
 use tidegate_model::ids::ContactId;
 use tidegate_model::time::Millis;
 
@@ -21,9 +20,9 @@ pub(super) async fn contact(
     Path((tenant, contact)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<ContactExplanation>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["rows"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["rows"])?;
     let rows = query.integer("rows", 2..=ROWS_MAX, 10)? as usize;
-    let ask = Ask { tenant, contact: ContactId(gate::id("contact", &contact)?), rows };
+    let ask = Ask { tenant, contact: ContactId(checks::id("contact", &contact)?), rows };
     match asked.api.node(tenant).explain(ask).await {
         Ok(explained) => Ok(Json(ContactExplanation::new(tenant, &explained))),
         Err(error) => Err(problem(&error)),
@@ -40,7 +39,7 @@ fn problem(error: &ExplainError) -> Problem {
         ExplainError::Stopped => Problem::of("closed", "use another node, or wait for the restart"),
         ExplainError::TooLong => Problem::of("timeout", error.to_string()),
         _ => {
-            tracing::error!("a contact could not be explained: {}", crate::cell::chain(error));
+            tracing::error!("a contact could not be explained: {}", tidegate_cell::cell::chain(error));
             Problem::internal("the log cannot be read: see the node's log")
         }
     }

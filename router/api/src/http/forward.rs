@@ -9,18 +9,18 @@
 //! been done. It refuses to know what is wanted.
 
 use super::idempotency::{Answer, Claim};
-use super::problem::Problem;
 use super::webhooks::Wish;
-use super::{Api, Inner, asked, shown};
-use crate::cluster::Cluster;
-use crate::node::NodeHandle;
-use crate::webhook::Webhooks;
+use super::{Api, Inner, request, shown};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+use tidegate_cluster::Cluster;
+use tidegate_http::Problem;
 use tidegate_model::port::PortError;
+use tidegate_node::node::NodeHandle;
+use tidegate_node::webhook::Webhooks;
 use tokio::time::{Instant, sleep};
 
 /// How long a leader is looked for.
@@ -37,11 +37,6 @@ pub(super) struct Told {
     is_repeat: bool,
     /// Of an answer or of a problem: JSON.
     body: String,
-}
-
-/// Nobody knows whether it was done.
-pub(super) fn in_doubt() -> Problem {
-    Problem::of("timeout", "the leader changed during the request: check whether it was applied before you retry")
 }
 
 /// Does what is wanted, here or at the node that leads.
@@ -63,7 +58,7 @@ async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool)
         Some(key) => api.answers().claim_key(key, &HeaderMap::new(), &wish.body)?,
         None => Claim::Free,
     };
-    asked::told(claim, wish.perform(api.home(wish.tenant), hooks)).await
+    request::told(claim, wish.perform(api.home(wish.tenant), hooks)).await
 }
 
 async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool), Problem> {
@@ -76,7 +71,7 @@ async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool)
                 Ok(Some(told)) => return postcard::from_bytes::<Told>(&told).map_err(|_| unreadable())?.read(),
                 Ok(None) => {}
                 Err(_) if wish.is_read() => {}
-                Err(_) => return Err(in_doubt()),
+                Err(_) => return Err(Problem::from(tidegate_node::webhook::HookError::NoMajority)),
             },
             (None, Some(hooks)) => return here(api, &hooks, wish).await,
             (None, None) => {}

@@ -1,7 +1,7 @@
 //! Golden messages of the webhook API requests that a follower forwards to the leader.
 
-use super::{led, webhooks};
-use crate::golden_tests::{Encoding, check};
+use super::{forward, webhooks};
+use crate::golden_check_tests::{Encoding, check};
 
 #[test]
 fn forwarded_webhook_requests() {
@@ -10,5 +10,5 @@ fn forwarded_webhook_requests() {
 
 #[test]
 fn forwarded_webhook_responses() {
-    check::<led::Told>("webhook-response", Encoding::Postcard);
+    check::<forward::Told>("webhook-response", Encoding::Postcard);
 }

@@ -7,12 +7,12 @@
 //! restart too, for as long as it keeps ids. What was refused is not kept: the same request may be taken later.
 //! It refuses to know what a write does.
 
-use super::problem::Problem;
 use axum::http::{HeaderMap, StatusCode};
 use sha2::{Digest as _, Sha256};
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::identity::Evidence;
 use tidegate_model::ids::{AccountId, CommandId, ConversationId, CustomerId, EventId, IdentityId, TenantId};
 use tidegate_model::time::Millis;

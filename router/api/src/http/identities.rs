@@ -4,20 +4,19 @@
 //! is never said of two conversations: it is there when both have a proof of the same identity. It refuses to know how the
 //! platform came to be sure: that is what its word means.
 
-use super::asked::{Asked, Sent};
+use super::audit::Details;
 use super::conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX, id_text};
-use super::guard::Details;
 use super::idempotency::{self, Answer};
 use super::json::Fields;
-use super::problem::Problem;
-use super::{Api, gate, shape};
-use crate::auth::Permission;
+use super::request::{Asked, Sent};
+use super::{Api, checks, shape};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use tidegate_core::{LinkedView, Proof};
+use tidegate_http::Problem;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::ids::{AccountId, ConversationId, CustomerId, EventId, IdentityId, TenantId};
 use tidegate_model::input::{Inbound, InboundAct, Input};
@@ -103,16 +102,16 @@ async fn known(api: &Api, tenant: TenantId, id: ConversationId) -> Result<(Accou
 
 /// GET what is known.
 pub(super) async fn read(Path((tenant, conversation)): Path<(String, String)>, asked: Asked) -> Result<Json<Identities>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadTranscripts, &tenant, &[])?;
-    let (_, identities) = known(&asked.api, tenant, gate::conversation(&conversation)?).await?;
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (_, identities) = known(&asked.api, tenant, checks::conversation(&conversation)?).await?;
     Ok(Json(identities))
 }
 
 /// POST a proof.
 pub(super) async fn prove(Path((tenant, conversation)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let id = gate::conversation(&conversation);
+    let id = checks::conversation(&conversation);
     let path = format!("conversations/{:x}/identities", id.as_ref().map_or(0, |id| id.0));
-    let (tenant, key, ready) = sent.keyed_at(Permission::LinkCustomers, &tenant, &path, ACT_BYTES_MAX).await?;
+    let (tenant, key, ready) = sent.keyed_at(&tenant, &path, ACT_BYTES_MAX).await?;
     let (id, api) = (id?, &ready.api);
     let act = async {
         let fields = Fields::read(&ready.body)?;
@@ -140,10 +139,10 @@ pub(super) async fn take_back(
     Path((tenant, conversation, identity)): Path<(String, String, String)>,
     asked: Asked,
 ) -> Result<Response, Problem> {
-    let (tenant, _) = asked.read_at(Permission::LinkCustomers, &tenant, &[])?;
-    let (api, id) = (&asked.api, gate::conversation(&conversation)?);
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, checks::conversation(&conversation)?);
     let wrong = || Problem::parameter("identity", "expected a non-zero id of 1 to 32 hexadecimal digits");
-    let identity = gate::hexadecimal(&identity).map(IdentityId).ok_or_else(wrong)?;
+    let identity = checks::hexadecimal(&identity).map(IdentityId).ok_or_else(wrong)?;
     let (account, _) = known(api, tenant, id).await?;
     decide(api, tenant, (account, id, EventId::NONE), InboundAct::Disprove { identity }).await?;
     let (_, identities) = known(api, tenant, id).await?;

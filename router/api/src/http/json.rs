@@ -6,12 +6,11 @@
 //!
 //! Drive it: [`Fields::read`], one method call for each field, then [`Fields::end`].
 
-use super::problem::Problem;
-use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Number, Value};
 use std::cell::RefCell;
-use std::fmt;
 use std::ops::RangeInclusive;
+use tidegate_http::Problem;
+use tidegate_http::json::{self, Json};
 
 /// Deepest nesting of a body.
 pub const DEPTH_MAX: usize = 8;
@@ -32,11 +31,14 @@ impl Fields {
     /// # Errors
     /// A [`Problem`] that says where the body stops being readable.
     pub fn read(bytes: &[u8]) -> Result<Self, Problem> {
-        measure(bytes)?;
-        let mut reader = serde_json::Deserializer::from_slice(bytes);
-        let value = reader.deserialize_any(Unrepeated).map_err(|error| Problem::malformed(error.to_string()))?;
-        reader.end().map_err(|error| Problem::malformed(error.to_string()))?;
-        match value {
+        let read = Json::read(bytes, DEPTH_MAX, VALUES_MAX).map_err(|error| match error {
+            json::Error::TooDeep(at) => Problem::of("too-deep", format!("nested deeper than {DEPTH_MAX} at byte {at}")),
+            json::Error::TooMany(at) => {
+                Problem::of("too-many-values", format!("more than {VALUES_MAX} values at byte {}", at.unwrap_or(bytes.len())))
+            }
+            json::Error::Invalid(error) => Problem::malformed(error.to_string()),
+        });
+        match read?.into() {
             Value::Object(members) => Ok(Self::of(String::new(), members)),
             other => Err(Problem::field("", format!("expected an object, found {}", kind(&other)))),
         }
@@ -131,7 +133,7 @@ impl Fields {
         let expected = "a non-zero id as a decimal string";
         match self.take(name) {
             None => Ok(None),
-            Some(Value::String(text)) => match super::gate::decimal(&text) {
+            Some(Value::String(text)) => match super::checks::decimal(&text) {
                 Some(id) => Ok(Some(id)),
                 None => Err(Problem::field(self.pointer(name), format!("expected {expected}, found {:?}", shown(&text)))),
             },
@@ -257,9 +259,8 @@ impl Fields {
         let members = self.members.borrow();
         let Some(unknown) = members.keys().next() else { return Ok(()) };
         let asked = self.asked.borrow();
-        let near = asked.iter().copied().min_by_key(|name| distance(name, unknown)).filter(|name| distance(name, unknown) <= 3);
         let known = asked.join(", ");
-        let detail = match near {
+        let detail = match json::nearest(unknown, &asked) {
             Some(near) => format!("unknown field; did you mean {near:?}? Valid fields: {known}"),
             None => format!("unknown field; valid fields: {known}"),
         };
@@ -267,11 +268,8 @@ impl Fields {
     }
 }
 
-/// A whole number, however it is written: to JSON 6 and 6.0 are the same.
 fn whole(number: &Number) -> Option<i64> {
-    const EXACT: f64 = 9_007_199_254_740_992.0;
-    let written = || number.as_f64().filter(|value| value.fract() == 0.0 && value.abs() <= EXACT).map(|value| value as i64);
-    number.as_i64().or_else(|| if number.is_f64() { written() } else { None })
+    json::whole(number)?.try_into().ok()
 }
 
 fn line(pointer: String, expected: &str, bytes: &RangeInclusive<usize>, value: Value) -> Result<String, Problem> {
@@ -290,94 +288,6 @@ fn within(pointer: String, expected: &str, bytes: &RangeInclusive<usize>, text: 
         return Err(Problem::of("too-long", detail()).at(pointer));
     }
     if text.len() < *bytes.start() { Err(Problem::field(pointer, detail())) } else { Ok(text) }
-}
-
-/// Counts depth and values of a body on its raw bytes.
-fn measure(bytes: &[u8]) -> Result<(), Problem> {
-    let (mut depth, mut values, mut in_text, mut escaped) = (0_usize, 1_usize, false, false);
-    for (at, byte) in bytes.iter().enumerate() {
-        if in_text {
-            match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => in_text = false,
-                _ => {}
-            }
-            continue;
-        }
-        match byte {
-            b'"' => in_text = true,
-            b'{' | b'[' => {
-                depth += 1;
-                if depth > DEPTH_MAX {
-                    return Err(Problem::of("too-deep", format!("nested deeper than {DEPTH_MAX} at byte {at}")));
-                }
-            }
-            b'}' | b']' => depth = depth.saturating_sub(1),
-            b',' => {
-                values += 1;
-                if values > VALUES_MAX {
-                    return Err(Problem::of("too-many-values", format!("more than {VALUES_MAX} values at byte {at}")));
-                }
-            }
-            _ => {}
-        }
-    }
-    Ok(())
-}
-
-/// Builds a value and refuses repeated keys.
-struct Unrepeated;
-
-impl<'de> serde::de::DeserializeSeed<'de> for Unrepeated {
-    type Value = Value;
-    fn deserialize<D: serde::Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for Unrepeated {
-    type Value = Value;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON value")
-    }
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(Value::Bool(value))
-    }
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        Ok(Value::Number(value.into()))
-    }
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        Ok(Value::Number(value.into()))
-    }
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
-        Ok(Number::from_f64(value).map_or(Value::Null, Value::Number))
-    }
-    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
-        Ok(Value::String(value.to_owned()))
-    }
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
-        let mut values = Vec::new();
-        while let Some(value) = seq.next_element_seed(Self)? {
-            values.push(value);
-        }
-        Ok(Value::Array(values))
-    }
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Value, A::Error> {
-        let mut members = Map::new();
-        while let Some(key) = map.next_key::<String>()? {
-            let value = map.next_value_seed(Self)?;
-            if members.contains_key(&key) {
-                return Err(serde::de::Error::custom(format!("duplicate key {:?}", shown(&key))));
-            }
-            members.insert(key, value);
-        }
-        Ok(Value::Object(members))
-    }
 }
 
 fn kind(value: &Value) -> &'static str {
@@ -402,23 +312,6 @@ fn found(value: &Value) -> String {
 fn shown(text: &str) -> &str {
     let end = text.char_indices().map(|(at, _)| at).find(|at| *at >= 64).unwrap_or(text.len());
     &text[..end]
-}
-
-/// Edits from one name to the other (Levenshtein), on at most 64 bytes of each.
-fn distance(a: &str, b: &str) -> usize {
-    let (a, b) = (a.as_bytes(), b.as_bytes());
-    let (a, b) = (&a[..a.len().min(64)], &b[..b.len().min(64)]);
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.iter().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, y) in b.iter().enumerate() {
-            let next = (diagonal + usize::from(x != y)).min(row[j] + 1).min(row[j + 1] + 1);
-            diagonal = row[j + 1];
-            row[j + 1] = next;
-        }
-    }
-    row[b.len()]
 }
 
 #[cfg(test)]

@@ -8,63 +8,62 @@
 //! Drive it: [`router`] with an [`Api`]; [`openapi_text`] for the document. Guide: `docs/reference/api.md`.
 
 mod access;
-mod asked;
+mod audit;
+mod checks;
 mod conversations;
 mod document;
 mod edge;
 mod erase;
 mod explain;
-mod gate;
-mod guard;
+mod forward;
 mod idempotency;
 mod identities;
 mod json;
-mod led;
 mod names;
 mod op;
 mod operations;
-mod orders;
 mod pages;
 mod policy;
-mod problem;
 mod rates;
+mod request;
 mod roster;
 mod seats;
 mod shape;
 mod signin;
 mod status;
 mod stream;
+mod tickets;
 mod tokens;
 mod transcripts;
 mod wall;
 mod webhooks;
 
 pub use access::AccessError;
+pub use audit::{ACTS, Act, REFUSED_MAX, REFUSED_WINDOW, Security, UNRECORDED, audited_routes};
+pub use checks::QUERY_BYTES_MAX;
 pub use conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX};
 pub use document::{openapi, openapi_text};
-pub use gate::QUERY_BYTES_MAX;
-pub use guard::{ACTS, Act, REFUSED_MAX, REFUSED_WINDOW, Security, UNRECORDED};
 pub use idempotency::{KEPT_FOR, KEY_BYTES_MAX, KEYS_MAX, customer_of};
 pub use json::{DEPTH_MAX, Fields, VALUES_MAX};
 pub use pages::problem_markdown;
 pub use policy::POLICY_BYTES_MAX;
-pub use problem::Problem;
 pub use rates::{RATED_MAX, Rate, RateLimits};
 pub use roster::{PROFILE_BYTES_MAX, SKILLS_MAX, UNITS_MAX};
 pub use signin::{COOKIE, SIGN_IN_LIFE_S, SignIn};
 pub use stream::HEARTBEAT;
+pub use tidegate_http::Problem;
 pub use tokens::DESK_LIFE_S_MAX;
 pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
 
-use crate::auth::Admins;
-use crate::node::{Cells, NodeHandle};
 use arc_swap::ArcSwap;
 use axum::Router;
 use axum::response::{IntoResponse, Response};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_model::ids::TenantId;
+use tidegate_node::node::{Cells, NodeHandle};
+use tidegate_store::auth::Admins;
 use tokio::sync::Notify;
 use tower_http::timeout::TimeoutLayer;
 use utoipa::openapi::OpenApi;
@@ -87,7 +86,7 @@ struct Inner {
     rates: rates::Rates,
     others: Option<OpenApi>,
     texts: OnceLock<(String, String)>,
-    security: OnceLock<Arc<guard::Security>>,
+    security: OnceLock<Arc<audit::Security>>,
 }
 
 impl Api {
@@ -122,7 +121,7 @@ impl Api {
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
-        led::answer_others(&inner);
+        forward::answer_others(&inner);
         Self { inner }
     }
 
@@ -208,15 +207,21 @@ pub fn router(api: Api) -> Router {
 pub fn router_within(api: Api, time_max: Duration) -> Router {
     let mut router = Router::new();
     for op in operations::all() {
-        router = op.route(router);
+        let act = audit::act_of(&op);
+        let serve = match op.route.need {
+            Some(need) => {
+                op.route.serve.route_layer(axum::middleware::from_fn_with_state((api.clone(), need, act), audit::declared))
+            }
+            None => op.route.serve,
+        };
+        router = router.route(op.path, serve);
     }
     router
-        .route_layer(axum::middleware::from_fn_with_state(api.clone(), guard::acts))
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)
         .with_state(api.clone())
         .layer(TimeoutLayer::with_status_code(axum::http::StatusCode::SERVICE_UNAVAILABLE, time_max))
-        .layer(axum::middleware::from_fn(gate::problems_only))
+        .layer(axum::middleware::from_fn(checks::problems_only))
         .layer(axum::middleware::from_fn_with_state(api, edge::edge))
 }
 

@@ -4,13 +4,13 @@
 //! symbol (a queue of the policy before) is shown as `#` and its hexadecimal digits, never left out.
 
 use super::Api;
-use super::problem::Problem;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::Tenant;
 use tidegate_core::policy::nearest;
 use tidegate_core::tenant::NAMES_SINCE;
+use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::mask::mask_text;

@@ -3,19 +3,20 @@
 //! Router and document are made from it; what stands here is served and described, what does not is neither. Shapes of bodies
 //! are as narrow as their readers (`shape`). It refuses to know how an operation works: that is its handler's module.
 
-use super::op::Op;
+use super::audit::CUSTOMER;
+use super::op::{Declare, Op, delete, get, patch, post, put};
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
 use super::{
-    conversations, erase, explain, identities, orders, pages, policy, roster, seats, signin, status, stream, tokens, transcripts,
+    conversations, erase, explain, identities, pages, policy, roster, seats, signin, status, stream, tickets, tokens, transcripts,
     wall, webhooks,
 };
-use crate::auth::{GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Permission, Role};
-use crate::events::{KINDS, PATTERNS_MAX};
 use crate::explain::ContactExplanation;
-use crate::webhook::URL_BYTES_MAX;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::survey::Question;
+use tidegate_node::webhook::URL_BYTES_MAX;
+use tidegate_store::auth::{GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Permission, Role};
+use tidegate_store::events::{KINDS, PATTERNS_MAX};
 use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
@@ -64,7 +65,8 @@ fn guarded() -> Vec<Op> {
     let rotate = [("grace_s", false, integer(0, GRACE_S_MAX))];
     let draw = [("life_s", false, integer(LIFE_S_MIN, DESK_LIFE_S_MAX))];
     vec![
-        Op::post("/v1/tokens", tokens::create)
+        post("/v1/tokens", tokens::create)
+            .audited("token.create")
             .named("access", "createToken", "Create an API token")
             .says(
                 "The secret appears only in this response. A token cannot have more permissions than its creator. An agent \
@@ -78,47 +80,51 @@ fn guarded() -> Vec<Op> {
             .reads("CreateToken", shape::one_of_by("role", &by_role))
             .answer(201, "The token.", object())
             .problems(&["too-many-tokens", "unknown-tenant", "audit-failed", "no-such-route"]),
-        Op::get("/v1/tokens", tokens::list)
+        get("/v1/tokens", tokens::list)
             .named("access", "listTokens", "List API tokens, without their secrets")
             .needs(Permission::ManageTokens)
             .answer(200, "All tokens that the caller may see.", object())
             .problems(&["unknown-parameter", "no-such-route"]),
-        Op::delete("/v1/tokens/{id}", tokens::revoke)
+        delete("/v1/tokens/{id}", tokens::revoke)
+            .audited("token.revoke")
             .named("access", "revokeToken", "Revoke a token immediately")
             .needs(Permission::ManageTokens)
             .answer(200, "The token is revoked.", object())
             .problems(&["unknown-token", "unknown-parameter", "audit-failed", "no-such-route"]),
-        Op::post("/v1/tokens/{id}/rotate", tokens::rotate)
+        post("/v1/tokens/{id}/rotate", tokens::rotate)
+            .audited("token.rotate")
             .named("access", "rotateToken", "Rotate a token's secret; the old one stays valid for a grace period")
             .needs(Permission::ManageTokens)
             .keyed(false)
             .reads("RotateToken", shape::object(&rotate))
             .answer(200, "The token with its new secret.", object())
             .problems(&["unknown-token", "audit-failed", "no-such-route"]),
-        Op::post("/v1/tenants/{tenant}/seats/{seat}/token", tokens::seat)
+        post("/v1/tenants/{tenant}/seats/{seat}/token", tokens::seat)
+            .audited("seat_token.draw")
             .named("access", "drawSeatToken", "Create a short-lived token for an embedded agent desk")
             .needs(Permission::IssueSeatTokens)
             .reads("DrawSeatToken", shape::object(&draw))
             .answer(201, "The token.", object())
             .problems(&["unknown-seat", "unknown-parameter", "audit-failed", "no-such-route"])
             .problems(&["busy", "closed", "log-failed"]),
-        Op::get("/v1/audit", tokens::audit)
+        get("/v1/audit", tokens::audit)
+            .audited("audit.read")
             .named("access", "readAudit", "List audit records, oldest first")
             .needs(Permission::ReadAudit)
             .query("after", integer(0, tokens::RECORDS_MAX), "Return records after this number.")
             .query("limit", integer(1, 1_000), "Maximum number of records.")
             .answer(200, "One page of results.", object())
             .problems(&["audit-failed", "no-such-route"]),
-        Op::get("/v1/auth/methods", signin::methods)
+        get("/v1/auth/methods", signin::methods)
             .named("access", "signInMethods", "List sign-in methods")
             .answer(200, "The available methods.", object())
             .problems(&["unknown-parameter"]),
-        Op::get("/v1/auth/oidc/start", signin::start)
+        get("/v1/auth/oidc/start", signin::start)
             .named("access", "startSignIn", "Redirect a browser to the sign-in provider")
             .query("return", any_text(), "A path on this node to return to.")
             .answer(303, "Redirect to the provider.", None)
             .problems(&["no-sign-in", "sign-in-unavailable"]),
-        Op::get("/v1/auth/oidc/callback", signin::callback)
+        get("/v1/auth/oidc/callback", signin::callback)
             .named("access", "finishSignIn", "Handle the sign-in provider's callback")
             .query("code", any_text(), "The authorization code.")
             .query("state", any_text(), "The state value issued when sign-in began.")
@@ -129,20 +135,20 @@ fn guarded() -> Vec<Op> {
 
 fn node() -> Vec<Op> {
     vec![
-        Op::get("/healthz", status::healthz)
+        get("/healthz", status::healthz)
             .named("node", "health", "Check liveness")
             .answer(200, "The process is running.", Some(("application/json", anything())))
             .problems(&["broken", "log-failed"]),
-        Op::get("/readyz", status::readyz)
+        get("/readyz", status::readyz)
             .named("node", "readiness", "Check readiness")
             .answer(200, "The node is ready for traffic.", Some(("application/json", anything())))
             .problems(&["closed", "log-failed"]),
-        Op::get("/metrics", status::metrics)
+        get("/metrics", status::metrics)
             .named("node", "metrics", "Get Prometheus metrics")
             .needs(Permission::ReadFigures)
             .answer(200, "Metrics in the Prometheus text format.", Some(("text/plain; version=0.0.4; charset=utf-8", any_text())))
             .problems(&["unknown-parameter"]),
-        Op::get("/v1/status", status::status)
+        get("/v1/status", status::status)
             .named("node", "status", "Get node status")
             .says(
                 "Ingress, log, pipeline stages, internal queues, actors, and each tenant's contact counts and limits. With \
@@ -151,7 +157,8 @@ fn node() -> Vec<Op> {
             .needs(Permission::ReadFigures)
             .answer(200, "The status.", Some(("application/json", status::document_shape())))
             .problems(&["unknown-parameter"]),
-        Op::post("/v1/drain", status::drain)
+        post("/v1/drain", status::drain)
+            .audited("node.drain")
             .named("node", "drain", "Drain the node")
             .says(
                 "The node stops being ready immediately, finishes the requests it has accepted, and then exits. Repeating the \
@@ -160,7 +167,8 @@ fn node() -> Vec<Op> {
             .needs(Permission::Drain)
             .answer(202, "The node is draining.", Some(("application/json", status::drain_shape())))
             .problems(&["unknown-parameter"]),
-        Op::post("/v1/cells/{cell}/lead", status::lead)
+        post("/v1/cells/{cell}/lead", status::lead)
+            .audited("cell.move")
             .named("node", "leadCell", "Make this node a cell's leader")
             .says(
                 "The current leader hands over without losing data or closing connections. This node remains the leader while \
@@ -169,7 +177,8 @@ fn node() -> Vec<Op> {
             .needs(Permission::Drain)
             .answer(200, "This node is the leader.", Some(("application/json", status::lead_shape())))
             .problems(&["bad-parameter", "unknown", "unknown-parameter", "audit-failed"]),
-        Op::put("/v1/cells/{cell}/tenants/{tenant}", status::take)
+        put("/v1/cells/{cell}/tenants/{tenant}", status::take)
+            .audited("tenant.move")
             .named("node", "moveTenant", "Move a tenant to a cell")
             .says(
                 "The tenant moves to this cell with all its open contacts. Its inputs wait during the move; no data is lost \
@@ -186,7 +195,7 @@ fn node() -> Vec<Op> {
                 "timeout",
                 "audit-failed",
             ]),
-        Op::get("/v1/wall/events", wall::events)
+        get("/v1/wall/events", wall::events)
             .named("metrics", "wallEvents", "Stream wallboard metrics once a second (server-sent events)")
             .says(
                 "`EventSource` cannot set headers, so the token may be passed as `token=`. The format is in \
@@ -196,27 +205,27 @@ fn node() -> Vec<Op> {
             .query("token", any_text(), "The token, for clients that cannot set headers.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
             .problems(&["busy"]),
-        Op::get("/v1/openapi.json", pages::document).named("reference", "openapi", "Get this OpenAPI document").answer(
+        get("/v1/openapi.json", pages::document).named("reference", "openapi", "Get this OpenAPI document").answer(
             200,
             "OpenAPI 3.1.",
             Some(("application/json", anything())),
         ),
-        Op::get("/docs/api", pages::reference)
+        get("/docs/api", pages::reference)
             .named("reference", "apiReference", "Show the API reference as a self-contained page")
             .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text()))),
-        Op::get("/docs/api.css", pages::style)
+        get("/docs/api.css", pages::style)
             .named("reference", "apiReferenceStyle", "Get the stylesheet of the reference pages")
             .answer(200, "The stylesheet.", Some(("text/css; charset=utf-8", any_text()))),
-        Op::get("/problems", pages::problems).named("reference", "problems", "List all error types as a page").answer(
+        get("/problems", pages::problems).named("reference", "problems", "List all error types as a page").answer(
             200,
             "The page.",
             Some(("text/html; charset=utf-8", any_text())),
         ),
-        Op::get("/problems/{slug}", pages::problem)
+        get("/problems/{slug}", pages::problem)
             .named("reference", "problem", "Describe one error type; the target of a problem's `type`")
             .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text())))
             .problems(&["no-such-route"]),
-        Op::get("/v1/tenants/{tenant}/metrics", status::tenant_metrics)
+        get("/v1/tenants/{tenant}/metrics", status::tenant_metrics)
             .named("metrics", "tenantMetrics", "Get a tenant's contact counts and limits")
             .says("`offered` always equals `exits` + `open`. Each limit is shown with its current usage.")
             .needs(Permission::ReadFigures)
@@ -257,7 +266,8 @@ fn contacts() -> Vec<Op> {
     let refusals = ["unknown-queue", "unknown-class", "no-policy", "limit-reached", "contradictory", "refused-by-rule"];
     let listing = "Pages are not one snapshot, but anything that is active from the first page to the last is listed exactly once.";
     vec![
-        Op::post("/v1/tenants/{tenant}/conversations", conversations::begin)
+        post("/v1/tenants/{tenant}/conversations", conversations::begin)
+            .unaudited(CUSTOMER)
             .named("conversations", "beginContact", "Start a contact for a customer")
             .says(
                 "`account` is one of the tenant's channel accounts and `customer` is your own id for the customer. The same \
@@ -270,7 +280,7 @@ fn contacts() -> Vec<Op> {
             .problems(&refusals)
             .problems(&["unknown-account", "already-open"]),
         page(
-            Op::get("/v1/tenants/{tenant}/conversations", conversations::list)
+            get("/v1/tenants/{tenant}/conversations", conversations::list)
                 .named("conversations", "listConversations", "List active conversations")
                 .says(listing)
                 .needs(Permission::ReadFloor)
@@ -282,12 +292,13 @@ fn contacts() -> Vec<Op> {
                 .answers::<conversations::ConversationPage>(200, "One page of results."),
             shape::cursor(),
         ),
-        Op::get("/v1/tenants/{tenant}/conversations/{conversation}", conversations::one)
+        get("/v1/tenants/{tenant}/conversations/{conversation}", conversations::one)
             .named("conversations", "readConversation", "Get a conversation and its open contact")
             .needs(Permission::ReadFloor)
             .answers::<conversations::Conversation>(200, "The conversation.")
             .problems(&["unknown-conversation", "unknown-parameter"]),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/messages", conversations::message)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/messages", conversations::message)
+            .unaudited(CUSTOMER)
             .named("messages", "sendMessage", "Send a customer message")
             .says("If no contact is open, this starts one in the account's queue.")
             .needs(Permission::ActAsCustomer)
@@ -297,7 +308,8 @@ fn contacts() -> Vec<Op> {
             .problems(&refusals)
             .problems(&["unknown-conversation", "unknown-account"]),
         page(
-            Op::get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
+            get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
+                .audited("messages.read")
                 .named("messages", "readMessages", "Get a conversation's transcript")
                 .says("Items are numbered from 1 without gaps. `after` is an item number; 0 starts at the beginning.")
                 .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
@@ -307,7 +319,8 @@ fn contacts() -> Vec<Op> {
             integer(0, u64::from(u32::MAX)),
         ),
         page(
-            Op::get("/v1/tenants/{tenant}/conversations/{conversation}/transcript", transcripts::messages)
+            get("/v1/tenants/{tenant}/conversations/{conversation}/transcript", transcripts::messages)
+                .audited("transcript.read")
                 .named("messages", "readTranscript", "Alias of `readMessages`")
                 .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
                 .needs(Permission::ReadTranscripts)
@@ -315,12 +328,14 @@ fn contacts() -> Vec<Op> {
                 .problems(&["unknown-conversation", "busy", "closed"]),
             integer(0, u64::from(u32::MAX)),
         ),
-        Op::get("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::read)
+        get("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::read)
+            .audited("identities.read")
             .named("identities", "readIdentities", "Get a customer's verified identities and linked conversations")
             .needs(Permission::ReadTranscripts)
             .answers::<identities::Identities>(200, "The identities and linked conversations.")
             .problems(&["unknown-conversation", "unknown-parameter", "busy", "closed"]),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::prove)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::prove)
+            .audited("identity.prove")
             .named("identities", "proveIdentity", "Record a verified identity")
             .says(
                 "Conversations with the same verified identity belong to one customer: agents see one history, and the next \
@@ -334,7 +349,8 @@ fn contacts() -> Vec<Op> {
             .reads("ProveIdentity", identities::shape())
             .answers::<identities::Identities>(200, "The updated identities and linked conversations.")
             .problems(&["unknown-conversation", "unknown-account", "limit-reached", "contradictory"]),
-        Op::delete("/v1/tenants/{tenant}/conversations/{conversation}/identities/{identity}", identities::take_back)
+        delete("/v1/tenants/{tenant}/conversations/{conversation}/identities/{identity}", identities::take_back)
+            .audited("identity.take_back")
             .named("identities", "takeBackIdentity", "Revoke a verified identity")
             .says("The links that it created are removed. Channels cannot restore it; only `proveIdentity` can.")
             .needs(Permission::LinkCustomers)
@@ -349,14 +365,14 @@ fn contacts() -> Vec<Op> {
                 "log-failed",
                 "poisoned",
             ]),
-        erasing(Op::post("/v1/tenants/{tenant}/conversations/{conversation}/erase", erase::conversation))
+        erasing(post("/v1/tenants/{tenant}/conversations/{conversation}/erase", erase::conversation).audited("conversation.erase"))
             .named("messages", "eraseConversation", "Erase the customer of a conversation")
             .reads("EraseConversation", shape::object(&[("linked", false, shape::switch())]))
             .says(
                 "Like `eraseCustomer`: erases all conversations of a known customer, or only this conversation if the customer \
                  is anonymous.",
             ),
-        erasing(Op::post("/v1/tenants/{tenant}/customers/{customer}/erase", erase::customer))
+        erasing(post("/v1/tenants/{tenant}/customers/{customer}/erase", erase::customer).audited("customer.erase"))
             .named("messages", "eraseCustomer", "Permanently erase a customer's messages")
             .reads("EraseCustomer", shape::object(&[("linked", false, shape::switch())]))
             .says(
@@ -365,7 +381,8 @@ fn contacts() -> Vec<Op> {
                  be undone. Conversations on other channels that are linked by a verified identity are listed in the response \
                  and left alone, unless `linked` is set.",
             ),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/request-agent", conversations::request_agent)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/request-agent", conversations::request_agent)
+            .unaudited(CUSTOMER)
             .named("conversations", "requestAgent", "Ask for a human agent on the customer's behalf")
             .needs(Permission::ActAsCustomer)
             .keyed(true)
@@ -373,7 +390,8 @@ fn contacts() -> Vec<Op> {
             .answers::<conversations::Taken>(200, "The contact is queued and durable.")
             .problems(&refusals)
             .problems(&["unknown-conversation", "unknown-account", "not-open", "already-open"]),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/leave", conversations::leave)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/leave", conversations::leave)
+            .unaudited(CUSTOMER)
             .named("conversations", "leave", "Record that the customer left")
             .says("The contact ends as `abandoned_waiting`, `abandoned_with_bot` or `customer_left`. Any open offer is withdrawn.")
             .needs(Permission::ActAsCustomer)
@@ -381,7 +399,8 @@ fn contacts() -> Vec<Op> {
             .reads("Leave", shape::object(&[]))
             .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "no-policy", "contradictory"]),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/call-back", conversations::call_back)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/call-back", conversations::call_back)
+            .unaudited(CUSTOMER)
             .named("conversations", "callBack", "Request a callback for a waiting customer")
             .says(
                 "The contact keeps its queue position and is called back when its turn comes. With `after_ms`, the callback is \
@@ -392,7 +411,8 @@ fn contacts() -> Vec<Op> {
             .reads("CallBack", shape::object(&[("after_ms", false, integer(0, conversations::CALL_BACK_MAX_MS.unsigned_abs()))]))
             .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "unfit", "no-policy", "malformed", "contradictory"]),
-        Op::post("/v1/tenants/{tenant}/conversations/{conversation}/answer", conversations::answer)
+        post("/v1/tenants/{tenant}/conversations/{conversation}/answer", conversations::answer)
+            .unaudited(CUSTOMER)
             .named("conversations", "answer", "Submit a survey answer for an ended contact")
             .says(
                 "The questions appear in the transcript as `surveyed`. `value` is 0 or 1 for `solved`, 1 to 5 for `satisfied` \
@@ -403,17 +423,17 @@ fn contacts() -> Vec<Op> {
             .reads("Answer", answer_shape())
             .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&["unknown-conversation", "unknown-account", "not-open", "no-policy", "contradictory"]),
-        Op::get("/v1/tenants/{tenant}/orders", orders::list)
+        get("/v1/tenants/{tenant}/orders", tickets::list)
             .named("contacts", "listOrders", "List open tickets, earliest deadline first")
             .says(
                 "An agent creates a ticket with the command `order`. It is offered and served like any contact, in its own \
                  conversation.",
             )
             .needs(Permission::ReadFloor)
-            .query("max", integer(1, orders::ROWS_MAX), "Maximum number of rows; default 100.")
-            .answers::<orders::Orders>(200, "The tickets."),
+            .query("max", integer(1, tickets::ROWS_MAX), "Maximum number of rows; default 100.")
+            .answers::<tickets::Orders>(200, "The tickets."),
         page(
-            Op::get("/v1/tenants/{tenant}/contacts", conversations::contacts)
+            get("/v1/tenants/{tenant}/contacts", conversations::contacts)
                 .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
                 .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
                 .needs(Permission::ReadFloor)
@@ -421,12 +441,12 @@ fn contacts() -> Vec<Op> {
                 .answers::<conversations::ContactPage>(200, "One page of results."),
             shape::cursor(),
         ),
-        Op::get("/v1/tenants/{tenant}/contacts/{contact}", conversations::contact)
+        get("/v1/tenants/{tenant}/contacts/{contact}", conversations::contact)
             .named("contacts", "readContact", "Get an open contact")
             .needs(Permission::ReadFloor)
             .answers::<conversations::Contact>(200, "The contact.")
             .problems(&["unknown-contact", "unknown-parameter"]),
-        Op::get("/v1/tenants/{tenant}/contacts/{contact}/explanation", explain::contact)
+        get("/v1/tenants/{tenant}/contacts/{contact}/explanation", explain::contact)
             .named("contacts", "explainContact", "Explain how an open or ended contact was routed")
             .says(
                 "Lists every routing decision: the eligible agents with their scores, the ineligible agents with reasons, and \
@@ -459,18 +479,18 @@ fn people() -> Vec<Op> {
     let writes = ["contradictory", "limit-reached", "no-policy"];
     vec![
         page(
-            Op::get("/v1/tenants/{tenant}/agents", roster::agents)
+            get("/v1/tenants/{tenant}/agents", roster::agents)
                 .named("agents", "listAgents", "List agents")
                 .needs(Permission::ReadFloor)
                 .answers::<roster::AgentPage>(200, "One page of results."),
             ids(),
         ),
-        Op::get("/v1/tenants/{tenant}/agents/{agent}", roster::read_one_agent)
+        get("/v1/tenants/{tenant}/agents/{agent}", roster::read_one_agent)
             .named("agents", "readAgent", "Get an agent")
             .needs(Permission::ReadFloor)
             .answers::<roster::Agent>(200, "The agent.")
             .problems(&["unknown-agent", "unknown-parameter"]),
-        Op::put("/v1/tenants/{tenant}/agents/{agent}", roster::agent)
+        put("/v1/tenants/{tenant}/agents/{agent}", roster::agent).audited("agent.write")
             .named("agents", "putAgent", "Create or update an agent")
             .says(
                 "Waiting contacts are re-evaluated immediately. `disabled: true` signs the agent out, requeues their contacts and \
@@ -481,7 +501,7 @@ fn people() -> Vec<Op> {
             .reads("PutAgent", shape::object(&agent))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::agent_written())))
             .problems(&writes),
-        Op::delete("/v1/tenants/{tenant}/agents/{agent}", super::access::remove)
+        delete("/v1/tenants/{tenant}/agents/{agent}", super::access::remove).audited("agent.remove")
             .named("agents", "removeAgent", "Remove an agent")
             .says(
                 "Signs the agent out, requeues their contacts and ends their tokens and connections. The id can be given to another \
@@ -490,17 +510,17 @@ fn people() -> Vec<Op> {
             .needs(Permission::WriteRoster)
             .answer(200, "The agent is removed.", Some(("application/json", shape::open_object(&[("seat", shape::any_text())]))))
             .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit"]),
-        Op::get("/v1/tenants/{tenant}/accounts", roster::accounts)
+        get("/v1/tenants/{tenant}/accounts", roster::accounts)
             .named("accounts", "listAccounts", "List channel accounts")
             .needs(Permission::ReadFloor)
             .answers::<roster::AccountList>(200, "The complete list.")
             .problems(&["unknown-parameter"]),
-        Op::get("/v1/tenants/{tenant}/accounts/{account}", roster::read_one_account)
+        get("/v1/tenants/{tenant}/accounts/{account}", roster::read_one_account)
             .named("accounts", "readAccount", "Get a channel account")
             .needs(Permission::ReadFloor)
             .answers::<roster::Account>(200, "The account.")
             .problems(&["unknown-account", "unknown-parameter"]),
-        Op::put("/v1/tenants/{tenant}/accounts/{account}", roster::account)
+        put("/v1/tenants/{tenant}/accounts/{account}", roster::account).audited("account.write")
             .named("accounts", "putAccount", "Create or update a channel account")
             .needs(Permission::WriteAccounts)
             .keyed(false)
@@ -508,18 +528,18 @@ fn people() -> Vec<Op> {
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
         page(
-            Op::get("/v1/tenants/{tenant}/seats", seats::list)
+            get("/v1/tenants/{tenant}/seats", seats::list)
                 .named("seats", "listSeats", "List seats with presence and capacity")
                 .needs(Permission::ReadFloor)
                 .answers::<seats::SeatPage>(200, "One page of results."),
             ids(),
         ),
-        Op::get("/v1/tenants/{tenant}/seats/{seat}", seats::one)
+        get("/v1/tenants/{tenant}/seats/{seat}", seats::one)
             .named("seats", "readSeat", "Get a seat with its offers and assigned contacts")
             .needs(Permission::ReadFloor)
             .answers::<seats::SeatDetail>(200, "The seat.")
             .problems(&["unknown-seat", "unknown-parameter"]),
-        Op::post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command)
+        post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command).audited("seat.command")
             .named("seats", "commandSeat", "Send an agent command")
             .says(
                 "The agent desk's commands, for integrations without WebSocket. `sign_in` starts paused; follow it with \
@@ -542,7 +562,7 @@ fn people() -> Vec<Op> {
                 "limit-reached",
                 "contradictory",
             ]),
-        Op::get("/v1/tenants/{tenant}/queues", roster::queues)
+        get("/v1/tenants/{tenant}/queues", roster::queues)
             .named("queues", "listQueues", "List queues with waiting contacts and available agents")
             .needs(Permission::ReadFloor)
             .answers::<roster::QueueList>(200, "All queues of the active policy.")
@@ -555,7 +575,7 @@ fn policies() -> Vec<Op> {
     let text = any_text;
     let etag = || pattern("^(\\*|\"[0-9a-f]{64}\")$");
     vec![
-        Op::get("/v1/tenants/{tenant}/policy", policy::read)
+        get("/v1/tenants/{tenant}/policy", policy::read)
             .named("policies", "readPolicy", "Get the active policy's text")
             .needs(Permission::ReadPolicy)
             .header("If-None-Match", any_text(), "An ETag; the response is 304 if that policy is still active.")
@@ -563,7 +583,8 @@ fn policies() -> Vec<Op> {
             .with_header("ETag", "BLAKE3 of the text, in quotes.")
             .answer(304, "Unchanged.", None)
             .problems(&["unknown-policy", "unknown-parameter"]),
-        Op::put("/v1/tenants/{tenant}/policy", policy::write)
+        put("/v1/tenants/{tenant}/policy", policy::write)
+            .audited("policy.activate")
             .named("policies", "putPolicy", "Activate a policy")
             .says(
                 "TOML of at most 128 KiB, fully validated before it is logged. Offers, assignments and queue positions survive \
@@ -578,7 +599,8 @@ fn policies() -> Vec<Op> {
             .answer(200, "The policy is active.", Some(("application/json", policy::activated_shape())))
             .with_header("ETag", "BLAKE3 of the text, in quotes.")
             .problems(&["policy-invalid", "policy-changed", "policy-under-way", "queue-in-use", "contradictory", "limit-reached"]),
-        Op::post("/v1/tenants/{tenant}/policy/validate", policy::validate)
+        post("/v1/tenants/{tenant}/policy/validate", policy::validate)
+            .unaudited("a policy is tried and nothing changes")
             .named("policies", "validatePolicy", "Validate a policy and preview its effect")
             .says(
                 "Changes nothing. Lists every error with line, column, field, problem and remedy. For a valid policy, reports \
@@ -617,7 +639,7 @@ fn events() -> Vec<Op> {
     let one = |op: Op| op.problems(&["no-webhooks", "unknown-webhook", "busy", "closed"]);
     let write = |op: Op| one(op.needs(Permission::ManageWebhooks).keyed(false));
     vec![
-        Op::get("/v1/tenants/{tenant}/events", stream::read)
+        get("/v1/tenants/{tenant}/events", stream::read)
             .named("events", "streamEvents", "Stream a tenant's events (server-sent events)")
             .says(
                 "Events are CloudEvents with ids. Resume with `Last-Event-ID` or `after`; `after=0` starts at the oldest \
@@ -630,12 +652,13 @@ fn events() -> Vec<Op> {
             .query("after", shape::event(), "Resume after this event id.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
             .problems(&["no-events", "events-gone", "busy"]),
-        Op::get("/v1/tenants/{tenant}/webhooks", webhooks::list)
+        get("/v1/tenants/{tenant}/webhooks", webhooks::list)
             .named("webhooks", "listWebhooks", "List webhooks (at most 32 per tenant)")
             .needs(Permission::ReadWebhooks)
             .answer(200, "The complete list.", Some(("application/json", shape::open_object(&[("webhooks", anything())]))))
             .problems(&["no-webhooks", "unknown-parameter", "busy", "closed"]),
-        Op::post("/v1/tenants/{tenant}/webhooks", webhooks::create)
+        post("/v1/tenants/{tenant}/webhooks", webhooks::create)
+            .audited("webhook.create")
             .named("webhooks", "createWebhook", "Create a webhook")
             .says("The secret appears only in this response. Deliveries are CloudEvents signed according to Standard Webhooks.")
             .needs(Permission::ManageWebhooks)
@@ -643,12 +666,12 @@ fn events() -> Vec<Op> {
             .reads("CreateWebhook", shape::object(&create))
             .answer(201, "The webhook is active.", webhook())
             .problems(&["no-webhooks", "limit-reached", "busy", "closed"]),
-        one(Op::get("/v1/tenants/{tenant}/webhooks/{id}", webhooks::read)
+        one(get("/v1/tenants/{tenant}/webhooks/{id}", webhooks::read)
             .named("webhooks", "readWebhook", "Get a webhook")
             .needs(Permission::ReadWebhooks)
             .answer(200, "The webhook.", webhook())
             .problems(&["unknown-parameter"])),
-        write(Op::patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).named(
+        write(patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).audited("webhook.change").named(
             "webhooks",
             "changeWebhook",
             "Update a webhook",
@@ -656,14 +679,14 @@ fn events() -> Vec<Op> {
         .reads("ChangeWebhook", shape::object(&change))
         .optional_body()
         .answer(200, "The updated webhook.", webhook()),
-        write(Op::delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).named(
+        write(delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).audited("webhook.remove").named(
             "webhooks",
             "removeWebhook",
             "Delete a webhook",
         ))
         .answer(200, "The webhook is deleted.", Some(("application/json", shape::open_object(&[("removed", shape::switch())]))))
         .problems(&webhooks::BODY_PROBLEMS),
-        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/rotate", webhooks::rotate).named(
+        write(post("/v1/tenants/{tenant}/webhooks/{id}/rotate", webhooks::rotate).audited("webhook.rotate").named(
             "webhooks",
             "rotateWebhook",
             "Rotate the secret; the old one also signs during a grace period",
@@ -671,31 +694,31 @@ fn events() -> Vec<Op> {
         .reads("RotateWebhook", shape::object(&rotate))
         .optional_body()
         .answer(200, "The new secret appears only in this response.", webhook()),
-        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind).named(
+        write(post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind).audited("webhook.rewind").named(
             "webhooks",
             "rewindWebhook",
             "Redeliver events from a given position",
         ))
         .reads("RewindWebhook", shape::object(&[("after", true, shape::event())]))
         .answer(200, "Delivery restarts from that position.", webhook()),
-        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/test", webhooks::test).named(
+        write(post("/v1/tenants/{tenant}/webhooks/{id}/test", webhooks::test).audited("webhook.test").named(
             "webhooks",
             "testWebhook",
             "Send a test ping",
         ))
         .answer(200, "The result of the ping.", Some(("application/json", shape::open_object(&[("delivered", shape::switch())]))))
         .problems(&webhooks::BODY_PROBLEMS),
-        one(Op::get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
+        one(get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
             .named("webhooks", "listDeadLetters", "List events that could not be delivered")
             .needs(Permission::ReadWebhooks)
             .query("after", shape::event(), "The `next` value of the previous page; omit it for the first page.")
             .query("max", integer(1, 100), "Maximum number of rows.")
             .answer(200, "One page of results.", Some(("application/json", shape::open_object(&[("dead_letters", anything())]))))),
-        write(Op::post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend).named(
-            "webhooks",
-            "resendDeadLetter",
-            "Retry a dead letter",
-        ))
+        write(
+            post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend)
+                .audited("webhook.resend")
+                .named("webhooks", "resendDeadLetter", "Retry a dead letter"),
+        )
         .answer(202, "The event is queued for delivery.", Some(("application/json", shape::open_object(&[("id", any_text())]))))
         .problems(&["unknown-dead-letter"])
         .problems(&webhooks::BODY_PROBLEMS),

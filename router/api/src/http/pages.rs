@@ -4,12 +4,12 @@
 //! anybody. Everything that comes out of data is escaped. It refuses to know what the operations do.
 
 use super::Api;
-use super::problem::Problem;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 use std::fmt::Write as _;
+use tidegate_http::Problem;
 use tidegate_model::problem::{self as table, PROBLEMS, ProblemType};
 
 const STYLE: &str = "\

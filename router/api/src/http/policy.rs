@@ -3,13 +3,11 @@
 //! `If-Match` makes an activation conditional on the policy it replaces: 412 when another one is active, 409 when another
 //! activation is under way. `?dry_run=true` checks and changes nothing. It refuses to know what a policy means.
 
-use super::asked::once;
-use super::gate::{self, Query};
+use super::checks::{self, Query};
 use super::idempotency::Answer;
-use super::problem::Problem;
+use super::request::once;
 use super::{Api, shape};
-use crate::auth::Permission;
-use crate::node::{ActivateError, IfActive, PolicyText};
+use axum::Extension;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
@@ -20,8 +18,11 @@ use serde_json::json;
 use std::collections::HashMap;
 use tidegate_core::OwnerRole;
 use tidegate_core::policy::FileFaults;
+use tidegate_http::Problem;
 use tidegate_model::name::QueueName;
 use tidegate_model::policy::{Policy, Queue};
+use tidegate_node::node::{ActivateError, IfActive, PolicyText};
+use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -37,9 +38,10 @@ pub(super) async fn read(
     State(api): State<Api>,
     Path(tenant): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (_, tenant) = api.allow_at(&headers, Permission::ReadPolicy, &tenant)?;
+    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
     Query::read(query.as_deref(), &[])?;
     let active = api.node(tenant).policy_hash(tenant).await.map_err(|error| Problem::of_port(&error))?;
     let Some(hash) = active else {
@@ -93,8 +95,8 @@ async fn prepared(api: &Api, tenant: &str, query: Option<&str>, headers: &Header
 }
 
 async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
-    gate::content_type(headers, &TEXT_KINDS)?;
-    let bytes = gate::body(headers, body, POLICY_BYTES_MAX).await?;
+    checks::content_type(headers, &TEXT_KINDS)?;
+    let bytes = checks::body(headers, body, POLICY_BYTES_MAX).await?;
     String::from_utf8(bytes.into())
         .map_err(|error| Problem::malformed(format!("invalid UTF-8 at byte {}", error.utf8_error().valid_up_to())))
 }
@@ -141,6 +143,7 @@ fn problem(error: &ActivateError) -> Problem {
         }
         ActivateError::Port(error) => Problem::of_port(error),
         ActivateError::Refused(outcome) => Problem::of_outcome(*outcome).unwrap_or_else(|| Problem::internal("unexpected outcome")),
+        _ => Problem::internal("unexpected outcome"),
     }
 }
 
@@ -208,10 +211,11 @@ pub(super) async fn validate(
     State(api): State<Api>,
     Path(tenant): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<PolicyChecked>, Problem> {
-    let (_, tenant) = api.allow_at(&headers, Permission::CheckPolicy, &tenant)?;
+    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
     Query::read(query.as_deref(), &[])?;
     let text = text(&headers, body).await?;
     let hash = blake3::hash(text.as_bytes()).to_hex().to_string();

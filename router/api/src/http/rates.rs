@@ -4,11 +4,11 @@
 //! valid token is never refused for the failures of its address: behind one proxy everybody has the same address, and tokens
 //! of 256 bits are not guessed. IPv6 counts by /64. Forwarded-for headers are not believed. It refuses to know what was asked.
 
-use super::problem::Problem;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
+use tidegate_http::Problem;
 use tidegate_model::bucket::Bucket;
 use tidegate_model::time::{Millis, Timestamp};
 use tokio::time::Instant;

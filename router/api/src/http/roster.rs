@@ -4,15 +4,13 @@
 //! that no question is long. Ids of 64 bits are decimal text in JSON, because not every reader has integers of that size.
 //! It refuses to know how a profile is encoded and what it does.
 
-use super::asked::{Asked, Sent};
+use super::checks;
 use super::conversations::PAGE_MAX;
-use super::gate;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::names::Names;
-use super::problem::Problem;
+use super::request::{Asked, Sent};
 use super::{Api, shape};
-use crate::auth::Permission;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -22,6 +20,7 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use tidegate_core::tenant::AccessChange;
 use tidegate_core::{AccountView, AgentView, payload};
+use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::NAME_BYTES_MAX;
@@ -45,8 +44,8 @@ pub(super) const ANSWERABLE_MAX_S: i64 = 30 * 86_400;
 
 /// PUT an agent.
 pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let (tenant, ready) = sent.json_at(Permission::WriteRoster, &tenant, PROFILE_BYTES_MAX).await?;
-    let id = gate::id::<u64>("agent", &id)?;
+    let (tenant, ready) = sent.json_at(&tenant, PROFILE_BYTES_MAX).await?;
+    let id = checks::id::<u64>("agent", &id)?;
     let act = async {
         let (profile, disabled) = read_agent(&ready.body)?;
         write_agent(&ready.api, tenant, SeatId(id), &profile, disabled).await?;
@@ -58,8 +57,8 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
 
 /// PUT an account.
 pub(super) async fn account(Path((tenant, id)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let (tenant, ready) = sent.json_at(Permission::WriteAccounts, &tenant, PROFILE_BYTES_MAX).await?;
-    let id = gate::id::<u32>("account", &id)?;
+    let (tenant, ready) = sent.json_at(&tenant, PROFILE_BYTES_MAX).await?;
+    let id = checks::id::<u32>("account", &id)?;
     let act = async {
         let profile = read_account(&ready.body)?;
         let bytes = payload::account(&profile);
@@ -256,8 +255,8 @@ fn with_disabled(machine: &tidegate_core::Tenant, view: AgentView) -> (AgentView
 }
 
 /// GET the roster, by id, a page at a time.
-pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<AgentPage>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["after", "max"])?;
+pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<AgentPage>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
     let api = &asked.api;
     let after = query.after()?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
@@ -278,8 +277,8 @@ pub(super) async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<J
 
 /// GET one agent.
 pub(super) async fn read_one_agent(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Agent>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
-    let (api, id) = (&asked.api, SeatId(gate::id("agent", &agent)?));
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, SeatId(checks::id("agent", &agent)?));
     let view = api.node(tenant).query(tenant, move |machine| Some(with_disabled(machine, machine.agent(id)?)));
     let view = view.await.map_err(|error| Problem::of_port(&error))?;
     let view = view.ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))?;
@@ -303,7 +302,7 @@ fn account_of(view: &AccountView, names: &Names) -> Account {
 
 /// GET the channel accounts.
 pub(super) async fn accounts(Path(tenant): Path<String>, asked: Asked) -> Result<Json<AccountList>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
     let api = &asked.api;
     let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
     let names = Names::read(api, tenant).await?;
@@ -315,8 +314,8 @@ pub(super) async fn read_one_account(
     Path((tenant, account)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<Account>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
-    let (api, id) = (&asked.api, AccountId(gate::id("account", &account)?));
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, AccountId(checks::id("account", &account)?));
     let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
     let view = views.iter().find(|view| view.account == id);
     let view = view.ok_or_else(|| Problem::not_found("unknown-account", "the tenant has no such channel account"))?;
@@ -325,7 +324,7 @@ pub(super) async fn read_one_account(
 
 /// GET the queues: who waits, and who could serve. O(resident conversations), in short questions.
 pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<Json<QueueList>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
     let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));

@@ -5,21 +5,20 @@
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
 //! restart it has one lease to sign in again. It refuses to know who is offered what.
 
-use super::asked::{Asked, Sent};
+use super::checks;
 use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
-use super::gate;
 use super::idempotency::{self, Answer};
 use super::json::Fields;
 use super::names::Names;
-use super::problem::Problem;
+use super::request::{Asked, Sent};
 use super::shape;
-use crate::auth::Permission;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use std::collections::HashMap;
+use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ClaimId, OfferId, SeatId};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
@@ -146,7 +145,7 @@ pub(super) struct Commanded {
 
 /// GET the seats, by id, a page at a time.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<SeatPage>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
     let api = &asked.api;
     let after = query.after()?;
     let max = query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize;
@@ -175,8 +174,8 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
 
 /// GET one seat with its offers and claims.
 pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Asked) -> Result<Json<SeatDetail>, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadFloor, &tenant, &[])?;
-    let (api, id) = (&asked.api, SeatId(gate::id("seat", &seat)?));
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, SeatId(checks::id("seat", &seat)?));
     let question = api.node(tenant).query(tenant, move |machine| {
         let view = machine.seats().into_iter().find(|view| view.seat == id)?;
         Some((view, machine.agent(id)?, machine.seat_snapshot(id)?))
@@ -283,7 +282,7 @@ fn read(fields: &Fields) -> Result<Act, Problem> {
     let reason = |field| fields.text(field, 1..=NAME_BYTES_MAX).map(|text| ReasonName::of(&text));
     let claim = || fields.id("claim").map(ClaimId);
     let offer = || fields.id("offer").map(OfferId);
-    let conversation = || gate::conversation(&fields.text("conversation", 1..=32)?);
+    let conversation = || checks::conversation(&fields.text("conversation", 1..=32)?);
     let act = match fields.word("act", &WORDS, None)? {
         Word::SignIn => SeatAct::SignIn,
         Word::SignOut => SeatAct::SignOut,
@@ -396,8 +395,8 @@ pub(super) fn command_shape() -> RefOr<Schema> {
 /// POST a command of a seat.
 pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let path = format!("seats/{seat}/commands");
-    let (tenant, key, ready) = sent.keyed_at(Permission::ActAtAnySeat, &tenant, &path, ACT_BYTES_MAX).await?;
-    let seat = SeatId(gate::id("seat", &seat)?);
+    let (tenant, key, ready) = sent.keyed_at(&tenant, &path, ACT_BYTES_MAX).await?;
+    let seat = SeatId(checks::id("seat", &seat)?);
     let act = async {
         let act = read(&Fields::read(&ready.body)?)?;
         let act = match &act {

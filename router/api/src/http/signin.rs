@@ -15,11 +15,9 @@
 //! Drive it: [`SignIn::new`] into [`super::Security::oidc`].
 
 use super::Api;
-use super::gate::Query;
-use super::guard::Security;
-use super::problem::Problem;
-use crate::audit::Actor;
-use crate::auth::{NewToken, OidcError, Person, Provider, Role};
+use super::audit::Security;
+use super::checks::Query;
+use crate::oidc::{OidcError, Person, Provider};
 use axum::Json;
 use axum::extract::{ConnectInfo, Extension, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -29,9 +27,12 @@ use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use subtle::ConstantTimeEq;
+use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::mask::mask_text;
 use tidegate_model::port::AgentGrant;
+use tidegate_store::audit::Actor;
+use tidegate_store::auth::{NewToken, Role};
 
 /// Name of the cookie that binds a browser to the sign-in that it began.
 pub const COOKIE: &str = "tidegate_signin";
@@ -128,7 +129,7 @@ pub(super) async fn callback(
         Ok(found) => found,
         Err(error) => {
             let actor = actor("", "unknown", &from);
-            super::guard::refused_sign_in(&security, actor, error.to_string()).await;
+            super::audit::refused_sign_in(&security, actor, error.to_string()).await;
             let mut response = problem(&error).into_response();
             put_cookie(&mut response, &oidc.cookie("", 0));
             return Ok(response);
@@ -148,7 +149,7 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         let (access, exists) = api.seat_access(tenant, seat).await?;
         if !exists || access.disabled || oidc.provider.has_left(person, access.removals) {
             let error = OidcError::Nobody("this agent is disabled or not on the roster");
-            super::guard::refused_sign_in(security, actor(&person.name, person.role.word(), from), error.to_string()).await;
+            super::audit::refused_sign_in(security, actor(&person.name, person.role.word(), from), error.to_string()).await;
             return Err(problem(&error));
         }
         generation = access.generation;
@@ -159,7 +160,7 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
         let details: Vec<_> = seat.into_iter().collect();
         let asked = security.audit.asked("person.sign_in", actor, person.tenant.map(|tenant| tenant.0), &details);
-        let asked = asked.map_err(|_| super::guard::unrecorded("person.sign_in"))?;
+        let asked = asked.map_err(|_| super::audit::unrecorded("person.sign_in"))?;
         let made = match (person.role, person.tenant, person.seat) {
             (Role::Agent, Some(tenant), Some(seat)) => {
                 let token = security.desk.desk_token_of(&AgentGrant { tenant, seat }, generation, SIGN_IN_LIFE_S);

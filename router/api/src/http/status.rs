@@ -4,24 +4,25 @@
 //! that an operator asks first: intake, log, stages, queues, tenants with ledger and pressure, live halves. It refuses to
 //! compute figures of its own: each is read where it is kept.
 
-use super::gate::{self, Query};
+use super::checks::{self, Query};
 use super::policy::hex;
-use super::problem::Problem;
 use super::{Api, shape};
-use crate::auth::Permission;
-use crate::cell::Intake;
-use crate::cluster::{CELLS_MAX, MoveError};
-use crate::live::{Census, LiveStatus};
-use crate::node::{AccountStatus, Cells, GLANCE, NodeHandle};
+use axum::Extension;
 use axum::Json;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use tidegate_cell::cell::Intake;
+use tidegate_cluster::{CELLS_MAX, MoveError};
 use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::MOVES_MAX;
+use tidegate_http::Problem;
 use tidegate_model::ids::{CellId, TenantId};
+use tidegate_node::actors::{Census, LiveStatus};
+use tidegate_node::node::{AccountStatus, Cells, GLANCE, NodeHandle};
+use tidegate_store::auth::Permission;
 use tokio::time::Instant;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -52,8 +53,13 @@ pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Proble
 }
 
 /// GET /metrics.
-pub(super) async fn metrics(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Response, Problem> {
-    api.allow(&headers, Permission::ReadFigures)?;
+pub(super) async fn metrics(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    api.allow(&headers, need)?;
     Query::read(query.as_deref(), &[])?;
     let text = crate::metrics::render(api.cells()).await;
     let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
@@ -65,16 +71,22 @@ pub(super) async fn tenant_metrics(
     State(api): State<Api>,
     Path(id): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Json<Value>, Problem> {
-    let (_, id) = api.allow_at(&headers, Permission::ReadFigures, &id)?;
+    let (_, id) = api.allow_at(&headers, need, &id)?;
     Query::read(query.as_deref(), &[])?;
     Ok(Json(tenant(api.node(id), id, Instant::now() + GLANCE).await))
 }
 
 /// POST /v1/drain.
-pub(super) async fn drain(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Response, Problem> {
-    let grant = api.allow(&headers, Permission::Drain)?;
+pub(super) async fn drain(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let grant = api.allow(&headers, need)?;
     Query::read(query.as_deref(), &[])?;
     let is_first = api.cells().begin_drain();
     tracing::info!(by = grant.name, is_first, "drain requested");
@@ -87,11 +99,12 @@ pub(super) async fn lead(
     State(api): State<Api>,
     Path(cell): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, Permission::Drain)?;
+    api.allow(&headers, need)?;
     Query::read(query.as_deref(), &[])?;
-    let (id, count) = (CellId(gate::id("cell", &cell)?), api.cells().all().len());
+    let (id, count) = (CellId(checks::id("cell", &cell)?), api.cells().all().len());
     let unknown = || Problem::not_found("unknown", format!("this node has cells 1 to {count}")).at("cell");
     let node = api.cells().get(id).ok_or_else(unknown)?;
     if let Some(cluster) = node.cluster()
@@ -110,12 +123,13 @@ pub(super) async fn take(
     State(api): State<Api>,
     Path((cell, tenant)): Path<(String, String)>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, Permission::Drain)?;
-    let (_, tenant) = api.allow_at(&headers, Permission::Drain, &tenant)?;
+    api.allow(&headers, need)?;
+    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
     Query::read(query.as_deref(), &[])?;
-    let (cell, began) = (CellId(gate::id("cell", &cell)?), Instant::now());
+    let (cell, began) = (CellId(checks::id("cell", &cell)?), Instant::now());
     let moves = match api.cells().first().cluster() {
         Some(cluster) => cluster.move_tenant(tenant, cell).await,
         None => api.cells().get(cell).map(|_| 0).ok_or(MoveError::NoCell { cells: 1 }),
@@ -124,15 +138,20 @@ pub(super) async fn take(
         MoveError::NoCell { .. } => Problem::not_found("unknown", error.to_string()).at("cell"),
         MoveError::NoTenant => Problem::not_found("unknown-tenant", error.to_string()).at("tenant"),
         MoveError::NotOver => Problem::of("timeout", error.to_string()),
-        MoveError::Held { .. } | MoveError::TooOften | MoveError::Crossed => Problem::of("not-movable", error.to_string()),
+        _ => Problem::of("not-movable", error.to_string()),
     })?;
     let (home, took_ms) = (api.cells().home_of(tenant) + 1, began.elapsed().as_millis() as u64);
     Ok(Json(json!({ "tenant": tenant.0, "cell": cell.0, "home": home, "moves": moves, "took_ms": took_ms })))
 }
 
 /// GET /v1/status.
-pub(super) async fn status(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, Permission::ReadFigures)?;
+pub(super) async fn status(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Problem> {
+    api.allow(&headers, need)?;
     Query::read(query.as_deref(), &[])?;
     let mut shown = document(api.cells()).await;
     // To be noted elsewhere: a chain alone does not see its own end cut off.
@@ -369,5 +388,6 @@ fn intake(intake: Intake) -> &'static str {
         Intake::Closed => "closed",
         Intake::LogFailed => "log_failed",
         Intake::Follows { .. } => "follows",
+        _ => "unknown",
     }
 }

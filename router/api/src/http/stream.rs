@@ -9,11 +9,8 @@
 //! It refuses to know how events are kept. Bodies of messages never stand here.
 
 use super::Api;
-use super::gate::Query;
-use super::problem::Problem;
-use crate::auth::Permission;
-use crate::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, KINDS, Names, cloud_event};
-use crate::node::{News, NodeHandle};
+use super::checks::Query;
+use axum::Extension;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::HeaderMap;
 use axum::response::sse::{self, Sse};
@@ -22,8 +19,12 @@ use serde_json::json;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
+use tidegate_node::node::{News, NodeHandle};
+use tidegate_store::auth::Permission;
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, KINDS, Names, cloud_event};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
@@ -37,9 +38,10 @@ pub(super) async fn read(
     State(api): State<Api>,
     Path(tenant): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (_, tenant) = api.allow_at(&headers, Permission::ReadFloor, &tenant)?;
+    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
     let query = Query::read(query.as_deref(), &["types", "conversation", "after"])?;
     let types = query.value("types").unwrap_or_default();
     let filter = Filter::of(types.split(',').filter(|name| !name.is_empty()))
@@ -97,7 +99,7 @@ pub(super) async fn read(
 }
 
 fn place(name: &str, text: &str) -> Result<EventNo, Problem> {
-    text.parse().map_err(|error: crate::events::EventNoError| Problem::parameter(name, error.to_string()))
+    text.parse().map_err(|error: tidegate_store::events::EventNoError| Problem::parameter(name, error.to_string()))
 }
 
 fn conversation(text: &str) -> Result<ConversationId, Problem> {
@@ -134,7 +136,7 @@ impl Stream {
             }
             // Seen before the read, so that what comes during it wakes us.
             self.news.take();
-            if self.node.events().is_none_or(crate::events::Events::is_closed) {
+            if self.node.events().is_none_or(tidegate_store::events::Events::is_closed) {
                 self.end("close", json!({ "retry_after_ms": RETRY.0 }));
                 continue;
             }
@@ -152,7 +154,7 @@ impl Stream {
                     }
                 }
                 Err(error) => {
-                    tracing::error!(tenant = self.tenant.0, error = crate::cell::chain(&error), "events cannot be read");
+                    tracing::error!(tenant = self.tenant.0, error = tidegate_cell::cell::chain(&error), "events cannot be read");
                     self.end("error", Problem::internal("the event journal cannot be read; see the node's log").body());
                     continue;
                 }

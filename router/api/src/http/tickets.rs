@@ -2,15 +2,14 @@
 //!
 //! An order is made by a seat's command and worked on like any contact; here is only the list. It refuses to know deadlines' rules.
 
-use super::asked::Asked;
 use super::names::Names;
-use super::problem::Problem;
-use crate::auth::Permission;
+use super::request::Asked;
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::{OrderStage, OrderView};
+use tidegate_http::Problem;
 use utoipa::ToSchema;
 
 /// Most rows of an answer.
@@ -62,7 +61,7 @@ pub(super) struct Orders {
 
 /// GET the orders.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Orders>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadFloor, &tenant, &["max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["max"])?;
     let max = query.integer("max", 1..=ROWS_MAX, 100)? as usize;
     let names = Names::read(&asked.api, tenant).await?;
     let found = asked.api.node(tenant).query(tenant, Tenant::orders).await;

@@ -14,13 +14,12 @@
 //! threads alone. It refuses to know how tokens are kept.
 
 use super::Api;
-use super::asked::{Ready, Sent};
-use super::gate::{self, Query};
-use super::guard::{Details, Security};
+use super::audit::{Details, Security};
+use super::checks::{self, Query};
 use super::idempotency::Answer;
 use super::json::Fields;
-use super::problem::Problem;
-use crate::auth::{AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError};
+use super::request::{Ready, Sent};
+use axum::Extension;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
@@ -28,10 +27,14 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
+use tidegate_store::auth::{
+    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
+};
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
 pub(super) const RECORDS_MAX: u64 = (1 << 53) - 1;
@@ -70,7 +73,7 @@ impl Api {
 
 /// POST a token.
 pub(super) async fn create(sent: Sent) -> Result<Response, Problem> {
-    let (grant, security) = (sent.api.grant(&sent.headers, Permission::ManageTokens)?, sent.api.secured()?);
+    let (grant, security) = (sent.api.grant(&sent.headers, sent.need)?, sent.api.secured()?);
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let new = new_token(&ready.api, &ready.grant, &ready.body)?;
     minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create(&new)).await
@@ -96,8 +99,13 @@ async fn minted(
 }
 
 /// GET the tokens within reach.
-pub(super) async fn list(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Value>, Problem> {
-    let (grant, security) = (api.grant(&headers, Permission::ManageTokens)?, api.secured()?);
+pub(super) async fn list(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Problem> {
+    let (grant, security) = (api.grant(&headers, need)?, api.secured()?);
     Query::read(query.as_deref(), &[])?;
     let rows: Vec<_> = security.tokens.list().into_iter().filter(|row| reaches(&grant, row)).collect();
     Ok(Json(json!({ "tokens": rows })))
@@ -108,9 +116,10 @@ pub(super) async fn revoke(
     State(api): State<Api>,
     Path(id): Path<String>,
     RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (_, security) = known(&api, &headers, &id)?;
+    let (_, security) = known(&api, &headers, need, &id)?;
     Query::read(query.as_deref(), &[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
     if !api.tell_of_token(&view.id).await {
@@ -122,7 +131,7 @@ pub(super) async fn revoke(
 
 /// POST a rotation.
 pub(super) async fn rotate(Path(id): Path<String>, sent: Sent) -> Result<Response, Problem> {
-    let (grant, security) = known(&sent.api, &sent.headers, &id)?;
+    let (grant, security) = known(&sent.api, &sent.headers, sent.need, &id)?;
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(&ready.body)?;
     let grace_s = fields.integer("grace_s", 0..=GRACE_S_MAX as i64, Some(0))? as u64;
@@ -132,9 +141,9 @@ pub(super) async fn rotate(Path(id): Path<String>, sent: Sent) -> Result<Respons
 
 /// POST a desk token for a seat.
 pub(super) async fn seat(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let (tenant, ready) = sent.json_at(Permission::IssueSeatTokens, &tenant, BODY_BYTES_MAX).await?;
+    let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
     let (api, security) = (&ready.api, ready.api.secured()?);
-    let seat = SeatId(gate::id::<u64>("seat", &seat)?);
+    let seat = SeatId(checks::id::<u64>("seat", &seat)?);
     let fields = Fields::read(&ready.body)?;
     let life_s = fields.integer("life_s", LIFE_S_MIN as i64..=DESK_LIFE_S_MAX as i64, Some(3_600))? as u64;
     fields.end()?;
@@ -158,8 +167,13 @@ pub(super) fn disabled() -> Problem {
 }
 
 /// GET a page of the audit.
-pub(super) async fn audit(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Value>, Problem> {
-    let (_, security) = (api.allow(&headers, Permission::ReadAudit)?, api.secured()?);
+pub(super) async fn audit(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    headers: HeaderMap,
+) -> Result<Json<Value>, Problem> {
+    let (_, security) = (api.allow(&headers, need)?, api.secured()?);
     let query = Query::read(query.as_deref(), &["after", "limit"])?;
     let after = query.integer("after", 0..=RECORDS_MAX, 0)?;
     let limit = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
@@ -191,14 +205,14 @@ fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Pro
     }
     // A seat's token is for the one seat: whoever may draw desk tokens may make it.
     if role != Role::Agent && !role.is_within(grant.role) {
-        return Err(gate::forbidden(format!("the role {role} has permissions that {} lacks", grant.role)));
+        return Err(checks::forbidden(format!("the role {role} has permissions that {} lacks", grant.role)));
     }
     Ok(NewToken { name, role, tenant, seat, life_s })
 }
 
 /// A token that the caller may see.
-fn known(api: &Api, headers: &HeaderMap, id: &str) -> Result<(AdminGrant, Arc<Security>), Problem> {
-    let (grant, security) = (api.grant(headers, Permission::ManageTokens)?, api.secured()?);
+fn known(api: &Api, headers: &HeaderMap, need: Permission, id: &str) -> Result<(AdminGrant, Arc<Security>), Problem> {
+    let (grant, security) = (api.grant(headers, need)?, api.secured()?);
     match security.tokens.view(id).filter(|row| reaches(&grant, row)) {
         Some(_) => Ok((grant, security)),
         None => Err(unknown()),

@@ -2,15 +2,14 @@
 //!
 //! A row has the fields that its kind needs and no others. It refuses to know where transcripts are kept, and who may read them.
 
-use super::asked::Asked;
+use super::checks;
 use super::conversations::{PAGE_MAX, id_text};
-use super::gate;
 use super::names::Names;
-use super::problem::Problem;
-use crate::auth::Permission;
+use super::request::Asked;
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
+use tidegate_http::Problem;
 use tidegate_model::ids::SeatId;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
@@ -180,12 +179,12 @@ pub(super) async fn messages(
     Path((tenant, conversation)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<TranscriptPage>, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadTranscripts, &tenant, &["after", "max", "as_written"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max", "as_written"])?;
     let api = &asked.api;
     let after = query.integer("after", 0..=u64::from(u32::MAX), 0)? as u32;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
     let is_as_written = query.switch("as_written")?;
-    let id = gate::conversation(&conversation)?;
+    let id = checks::conversation(&conversation)?;
     let names = Names::read(api, tenant).await.unwrap_or_default();
     let items = match api.node(tenant).transcript(tenant, id, after, max).await {
         Ok(items) => items,
@@ -305,7 +304,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Flagged { rule, gravity, shows } => TranscriptRow {
             rule: names.text(rule.0),
             severity: Some(gravity.slug()),
-            messages: Some(crate::events::shown(shows)),
+            messages: Some(tidegate_store::events::shown(shows)),
             ..row(RowKind::Flagged)
         },
         Item::Explained { of, about } => {

@@ -8,11 +8,8 @@
 //! Drive it: `GET /v1/wall/events?token=…`, scope viewer; `EventSource` cannot set headers, hence the parameter.
 
 use super::Api;
-use super::gate::Query;
-use super::problem::Problem;
-use crate::auth::{AdminGrant, Permission};
-use crate::node::Cells;
-use crate::tally::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
+use super::checks::Query;
+use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, header};
@@ -25,12 +22,16 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::{QueueView, SeatView};
+use tidegate_http::Problem;
 use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
+use tidegate_node::node::Cells;
+use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
+use tidegate_store::auth::{AdminGrant, Permission};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -258,13 +259,18 @@ fn coded(tenant: TenantId, tally: &Tally) -> Vec<Value> {
 }
 
 /// GET /v1/wall/events.
-pub(super) async fn events(State(api): State<Api>, RawQuery(query): RawQuery, mut headers: HeaderMap) -> Result<Response, Problem> {
+pub(super) async fn events(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    Extension(need): Extension<Permission>,
+    mut headers: HeaderMap,
+) -> Result<Response, Problem> {
     let query = Query::read(query.as_deref(), &["token"])?;
     if let Some(token) = query.value("token") {
         let value = HeaderValue::from_str(&format!("Bearer {token}"));
         headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
     }
-    let AdminGrant { tenant, .. } = api.grant(&headers, Permission::ReadFigures)?;
+    let AdminGrant { tenant, .. } = api.grant(&headers, need)?;
     let full = || Problem::of("busy", format!("at most {VIEWERS_MAX} viewers at once")).after(tidegate_model::time::Millis(1_000));
     let place = api.wall().seats.clone().try_acquire_owned().map_err(|_| full())?;
     let mut tick = interval(PUSH);

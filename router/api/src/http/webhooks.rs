@@ -8,26 +8,23 @@
 //! ```
 //!
 //! A secret is in the answer that makes it and nowhere else. Reading needs an operator (a URL may be half a secret), writing
-//! an administrator. Whoever delivers does it ([`led`]). It refuses to know how events are delivered.
+//! an administrator. Whoever delivers does it ([`forward`]). It refuses to know how events are delivered.
 
-use super::asked::{Asked, Sent};
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
-use super::problem::Problem;
-use super::{gate, led, shape as shapes};
-use crate::auth::Permission;
-use crate::cell::chain;
-use crate::events::{Body as Text, EventNo, EventNoError, Names, PATTERNS_MAX, cloud_event};
-use crate::node::NodeHandle;
-use crate::webhook::{self, Draft, HookError, HookView, Letter, URL_BYTES_MAX, Webhooks};
+use super::request::{Asked, Sent};
+use super::{checks, forward, shape as shapes};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::ids::TenantId;
-use tidegate_model::port::PortError;
+use tidegate_node::node::NodeHandle;
+use tidegate_node::webhook::{self, Draft, HookView, Letter, URL_BYTES_MAX, Webhooks};
+use tidegate_store::events::{Body as Text, EventNo, EventNoError, Names, PATTERNS_MAX, cloud_event};
 use utoipa::openapi::{RefOr, Schema};
 
 /// Largest body of these routes, in bytes.
@@ -76,23 +73,23 @@ pub(super) struct Wish {
 
 /// GET all of a tenant.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadWebhooks, &tenant, &[])?;
-    led::fulfil(&asked.api, Wish { tenant, id: 0, act: Act::List, key: None, body: Vec::new() }).await
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    forward::fulfil(&asked.api, Wish { tenant, id: 0, act: Act::List, key: None, body: Vec::new() }).await
 }
 
 /// GET one.
 pub(super) async fn read(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
-    let (tenant, _) = asked.read_at(Permission::ReadWebhooks, &tenant, &[])?;
-    led::fulfil(&asked.api, Wish { tenant, id: gate::id("id", &id)?, act: Act::Read, key: None, body: Vec::new() }).await
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    forward::fulfil(&asked.api, Wish { tenant, id: checks::id("id", &id)?, act: Act::Read, key: None, body: Vec::new() }).await
 }
 
 /// GET a page of dead letters.
 pub(super) async fn letters(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
-    let (tenant, query) = asked.read_at(Permission::ReadWebhooks, &tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
     let after = query.value("after").unwrap_or("0");
     let after = after.parse().map_err(|error: EventNoError| Problem::parameter("after", error.to_string()))?;
     let act = Act::Letters { after, max: query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize };
-    led::fulfil(&asked.api, Wish { tenant, id: gate::id("id", &id)?, act, key: None, body: Vec::new() }).await
+    forward::fulfil(&asked.api, Wish { tenant, id: checks::id("id", &id)?, act, key: None, body: Vec::new() }).await
 }
 
 /// POST a new one.
@@ -133,10 +130,10 @@ pub(super) async fn resend(Path((tenant, id, event)): Path<(String, String, Stri
 
 /// What every write here has in common: an administrator, the webhook's id, a key that may be given.
 async fn write(sent: Sent, tenant: &str, id: Option<&str>, name: &str, act: Act) -> Result<Response, Problem> {
-    let (tenant, ready) = sent.json_at(Permission::ManageWebhooks, tenant, WEBHOOK_BYTES_MAX).await?;
-    let id = id.map_or(Ok(0), |id| gate::id::<u32>("id", id))?;
+    let (tenant, ready) = sent.json_at(tenant, WEBHOOK_BYTES_MAX).await?;
+    let id = id.map_or(Ok(0), |id| checks::id::<u32>("id", id))?;
     let key = idempotency::key(&ready.headers, &ready.grant.name, &format!("webhooks/{tenant}/{id}/{name}"))?;
-    led::fulfil(&ready.api, Wish { tenant, id, act, key, body: ready.body.to_vec() }).await
+    forward::fulfil(&ready.api, Wish { tenant, id, act, key, body: ready.body.to_vec() }).await
 }
 
 impl Wish {
@@ -262,26 +259,4 @@ fn with_secret(view: &HookView, secret: String) -> Value {
     let mut body = shown(view);
     body["secret"] = json!(secret);
     body
-}
-
-impl From<HookError> for Problem {
-    fn from(error: HookError) -> Self {
-        match &error {
-            HookError::Unknown => Self::not_found("unknown-webhook", "the tenant has no such webhook"),
-            HookError::UnknownLetter => Self::not_found("unknown-dead-letter", "it was already retried, or is not a dead letter"),
-            HookError::TooMany => Self::of("limit-reached", format!("{error}: remove one")),
-            HookError::Url(error) => Self::field("/url", error.to_string()),
-            HookError::Types(error) => Self::field("/types", error.to_string()),
-            HookError::Secret => Self::field("/secret", error.to_string()),
-            HookError::Place { floor, newest } => Self::field("/after", error.to_string())
-                .with("oldest", json!(floor.to_string()))
-                .with("newest", json!(newest.to_string())),
-            HookError::Closed => Self::of_port(&PortError::Closed),
-            HookError::NoMajority => led::in_doubt(),
-            _ => {
-                tracing::error!(error = chain(&error), "a webhook cannot be changed");
-                Self::internal("the change could not be saved; see the node's log")
-            }
-        }
-    }
 }

@@ -9,7 +9,8 @@ use tidegate_matcher::ring::Credits;
 
 /// What one cell knows of a tenant's moves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Stay {
+#[doc(hidden)]
+pub struct Stay {
     pub abode: Abode,
     pub moves: Vec<Move>,
 }

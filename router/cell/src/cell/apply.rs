@@ -6,17 +6,17 @@
 //! which entry it is wanted; the keeper makes it from the log. It serialises the machines itself once, at the end of a drain.
 //! It refuses to know disks, sockets and clocks: times here are measured, never decided by.
 
+use super::admission::Door;
 use super::batch::{Carried, Committed};
 use super::config::{CellConfig, TenantSeed};
-use super::door::Door;
 use super::egress::{Decided, Egress, Run, Wanted};
-use super::front::Front;
-use super::keeper::Vault;
+use super::ingress::Front;
+use super::leader_term::{self, Accession, Change, Step};
 use super::machines::{Machines, ReplayError, Replayed};
 use super::park::Parker;
-use super::reign::{self, Accession, Change, Step};
 use super::shared::{Query, Shared};
 use super::snapshots::{self, Unanswered};
+use super::snapshotter::Vault;
 use super::stages::{Stage, between};
 use crate::primitive::Instant;
 use crate::primitive::atomic::{AtomicU64, Ordering};
@@ -219,10 +219,10 @@ impl Apply {
         }
         let accession = begins.then(|| {
             let gap = self.shared.clock.lead(self.last.at);
-            let first = reign::first_entries(&self.seeds, &self.machines, term, gap, self.shared.node.is_none());
+            let first = leader_term::first_entries(&self.seeds, &self.machines, term, gap, self.shared.node.is_none());
             Accession { term, next: Seq(self.last.seq.0 + 1), first }
         });
-        let effects = reign::open_effects(&self.machines);
+        let effects = leader_term::open_effects(&self.machines);
         self.change(Change::Lead { term, effects, accession });
     }
 

@@ -3,7 +3,7 @@
 //! One allocation an entry (its bytes, made by the submitting thread) and none a hop: the batch itself moves. The bytes are
 //! stamped once by the proposer and never written again. It refuses to know what an entry says.
 
-use super::front::Reply;
+use super::ingress::Reply;
 use crate::primitive::Instant;
 use tidegate_model::codec;
 use tidegate_model::{Seq, Timestamp};

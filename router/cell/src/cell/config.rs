@@ -4,10 +4,10 @@
 //! is created when the log does not know it yet). [`CellConfig::check`] refuses values that cannot work, by field, with the
 //! range and a remedy. Defaults suit one node with two cores.
 
-use super::seal::Sealer;
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
 use crate::log_time::{ClockLimits, ClockMode, ClockSource, SystemClock};
+use crate::ports::Sealer;
 use crate::primitive::Arc;
 use std::time::Duration;
 use tidegate_core::Guard;

@@ -5,7 +5,7 @@
 //! odd one out: its state is dropped and it is given another, whatever the cause was. One against one says that something is wrong and
 //! not where. It refuses to know how the others are reached.
 
-use super::keeper::Digests;
+use super::snapshotter::Digests;
 use crate::primitive::{Mutex, MutexGuard, PoisonError};
 use std::collections::BTreeMap;
 use tidegate_model::{NodeId, Seq, TenantId};
@@ -139,7 +139,7 @@ impl Inner {
 #[cfg(test)]
 mod tests {
     use super::{Digested, Judge, POINTS_MAX};
-    use crate::cell::keeper::Digests;
+    use crate::cell::snapshotter::Digests;
     use tidegate_model::{NodeId, Seq, TenantId};
 
     const TENANT: TenantId = TenantId(1);

@@ -8,10 +8,10 @@
 use super::CellSink;
 use super::apply::Last;
 use super::batch::Carried;
-use super::front::Reply;
-use super::keeper::{Digests, Order};
-use super::reign::Change;
+use super::ingress::Reply;
+use super::leader_term::Change;
 use super::shared::Shared;
+use super::snapshotter::{Digests, Order};
 use super::stages::{Stage, between};
 use super::tap::Passage;
 use crate::primitive::Instant;

@@ -5,14 +5,14 @@
 //! and up to a core for at most [`TIME_MAX`]; one question at a time. A stopped node's directory is read by the same lines
 //! ([`explain_log`]). It refuses to know how a story is told.
 
+use super::LogFiles;
 use super::config::Retain;
-use super::keeper::{DiskVault, Vault};
-use super::log::LogFiles;
 use super::machines::Machines;
-use super::past::{PastError, Read};
 use super::shared::Shared;
 use super::single::Files;
 use super::snapshots::{NAME, read_tenant};
+use super::snapshotter::{DiskVault, Vault};
+use crate::ports::{PastError, Read};
 use crate::primitive::{Arc, Instant};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -124,7 +124,7 @@ pub(crate) fn answer(question: Question, vault: &dyn Vault, files: &dyn LogFiles
     let began = Instant::now();
     let mut is_late = false;
     let explained = vault.explain(&ask, &mut || {
-        super::keeper::prepare(files);
+        super::snapshotter::prepare(files);
         is_late = began.elapsed() > TIME_MAX;
         !(is_late || shared.released() || answer.is_closed())
     });

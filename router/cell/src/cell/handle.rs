@@ -4,10 +4,10 @@
 //! touched; transcripts may read the disk. The last handle to go closes the intake and the cell ends by itself, cleanly, in
 //! its own time; [`CellHandle::drain`] does the same and waits for it.
 
+use super::LogError;
+use super::divergence::{Digested, OddOneOut};
 use super::explain::{Ask, ExplainError, Explained, Question};
-use super::front::{Answered, Submitted};
-use super::judge::{Digested, OddOneOut};
-use super::log::LogError;
+use super::ingress::{Answered, Submitted};
 use super::machines::Machines;
 use super::shared::{Query, Shared};
 use super::stages::Stages;
@@ -237,7 +237,8 @@ impl CellHandle {
     }
 
     /// As [`Self::transcript`], when no disk is needed for it: from any thread. Nothing when one is.
-    pub(crate) fn recent_transcript(
+    #[doc(hidden)]
+    pub fn recent_transcript(
         &self,
         tenant: TenantId,
         conversation: ConversationId,
@@ -315,20 +316,20 @@ impl CellHandle {
     }
 
     /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
-    #[cfg(not(shuttle))]
-    pub(crate) fn has_after(&self, tenant: TenantId, moves: usize) -> bool {
+    #[doc(hidden)]
+    pub fn has_after(&self, tenant: TenantId, moves: usize) -> bool {
         self.shared().front.door(tenant).is_none_or(|door| door.here_after() == Some(moves))
     }
 
     /// The tenants that have ever come or gone.
-    #[cfg(not(shuttle))]
-    pub(crate) fn stays(&self) -> Vec<(TenantId, super::Stay)> {
+    #[doc(hidden)]
+    pub fn stays(&self) -> Vec<(TenantId, super::Stay)> {
         self.shared().front.each(|tenant, door| Some((tenant, door.stay())).filter(|(_, stay)| !stay.moves.is_empty()))
     }
 
     /// Resolves when a tenant comes or goes after this call: `false` when none ever will again.
-    #[cfg(not(shuttle))]
-    pub(crate) fn next_move(&self) -> impl Future<Output = bool> + Send + use<> {
+    #[doc(hidden)]
+    pub fn next_move(&self) -> impl Future<Output = bool> + Send + use<> {
         let moved = self.shared().front.next_move();
         async move { moved.await.is_ok() }
     }
@@ -361,7 +362,8 @@ impl CellHandle {
     }
 
     /// Resolves when this replica begins or ceases to lead after this call: `false` when it never will again.
-    pub(crate) fn next_turn(&self) -> impl Future<Output = bool> + Send + 'static {
+    #[doc(hidden)]
+    pub fn next_turn(&self) -> impl Future<Output = bool> + Send + 'static {
         let turn = self.shared().front.next_turn();
         async move { turn.await.is_ok() }
     }

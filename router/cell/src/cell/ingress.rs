@@ -5,10 +5,10 @@
 //! `Busy` and is counted by cause: the tenant's own share of the front first (so that a noisy tenant is refused before
 //! anybody else is), then the ring, then new contacts while apply is behind. It refuses to know what comes of an input.
 
+use super::admission::Door;
 use super::config::CellConfig;
-use super::door::Door;
-use super::seal::Sealer;
 use super::{Intake, RefusedInputs};
+use crate::ports::Sealer;
 use crate::primitive::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use crate::primitive::{Arc, Instant, Mutex, PoisonError};
 use std::collections::BTreeMap;
@@ -154,7 +154,6 @@ impl Front {
     }
 
     /// Resolves when a tenant comes or goes after this call; with an error when the intake is closed for good.
-    #[cfg(not(shuttle))]
     pub fn next_move(&self) -> Covered {
         self.moves.covered(self.moves.durable() + 1)
     }

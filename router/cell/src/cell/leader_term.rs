@@ -56,7 +56,7 @@ pub(crate) struct Accession {
 }
 
 /// The cell's own first entries of a term: the term to every tenant, tenants that the log does not know, and, when the node is `alone`, this
-/// release's version of the deciding code. Among several it is raised once all of them know it (`crate::cluster`).
+/// release's version of the deciding code. Among several it is raised once all of them know it (`tidegate_cluster`).
 pub(crate) fn first_entries(seeds: &[TenantSeed], machines: &Machines, term: Term, gap: Millis, alone: bool) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
     let mut add = |tenant, input: &Input<'_>| {

@@ -6,10 +6,9 @@
 //! told to ask again with the same id. The seam refuses to know tenants, inputs and time.
 
 use super::batch::Committed;
-use super::past::{Past, PastError};
+use crate::ports::{LogError, LogFiles};
 use crate::primitive::Arc;
 use std::task::Context;
-use tidegate_journal::Scrub;
 use tidegate_model::{NodeId, Seq, Term};
 
 /// What this node is to the log.
@@ -58,54 +57,6 @@ pub struct LogStatus {
     pub committed: Seq,
     /// Disks that hold an entry once it is called durable: 1 on a single node, a majority's size in a replicated log, 0 in memory.
     pub disks: u32,
-}
-
-/// Why a log takes nothing.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum LogError {
-    /// The disk is full. Nothing of the batch is acknowledged; make room and restart the node.
-    #[error("the disk is full ({what}); nothing more is acknowledged: free disk space and restart the node")]
-    DiskFull {
-        /// What the disk said.
-        what: String,
-    },
-    /// A write or a sync failed. Whether the batch survives a stop is unknown, so it is not acknowledged.
-    #[error("the log cannot be written ({what}); nothing more is acknowledged: check the disk and restart the node")]
-    Failed {
-        /// What the disk said.
-        what: String,
-    },
-    /// Not the leader.
-    #[error("this node does not lead the cell")]
-    NotLeader,
-    /// An entry that the log cannot hold.
-    #[error("entry {seq:?} has {bytes} bytes; the log holds at most {limit}")]
-    TooLong {
-        /// Which.
-        seq: Seq,
-        /// Its length.
-        bytes: usize,
-        /// The limit.
-        limit: usize,
-    },
-    /// The position is not kept (any more).
-    #[error("position {position:#x} is not in the log (purged, or never written)")]
-    NotKept {
-        /// Which.
-        position: u64,
-    },
-    /// It was written before this replica was given its state by another one, whose log has it.
-    #[error("it is only in the logs of other nodes")]
-    Elsewhere,
-    /// What stands at the position is damaged; it is never returned.
-    #[error("position {position:#x} of the log is damaged: {what}")]
-    Damaged {
-        /// Which.
-        position: u64,
-        /// What was found.
-        what: String,
-    },
 }
 
 /// A cell's log.
@@ -168,43 +119,4 @@ pub trait CellLog: Send + 'static {
 pub trait Lease: Send + Sync + 'static {
     /// Whether nobody else can lead at this moment.
     fn holds(&self) -> bool;
-}
-
-/// Reads entries back and keeps the log's house.
-pub trait LogFiles: Send + Sync + 'static {
-    /// What stands before `place` (one that a snapshot names as where the log goes on) is no longer needed for a restart: it may
-    /// be forgotten, as the log's retention says.
-    ///
-    /// # Errors
-    /// [`LogError`]; nothing is lost by it and it can be asked for again.
-    fn release(&self, place: u64) -> Result<(), LogError>;
-
-    /// The oldest position that is still kept.
-    fn oldest(&self) -> u64;
-
-    /// A position that no entry so far is behind.
-    fn newest(&self) -> u64;
-
-    /// Everything committed behind a place that [`Old::resume`](super::Old::resume) or a batch named; 0 for whatever is kept.
-    ///
-    /// # Errors
-    /// [`PastError`].
-    fn past(&self, place: u64) -> Result<Box<dyn Past + '_>, PastError>;
-
-    /// Makes ready what the next appends will need (room, spare segments). Called now and then by a thread that may wait.
-    ///
-    /// # Errors
-    /// [`LogError`]; the proposer will meet the same one.
-    fn prepare(&self) -> Result<(), LogError>;
-
-    /// A scrubber of what is kept; none where nothing lies on a disk.
-    fn scrub(&self) -> Option<Box<dyn Scrub>> {
-        None
-    }
-
-    /// The entry at a position that the log gave.
-    ///
-    /// # Errors
-    /// [`LogError::NotKept`], [`LogError::Damaged`] or [`LogError::Failed`]; never a wrong entry.
-    fn read(&self, position: u64) -> Result<Vec<u8>, LogError>;
 }

@@ -4,8 +4,9 @@
 //! replay. Acknowledged then means in this process: [`LogStatus::disks`] is 0 and the cell's status says so.
 
 use super::batch::Committed;
-use super::log::{CellLog, LogError, LogFiles, LogStatus, Role};
-use super::past::{Past, PastError};
+use super::log::{CellLog, LogStatus, Role};
+use super::{LogError, LogFiles};
+use crate::ports::{Past, PastError};
 use crate::primitive::{Arc, Mutex, PoisonError};
 use std::collections::VecDeque;
 use tidegate_model::{Seq, Term};

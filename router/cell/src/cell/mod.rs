@@ -17,7 +17,7 @@
 //! use tidegate_model::limits::Limits;
 //! use tidegate_model::output::{Outcome, Refusal};
 //! use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, TenantId};
-//! use tidegate_router::cell::{Cell, CellConfig, MemoryLog, NoSink, TenantSeed};
+//! use tidegate_cell::cell::{Cell, CellConfig, MemoryLog, NoSink, TenantSeed};
 //!
 //! let tenant = TenantId(1);
 //! let config = CellConfig { tenants: vec![TenantSeed { id: tenant, limits: Limits::SMALL }], ..CellConfig::default() };
@@ -37,60 +37,57 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod admission;
 mod apply;
 mod batch;
+mod batch_delay;
 mod config;
-mod door;
+mod divergence;
 mod egress;
 mod explain;
 mod fair;
-mod front;
 mod handle;
-mod judge;
-mod keeper;
+mod ingress;
+mod leader_term;
 mod log;
 mod machines;
 mod memory;
-mod pace;
 mod park;
-mod past;
 mod propose;
 mod recover;
-mod reign;
 mod scrubber;
-mod seal;
 mod shared;
 mod single;
 mod snapshots;
+mod snapshotter;
 mod stages;
 mod start;
 mod tap;
 
+pub use crate::ports::{LogError, LogFiles, Old, Past, PastError, Read, Sealer};
+#[doc(hidden)]
+pub use admission::Stay;
 pub use batch::{BatchError, Committed};
 pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
-#[cfg(not(shuttle))]
-pub(crate) use door::Stay;
+pub use divergence::{Digested, OddOneOut};
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
-pub use front::{ENTRY_BYTES_MAX, Submitted};
 pub use handle::{CellHandle, DrainError, Drained};
-pub use judge::{Digested, OddOneOut};
-pub use log::{CellLog, Lease, LogError, LogFiles, LogStatus, Role, Turn};
+pub use ingress::{ENTRY_BYTES_MAX, Submitted};
+pub use log::{CellLog, Lease, LogStatus, Role, Turn};
 pub use machines::{Machines, ReplayError, Replayed};
 pub use memory::{MemoryLog, MemoryTap};
-pub use past::{Old, Past, PastError, Read};
 pub use recover::{RecoverError, RecoveryReport};
 pub use scrubber::Scrubbed;
-pub use seal::Sealer;
 pub use single::SingleNode;
 pub use snapshots::StateError;
 pub use stages::{Stage, StageSummary, Stages};
 pub use start::{Cell, StartError};
 pub use tap::{EntryTap, Passage, PassageTap, TapError};
 
-#[cfg(not(shuttle))]
-pub(crate) use snapshots::{HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place};
-#[cfg(not(shuttle))]
-pub(crate) use {park::Parker, single::chain, start::entropy};
+#[doc(hidden)]
+pub use snapshots::{HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place};
+#[doc(hidden)]
+pub use {park::Parker, single::chain, start::entropy};
 
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;

@@ -26,7 +26,7 @@ impl Wake for Unpark {
 }
 
 /// The waker of the thread that made it.
-pub(crate) struct Parker {
+pub struct Parker {
     waker: Waker,
 }
 

@@ -11,18 +11,19 @@
 //! come through everything before, and goes on with the next number. It refuses to know what an entry says, beyond its class,
 //! its tenant and whether that one leaves by it.
 
+use super::LogError;
+use super::admission::Door;
 use super::batch::{Carried, Committed};
+use super::batch_delay::Pace;
 use super::config::CellConfig;
-use super::door::Door;
 use super::fair::Fair;
-use super::front::{Reply, Submission};
-use super::keeper::Vault;
-use super::log::{CellLog, LogError, Turn};
-use super::pace::Pace;
+use super::ingress::{Reply, Submission};
+use super::leader_term::{Accession, Step};
+use super::log::{CellLog, Turn};
 use super::park::Parker;
-use super::reign::{Accession, Step};
 use super::shared::Shared;
 use super::single::chain;
+use super::snapshotter::Vault;
 use super::stages::{Stage, between};
 use crate::primitive::atomic::Ordering;
 use crate::primitive::{Arc, Instant, Plant, planted, thread};

@@ -1,6 +1,6 @@
 //! The one replay: the newest snapshot that holds, and the entries behind it, through the same `handle`.
 //!
-//! A restart replays to the log's end, the keeper (`keeper`) to an entry that the deciding thread has named, into machines and
+//! A restart replays to the log's end, the keeper (`snapshotter`) to an entry that the deciding thread has named, into machines and
 //! an index of its own: there is no second way to a state, so a snapshot made here has proved what a restart will do.
 //! A snapshot that does not hold is named and the one before it taken; without any, the log is replayed from its first entry.
 //! Entries must follow each other without a gap, each for a tenant that exists: anything else is an error with its place, and
@@ -8,12 +8,12 @@
 //! Outputs of the replay go to the transcript index and to whoever looks on; open effects are emitted again by the start. It
 //! refuses to know threads and clocks.
 
+use super::LogFiles;
 use super::apply::Last;
-use super::log::LogFiles;
 use super::machines::{Machines, ReplayError, Replayed};
-use super::past::{PastError, Read};
 use super::snapshots::{NAME, StateError, Unanswered, read_state};
 use super::tap::{EntryTap, TapError};
+use crate::ports::{PastError, Read};
 use crate::transcript::thread::ELSEWHERE;
 use crate::transcript::{Added, IndexError, Transcripts};
 use std::collections::BTreeMap;

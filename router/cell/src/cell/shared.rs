@@ -2,18 +2,19 @@
 //!
 //! No thread waits for another here. Each word has one writer, named at its field.
 
+use super::LogError;
 use super::config::CellConfig;
+use super::divergence::Judge;
 use super::explain::Question;
-use super::front::Front;
-use super::judge::Judge;
-use super::log::{Lease, LogError};
+use super::ingress::Front;
+use super::leader_term::Accession;
+use super::log::Lease;
 use super::machines::Machines;
-use super::reign::Accession;
-use super::seal::Sealer;
 use super::stages::StageBook;
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
 use crate::log_time::LogClock;
+use crate::ports::Sealer;
 use crate::primitive::atomic::{AtomicBool, AtomicU64, Ordering};
 use crate::primitive::thread::Thread;
 use crate::primitive::{Arc, Mutex, OnceLock, PoisonError};

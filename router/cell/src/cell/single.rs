@@ -6,8 +6,9 @@
 
 use super::batch::Committed;
 use super::config::Retain;
-use super::log::{CellLog, LogError, LogFiles, LogStatus, Role};
-use super::past::{Past, PastError, Scanned};
+use super::log::{CellLog, LogStatus, Role};
+use super::{LogError, LogFiles};
+use crate::ports::{Past, PastError, Scanned};
 use crate::primitive::Arc;
 use std::collections::VecDeque;
 use std::error::Error;
@@ -197,7 +198,7 @@ fn fault_error(fault: &DiskFault) -> LogError {
 }
 
 /// An error with its causes, for a person.
-pub(crate) fn chain(error: &dyn Error) -> String {
+pub fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {

@@ -2,7 +2,7 @@
 //!
 //! One file holds the whole cell at one entry: every machine, the answers still owed, the transcript index; so that a restart
 //! takes one file or the one before it, and never a mixture. The encoding is canonical: the same state gives the same bytes,
-//! whoever came to it. `keeper` makes and writes them. It refuses to know what a machine's bytes mean, threads and disks.
+//! whoever came to it. `snapshotter` makes and writes them. It refuses to know what a machine's bytes mean, threads and disks.
 //!
 //! ```text
 //! magic 8 | (version 2: node u64) | term u64 | seq u64 | log time u64 | resume u64 | tenants u32 | unanswered u32
@@ -19,7 +19,7 @@ const MAGIC: &[u8; 8] = b"TGCELL01";
 /// Of one of several: it says whose log the positions are of.
 const MAGIC_OF_NODE: &[u8; 8] = b"TGCELL02";
 /// The name of a cell's snapshots in their store.
-pub(crate) const NAME: &str = "cell";
+pub const NAME: &str = "cell";
 
 /// An entry whose answer was still owed when the snapshot was taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,12 +135,10 @@ struct Head {
 }
 
 /// Bytes of the longest head: all that whoever hands a snapshot on needs to read of it.
-#[cfg(not(shuttle))]
-pub(crate) const HEAD_BYTES: usize = 48;
+pub const HEAD_BYTES: usize = 48;
 
 /// At which entry a snapshot stands, and where the log goes on behind it.
-#[cfg(not(shuttle))]
-pub(crate) fn place(bytes: &[u8]) -> Result<(Seq, u64), StateError> {
+pub fn place(bytes: &[u8]) -> Result<(Seq, u64), StateError> {
     let last = Reader { bytes, at: 0 }.head()?.last;
     Ok((last.seq, last.resume))
 }

@@ -11,9 +11,9 @@
 //! Lineage: Raft's log compaction (Ongaro, Ousterhout 2014) with the state machine's copy made by replay. It refuses to
 //! know what an entry means.
 
+use super::LogFiles;
 use super::apply::Last;
 use super::explain::{self, Ask, ExplainError, Explained, Question};
-use super::log::LogFiles;
 use super::machines::Replayed;
 use super::park::Parker;
 use super::recover::{Found, PassedOver, RecoverError, Source, newest, recover};

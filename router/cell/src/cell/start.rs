@@ -2,24 +2,25 @@
 //!
 //! Four threads: proposer, apply, egress, keeper. A start that fails leaves none behind. One of several replicas of a cell begins
 //! as a follower with its newest snapshot and is given everything behind it by its log; its first entries come when it leads
-//! (`reign`). It refuses to know what tenants are configured to do: policies, rosters and accounts come as inputs.
+//! (`leader_term`). It refuses to know what tenants are configured to do: policies, rosters and accounts come as inputs.
 
 use super::CellSink;
 use super::apply::{Apply, Begin, Ends, Handover, Last};
 use super::config::{CellConfig, ConfigError};
 use super::egress::{self, Decided, Egress};
 use super::explain::Question;
-use super::front::Front;
 use super::handle::{CellHandle, Threads};
-use super::keeper::{self, DiskVault, NoVault, Order, Vault};
-use super::log::{CellLog, LogError, LogFiles};
+use super::ingress::Front;
+use super::leader_term;
+use super::log::CellLog;
 use super::memory::MemoryLog;
 use super::propose::Proposer;
 use super::recover::{Found, RecoverError, RecoveryReport, Source, journal_lines, newest, recover};
-use super::reign;
 use super::scrubber::Scrubber;
 use super::shared::{Parts, Shared};
 use super::single::SingleNode;
+use super::snapshotter::{self, DiskVault, NoVault, Order, Vault};
+use super::{LogError, LogFiles};
 use crate::log_time::LogClock;
 use crate::primitive::Instant;
 use crate::primitive::atomic::AtomicU64;
@@ -198,7 +199,7 @@ fn run(
     let clock = LogClock::start(config.clock, config.clock_limits, config.source.clone(), found.last.map(|last| last.at));
     let gap = clock.gap();
     let term = leads.unwrap_or(found.term);
-    let first = leads.map(|term| reign::first_entries(&config.tenants, &found.machines, term, gap, true));
+    let first = leads.map(|term| leader_term::first_entries(&config.tenants, &found.machines, term, gap, true));
     let created = config.tenants.iter().map(|seed| seed.id);
     let (front, rings) = Front::new(&config, found.machines.iter().map(|(id, _)| id).chain(created));
     if leads.is_none() {
@@ -227,7 +228,7 @@ fn run(
     };
     let shared = Arc::new(Shared::new(&config, parts));
     let mut egress = Egress::new(shared.clone(), sink, orders, leads);
-    let open_effects = egress.inherit(&reign::open_effects(&found.machines));
+    let open_effects = egress.inherit(&leader_term::open_effects(&found.machines));
     let state = Arc::new(Mutex::new(egress));
     let done = Arc::new(AtomicU64::new(0));
     let handover = Handover { state: state.clone(), ring: decided, handed: 0, done: done.clone() };
@@ -259,7 +260,7 @@ fn run(
     let scrubber = Scrubber::new(files.scrub().into_iter().chain(vault.scrub()), config.scrub_rest);
     let threads = [
         spawn("cell-keeper", &shared, move || {
-            patiently(|| keeper::run(orders_end, questions_end, &*vault, &*files, scrubber, &for_keeper));
+            patiently(|| snapshotter::run(orders_end, questions_end, &*vault, &*files, scrubber, &for_keeper));
         }),
         spawn("cell-egress", &shared, move || egress::run(decided_end, &state, &done)),
         spawn("cell-apply", &shared, move || apply.run()),
@@ -293,6 +294,6 @@ fn spawn(name: &str, shared: &Arc<Shared>, body: impl FnOnce() + Send + 'static)
 }
 
 /// Sixty-four bits of the process's own entropy (what seeds its hash maps), for the salt of new segments.
-pub(crate) fn entropy() -> u64 {
+pub fn entropy() -> u64 {
     RandomState::new().build_hasher().finish()
 }

@@ -2,7 +2,7 @@
 //!
 //! What stands behind it is derived from the log and may fall behind it; a snapshot then waits ([`EntryTap::make_durable`]),
 //! because the log that a snapshot lets go of cannot be replayed for it again. The cell refuses to know what is kept
-//! (platform events, `crate::events`), and calls nothing here before effects and answers are out.
+//! (platform events, `tidegate_store::events`), and calls nothing here before effects and answers are out.
 //!
 //! Beside it stands [`PassageTap`], for whoever measures single contacts: the same outputs with the moments of their entry's
 //! way, from the egress alone and never from a replay.

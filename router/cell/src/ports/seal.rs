@@ -3,9 +3,9 @@
 //! The submitting thread has the texts of its entry sealed ([`Sealer::seal`]), the proposer has the keys made durable before the batch that
 //! needs them ([`Sealer::make_durable`]), readers of transcripts have texts opened ([`Sealer::open`]). What lies between, the deciding code
 //! and every replay of the log included, sees sealed bytes alone; so a replay decides the same when keys are gone. The cell refuses to know
-//! keys (`crate::keys`). A seat names a claim and no conversation: the sealer hears outputs, to know whose it is.
+//! keys (`tidegate_store::keys`). A seat names a claim and no conversation: the sealer hears outputs, to know whose it is.
 
-use super::log::LogError;
+use super::LogError;
 use crate::primitive::Arc;
 use tidegate_model::input::Input;
 use tidegate_model::output::{Item, Output};

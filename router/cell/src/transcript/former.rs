@@ -20,8 +20,8 @@ pub(super) struct Former {
 
 impl Transcripts {
     /// A tenant's items stand in these, too.
-    #[cfg(not(shuttle))]
-    pub(crate) fn share_with(&self, tenant: TenantId, others: Vec<Weak<Self>>) {
+    #[doc(hidden)]
+    pub fn share_with(&self, tenant: TenantId, others: Vec<Weak<Self>>) {
         self.former.by_tenant.write().unwrap_or_else(PoisonError::into_inner).insert(tenant, others);
         self.former.any.store(true, Ordering::Release);
     }

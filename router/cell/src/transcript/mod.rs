@@ -13,7 +13,7 @@ mod former;
 pub(crate) mod tail;
 pub(crate) mod thread;
 
-use crate::cell::{LogError, LogFiles, Sealer};
+use crate::ports::{LogError, LogFiles, Sealer};
 use crate::primitive::{Arc, PoisonError, RwLock};
 use former::{Former, joined};
 use std::cell::Cell;

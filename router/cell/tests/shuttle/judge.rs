@@ -5,12 +5,12 @@
 use crate::shuttle::people::TENANTS;
 use crate::shuttle::world::{World, id_of};
 use std::collections::BTreeMap;
+use tidegate_cell::cell::Machines;
+use tidegate_cell::primitive::atomic::Ordering;
 use tidegate_journal::{FaultyDisk, Journal, OnDamage, Options, Position, ScanStep};
 use tidegate_model::output::{Outcome, Output, Rescind, SeatNotice};
 use tidegate_model::port::PortError;
 use tidegate_model::record::Exit;
-use tidegate_router::cell::Machines;
-use tidegate_router::primitive::atomic::Ordering;
 
 /// What somebody was told about what he submitted.
 #[derive(Clone, Debug, PartialEq)]

@@ -19,8 +19,8 @@ use shuttle::{Config, Runner};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use tidegate_cell::primitive::{Plant, model};
 use tidegate_matcher::primitive::planted;
-use tidegate_router::primitive::{Plant, model};
 use world::Log;
 
 fn run(scheduler: impl Scheduler + 'static, log: Log) -> [(Seen, u64); ALL_SEEN.len()] {

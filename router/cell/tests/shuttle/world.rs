@@ -4,12 +4,12 @@
 //! which it was, and can lie in two ways. It refuses to know who submits.
 
 use std::collections::VecDeque;
+use tidegate_cell::cell::{CellLog, CellSink, Committed, LogError, LogFiles, LogStatus};
+use tidegate_cell::log_time::ClockSource;
+use tidegate_cell::primitive::atomic::{AtomicBool, Ordering};
+use tidegate_cell::primitive::{Arc, Mutex, model, mpsc, thread};
 use tidegate_model::output::{Output, SeatNotice};
 use tidegate_model::{OfferId, SeatId, TenantId, codec};
-use tidegate_router::cell::{CellLog, CellSink, Committed, LogError, LogFiles, LogStatus};
-use tidegate_router::log_time::ClockSource;
-use tidegate_router::primitive::atomic::{AtomicBool, Ordering};
-use tidegate_router::primitive::{Arc, Mutex, model, mpsc, thread};
 
 /// What the log does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

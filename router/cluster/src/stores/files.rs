@@ -10,16 +10,16 @@
 //! was erased takes his files with him: a node that buries a key removes what was brought under it. It refuses to know what a file holds,
 //! who may read it, and how it lies on a disk: that is its [`Rack`]'s matter.
 
-use super::Cluster;
-use super::depot::{Asked as DepotAsked, Kind, Told as DepotTold};
-use crate::blobs::{Lent, Listed};
-use crate::depot::{BUCKETS, Object, Shelf};
+use super::{Asked as DepotAsked, Kind, Told as DepotTold};
+use crate::Cluster;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::file::{BlobError, FileFacts, FileHash};
 use tidegate_model::{ConversationId, Millis, NodeId, TenantId};
+use tidegate_store::blobs::{Lent, Listed};
+use tidegate_store::replicated::{BUCKETS, Object, Shelf};
 use tokio::time::{Instant, sleep};
 
 /// How long another node may take for one answer, at least.
@@ -28,7 +28,7 @@ const PATIENCE: Millis = Millis(2_000);
 const PASS: Millis = Millis(5_000);
 const PASS_BYTES_A_SECOND: u64 = 4 << 20;
 /// Files that a node fetches at once.
-pub(super) const FETCHING_MAX: usize = 32;
+pub(crate) const FETCHING_MAX: usize = 32;
 /// Between two comparisons.
 const COMPARE: Duration = Duration::from_secs(5);
 /// For so long whoever wants a file waits for a node that was away.
@@ -37,7 +37,7 @@ const KNOWS_PATIENCE: Duration = Duration::from_secs(3);
 const LISTED_MAX: usize = 8_192;
 
 /// One node's files, as the others see them. Everything here blocks for the disk.
-pub(crate) trait Rack: Send + Sync + 'static {
+pub trait Rack: Send + Sync + 'static {
     /// Bytes of the largest file that may be brought.
     fn largest(&self) -> u64;
 
@@ -83,7 +83,7 @@ pub(crate) trait Rack: Send + Sync + 'static {
 
 /// One node asks another.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) enum Asked {
+pub(crate) enum Asked {
     /// This node has a file of so many bytes: fetch it.
     Take(NodeId, String, u64),
     /// Which record is meant?
@@ -101,7 +101,7 @@ pub(super) enum Asked {
 
 /// What it is answered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) enum Told {
+pub(crate) enum Told {
     Taken,
     Record(Option<String>),
     /// Length, media type, name.
@@ -128,13 +128,14 @@ impl Asked {
 
 impl Cluster {
     /// The files that this node has in common with the others; once.
-    pub(crate) fn keep_files(&self, rack: Arc<dyn Rack>) {
+    #[doc(hidden)]
+    pub fn keep_files(&self, rack: Arc<dyn Rack>) {
         let _first = self.inner.depot.files.set(rack).is_ok();
         self.inner.runtime.spawn(self.clone().keep_comparing_files());
     }
 
     /// How long another node may take for this.
-    pub(super) fn patience_with(&self, asked: &Asked) -> Millis {
+    pub(crate) fn patience_with(&self, asked: &Asked) -> Millis {
         asked.patience(self.inner.depot.files.get().map_or(0, |rack| rack.largest()))
     }
 
@@ -147,17 +148,20 @@ impl Cluster {
     }
 
     /// Has the others fetch a file that is durable here. True once a majority has it; the rest go on.
-    pub(crate) async fn spread_file(&self, record: String, bytes: u64) -> bool {
+    #[doc(hidden)]
+    pub async fn spread_file(&self, record: String, bytes: u64) -> bool {
         self.ask_all(DepotAsked::File(Asked::Take(self.inner.me, record, bytes)), false).await.is_some()
     }
 
     /// Fetches an owner's record, and what it names, from whoever has it. The name may leave the conversation open. True when it is here now.
-    pub(crate) async fn fetch_record(&self, record: String) -> bool {
+    #[doc(hidden)]
+    pub async fn fetch_record(&self, record: String) -> bool {
         self.fetch_from_any(|| Asked::Which(record.clone())).await
     }
 
     /// Fetches what lies at an address from whoever has it whole, also when it is here and damaged. True when it was done.
-    pub(crate) async fn fetch_address(&self, hash: FileHash) -> bool {
+    #[doc(hidden)]
+    pub async fn fetch_address(&self, hash: FileHash) -> bool {
         self.fetch_from_any(|| Asked::Any(hash.0)).await
     }
 
@@ -173,7 +177,8 @@ impl Cluster {
     }
 
     /// Resolves once this node has heard who was erased while it was away; false when no majority tells it.
-    pub(crate) async fn knows_erased(&self) -> bool {
+    #[doc(hidden)]
+    pub async fn knows_erased(&self) -> bool {
         let until = Instant::now() + KNOWS_PATIENCE;
         while !self.inner.depot.is_current() {
             if Instant::now() > until {
@@ -185,7 +190,8 @@ impl Cluster {
     }
 
     /// What the others' transcripts say of a file that this node was not told of.
-    pub(crate) async fn named_file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Option<FileFacts> {
+    #[doc(hidden)]
+    pub async fn named_file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Option<FileFacts> {
         for peer in self.others() {
             let told = self.ask_for_file(peer, Asked::Named(tenant, conversation, hash.0)).await;
             if let Some(Told::Named(Some((bytes, media_type, name)))) = told {
@@ -196,7 +202,7 @@ impl Cluster {
     }
 
     /// What another node has brought, unless a comparison was quicker.
-    pub(super) async fn take_file(&self, peer: NodeId, record: String) -> Option<Told> {
+    pub(crate) async fn take_file(&self, peer: NodeId, record: String) -> Option<Told> {
         let is_here = self.own(DepotAsked::File(Asked::Take(peer, record.clone(), 0))).await.is_some();
         (is_here || self.fetch(peer, record).await).then_some(Told::Taken)
     }
@@ -227,7 +233,7 @@ impl Cluster {
     }
 
     /// What this node answers. Blocks for the disk.
-    pub(super) fn tell_of_file(&self, asked: Asked) -> Option<Told> {
+    pub(crate) fn tell_of_file(&self, asked: Asked) -> Option<Told> {
         let rack = self.inner.depot.files.get()?;
         Some(match asked {
             // Whether it is here; whoever asks this node to fetch it is answered by `take_file`.
@@ -297,13 +303,13 @@ impl Cluster {
 
     /// Keeps objects that another node wrote. Whose key is buried by one of them loses his files first: afterwards nobody would know that
     /// they are his.
-    pub(super) fn keep_objects(&self, kind: Kind, shelf: &dyn Shelf, objects: &[Object]) -> io::Result<()> {
+    pub(crate) fn keep_objects(&self, kind: Kind, shelf: &dyn Shelf, objects: &[Object]) -> io::Result<()> {
         // Most keys are somebody's first, who has no files yet: nothing is looked up for them.
         let may_bury = |object: &&Object| kind == Kind::Keys && (object.version.is_grave || object.version.generation > 1);
         let late: Vec<&Object> = objects.iter().filter(may_bury).collect();
         if let Some(rack) = self.inner.depot.files.get().filter(|_| !late.is_empty()) {
             let names: Vec<_> = late.iter().map(|object| object.name).collect();
-            let held = crate::depot::newest(shelf.read(&names));
+            let held = tidegate_store::replicated::newest(shelf.read(&names));
             for new in late {
                 let old = held.get(&new.name).map(|old| old.version).unwrap_or_default();
                 // A later generation begins behind a grave that this node has not seen.
@@ -333,8 +339,8 @@ fn listed(rack: &dyn Rack, wanted: &[usize]) -> Told {
 
 #[cfg(test)]
 mod tests {
-    use super::super::talk::{packed, unpacked};
     use super::*;
+    use crate::messages::{packed, unpacked};
 
     #[test]
     fn whatever_goes_through_a_whole_file_has_time_for_it() {

@@ -9,20 +9,20 @@
 //! two exchanges and one sync for each 256 of them. An erasure takes its turn between two batches and asks every node that answers, not a
 //! majority alone. It refuses to know what is said under a key.
 
-use super::Cluster;
-use super::depot::{Asked, Kind, Told};
-use crate::depot::{AT_ONCE, Name, Object, Shelf};
-use crate::keys::{EraseError, Keys, Need, Whom};
+use super::{Asked, Kind, Told};
+use crate::Cluster;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_model::port::PortError;
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId};
+use tidegate_store::keys::{EraseError, Keys, Need, Whom};
+use tidegate_store::replicated::{AT_ONCE, Name, Object, Shelf};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, sleep};
 
 /// Inputs that wait for a key at most; one more is told to come again.
-pub(super) const SETTLING_MAX: usize = 1 << 14;
+pub(crate) const SETTLING_MAX: usize = 1 << 14;
 /// What he is told.
 const AGAIN: Millis = Millis(100);
 /// For so long an erasure is tried while nobody leads.
@@ -39,7 +39,7 @@ type Answer = Result<(), PortError>;
 
 /// Who waits for a key here.
 #[derive(Default)]
-pub(super) struct Settling {
+pub(crate) struct Settling {
     waiting: Mutex<Vec<(Need, oneshot::Sender<Answer>)>>,
     rung: Notify,
     /// Whoever changes keys, one after the other.
@@ -61,7 +61,7 @@ const NOT_NOW: PortError = PortError::AskAgain { leader: None };
 
 impl Cluster {
     /// Resolves once a thread has a key under which this node, leading, may seal.
-    pub(super) async fn settle(&self, need: Need) -> Answer {
+    pub(crate) async fn settle(&self, need: Need) -> Answer {
         let (sender, answer) = oneshot::channel();
         {
             let mut waiting = self.inner.depot.settling.waiting();
@@ -78,7 +78,8 @@ impl Cluster {
     ///
     /// # Errors
     /// `Busy` when nobody leads for long, or there is no room for one more key.
-    pub(crate) async fn borrow_key(&self, tenant: TenantId, conversation: ConversationId) -> Answer {
+    #[doc(hidden)]
+    pub async fn borrow_key(&self, tenant: TenantId, conversation: ConversationId) -> Answer {
         let Some(keys) = self.inner.depot.keys().cloned() else { return Ok(()) };
         let until = Instant::now() + BORROW_PATIENCE;
         loop {
@@ -101,7 +102,7 @@ impl Cluster {
 
     /// As [`Self::settle`], for this node as the leader of another cell, to which the tenant has moved: whoever leads its home settles, and
     /// what he lends is good for his term.
-    pub(super) async fn settle_for_guest(&self, need: Need) -> Answer {
+    pub(crate) async fn settle_for_guest(&self, need: Need) -> Answer {
         let (Some(leader), Some(keys)) = (self.leader_elsewhere(), self.inner.depot.keys().cloned()) else {
             return self.settle(need).await;
         };
@@ -112,7 +113,7 @@ impl Cluster {
     }
 
     /// Both at the leader's.
-    pub(super) async fn lend_key(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Told {
+    pub(crate) async fn lend_key(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Told {
         let Some(keys) = self.inner.depot.keys().cloned() else { return Told::No };
         if let Some(need) = keys.need_of(tenant, conversation, customer)
             && self.settle(need).await.is_err()
@@ -125,7 +126,7 @@ impl Cluster {
     }
 
     /// Serves those who wait, until the node ends.
-    pub(super) async fn keep_settling(self) {
+    pub(crate) async fn keep_settling(self) {
         let Some(keys) = self.inner.depot.keys().cloned() else { return };
         let settling = &self.inner.depot.settling;
         while !self.has_ended() {
@@ -181,7 +182,8 @@ impl Cluster {
     ///
     /// # Errors
     /// [`EraseError`].
-    pub(crate) async fn erase(&self, tenant: TenantId, whom: Whom) -> Result<Vec<ConversationId>, EraseError> {
+    #[doc(hidden)]
+    pub async fn erase(&self, tenant: TenantId, whom: Whom) -> Result<Vec<ConversationId>, EraseError> {
         let (customer, conversation) = match whom {
             Whom::Customer(customer) => (customer, ConversationId::NONE),
             Whom::Conversation(conversation) => (CustomerId::NONE, conversation),
@@ -210,7 +212,7 @@ impl Cluster {
     }
 
     /// The same at the leader's. Asked `again`, it counts what lies buried already.
-    pub(super) async fn erase_for(
+    pub(crate) async fn erase_for(
         &self,
         tenant: TenantId,
         customer: CustomerId,

@@ -5,22 +5,28 @@
 //! log's terms as ballots). Whoever missed something compares digests with the others, every two seconds and at his start, and takes over
 //! what is newer: keys he lacks, graves of those he has. Keys and notes go this way alike; what an object holds is its shelf's matter.
 
-use super::settle::{SETTLING_MAX, Settling};
-use super::talk::{packed, unpacked};
-use super::{Cluster, files};
-use crate::depot::{AT_ONCE, BODY_BYTES_MAX, BUCKETS, Name, Object, Shelf, newest};
-use crate::gauge::Gauges;
-use crate::keys::Keys;
+pub(crate) mod files;
+mod keys;
+pub(crate) mod notes;
+mod tokens;
+pub(crate) mod webhooks;
+
+use crate::Cluster;
+use crate::messages::{packed, unpacked};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use keys::{SETTLING_MAX, Settling};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
+use tidegate_cell::gauge::Gauges;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{ConversationId, CustomerId, Millis, NodeId, TenantId};
+use tidegate_store::keys::Keys;
+use tidegate_store::replicated::{AT_ONCE, BODY_BYTES_MAX, BUCKETS, Name, Object, Shelf, newest};
 use tokio::sync::Semaphore;
 
 /// How long another node may take for one answer.
@@ -30,13 +36,13 @@ const COMPARE: Duration = Duration::from_secs(2);
 /// The same until the first comparison with a majority.
 const COMPARE_FIRST: Duration = Duration::from_millis(50);
 /// Longest part of a webhook, in bytes: its dead letters, or what is pending.
-pub(super) const HOOK_BYTES_MAX: usize = 2 << 20;
+pub(crate) const HOOK_BYTES_MAX: usize = 2 << 20;
 /// Bytes of one answer with buckets, about: a transport takes 8 MiB.
 const ANSWER_BYTES: usize = 2 << 20;
 
 /// Which shelf.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     /// Keys of threads.
     Keys,
     /// What accounts at providers remember.
@@ -60,7 +66,7 @@ impl Kind {
 
 /// One node asks another.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) enum Asked {
+pub(crate) enum Asked {
     /// The leader of a term reads.
     Newest(Kind, u64, Vec<Name>),
     /// The leader of a term reads everything of an owner.
@@ -87,7 +93,7 @@ pub(super) enum Asked {
 
 /// What it is answered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) enum Told {
+pub(crate) enum Told {
     Objects(Vec<Object>),
     /// Of so many of the buckets that were asked for.
     Buckets(usize, Vec<Object>),
@@ -101,21 +107,21 @@ pub(super) enum Told {
 }
 
 /// A node's part of it.
-pub(super) struct Depot {
+pub(crate) struct Depot {
     keys: OnceLock<Keys>,
     notes: OnceLock<Arc<dyn Shelf>>,
     hooks: OnceLock<Arc<dyn Shelf>>,
-    pub(super) tokens: OnceLock<Arc<dyn Shelf>>,
-    pub(super) files: OnceLock<Arc<dyn files::Rack>>,
-    pub(super) fetching: Semaphore,
+    pub(crate) tokens: OnceLock<Arc<dyn Shelf>>,
+    pub(crate) files: OnceLock<Arc<dyn files::Rack>>,
+    pub(crate) fetching: Semaphore,
     /// Whether its shelves were compared with a majority's, and how often with all.
     current: AtomicBool,
     compared: AtomicU64,
     /// Held while a term is looked at and what it allows is done.
     gate: Mutex<()>,
     /// Counts notes and parts of webhooks, so that the last one stays.
-    pub(super) noted: AtomicU32,
-    pub(super) settling: Settling,
+    pub(crate) noted: AtomicU32,
+    pub(crate) settling: Settling,
 }
 
 impl Default for Depot {
@@ -137,15 +143,15 @@ impl Default for Depot {
 }
 
 impl Depot {
-    pub(super) fn keys(&self) -> Option<&Keys> {
+    pub(crate) fn keys(&self) -> Option<&Keys> {
         self.keys.get()
     }
 
-    pub(super) fn is_current(&self) -> bool {
+    pub(crate) fn is_current(&self) -> bool {
         self.current.load(Ordering::Acquire)
     }
 
-    pub(super) fn compared(&self) -> u64 {
+    pub(crate) fn compared(&self) -> u64 {
         self.compared.load(Ordering::Acquire)
     }
 
@@ -161,7 +167,8 @@ impl Depot {
 
 impl Cluster {
     /// The keys that this node has in common with the others, before its cell starts.
-    pub(crate) fn keep_keys(&self, keys: Keys, gauges: &Gauges) {
+    #[doc(hidden)]
+    pub fn keep_keys(&self, keys: Keys, gauges: &Gauges) {
         let group = self.inner.group.clone();
         let cluster = Arc::downgrade(&self.inner);
         let waiting = cluster.clone();
@@ -175,12 +182,12 @@ impl Cluster {
     }
 
     /// What accounts remember, kept in common.
-    pub(super) fn keep_notes(&self, notes: Arc<dyn Shelf>) {
+    pub(crate) fn keep_notes(&self, notes: Arc<dyn Shelf>) {
         let _first = self.inner.depot.notes.set(notes).is_ok();
     }
 
     /// Webhooks, kept in common.
-    pub(super) fn keep_hooks(&self, hooks: Arc<dyn Shelf>) {
+    pub(crate) fn keep_hooks(&self, hooks: Arc<dyn Shelf>) {
         let _first = self.inner.depot.hooks.set(hooks).is_ok();
     }
 
@@ -194,14 +201,14 @@ impl Cluster {
     }
 
     /// Asks another node; nothing when it does not answer or has nothing to say to this.
-    pub(super) async fn ask_depot(&self, peer: NodeId, asked: &Asked, patience: Millis) -> Option<Told> {
+    pub(crate) async fn ask_depot(&self, peer: NodeId, asked: &Asked, patience: Millis) -> Option<Told> {
         let request = Request { service: ServiceId::Blob, cell: self.cell(), body: packed(asked) };
         let answer = self.inner.transport.request(peer, request, patience).await.ok()?;
         unpacked(&answer).ok().filter(|told| *told != Told::No)
     }
 
     /// This node's own part in what a leader asks of all.
-    pub(super) async fn own(&self, asked: Asked) -> Option<Told> {
+    pub(crate) async fn own(&self, asked: Asked) -> Option<Told> {
         let cluster = self.clone();
         let told = tokio::task::spawn_blocking(move || cluster.tell(asked)).await.ok()?;
         told.ok().filter(|told| *told != Told::No)
@@ -209,7 +216,7 @@ impl Cluster {
 
     /// Asks this node and all others; their answers once a majority has given one, or all have (`of_all`). Nothing without a majority, or
     /// without this node's own. What was asked goes on at the others.
-    pub(super) async fn ask_all(&self, asked: Asked, of_all: bool) -> Option<Vec<Told>> {
+    pub(crate) async fn ask_all(&self, asked: Asked, of_all: bool) -> Option<Vec<Told>> {
         let (voters, majority) = self.voters();
         let patience = if let Asked::File(asked) = &asked { self.patience_with(asked) } else { PATIENCE };
         let ask = |peer| {
@@ -228,24 +235,24 @@ impl Cluster {
     }
 
     /// The newest objects of these names that a majority knows, for whoever leads in `term`.
-    pub(super) async fn gather(&self, kind: Kind, term: u64, names: Vec<Name>) -> Option<BTreeMap<Name, Object>> {
+    pub(crate) async fn gather(&self, kind: Kind, term: u64, names: Vec<Name>) -> Option<BTreeMap<Name, Object>> {
         let told = self.ask_all(Asked::Newest(kind, term, names), false).await?;
         found(told, term)
     }
 
     /// The same for anybody, of what no leader writes any more.
-    pub(super) async fn look_up(&self, kind: Kind, name: Name) -> Option<Option<Object>> {
+    pub(crate) async fn look_up(&self, kind: Kind, name: Name) -> Option<Option<Object>> {
         found(self.ask_all(Asked::Look(kind, vec![name]), false).await?, u64::MAX).map(|mut found| found.remove(&name))
     }
 
     /// Everything of an owner that a majority knows, graves included.
-    pub(super) async fn gather_owned(&self, kind: Kind, term: u64, tenant: TenantId, owner: u64) -> Option<BTreeMap<Name, Object>> {
+    pub(crate) async fn gather_owned(&self, kind: Kind, term: u64, tenant: TenantId, owner: u64) -> Option<BTreeMap<Name, Object>> {
         let told = self.ask_all(Asked::Owned(kind, term, tenant, owner), false).await?;
         found(told, term)
     }
 
     /// Writes objects on a majority, and on every node that answers when `on_all` is wanted; the others get them in a moment.
-    pub(super) async fn write_all(&self, kind: Kind, term: u64, objects: Vec<Object>, on_all: bool) -> Option<()> {
+    pub(crate) async fn write_all(&self, kind: Kind, term: u64, objects: Vec<Object>, on_all: bool) -> Option<()> {
         for part in objects.chunks(AT_ONCE) {
             self.ask_all(Asked::Keep(kind, term, part.to_vec()), on_all).await?;
         }
@@ -253,7 +260,8 @@ impl Cluster {
     }
 
     /// Looks everywhere for the key of a thread that this node lacks. True when it has something new now.
-    pub(crate) async fn fetch_key(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+    #[doc(hidden)]
+    pub async fn fetch_key(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         let Some(keys) = self.inner.depot.keys().cloned() else { return false };
         let asked = Asked::Look(Kind::Keys, vec![Name { tenant, of: conversation.0 }]);
         let (mut found, mut silent) = (Vec::new(), 0);
@@ -279,7 +287,7 @@ impl Cluster {
     }
 
     /// Compares this node's shelves with the others', again and again.
-    pub(super) async fn keep_comparing_shelves(self) {
+    pub(crate) async fn keep_comparing_shelves(self) {
         let depot = &self.inner.depot;
         while !self.has_ended() {
             let (voters, majority) = self.voters();
@@ -406,7 +414,7 @@ fn fitting(wanted: &[usize], mut objects: Vec<Object>) -> (usize, Vec<Object>) {
     let size = |object: &Object| 64 + object.body.len();
     let mut sizes = BTreeMap::<usize, usize>::new();
     for object in &objects {
-        *sizes.entry(crate::depot::bucket_of(&object.name)).or_default() += size(object);
+        *sizes.entry(tidegate_store::replicated::bucket_of(&object.name)).or_default() += size(object);
     }
     let (mut bytes, mut count) = (0, 0);
     for bucket in wanted {
@@ -417,12 +425,12 @@ fn fitting(wanted: &[usize], mut objects: Vec<Object>) -> (usize, Vec<Object>) {
         count += 1;
     }
     let taken = &wanted[..count];
-    objects.retain(|object| taken.binary_search(&crate::depot::bucket_of(&object.name)).is_ok());
+    objects.retain(|object| taken.binary_search(&tidegate_store::replicated::bucket_of(&object.name)).is_ok());
     (count, objects)
 }
 
 /// What the others ask of this node's shelves.
-pub(super) struct Keeper(pub Cluster);
+pub(crate) struct Keeper(pub Cluster);
 
 impl Service for Keeper {
     fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
@@ -447,8 +455,8 @@ impl Service for Keeper {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::depot::Version;
     use proptest::prelude::*;
+    use tidegate_store::replicated::Version;
 
     fn object(of: u128, bytes: usize) -> Object {
         Object { name: Name { tenant: TenantId(1), of }, owner: 0, version: Version::default(), body: vec![7; bytes] }
@@ -481,12 +489,16 @@ mod tests {
     #[test]
     fn an_answer_carries_whole_buckets_and_at_least_one() {
         let objects: Vec<_> = (0..200).map(|of| object(of, BODY_BYTES_MAX)).collect();
-        let mut wanted: Vec<usize> = objects.iter().map(|object| crate::depot::bucket_of(&object.name)).collect();
+        let mut wanted: Vec<usize> = objects.iter().map(|object| tidegate_store::replicated::bucket_of(&object.name)).collect();
         wanted.sort_unstable();
         wanted.dedup();
         let (mut rest, mut told, mut answers) = (&wanted[..], 0, 0);
         while !rest.is_empty() {
-            let there = objects.iter().filter(|object| rest.contains(&crate::depot::bucket_of(&object.name))).cloned().collect();
+            let there = objects
+                .iter()
+                .filter(|object| rest.contains(&tidegate_store::replicated::bucket_of(&object.name)))
+                .cloned()
+                .collect();
             let (count, taken) = fitting(rest, there);
             assert!(count > 0 && packed(&Told::Buckets(count, taken.clone())).len() < 8 << 20);
             (rest, told, answers) = (&rest[count..], told + taken.len(), answers + 1);

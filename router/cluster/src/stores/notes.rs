@@ -1,22 +1,23 @@
 //! What accounts at providers remember, kept by all nodes: a page's cursor outlives the node that pulled the page.
 //!
 //! Each note is an object of the depot, written under the term of the leader whose account it is: one who leads no more moves no cursor. On
-//! a node they are small files, as a lone node's (`crate::notes`), with their version. Behind a tenant's move they are written in its next
+//! a node they are small files, as a lone node's (`tidegate_store::notes`), with their version. Behind a tenant's move they are written in its next
 //! cell, in a generation of their own; until then the last one of the cells before holds. It refuses to know what a note says.
 
-use super::depot::Kind;
-use super::{Cluster, Reign};
-use crate::depot::{Digests, Name, Object, Shelf, Version, bucket_of};
-use crate::notes;
+use super::Kind;
+use crate::{Cluster, Reign};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::provider::{NOTE_BYTES_MAX, NoteError, Notes};
+use tidegate_store::files::{self, Directory};
+use tidegate_store::notes;
+use tidegate_store::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
 use tokio::time::sleep;
 
 /// Between two looks for a majority.
@@ -28,8 +29,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub struct NotesError(#[from] io::Error);
 
 /// One node's notes, or what else is small and in common.
-pub(super) struct Drawer {
-    dir: PathBuf,
+pub(crate) struct Drawer {
+    dir: Arc<dyn Directory>,
     inner: Mutex<Inner>,
 }
 
@@ -49,21 +50,16 @@ impl Inner {
 }
 
 impl Drawer {
-    pub fn open(dir: &Path) -> io::Result<Self> {
-        std::fs::create_dir_all(dir)?;
-        let mut inner = Inner::default();
-        for entry in std::fs::read_dir(dir)? {
-            let path = entry?.path();
-            if path.extension().is_none_or(|kind| kind != "note") {
-                continue;
-            }
-            match notes::read(&path)?.map(|bytes| postcard::from_bytes(&bytes)) {
+    pub fn open(path: &Path) -> io::Result<Self> {
+        let (dir, mut inner) = (files::open(path)?, Inner::default());
+        for name in dir.names()?.iter().filter(|name| name.ends_with(".note")) {
+            match notes::read(&*dir, name)?.map(|bytes| postcard::from_bytes(&bytes)) {
                 Some(Ok(object)) => inner.put(object),
                 // A lone node's: it begins anew, which costs a pull.
-                _ => tracing::warn!("{} is not a replicated record and is ignored", path.display()),
+                _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
             }
         }
-        Ok(Self { dir: dir.to_owned(), inner: Mutex::new(inner) })
+        Ok(Self { dir, inner: Mutex::new(inner) })
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -89,7 +85,7 @@ impl Shelf for Drawer {
                 continue;
             }
             let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
-            notes::write(&self.dir.join(format!("{}-{}.note", object.name.tenant.0, object.name.of)), &bytes)?;
+            notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
             inner.put(object.clone());
         }
         Ok(())

@@ -5,21 +5,21 @@
 //! not. Whoever leads reads all of them at the beginning of his reign, on a majority, and writes them again under his term before he acts
 //! on them; what an earlier leader still writes is refused by a majority. It refuses to know what a subscription says.
 
-use super::depot::Kind;
+use super::Kind;
 use super::notes::{Drawer, NotesError};
-use super::talk::{Answer, Question};
-use super::{Cluster, Reign};
-use crate::cell::CellHandle;
-use crate::depot::{Name, Object, Version};
-use crate::events::{Cursor, Event, EventNo, Events, Gap};
-use crate::webhook::{HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, place_of};
+use crate::messages::{Answer, Question};
+use crate::{Cluster, Reign};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_cell::cell::CellHandle;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
+use tidegate_store::events::{Cursor, Event, EventNo, Events, Gap};
+use tidegate_store::replicated::{Name, Object, Version};
+use tidegate_store::webhook::{HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, place_of};
 use tokio::time::{Instant, sleep};
 
 /// Events and bytes of records that one node gives another at once.
@@ -120,19 +120,22 @@ impl Store for Common {
 
 impl Cluster {
     /// Keeps this node's share of all subscriptions in a directory; once.
-    pub(crate) fn open_hooks(&self, dir: &Path) -> Result<(), NotesError> {
+    #[doc(hidden)]
+    pub fn open_hooks(&self, dir: &Path) -> Result<(), NotesError> {
         self.keep_hooks(Arc::new(Drawer::open(dir)?));
         Ok(())
     }
 
     /// The subscriptions, for whoever delivers while this node leads in a reign.
-    pub(crate) fn hooks(&self, reign: Reign) -> Arc<dyn Store> {
+    #[doc(hidden)]
+    pub fn hooks(&self, reign: Reign) -> Arc<dyn Store> {
         Arc::new(Common { cluster: self.clone(), reign })
     }
 
     /// Events that this node lacks, of another one that has them; with the number up to which they are whole. Nothing once every other node
     /// has said that it lacks them, too, or those who do not answer were waited for.
-    pub(crate) async fn events_within(&self, tenant: TenantId, gap: Gap) -> Option<(Vec<Event>, EventNo)> {
+    #[doc(hidden)]
+    pub async fn events_within(&self, tenant: TenantId, gap: Gap) -> Option<(Vec<Event>, EventNo)> {
         let question = Question::Events(tenant, gap.from, gap.oldest);
         let (until, mut silent) = (Instant::now() + BACK_MAX, self.others());
         loop {
@@ -152,7 +155,7 @@ impl Cluster {
 }
 
 /// What this node has between two numbers, from the first on; nothing when something is missing right there. Blocks for the disk.
-pub(super) fn between(events: &Events, tenant: TenantId, after: EventNo, upto: EventNo) -> Option<(Vec<Event>, EventNo)> {
+pub(crate) fn between(events: &Events, tenant: TenantId, after: EventNo, upto: EventNo) -> Option<(Vec<Event>, EventNo)> {
     let mut cursor = Cursor::after(after);
     let page = events.read(&mut cursor, tenant, EVENTS, BYTES).ok()?;
     let whole = page.gap.map_or(cursor.position(), |gap| gap.from).min(upto);
@@ -163,13 +166,13 @@ pub(super) fn between(events: &Events, tenant: TenantId, after: EventNo, upto: E
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::depot::HOOK_BYTES_MAX;
-    use crate::cluster::talk::{read as heard, write as said};
-    use crate::events::Fact;
-    use crate::webhook::{Letter, Pace, Pending, Standing, encode_letters};
+    use crate::messages::{read as heard, write as said};
+    use crate::stores::HOOK_BYTES_MAX;
     use tidegate_model::name::{ClassName, QueueName};
     use tidegate_model::record::{ContactRecord, Exit};
     use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, SeatId, Seq, Timestamp};
+    use tidegate_store::events::Fact;
+    use tidegate_store::webhook::{Letter, Pace, Pending, Standing, encode_letters};
 
     /// As long as one is.
     fn event(index: u32) -> Event {

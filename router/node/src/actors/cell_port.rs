@@ -4,11 +4,11 @@
 //! that is busy is asked again after the pause that it names; one that is closed answers with nothing, and the caller leaves
 //! its slot as it is for the next start.
 
-use crate::cell::CellHandle;
-use crate::cluster::Cluster;
 use arc_swap::ArcSwapOption;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cell::cell::CellHandle;
+use tidegate_cluster::Cluster;
 use tidegate_model::codec::pack_effect_results;
 use tidegate_model::ids::{ConversationId, EffectId, SeatId, TenantId};
 use tidegate_model::input::{EffectOutcome, EffectResults, Input};
@@ -78,7 +78,8 @@ impl Back {
     }
 
     /// Log time now; 0 before the cell stands, so that nothing seems late.
-    pub(crate) fn log_time(&self) -> Timestamp {
+    #[doc(hidden)]
+    pub fn log_time(&self) -> Timestamp {
         self.0.load().as_ref().map_or(Timestamp(0), |cell| cell.log_time())
     }
 

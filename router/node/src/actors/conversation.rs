@@ -8,9 +8,9 @@
 //! It refuses to know bodies, sockets and decisions. Driven by [`Conversations::wake`] (the dispatcher), by `watch` and
 //! `signal` (channels), and by its nursery.
 
-use super::back::Back;
-use super::bell::{Bell, Knock};
-use super::nursery::{Family, NurseryRef, Spawned, spawn_half};
+use super::cell_port::Back;
+use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
+use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig, RESTED};
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;

@@ -8,12 +8,12 @@ use super::conversation::ConversationKey;
 use super::outbox::OpenRow;
 use super::root::Tree;
 use super::seat::SeatKey;
-use crate::cell::CellSink;
-use crate::standing::Feed;
-use crate::tally;
+use crate::queue_position::Feed;
+use crate::statistics;
 use dashmap::DashMap;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tidegate_cell::cell::CellSink;
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;
@@ -58,11 +58,11 @@ pub struct Dispatcher {
     tree: Tree,
     shared: Arc<Shared>,
     feed: Feed,
-    tally: tally::Feed,
+    tally: statistics::Feed,
 }
 
 impl Dispatcher {
-    pub(crate) fn new(tree: Tree, shared: Arc<Shared>, feed: Feed, tally: tally::Feed) -> Self {
+    pub(crate) fn new(tree: Tree, shared: Arc<Shared>, feed: Feed, tally: statistics::Feed) -> Self {
         Self { tree, shared, feed, tally }
     }
 

@@ -12,17 +12,17 @@
 //!
 //! Drive it: [`Live::new`], give [`Live::sink`] to the cell, then [`Live::start`] with the cell's handle.
 
-mod back;
-mod bell;
+mod cell_port;
 mod conversation;
+mod desk_state;
 mod dispatch;
-mod nursery;
 mod outbox;
 mod root;
 mod rows;
 mod seat;
-mod told;
+mod supervisor;
 mod typing;
+mod wake;
 
 pub use conversation::{Census, ConversationKey, Party, SIGNAL_SPAN_MAX, SIGNALS_MAX, WATCHERS_MAX};
 pub use dispatch::{ContactCounts, Dispatcher};
@@ -33,20 +33,20 @@ pub use typing::{TYPING_EVERY, TYPISTS_MAX};
 
 pub(crate) use seat::DeskMemory;
 
-use crate::cell::CellHandle;
-use crate::cluster::Cluster;
-use crate::gauge::Gauges;
-use crate::standing::Standings;
-use crate::tally::Tallies;
-use back::Back;
+use crate::queue_position::Standings;
+use crate::statistics::Tallies;
+use cell_port::Back;
 use conversation::Conversations;
-use nursery::Family;
 use outbox::Outboxes;
 use root::{Tree, Warden};
 use seat::Seats;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use supervisor::Family;
+use tidegate_cell::cell::CellHandle;
+use tidegate_cell::gauge::Gauges;
+use tidegate_cluster::Cluster;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::name::QueueName;
 use tidegate_model::port::{Egress, OfferContext, Replies, SeatSink, Standing, Watch};
@@ -197,6 +197,12 @@ pub enum LiveError {
     Tree(#[source] Box<ractor::SpawnErr>),
 }
 
+impl tidegate_cluster::Desks for Live {
+    fn connected(&self) -> Vec<(TenantId, SeatId)> {
+        self.desks()
+    }
+}
+
 impl Live {
     /// The tables, without actors yet; every queue is registered in `gauges`.
     pub fn new(config: LiveConfig, gauges: &Gauges) -> Self {
@@ -210,7 +216,7 @@ impl Live {
         for (name, limit, starts) in [
             ("conversation_starts", config.conversations_max, conversations.nursery().starts()),
             ("seat_starts", config.seats_max, seats.nursery().starts()),
-            ("outbox_starts", crate::cell::TENANTS_MAX, outboxes.nursery().starts()),
+            ("outbox_starts", tidegate_cell::cell::TENANTS_MAX, outboxes.nursery().starts()),
         ] {
             gauges.register(name, limit as u64, move || Some(starts.load(Ordering::Relaxed)));
         }
@@ -251,12 +257,14 @@ impl Live {
     }
 
     /// What was counted of contacts and wrap-ups since the start.
-    pub(crate) fn tallies(&self) -> &Tallies {
+    #[doc(hidden)]
+    pub fn tallies(&self) -> &Tallies {
         &self.inner.tallies
     }
 
     /// Since when the longest waiting contact of each queue waits, where somebody does.
-    pub(crate) fn oldest(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
+    #[doc(hidden)]
+    pub fn oldest(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
         self.inner.standings.oldest(tenant)
     }
 
@@ -290,7 +298,7 @@ impl Live {
         self.inner.tree.conversations.signals(key)
     }
 
-    /// Where a conversation's contact stands in its queue; nothing when it does not wait. See [`crate::standing`].
+    /// Where a conversation's contact stands in its queue; nothing when it does not wait. See [`crate::queue_position`].
     pub fn standing(&self, tenant: TenantId, conversation: ConversationId) -> Option<Standing> {
         self.inner.standings.standing(tenant, conversation)
     }

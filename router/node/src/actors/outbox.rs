@@ -7,17 +7,17 @@
 //!
 //! It refuses to know the provider's protocol and the machine's state. Driven by the dispatcher and by its nursery.
 
-use super::back::Back;
-use super::bell::{Bell, Knock};
-use super::nursery::{Family, NurseryRef, Spawned, spawn_half};
+use super::cell_port::Back;
 use super::rows::{Row, Rows};
+use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
+use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig};
-use crate::gauge::Gauges;
 use dashmap::DashMap;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
+use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{AccountId, EffectId, TenantId};
 use tidegate_model::limits::EFFECT_RESULTS_MAX;
 use tidegate_model::output::Effect;
@@ -84,7 +84,8 @@ impl Outboxes {
 
     /// Registers an account's way out; rows that are open already are read from the machine. The first registration of an
     /// account holds for the life of the node.
-    pub(crate) fn register(&self, key: OutboxKey, channel: Arc<dyn PushChannel>) -> bool {
+    #[doc(hidden)]
+    pub fn register(&self, key: OutboxKey, channel: Arc<dyn PushChannel>) -> bool {
         let mut is_new = false;
         let slot = Arc::clone(&self.slots.entry(key).or_insert_with(|| {
             is_new = true;

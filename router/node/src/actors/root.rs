@@ -5,9 +5,9 @@
 //! live in one process in tests, drills and the twin's rigs.
 
 use super::conversation::Conversations;
-use super::nursery::{Family, Nursery};
 use super::outbox::Outboxes;
 use super::seat::Seats;
+use super::supervisor::{Family, Nursery};
 use super::{Counters, LiveConfig};
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::sync::atomic::{AtomicBool, Ordering};

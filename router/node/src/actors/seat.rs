@@ -7,18 +7,18 @@
 //!
 //! It refuses to know sockets, leases and decisions. Driven by the dispatcher, by `watch`, and by its nursery.
 
-use super::back::Back;
-use super::bell::{Bell, Knock};
-use super::nursery::{Family, NurseryRef, Spawned, spawn_half};
-use super::told::Told;
+use super::cell_port::Back;
+use super::desk_state::Told;
+use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
+use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig, RESTED};
-use crate::gauge::Gauges;
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::output::{Presence, SeatNotice};
 use tidegate_model::port::{Replies, SeatSink, Watch};

@@ -6,7 +6,7 @@
 //!
 //! Its mailbox holds at most one `Start` for each slot (a bell rings once) and one `Sweep`; both are counted by [`Starts`].
 
-use super::bell::Knock;
+use super::wake::Knock;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::collections::HashMap;
 use std::fmt::Debug;

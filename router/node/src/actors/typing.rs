@@ -4,10 +4,10 @@
 //! those that it does not know until the spans of others have passed. It refuses to know who is told.
 
 use super::ConversationKey;
-use crate::gauge::Gauges;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tidegate_cell::gauge::Gauges;
 use tokio::time::Instant;
 
 /// At most one sign of typing in this span, a conversation and direction.

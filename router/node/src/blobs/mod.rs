@@ -1,36 +1,29 @@
 //! Files of a node: the blob store under the port [`Blobs`], and the sweep that keeps it small.
 //!
-//! [`store`] keeps bytes, [`tree`] is its directory, `book` its accounts; this file puts them on tokio's blocking threads and
+//! [`store`] keeps bytes, [`tree`] is its directory; this file puts them on tokio's blocking threads and
 //! asks the transcripts who may read what. A file is readable by a conversation when a transcript item of it names the file;
 //! it stays for as long as one does, and for a grace time before. Drive it with [`Files::start`], after the node: the
 //! recovered transcripts say what is needed. It refuses to know HTTP, tokens and media types.
 
-mod book;
 mod cells;
-pub mod store;
-pub mod tree;
 
 pub use cells::FilesByCell;
-pub use store::{Clock, Opened, Reference, Store, Swept};
-pub use tree::Tree;
+pub use tidegate_store::blobs::*;
 
-pub(crate) use store::{Lent, Listed};
-
-use crate::cell::LogError;
-use crate::cluster::{Cluster, Rack};
 use crate::node::NodeHandle;
-use crate::transcript::Transcripts;
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use store::{Reading, Upload};
+use tidegate_cell::cell::LogError;
+use tidegate_cell::transcript::Transcripts;
+use tidegate_cluster::{Cluster, Rack};
 use tidegate_journal::Disk;
 use tidegate_model::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner};
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::port::BoxFuture;
-use tidegate_model::time::Millis;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -40,25 +33,6 @@ const SWEEP_EVERY: Duration = Duration::from_secs(86_400);
 const LOOK: Duration = Duration::from_secs(1);
 /// Files being written or read at once.
 const OPEN_MAX: usize = 4_096;
-
-/// Limits of a node's files.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct BlobLimits {
-    /// Largest file, in bytes.
-    pub file_bytes: u64,
-    /// What all files of a tenant may be charged (whole blocks of 4 KiB, and one for each file's record).
-    pub tenant_bytes: u64,
-    /// What one conversation may bring in an hour, charged the same way.
-    pub conversation_bytes_per_hour: u64,
-    /// How long a file stays that no transcript names.
-    pub grace: Millis,
-}
-
-impl Default for BlobLimits {
-    fn default() -> Self {
-        Self { file_bytes: 10 << 20, tenant_bytes: 10 << 30, conversation_bytes_per_hour: 100 << 20, grace: Millis(86_400_000) }
-    }
-}
 
 /// Why files cannot be kept.
 #[derive(Debug, thiserror::Error)]
@@ -80,43 +54,6 @@ pub enum FilesError {
     /// The runtime ended.
     #[error("the runtime stopped while the attachment store was opening")]
     Runtime,
-}
-
-macro_rules! counts {
-    ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
-        /// Counts since the start.
-        #[derive(Debug, Default)]
-        pub struct FileCounts {
-            $($(#[$doc])* pub $name: AtomicU64,)+
-        }
-
-        impl FileCounts {
-            /// All of them by name.
-            #[must_use]
-            pub fn all(&self) -> Vec<(&'static str, u64)> {
-                vec![$((stringify!($name), self.$name.load(Ordering::Relaxed)),)+]
-            }
-        }
-    };
-}
-
-counts! {
-    /// Files stored, repetitions included.
-    stored,
-    /// Bytes of them.
-    stored_bytes,
-    /// Uploads that a limit or the disk refused.
-    refused,
-    /// Files opened for reading.
-    opened,
-    /// Files found damaged.
-    damaged,
-    /// Records swept.
-    records_swept,
-    /// Blobs swept.
-    blobs_swept,
-    /// Sweeps that could not be done.
-    sweeps_failed,
 }
 
 struct Inner<D: Disk> {

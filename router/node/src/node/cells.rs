@@ -6,11 +6,11 @@
 
 use super::NodeHandle;
 use super::watchers::Watchers;
-use crate::cell::DrainError;
-use crate::cluster::{Atlas, place_of};
-use crate::live::{DeskMemory, SeatKey};
+use crate::actors::{DeskMemory, SeatKey};
 use futures_util::future::join_all;
 use std::sync::Arc;
+use tidegate_cell::cell::DrainError;
+use tidegate_cluster::{Atlas, place_of};
 use tidegate_model::hours::Closure;
 use tidegate_model::ids::{AccountId, CellId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{Inbound, SeatInput};

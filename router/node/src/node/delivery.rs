@@ -4,12 +4,15 @@
 //! node delivered. Whoever leads no more ends his attempts; what he had not noted down comes again from the next one, under the same
 //! numbers. It refuses to know what a subscription is.
 
-use super::{NodeHandle, WeakNode};
-use crate::cell::chain;
-use crate::cluster::Reign;
-use crate::webhook::{Files, HookError, Webhooks, WebhooksConfig};
+use super::{News, NodeHandle, WeakNode};
+use crate::webhook::{EventSource, Files, HookError, Signal, Webhooks, WebhooksConfig};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cell::cell::chain;
+use tidegate_cluster::Reign;
+use tidegate_model::TenantId;
+use tidegate_model::port::BoxFuture;
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError};
 use tokio::time::{Instant, timeout};
 
 /// Between two attempts at beginning.
@@ -26,7 +29,8 @@ impl NodeHandle {
     }
 
     /// Whether webhooks are delivered by this node, or would be if it led.
-    pub(crate) fn has_webhooks(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_webhooks(&self) -> bool {
         self.inner.has_webhooks
     }
 
@@ -52,6 +56,49 @@ impl NodeHandle {
         if let Some(webhooks) = self.webhooks() {
             webhooks.stop().await;
         }
+    }
+}
+
+impl EventSource for WeakNode {
+    fn range(&self, tenant: TenantId) -> Option<(EventNo, EventNo)> {
+        self.upgrade().and_then(|node| node.oldest_event(tenant).zip(node.newest_event(tenant)))
+    }
+
+    fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>> {
+        Some(Box::new(self.upgrade()?.news(tenant)?))
+    }
+
+    fn page(&self, cursor: Cursor, tenant: TenantId) -> BoxFuture<Option<Result<(Cursor, Page), ReadEventsError>>> {
+        let node = self.upgrade();
+        Box::pin(async move { Some(node?.event_page(cursor, tenant).await) })
+    }
+
+    fn names(&self, tenant: TenantId, mut known: Arc<Names>) -> BoxFuture<(Arc<Names>, Option<bool>)> {
+        let node = self.upgrade();
+        Box::pin(async move {
+            let Some(node) = node else { return (known, None) };
+            let is_learnt = node.learn_names(tenant, Arc::make_mut(&mut known)).await;
+            (known, Some(is_learnt))
+        })
+    }
+
+    fn body(&self, event: Event) -> BoxFuture<Body> {
+        let node = self.upgrade();
+        Box::pin(async move { if let Some(node) = node { node.event_body(&event).await } else { Body::Withheld } })
+    }
+
+    fn may_send(&self) -> bool {
+        self.upgrade().is_none_or(|node| node.cluster().is_none() || node.cell().may_emit())
+    }
+}
+
+impl Signal for News {
+    fn take(&mut self) -> bool {
+        Self::take(self)
+    }
+
+    fn changed(&mut self) -> futures_util::future::BoxFuture<'_, bool> {
+        Box::pin(Self::changed(self))
     }
 }
 

@@ -4,10 +4,10 @@
 //! his. Transcripts keep their numbers and say that an item was erased. It refuses to know who may ask.
 
 use super::{ForgetFiles, NodeHandle};
-use crate::keys::{EraseError, Keys, Whom};
 use std::collections::BTreeSet;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::port::PortError;
+use tidegate_store::keys::{EraseError, Keys, Whom};
 
 /// Who was erased.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,15 +6,15 @@
 //! sequence of them. It refuses to know how events leave.
 
 use super::{NodeHandle, WeakNode};
-use crate::cluster::Leg;
-use crate::events::{Body, Cursor, Event, EventNo, Events, Fact, Gap, Names, Page, ReadEventsError};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cluster::Leg;
 use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ConversationId, Seq, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError};
 use tidegate_model::time::Millis;
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Events, Fact, Gap, Names, Page, ReadEventsError};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 
@@ -30,7 +30,7 @@ const BODY_AGAIN: Duration = Duration::from_millis(50);
 const BEHIND_MAX: Duration = Duration::from_secs(5);
 
 /// Wakes a reader when there may be more of a tenant's events, in whichever cell.
-pub(crate) struct News {
+pub struct News {
     node: WeakNode,
     tenant: TenantId,
     written: watch::Receiver<Seq>,
@@ -71,7 +71,8 @@ impl NodeHandle {
     }
 
     /// A place among the streams; `None` while all are taken.
-    pub(crate) fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
+    #[doc(hidden)]
+    pub fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.inner.streams).try_acquire_owned().ok()
     }
 
@@ -79,7 +80,8 @@ impl NodeHandle {
     ///
     /// # Errors
     /// [`ReadEventsError`]. A node without events, or one whose runtime ends, gives an empty page.
-    pub(crate) async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
+    #[doc(hidden)]
+    pub async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
         let ((moves, own), legs) = (cursor.position().parted(), self.legs(tenant));
         let Some(&Leg { cell, after, until }) = legs.get(moves) else {
             // A number of a move that this node has not seen yet waits for it.
@@ -134,14 +136,16 @@ impl NodeHandle {
     }
 
     /// Behind a tenant's newest event, if the node keeps any.
-    pub(crate) fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
+    #[doc(hidden)]
+    pub fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
         let legs = self.legs(tenant);
         let newest = self.beside(legs.last().map(|leg| leg.cell)).events()?.newest();
         Some(newest.behind_moves(legs.len().saturating_sub(1)))
     }
 
     /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
-    pub(crate) fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
+    #[doc(hidden)]
+    pub fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
         let kept = |(moves, leg): (usize, Leg)| {
             let floor = self.beside(Some(leg.cell)).events()?.floor();
             let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
@@ -151,13 +155,15 @@ impl NodeHandle {
     }
 
     /// What wakes a reader of a tenant, if the node keeps events.
-    pub(crate) fn news(&self, tenant: TenantId) -> Option<News> {
+    #[doc(hidden)]
+    pub fn news(&self, tenant: TenantId) -> Option<News> {
         let redrawn = self.atlas().map(|atlas| atlas.watch());
         Some(News { node: self.downgrade(), tenant, written: self.at(tenant).events()?.watch(), redrawn })
     }
 
     /// Whether another node has what followed an event that is older than what this one keeps.
-    pub(crate) async fn is_given_events_after(&self, after: EventNo, tenant: TenantId) -> bool {
+    #[doc(hidden)]
+    pub async fn is_given_events_after(&self, after: EventNo, tenant: TenantId) -> bool {
         // What is left of the very entry where this node begins nobody would miss, and so nobody would ask for it.
         let is_older = self.oldest_event(tenant).is_some_and(|oldest| after.seq < oldest.seq);
         let is_whole = async || matches!(self.event_page(Cursor::after(after), tenant).await, Ok((_, Page { gap: None, .. })));
@@ -168,7 +174,8 @@ impl NodeHandle {
     ///
     /// # Errors
     /// `Busy` while this node is too far behind to tell.
-    pub(crate) async fn comes_to(&self, no: EventNo, tenant: TenantId) -> Result<bool, PortError> {
+    #[doc(hidden)]
+    pub async fn comes_to(&self, no: EventNo, tenant: TenantId) -> Result<bool, PortError> {
         let has_come = || self.newest_event(tenant).is_some_and(|newest| no <= newest);
         let Some(cluster) = self.cluster() else { return Ok(has_come()) };
         cluster.catch_up_all().await?;
@@ -189,7 +196,8 @@ impl NodeHandle {
     }
 
     /// Adds the names of the tenant's active policy; whether the node could answer. Where it could not, symbols are shown.
-    pub(crate) async fn learn_names(&self, tenant: TenantId, names: &mut Names) -> bool {
+    #[doc(hidden)]
+    pub async fn learn_names(&self, tenant: TenantId, names: &mut Names) -> bool {
         let policy = self.query(tenant, |machine| machine.policy().cloned()).await;
         if let Ok(Some(policy)) = &policy {
             names.learn(policy);

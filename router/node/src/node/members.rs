@@ -5,12 +5,12 @@
 //! compares what is with what should be, again and again, so that nothing hangs on a message that was lost.
 
 use super::{Cells, Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
-use crate::cell::Sealer;
-use crate::cluster::{self, Cluster, ClusterConfig, JoinError, Keyring, Placement, Reign, Transport};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cell::cell::Sealer;
+use tidegate_cluster::{Cluster, ClusterConfig, JoinError, Keyring, Placement, Reign, Transport};
 use tidegate_core::Tenant;
 use tidegate_journal::Disk;
 use tidegate_model::ids::{CommandId, NodeId, SeatId, TenantId};
@@ -74,8 +74,8 @@ impl Node {
         let (configs, disks): (Vec<NodeConfig>, Vec<D>) = cells.into_iter().unzip();
         let tenants: Vec<Vec<TenantId>> = configs.iter().map(|config| config.tenants.iter().map(|t| t.id).collect()).collect();
         let placement = Placement::of(&tenants).map_err(JoinError::from)?;
-        let round = cluster::round(&configs[0].cell);
-        let all = cluster::open(cluster, placement, transport, &disks, runtime.clone()).await?;
+        let round = tidegate_cluster::round(&configs[0].cell);
+        let all = tidegate_cluster::open(cluster, placement, transport, &disks, runtime.clone()).await?;
         let everybody: Arc<[TenantConfig]> = configs.iter().flat_map(|config| config.tenants.clone()).collect();
         let keys: Option<Arc<[_]>> = configs.iter().map(|config| config.keys.clone()).collect();
         let keys = keys.filter(|keys| keys.len() > 1);
@@ -92,10 +92,10 @@ impl Node {
         }
         let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?, tenants.into_iter().flatten());
         if all.len() > 1 {
-            cluster::look_after_moves(all.clone()).await;
-            runtime.spawn(cluster::spread(all.clone()));
+            tidegate_cluster::look_after_moves(all.clone()).await;
+            runtime.spawn(tidegate_cluster::spread(all.clone()));
             if let Some(round) = round {
-                runtime.spawn(cluster::keep_snapshots_young(all, round));
+                runtime.spawn(tidegate_cluster::keep_snapshots_young(all, round));
             }
         }
         Ok(cells)
@@ -118,7 +118,7 @@ impl NodeHandle {
     /// The cell and its live halves stand: the node speaks to the others from now on.
     pub(super) fn look_after_members(&self, tenants: Arc<[TenantConfig]>) {
         let Some(cluster) = self.cluster() else { return };
-        cluster.attach(self.cell().clone(), self.live().clone(), self.events().cloned(), Box::new(self.downgrade()));
+        cluster.attach(self.cell().clone(), Box::new(self.live().clone()), self.events().cloned(), Box::new(self.downgrade()));
         self.inner.runtime.spawn(Members::new(tenants).look_after(self.downgrade()));
     }
 

@@ -29,16 +29,10 @@ pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
 
-pub(crate) use events::News;
+#[doc(hidden)]
+pub use events::News;
 
-use crate::cell::{
-    Cell, CellConfig, CellHandle, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError, TenantSeed,
-};
-use crate::cluster::{Cluster, JoinError, NotesError};
-use crate::events::{Events, EventsConfig, EventsError};
-use crate::gauge::Gauges;
-use crate::keys::{KEYS_MAX, Keys};
-use crate::live::{Live, LiveConfig, LiveError, OutboxKey, PushChannel};
+use crate::actors::{Live, LiveConfig, LiveError, OutboxKey, PushChannel};
 use crate::traces::{Leads, Traces, TracesConfig, TracesError};
 use crate::webhook::{HookError, Webhooks, WebhooksConfig};
 use arc_swap::ArcSwapOption;
@@ -47,18 +41,26 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
+use tidegate_cell::cell::{
+    Cell, CellConfig, CellHandle, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError, TenantSeed,
+};
+use tidegate_cell::gauge::Gauges;
+use tidegate_cluster::{Cluster, JoinError, NotesError};
 use tidegate_core::Tenant;
 use tidegate_journal::Disk;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::Input;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
+use tidegate_store::events::{Events, EventsConfig, EventsError};
+use tidegate_store::keys::{KEYS_MAX, Keys};
 use tokio::time::{Instant, timeout_at};
 
 /// Reads of transcripts under way at once: each may go to the disk.
 const READS_MAX: usize = 1_024;
 /// How long whoever shows how the node stands waits for the thread that decides, all tenants together.
-pub(crate) const GLANCE: Duration = Duration::from_millis(500);
+#[doc(hidden)]
+pub const GLANCE: Duration = Duration::from_millis(500);
 /// How long a drain waits for providers that have not answered yet; what is open then is emitted again at the next start.
 const OUTBOX_GRACE: Duration = Duration::from_secs(15);
 
@@ -144,6 +146,16 @@ impl WeakNode {
     }
 }
 
+impl crate::traces::Cells for WeakNode {
+    fn tenants(&self) -> Vec<TenantId> {
+        self.upgrade().map(|node| node.cell().status().tenants).unwrap_or_default()
+    }
+
+    fn of(&self, tenant: TenantId) -> Option<CellHandle> {
+        Some(self.upgrade()?.at(tenant).cell().clone())
+    }
+}
+
 struct Inner {
     name: String,
     cell: CellHandle,
@@ -153,7 +165,7 @@ struct Inner {
     reads: Arc<tokio::sync::Semaphore>,
     texts: PolicyTexts,
     catalogues: catalogue::Catalogues,
-    files: std::sync::OnceLock<std::sync::Weak<crate::blobs::FileCounts>>,
+    files: std::sync::OnceLock<std::sync::Weak<tidegate_store::blobs::FileCounts>>,
     events: Option<Events>,
     streams: Arc<tokio::sync::Semaphore>,
     webhooks: ArcSwapOption<Webhooks>,
@@ -211,7 +223,9 @@ async fn start_with<F>(
     start_cell: F,
 ) -> Result<NodeHandle, NodeError>
 where
-    F: FnOnce(CellConfig, Box<dyn crate::cell::CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send + 'static,
+    F: FnOnce(CellConfig, Box<dyn tidegate_cell::cell::CellSink>) -> Result<(CellHandle, RecoveryReport), StartError>
+        + Send
+        + 'static,
 {
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
@@ -380,12 +394,12 @@ impl NodeHandle {
     }
 
     /// Makes the counts of files part of the node's metrics; once.
-    pub(crate) fn count_files(&self, counts: &Arc<crate::blobs::FileCounts>) {
+    pub(crate) fn count_files(&self, counts: &Arc<tidegate_store::blobs::FileCounts>) {
         let _already = self.inner.files.set(Arc::downgrade(counts));
     }
 
     /// Counts of files, when the node keeps any.
-    pub fn file_counts(&self) -> Option<Arc<crate::blobs::FileCounts>> {
+    pub fn file_counts(&self) -> Option<Arc<tidegate_store::blobs::FileCounts>> {
         self.inner.files.get()?.upgrade()
     }
 
@@ -431,7 +445,8 @@ impl NodeHandle {
     }
 
     /// As [`Self::query`], given up at `until`: whoever shows how a node stands must be answered while nothing is decided, too.
-    pub(crate) async fn glance<R: Send + 'static>(
+    #[doc(hidden)]
+    pub async fn glance<R: Send + 'static>(
         &self,
         tenant: TenantId,
         until: Instant,

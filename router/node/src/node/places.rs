@@ -1,12 +1,12 @@
 //! A tenant's two cells, seen from any of them: its home, which has its keys, files and webhooks, and the place where it is decided now.
 //!
-//! They are one until it moves (`crate::cluster`). A node alone is both for everybody. It refuses to know how a tenant moves.
+//! They are one until it moves (`tidegate_cluster`). A node alone is both for everybody. It refuses to know how a tenant moves.
 
 use super::NodeHandle;
-use crate::cell::{Ask, ExplainError, Explained};
-use crate::cluster::{Atlas, Cluster, Leg, place_of};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use tidegate_cell::cell::{Ask, ExplainError, Explained};
+use tidegate_cluster::{Atlas, Cluster, Leg, place_of};
 use tidegate_core::explain::LOOKS_MAX;
 use tidegate_model::{CellId, TenantId};
 
@@ -50,8 +50,9 @@ impl NodeHandle {
         std::future::pending().await
     }
 
-    /// As [`CellHandle::explain`](crate::cell::CellHandle::explain), from the logs of all cells that had the contact.
-    pub(crate) async fn explain(&self, ask: Ask) -> Result<Explained, ExplainError> {
+    /// As [`CellHandle::explain`](tidegate_cell::cell::CellHandle::explain), from the logs of all cells that had the contact.
+    #[doc(hidden)]
+    pub async fn explain(&self, ask: Ask) -> Result<Explained, ExplainError> {
         let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).collect();
         let here = self.at(ask.tenant);
         let mut told = here.cell().explain(ask).await;

@@ -5,18 +5,17 @@
 //! them. One activation of a tenant at a time: a second one meanwhile is a conflict, never a race. It refuses to know HTTP.
 
 use super::{NodeHandle, WeakNode};
-use crate::cluster::Texts;
 use std::collections::VecDeque;
-use std::fs::File;
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tidegate_cluster::Texts;
 use tidegate_core::policy::{self, FileFault, FileFaults, Options};
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_store::files;
 
 /// Texts kept in memory.
 const TEXTS_MAX: usize = 64;
@@ -85,20 +84,17 @@ pub enum ActivateError {
 pub(super) struct PolicyTexts {
     directory: Option<PathBuf>,
     recent: Mutex<VecDeque<([u8; 32], Arc<str>)>>,
+    writing: Mutex<()>,
     under_way: Mutex<Vec<TenantId>>,
 }
 
 impl PolicyTexts {
     pub(super) fn new(directory: Option<PathBuf>) -> Self {
-        Self { directory, recent: Mutex::default(), under_way: Mutex::default() }
+        Self { directory, recent: Mutex::default(), under_way: Mutex::default(), writing: Mutex::default() }
     }
 
     fn recent(&self) -> MutexGuard<'_, VecDeque<([u8; 32], Arc<str>)>> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn path(&self, hash: &[u8; 32]) -> Option<PathBuf> {
-        Some(self.directory.as_ref()?.join(format!("{}.toml", blake3::Hash::from(*hash).to_hex())))
     }
 
     /// Keeps a text, and says whether that went well; called where blocking is allowed.
@@ -111,16 +107,9 @@ impl PolicyTexts {
             }
             recent.push_back((hash, text.into()));
         }
-        let Some((directory, path)) = self.directory.as_ref().zip(self.path(&hash)) else { return true };
-        let write = || {
-            std::fs::create_dir_all(directory)?;
-            // Not emptied first: one that is there has these very bytes, and may be read meanwhile.
-            let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
-            file.write_all(text.as_bytes())?;
-            file.set_len(text.len() as u64)?;
-            file.sync_all()?;
-            File::open(directory)?.sync_all()
-        };
+        let Some(directory) = &self.directory else { return true };
+        let _one_writer = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let write = || files::open(directory)?.replace(&file_name(&hash), text.as_bytes());
         // The policy is in the log all the same; only its text cannot be shown after a restart.
         write().inspect_err(|error| tracing::warn!(%error, "the text of a policy could not be stored")).is_ok()
     }
@@ -130,9 +119,13 @@ impl PolicyTexts {
         if let Some((_, text)) = self.recent().iter().find(|(other, _)| other == hash) {
             return Some(Arc::clone(text));
         }
-        let text = std::fs::read_to_string(self.path(hash)?).ok()?;
+        let text = std::fs::read_to_string(self.directory.as_ref()?.join(file_name(hash))).ok()?;
         (blake3::hash(text.as_bytes()).as_bytes() == hash).then(|| text.into())
     }
+}
+
+fn file_name(hash: &[u8; 32]) -> String {
+    format!("{}.toml", blake3::Hash::from(*hash).to_hex())
 }
 
 impl Texts for WeakNode {

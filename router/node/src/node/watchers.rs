@@ -4,7 +4,7 @@
 //! refuses to know what is told.
 
 use super::{NodeHandle, WeakNode};
-use crate::live::Live;
+use crate::actors::Live;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use tidegate_model::port::Watch;

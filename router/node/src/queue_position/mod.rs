@@ -21,14 +21,14 @@ mod view;
 pub use names::NAMES_MAX;
 pub use pace::{DEPARTURE_AGE_MAX, DEPARTURES_MAX, DEPARTURES_MIN, WAIT_MAX};
 
-use crate::cell::CellHandle;
-use crate::gauge::Gauges;
 use arc_swap::ArcSwapOption;
 use dashmap::DashMap;
 use names::Known;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
+use tidegate_cell::cell::CellHandle;
+use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::input::Inbound;
 use tidegate_model::name::QueueName;

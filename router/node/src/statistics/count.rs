@@ -31,19 +31,19 @@ pub const CLASSES_MAX: usize = 64;
 /// Rules of a review whose findings are counted at most; further ones are counted under none.
 pub const RULES_MAX: usize = 1_024;
 /// Why contacts are refused: outside opening hours, by a full queue, by a rule of the policy.
-pub(crate) const REFUSALS: [&str; 3] = ["closed", "queue_full", "rule"];
+pub const REFUSALS: [&str; 3] = ["closed", "queue_full", "rule"];
 const BUCKET: Millis = Millis(60_000);
 const BUCKETS: usize = (WINDOW.0 / BUCKET.0) as usize;
 
 /// What is counted of one queue.
 #[derive(Clone, Debug)]
-pub(crate) struct QueueTally {
+pub struct QueueTally {
     /// Contacts that an agent had to the end, or until the customer left.
-    pub(crate) served: u64,
+    pub served: u64,
     /// Contacts whose customer left waiting.
-    pub(crate) abandoned: u64,
+    pub abandoned: u64,
     /// What its level is measured against.
-    pub(crate) target: Target,
+    pub target: Target,
     level: [(u64, LevelCounts); BUCKETS],
 }
 
@@ -53,7 +53,8 @@ impl QueueTally {
     }
 
     /// Service level of the contacts that left within [`WINDOW`] before `now`.
-    pub(crate) fn level(&self, now: Timestamp) -> LevelCounts {
+    #[doc(hidden)]
+    pub fn level(&self, now: Timestamp) -> LevelCounts {
         let newest = now.0 / BUCKET.0;
         let mut sum = LevelCounts::default();
         for (minute, counts) in &self.level {
@@ -78,18 +79,18 @@ impl QueueTally {
 
 /// What a rule of the review found in running conversations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Findings {
+pub struct Findings {
     /// How bad the newest one is.
-    pub(crate) gravity: Gravity,
+    pub gravity: Gravity,
     /// How many there are.
-    pub(crate) count: u64,
+    pub count: u64,
     /// Log time of the newest one.
-    pub(crate) last: Timestamp,
+    pub last: Timestamp,
 }
 
 /// What is counted of one tenant.
 #[derive(Debug, Default)]
-pub(crate) struct Tally {
+pub struct Tally {
     desk: Arc<Desk>,
     targets: HashMap<QueueName, Target>,
     queues: HashMap<QueueName, QueueTally>,
@@ -106,7 +107,8 @@ pub(crate) struct Tally {
 
 impl Evenness {
     /// Two tenants together: the less even one, and the longer gap.
-    pub(crate) fn with(self, other: &Self) -> Self {
+    #[doc(hidden)]
+    pub fn with(self, other: &Self) -> Self {
         let least = [self.jain_ppm, other.jain_ppm].into_iter().flatten().min();
         Self { agents: self.agents + other.agents, jain_ppm: least, idle_gap: self.idle_gap.max(other.idle_gap) }
     }
@@ -114,13 +116,13 @@ impl Evenness {
 
 /// How evenly equal agents were busy over the last hour, and over what there is of it in the first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Evenness {
+pub struct Evenness {
     /// Agents who could be compared with an equal one.
-    pub(crate) agents: u64,
+    pub agents: u64,
     /// Jain's index of the least even supply class, in parts of a million.
-    pub(crate) jain_ppm: Option<u64>,
+    pub jain_ppm: Option<u64>,
     /// The longest time that one of them stood free without a contact.
-    pub(crate) idle_gap: Millis,
+    pub idle_gap: Millis,
 }
 
 impl Tally {
@@ -188,7 +190,8 @@ impl Tally {
     }
 
     /// Fairness among equal agents: those of one supply class.
-    pub(crate) fn evenness(&mut self, seats: &[SeatView], now: Timestamp) -> Evenness {
+    #[doc(hidden)]
+    pub fn evenness(&mut self, seats: &[SeatView], now: Timestamp) -> Evenness {
         let window = self.agents_since.map_or(WINDOW, |since| now.since(since).min(WINDOW));
         let mut classes = HashMap::<u32, Fairness>::new();
         for (seat, class) in seats.iter().filter_map(|seat| Some((seat.seat, seat.class?))) {
@@ -207,7 +210,8 @@ impl Tally {
     }
 
     /// Waits by customer class over the last hour.
-    pub(crate) fn waits(&self, now: Timestamp) -> impl Iterator<Item = (ClassName, ClassWaits)> {
+    #[doc(hidden)]
+    pub fn waits(&self, now: Timestamp) -> impl Iterator<Item = (ClassName, ClassWaits)> {
         self.classes.iter().filter_map(move |(class, tally)| Some((*class, tally.waits(now)?)))
     }
 
@@ -231,42 +235,50 @@ impl Tally {
     }
 
     /// What the rules of the review are called.
-    pub(crate) fn rules(&self) -> impl Iterator<Item = &String> {
+    #[doc(hidden)]
+    pub fn rules(&self) -> impl Iterator<Item = &String> {
         self.rules.values()
     }
 
     /// What was found, by rule and its name.
-    pub(crate) fn findings(&self) -> impl Iterator<Item = (Option<&str>, Findings)> {
+    #[doc(hidden)]
+    pub fn findings(&self) -> impl Iterator<Item = (Option<&str>, Findings)> {
         self.findings.iter().map(|(rule, findings)| (self.rules.get(rule).map(String::as_str), *findings))
     }
 
     /// The counts of a queue, if any contact of it has left.
-    pub(crate) fn queue(&self, name: QueueName) -> Option<&QueueTally> {
+    #[doc(hidden)]
+    pub fn queue(&self, name: QueueName) -> Option<&QueueTally> {
         self.queues.get(&name)
     }
 
     /// Refused contacts, in the order of [`REFUSALS`].
-    pub(crate) fn refused(&self) -> [u64; REFUSALS.len()] {
+    #[doc(hidden)]
+    pub fn refused(&self) -> [u64; REFUSALS.len()] {
         self.refused
     }
 
     /// The target of a queue.
-    pub(crate) fn target(&self, name: QueueName) -> Target {
+    #[doc(hidden)]
+    pub fn target(&self, name: QueueName) -> Target {
         self.targets.get(&name).copied().unwrap_or_default()
     }
 
     /// Codes and how often each was chosen.
-    pub(crate) fn codes(&self) -> impl Iterator<Item = (ReasonName, u64)> {
+    #[doc(hidden)]
+    pub fn codes(&self) -> impl Iterator<Item = (ReasonName, u64)> {
         self.codes.iter().map(|(code, count)| (*code, *count))
     }
 
     /// The table that is shown from.
-    pub(crate) fn desk(&self) -> &Desk {
+    #[doc(hidden)]
+    pub fn desk(&self) -> &Desk {
         &self.desk
     }
 
     /// When the first contact left that is counted here.
-    pub(crate) fn since(&self) -> Option<Timestamp> {
+    #[doc(hidden)]
+    pub fn since(&self) -> Option<Timestamp> {
         self.since
     }
 }

@@ -94,11 +94,12 @@ impl AgentTally {
 
 /// Waits of one class of customers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ClassWaits {
-    pub(crate) n: u64,
-    pub(crate) p50: Millis,
-    pub(crate) p95: Millis,
-    pub(crate) p99: Millis,
+#[doc(hidden)]
+pub struct ClassWaits {
+    pub n: u64,
+    pub p50: Millis,
+    pub p95: Millis,
+    pub p99: Millis,
 }
 
 /// The last hour of one class of customers.

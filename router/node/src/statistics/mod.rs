@@ -13,14 +13,16 @@ mod count;
 mod fair;
 
 pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
-pub(crate) use count::{Evenness, REFUSALS, Tally};
-pub(crate) use fair::ClassWaits;
+#[doc(hidden)]
+pub use count::{Evenness, REFUSALS, Tally};
+#[doc(hidden)]
+pub use fair::ClassWaits;
 
-use crate::gauge::Gauges;
 use dashmap::DashMap;
 use fair::Turn;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Gravity, Item, Moved, Output};
@@ -40,7 +42,8 @@ pub(crate) type LogTime = Box<dyn Fn() -> Timestamp + Send + Sync>;
 
 /// The tallies of one node. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Tallies {
+#[doc(hidden)]
+pub struct Tallies {
     inner: Arc<Inner>,
 }
 
@@ -123,14 +126,16 @@ impl Tallies {
     }
 
     /// Looks at a tenant's counts.
-    pub(crate) fn read<R>(&self, tenant: TenantId, look: impl FnOnce(&mut Tally) -> R) -> Option<R> {
+    #[doc(hidden)]
+    pub fn read<R>(&self, tenant: TenantId, look: impl FnOnce(&mut Tally) -> R) -> Option<R> {
         let tally = Arc::clone(self.inner.tallies.get(&tenant)?.value());
         let seen = look(&mut lock(&tally));
         Some(seen)
     }
 
     /// Events that did not fit and are in no count.
-    pub(crate) fn missed(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn missed(&self) -> u64 {
         self.inner.missed.load(Ordering::Relaxed)
     }
 }

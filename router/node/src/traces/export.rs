@@ -7,31 +7,25 @@
 
 use super::config::{TracesConfig, TracesError};
 use super::status::Counters;
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::Full;
 use hyper::header::CONTENT_TYPE;
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
 use opentelemetry::KeyValue;
 use opentelemetry_http::{Bytes, HttpClient, HttpError, Request, Response};
 use opentelemetry_otlp::{Protocol, SpanExporter, WithExportConfig as _, WithHttpConfig as _};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::trace::{SpanData, SpanExporter as _};
-use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_http::client::{Client, NO_CA_CERTIFICATES, has_ca_certificates};
 use tokio::sync::mpsc;
 
 /// Spans of one request at most.
 pub const BATCH_SPANS_MAX: usize = 512;
 /// Bytes of an answer that are read.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
-/// How long an idle connection is kept.
-const IDLE: Duration = Duration::from_secs(30);
 
 /// The exporter towards the collector of a configuration.
 ///
@@ -39,9 +33,12 @@ const IDLE: Duration = Duration::from_secs(30);
 /// [`TracesError`]: certificates of the system, or a variable of the environment that the exporter cannot read.
 pub(super) fn exporter(config: &TracesConfig) -> Result<SpanExporter, TracesError> {
     let url = config.url().ok_or(TracesError::Config { field: "endpoint", what: "is not a URL".to_owned() })?;
+    if url.starts_with("https:") && !has_ca_certificates() {
+        return Err(TracesError::Certificates(std::io::Error::other(NO_CA_CERTIFICATES)));
+    }
     let mut exporter = SpanExporter::builder()
         .with_http()
-        .with_http_client(Http::new(config.patience)?)
+        .with_http_client(Http { client: Client::new(config.patience), patience: config.patience })
         .with_endpoint(url)
         .with_protocol(Protocol::HttpBinary)
         .with_timeout(config.patience)
@@ -89,61 +86,25 @@ pub(super) async fn run(exporter: SpanExporter, mut queue: mpsc::Receiver<SpanDa
 }
 
 /// The way to the collector.
+#[derive(Debug)]
 struct Http {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    client: Client,
     patience: Duration,
-}
-
-/// Why the collector was not heard.
-#[derive(Debug, thiserror::Error)]
-enum Unheard {
-    #[error("timed out")]
-    Late,
-    #[error("the response is too long or truncated")]
-    Answer,
-}
-
-impl Http {
-    fn new(patience: Duration) -> Result<Self, TracesError> {
-        let provider = rustls::crypto::ring::default_provider();
-        let builder = HttpsConnectorBuilder::new().with_provider_and_native_roots(provider);
-        let mut http = HttpConnector::new();
-        http.enforce_http(false);
-        http.set_connect_timeout(Some(patience));
-        let connector = builder.map_err(TracesError::Certificates)?.https_or_http().enable_http1().wrap_connector(http);
-        let client = Client::builder(TokioExecutor::new()).pool_idle_timeout(IDLE).pool_timer(TokioTimer::new()).build(connector);
-        Ok(Self { client, patience })
-    }
-
-    async fn exchange(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
-        for (name, value) in request.headers_mut() {
-            value.set_sensitive(name != CONTENT_TYPE);
-        }
-        let exchange = async {
-            let (head, body) = self.client.request(request.map(Full::new)).await?.into_parts();
-            let body = Limited::new(body, ANSWER_BYTES_MAX).collect().await.map_err(|_| Unheard::Answer)?;
-            Ok(Response::from_parts(head, body.to_bytes()))
-        };
-        tokio::time::timeout(self.patience, exchange).await.unwrap_or_else(|_| Err(Unheard::Late.into()))
-    }
-}
-
-impl fmt::Debug for Http {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Http").finish_non_exhaustive()
-    }
 }
 
 impl HttpClient for Http {
     // What `async_trait` would write.
     fn send_bytes<'a, 'b>(
         &'a self,
-        request: Request<Bytes>,
+        mut request: Request<Bytes>,
     ) -> Pin<Box<dyn Future<Output = Result<Response<Bytes>, HttpError>> + Send + 'b>>
     where
         'a: 'b,
         Self: 'b,
     {
-        Box::pin(self.exchange(request))
+        for (name, value) in request.headers_mut() {
+            value.set_sensitive(name != CONTENT_TYPE);
+        }
+        Box::pin(async move { Ok(self.client.fetch(request.map(Full::new), ANSWER_BYTES_MAX, self.patience).await?) })
     }
 }

@@ -5,10 +5,10 @@
 //! thrown away by the keeper, because its story has a hole. Of several nodes only the one that leads hands anything over. It refuses to know spans.
 
 use super::status::Counters;
-use crate::cell::{Passage, PassageTap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
+use tidegate_cell::cell::{Passage, PassageTap};
 use tidegate_model::input::Input;
 use tidegate_model::output::{Item, Output, Rescind, SeatNotice};
 use tidegate_model::record::Exit;
@@ -123,7 +123,7 @@ fn of(output: &Output, entry: &[u8]) -> Option<What> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::gauge::Gauges;
+    use tidegate_cell::gauge::Gauges;
 
     #[test]
     fn the_feed_never_waits_and_says_that_it_has_a_hole() {

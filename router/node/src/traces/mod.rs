@@ -13,15 +13,14 @@
 //! Drive it: [`TracesConfig`] in `NodeConfig::traces`; [`Traces::status`] and the gauges `trace_batches`, `trace_spans`,
 //! `trace_contacts`, `trace_links` tell how it stands.
 
-mod book;
 mod config;
 mod export;
 mod feed;
 mod ids;
 mod link;
+mod spans;
 mod status;
 
-pub use book::CONTACTS_MAX;
 pub use config::{
     ENDPOINT_BYTES_MAX, HEADER_BYTES_MAX, HEADERS_MAX, HeadersError, QUEUE_LIMITS, SERVICE_NAME_BYTES_MAX, SecretHeaders,
     TracesConfig, TracesError,
@@ -30,23 +29,24 @@ pub use export::BATCH_SPANS_MAX;
 pub use feed::BATCHES_MAX;
 pub use ids::trace_id;
 pub use link::{LINKS_MAX, parent};
+pub use spans::CONTACTS_MAX;
 pub use status::TracesStatus;
 
 pub(crate) use feed::Leads;
 
-use crate::cell::PassageTap;
-use crate::gauge::Gauges;
-use crate::node::WeakNode;
-use book::{Anchor, Book, Words};
 use feed::{Fact, Feed, What};
 use link::Links;
 use opentelemetry_otlp::SpanExporter;
 use opentelemetry_sdk::trace::SpanData;
+use spans::{Anchor, Book, Words};
 use status::Counters;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tidegate_cell::cell::CellHandle;
+use tidegate_cell::cell::PassageTap;
+use tidegate_cell::gauge::Gauges;
 use tidegate_core::Tenant;
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, EventId, TenantId};
@@ -59,6 +59,14 @@ const SLOTS_A_QUESTION: u32 = 4_096;
 const ASK_AGAIN: Duration = Duration::from_millis(5);
 /// How long a drain waits for what stands in the queues.
 const FLUSH: Duration = Duration::from_secs(5);
+
+/// What tracing needs of its node. It must not keep the node alive.
+#[doc(hidden)]
+pub trait Cells: Send + Sync {
+    fn tenants(&self) -> Vec<TenantId>;
+    /// The cell that decides for a tenant; none once the node has stopped.
+    fn of(&self, tenant: TenantId) -> Option<CellHandle>;
+}
 
 /// The traces of one node. Cheap to clone.
 #[derive(Clone)]
@@ -123,7 +131,7 @@ impl Traces {
     }
 
     /// Asks the machines for what is open, and follows contacts from then on, on the current runtime.
-    pub(crate) fn start(&self, node: WeakNode) {
+    pub(crate) fn start(&self, node: impl Cells + 'static) {
         let Some(Idle { config, exporter, facts, spans: (sender, receiver), words, leads }) = lock(&self.inner.idle).take() else {
             return;
         };
@@ -131,7 +139,7 @@ impl Traces {
             book: Book::new(config.sample_ratio, Anchor::now(), CONTACTS_MAX),
             words,
             leads,
-            node,
+            node: Box::new(node),
             inner: Arc::clone(&self.inner),
             spans: sender,
             made: Vec::new(),
@@ -175,7 +183,7 @@ struct Keeper {
     book: Book,
     words: Words,
     leads: Leads,
-    node: WeakNode,
+    node: Box<dyn Cells>,
     inner: Arc<Inner>,
     spans: mpsc::Sender<SpanData>,
     made: Vec<SpanData>,
@@ -230,7 +238,7 @@ impl Keeper {
     /// Words and open contacts of every tenant.
     async fn learn(&mut self) {
         self.learn_words().await;
-        let tenants = if (self.leads)() { self.tenants() } else { Vec::new() };
+        let tenants = if (self.leads)() { self.node.tenants() } else { Vec::new() };
         for tenant in tenants {
             let mut from = Some(0);
             while let Some(slot) = from {
@@ -246,15 +254,11 @@ impl Keeper {
     }
 
     async fn learn_words(&mut self) {
-        for tenant in self.tenants() {
+        for tenant in self.node.tenants() {
             if let Some(Some(policy)) = self.ask(tenant, |machine| machine.policy().cloned()).await {
                 self.words.queues.entry(tenant).or_default().learn(&policy);
             }
         }
-    }
-
-    fn tenants(&self) -> Vec<TenantId> {
-        self.node.upgrade().map(|node| node.cell().status().tenants).unwrap_or_default()
     }
 
     async fn ask<R: Send + 'static>(
@@ -264,7 +268,7 @@ impl Keeper {
     ) -> Option<R> {
         loop {
             // Taken anew each time, so that nobody here holds a node that has gone.
-            let asked = self.node.upgrade()?.query(tenant, question.clone());
+            let asked = self.node.of(tenant)?.query(tenant, question.clone());
             match asked.await {
                 Ok(answer) => return Some(answer),
                 Err(PortError::Busy { retry_after }) => {

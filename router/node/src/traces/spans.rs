@@ -11,7 +11,6 @@
 
 use super::feed::{Fact, Moments, What};
 use super::ids::{self, Part};
-use crate::events::Names;
 use opentelemetry::trace::{Link, SpanContext, SpanId, SpanKind, Status, TraceFlags, TraceId, TraceState};
 use opentelemetry::{InstrumentationScope, KeyValue};
 use opentelemetry_sdk::trace::{SpanData, SpanEvents, SpanLinks};
@@ -22,6 +21,7 @@ use tidegate_core::{OpenContact, OpenStage};
 use tidegate_model::output::Rescind;
 use tidegate_model::record::Exit;
 use tidegate_model::{AccountId, ContactId, ConversationId, EventId, OfferId, QueueName, SeatId, Seq, TenantId, Timestamp};
+use tidegate_store::events::Names;
 
 /// Sampled contacts that are followed at once at most.
 pub const CONTACTS_MAX: usize = 1 << 18;

@@ -6,56 +6,21 @@
 //! address that is really connected to, so that a name cannot change its mind in between (DNS rebinding).
 //! It refuses to know order and retries.
 
-use super::book::Secret;
-use super::plan::Answer;
+use super::{Answer, Secret, URL_BYTES_MAX, UrlError};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, LOCATION, RETRY_AFTER, USER_AGENT};
 use hyper::{Request, Uri};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::dns::Name;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
-use std::future::Future;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
-use tower::Service;
+use tidegate_http::client::{Client, is_private_host};
 
-/// Bytes of a URL.
-pub const URL_BYTES_MAX: usize = 2_048;
 /// Bytes of an answer that are read before its connection is given up.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
-/// Bytes of an answer's head.
-const HEAD_BYTES_MAX: usize = 16 << 10;
-/// How long an idle connection is kept.
-const IDLE: Duration = Duration::from_secs(30);
-
-/// Why a URL is none of a receiver.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum UrlError {
-    /// Not a URL, or not whole.
-    #[error("expected http:// or https:// with a host, at most {URL_BYTES_MAX} bytes")]
-    Form,
-    /// It carries a user's name.
-    #[error("a user name or password in the URL is not sent: sign with the secret instead")]
-    User,
-    /// It leads inside.
-    #[error("{host} is a private address; webhooks may use it only if webhooks.allow_inside is set in the node's configuration")]
-    Inside {
-        /// The host.
-        host: String,
-    },
-}
 
 /// Sends. Cheap to clone; connections are shared.
 #[derive(Clone)]
 pub(super) struct Sender {
-    client: Client<HttpsConnector<HttpConnector<Resolver>>, Full<Bytes>>,
+    client: Client,
     inside: bool,
     time: Duration,
 }
@@ -73,29 +38,7 @@ pub(super) struct Message<'a> {
 impl Sender {
     /// A sender; `inside` permits addresses of the inside.
     pub fn new(inside: bool, time: Duration) -> Self {
-        let mut roots = rustls::RootCertStore::empty();
-        let found = rustls_native_certs::load_native_certs();
-        let (_added, ignored) = roots.add_parsable_certificates(found.certs);
-        if ignored > 0 || !found.errors.is_empty() {
-            tracing::warn!(ignored, errors = found.errors.len(), "skipped unreadable system certificates");
-        }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let config = match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {
-            Ok(builder) => builder.with_root_certificates(roots).with_no_client_auth(),
-            // The provider is compiled in, and serves both versions.
-            Err(error) => unreachable!("ring serves no version of TLS: {error}"),
-        };
-        let mut http = HttpConnector::new_with_resolver(Resolver { inside });
-        http.enforce_http(false);
-        http.set_nodelay(true);
-        http.set_connect_timeout(Some(time));
-        let https = HttpsConnectorBuilder::new().with_tls_config(config).https_or_http().enable_http1().wrap_connector(http);
-        let client = Client::builder(TokioExecutor::new())
-            .pool_idle_timeout(IDLE)
-            .pool_timer(TokioTimer::new())
-            .http1_max_buf_size(HEAD_BYTES_MAX)
-            .build(https);
-        Self { client, inside, time }
+        Self { client: if inside { Client::new(time) } else { Client::public_only(time) }, inside, time }
     }
 
     /// Checks a URL as far as it can be without asking for its name.
@@ -128,9 +71,9 @@ impl Sender {
             .header(standardwebhooks::HEADER_WEBHOOK_SIGNATURE, signature)
             .body(Full::new(Bytes::from(message.body)));
         let Ok(request) = request else { return failed("the request cannot be built (internal error)".to_owned()) };
-        let response = match self.client.request(request).await {
+        let response = match self.client.open(request).await {
             Ok(response) => response,
-            Err(error) => return failed(crate::cell::chain(&error)),
+            Err(error) => return failed(error.to_string()),
         };
         let (head, body) = response.into_parts();
         let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
@@ -187,91 +130,16 @@ pub fn check_url(url: &str, inside: bool) -> Result<Uri, UrlError> {
         return Err(UrlError::User);
     }
     let host = authority.host();
-    let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>().ok();
-    let named_inside = host.eq_ignore_ascii_case("localhost") || host.to_ascii_lowercase().ends_with(".localhost");
-    if !inside && (named_inside || literal.is_some_and(is_inside)) {
+    if !inside && is_private_host(host) {
         return Err(UrlError::Inside { host: host.chars().take(64).collect() });
     }
     Ok(uri)
 }
 
-/// Whether an address is not one of the public internet. Source: the IANA special-purpose address registries.
-fn is_inside(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => inside_v4(ip),
-        IpAddr::V6(ip) => inside_v6(ip),
-    }
-}
-
-fn inside_v4(ip: Ipv4Addr) -> bool {
-    let [a, b, c, _] = ip.octets();
-    matches!(
-        (a, b, c),
-        (0 | 10 | 127, ..)
-            | (100, 64..=127, _)
-            | (169, 254, _)
-            | (172, 16..=31, _)
-            | (192, 168, _)
-            | (192, 0, 0 | 2)
-            | (192, 88, 99)
-            | (198, 18..=19, _)
-            | (198, 51, 100)
-            | (203, 0, 113)
-            | (224..=255, ..)
-    )
-}
-
-fn inside_v6(ip: Ipv6Addr) -> bool {
-    let segments = ip.segments();
-    // Those that carry an IPv4 address are judged by it: mapped, NAT64, 6to4.
-    let embedded = match segments {
-        [0, 0, 0, 0, 0, 0xffff | 0, high, low] | [0x64, 0xff9b, 0, 0, 0, 0, high, low] => Some((high, low)),
-        [0x2002, high, low, ..] => Some((high, low)),
-        _ => None,
-    };
-    if let Some((high, low)) = embedded {
-        let [a, b] = high.to_be_bytes();
-        let [c, d] = low.to_be_bytes();
-        return inside_v4(Ipv4Addr::new(a, b, c, d));
-    }
-    // Global unicast is 2000::/3; of it, documentation and the protocol assignments are not.
-    segments[0] & 0xe000 != 0x2000
-        || (segments[0] == 0x2001 && (segments[1] < 0x200 || segments[1] == 0xdb8))
-        || (segments[0] == 0x3fff && segments[1] < 0x1000)
-}
-
-/// The system's resolver, without addresses of the inside.
-#[derive(Clone, Copy)]
-pub(super) struct Resolver {
-    inside: bool,
-}
-
-impl Service<Name> for Resolver {
-    type Response = std::vec::IntoIter<SocketAddr>;
-    type Error = std::io::Error;
-    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Self::Error>> + Send>>;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, name: Name) -> Self::Future {
-        let inside = self.inside;
-        Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
-            let allowed: Vec<SocketAddr> = found.filter(|address| inside || !is_inside(address.ip())).collect();
-            if allowed.is_empty() {
-                return Err(std::io::Error::other("the host name resolves only to private addresses, which are not allowed"));
-            }
-            Ok(allowed.into_iter())
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::{Message, URL_BYTES_MAX, UrlError, check_url, signature};
-    use crate::webhook::book::Secret;
+    use crate::webhook::Secret;
 
     #[test]
     fn urls_lead_outside() {

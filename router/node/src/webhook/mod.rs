@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! event journal ─ Hook loop (run.rs) ─ Plan (plan.rs: order, retries, breaker) ─ Sender (client.rs: URL, signature, answer)
-//!                     └─ Store (store.rs): settings, cursor, dead letters, each replaced whole (book.rs)
+//!                     └─ Store (store.rs): settings, cursor, dead letters, each replaced whole (records.rs)
 //!                          ├─ files of a node alone
-//!                          └─ what the nodes of a cluster have in common (cluster/hooks.rs); whoever leads delivers
+//!                          └─ what the nodes of a cluster have in common (its stores/webhooks.rs); whoever leads delivers
 //! ```
 //!
 //! Promised: each event that a subscription wants is delivered at least once, or becomes a dead letter, or is counted as a
@@ -12,18 +12,11 @@
 //! nobody else anything: what is held for it is bounded, and it reads the journal at its own pace.
 //! It refuses to know the HTTP API that manages it (`http/webhooks.rs`) and what a fact means.
 
-mod book;
 mod client;
-mod face;
-mod plan;
 mod run;
-mod store;
 
-pub(crate) use book::Part;
-pub use book::{BookError, Pause, Secret, Standing, Subscription, decode_letters, encode_letters};
-pub use client::{URL_BYTES_MAX, UrlError, check_url};
-pub(crate) use face::place_of;
-pub use face::{Draft, HOOKS_PER_TENANT_MAX, HookError, HookView, SECRET_BYTES, WebhooksConfig};
-pub use plan::{Answer, Attempt, Counts, Lane, Letter, Next, Pace, Pending, Plan, RETRY_AFTER_MAX_MS, Ticket, Verdict};
+pub use client::check_url;
 pub use run::Webhooks;
-pub(crate) use store::{Files, Kept, Store};
+pub use tidegate_store::webhook::*;
+
+pub(crate) use run::{EventSource, Signal};

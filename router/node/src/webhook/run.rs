@@ -4,19 +4,19 @@
 //! moved: a kill in between costs repetitions, never a loss. What an operator changes is on the disk before he is answered.
 //! Time is wall time, carried on by the runtime's clock from the start. It refuses to know routes and JSON.
 
-use super::book::{BookError, Part, Pause, Secret, Standing, Subscription, decode_letters, encode_letters};
 use super::client::{Message, Sender};
-use super::face::{Draft, HOOKS_PER_TENANT_MAX, HookError, HookView, WebhooksConfig, checked_secret, new_secret, place_of};
-use super::plan::{Answer, Letter, Next, Plan, Ticket, Verdict};
-use super::store::{Kept, Store};
-use crate::cell::chain;
-use crate::events::{Body, Cursor, Event, EventNo, Fact, Filter, Names, cloud_event};
-use crate::node::WeakNode;
+use super::{Answer, Letter, Next, Plan, Ticket, Verdict};
+use super::{BookError, Part, Pause, Secret, Standing, Subscription, decode_letters, encode_letters};
+use super::{Draft, HOOKS_PER_TENANT_MAX, HookError, HookView, WebhooksConfig, checked_secret, new_secret, place_of};
+use super::{Kept, Store};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_cell::cell::chain;
+use tidegate_model::port::BoxFuture;
 use tidegate_model::{Seq, TenantId, Timestamp};
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Names, Page, ReadEventsError, cloud_event};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -28,6 +28,27 @@ const AGAIN: Duration = Duration::from_secs(1);
 /// How long it waits while its node does not know whether it leads.
 const UNSURE_MS: u64 = 50;
 
+/// What delivery needs of its node. `None` means that the node has stopped.
+pub(crate) trait EventSource: Send + Sync {
+    /// The oldest retained event and the newest.
+    fn range(&self, tenant: TenantId) -> Option<(EventNo, EventNo)>;
+    fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>>;
+    fn page(&self, cursor: Cursor, tenant: TenantId) -> BoxFuture<Option<Result<(Cursor, Page), ReadEventsError>>>;
+    /// Adds the active policy's names; also gives whether the policy could be read.
+    fn names(&self, tenant: TenantId, known: Arc<Names>) -> BoxFuture<(Arc<Names>, Option<bool>)>;
+    fn body(&self, event: Event) -> BoxFuture<Body>;
+    /// False while another node may have become the leader.
+    fn may_send(&self) -> bool;
+}
+
+/// Wakes a reader when there may be more events.
+pub(crate) trait Signal: Send {
+    /// Whether there were any since the last call.
+    fn take(&mut self) -> bool;
+    /// Resolves with the next; false when there will be none.
+    fn changed(&mut self) -> futures_util::future::BoxFuture<'_, bool>;
+}
+
 /// All subscriptions of a node. Cheap to clone.
 #[derive(Clone)]
 pub struct Webhooks {
@@ -38,7 +59,7 @@ struct Inner {
     config: WebhooksConfig,
     store: Arc<dyn Store>,
     sender: Sender,
-    node: WeakNode,
+    node: Box<dyn EventSource>,
     hooks: Mutex<BTreeMap<u32, Arc<Hook>>>,
     /// One change of the list at a time.
     list: tokio::sync::Mutex<u32>,
@@ -138,7 +159,7 @@ impl Webhooks {
     pub(crate) async fn start(
         config: WebhooksConfig,
         store: Arc<dyn Store>,
-        node: WeakNode,
+        node: impl EventSource + 'static,
         runtime: tokio::runtime::Handle,
     ) -> Result<Self, HookError> {
         let wall = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_millis() as u64);
@@ -151,7 +172,7 @@ impl Webhooks {
             sender: Sender::new(config.allow_inside, config.attempt),
             config,
             store,
-            node,
+            node: Box::new(node),
             hooks: Mutex::new(hooks),
             list: tokio::sync::Mutex::new(last),
             loops: Mutex::new(JoinSet::new()),
@@ -205,8 +226,7 @@ impl Webhooks {
         if places.len() >= HOOKS_PER_TENANT_MAX {
             return Err(HookError::TooMany);
         }
-        let newest = inner.node.upgrade().and_then(|node| node.newest_event(tenant));
-        let from = newest.ok_or(HookError::Closed)?;
+        let (_, from) = inner.node.range(tenant).ok_or(HookError::Closed)?;
         let id = (*last + 1..).find(|id| !places.contains(&place_of(*id))).ok_or(HookError::TooMany)?;
         let subscription = Subscription {
             id,
@@ -367,8 +387,7 @@ impl Webhooks {
     /// [`HookError::Place`] when that is no longer kept, and by cause.
     pub async fn rewind(&self, tenant: TenantId, id: u32, after: EventNo) -> Result<HookView, HookError> {
         let hook = self.inner.find(tenant, id)?;
-        let node = self.inner.node.upgrade().ok_or(HookError::Closed)?;
-        let (floor, newest) = node.oldest_event(tenant).zip(node.newest_event(tenant)).ok_or(HookError::Closed)?;
+        let (floor, newest) = self.inner.node.range(tenant).ok_or(HookError::Closed)?;
         let after = if after == EventNo::START { floor } else { after };
         if after < floor || after > newest {
             return Err(HookError::Place { floor, newest });
@@ -404,7 +423,7 @@ impl Webhooks {
 
     fn view_of(&self, hook: &Hook) -> HookView {
         let tenant = hook.state().subscription.tenant;
-        let newest = self.inner.node.upgrade().and_then(|node| node.newest_event(tenant)).unwrap_or(EventNo::START);
+        let newest = self.inner.node.range(tenant).map_or(EventNo::START, |(_, newest)| newest);
         let state = hook.state();
         let (pending, in_flight) = state.plan.load();
         HookView {
@@ -432,7 +451,7 @@ impl std::fmt::Debug for Webhooks {
 }
 
 fn hook_of(subscription: Subscription, filter: Filter, config: &WebhooksConfig, read: EventNo) -> Hook {
-    let seed = crate::cell::entropy() ^ u64::from(subscription.id);
+    let seed = tidegate_cell::cell::entropy() ^ u64::from(subscription.id);
     let state = State {
         filter,
         plan: Plan::new(config.pace, seed),
@@ -453,7 +472,7 @@ fn hook_of(subscription: Subscription, filter: Filter, config: &WebhooksConfig, 
 
 fn load(kept: Kept, config: &WebhooksConfig) -> Result<Hook, HookError> {
     let id = kept.id;
-    let damaged = |part, what| BookError::Damaged { file: super::book::file_name(id, part), what };
+    let damaged = |part, what| BookError::Damaged { file: super::file_name(id, part), what };
     let subscription = Subscription::decode(&kept.subscription).map_err(|what| damaged(Part::Subscription, what))?;
     let filter = Filter::of(subscription.types.iter().map(String::as_str)).unwrap_or(Filter::ALL);
     let letters = match kept.letters.map(|bytes| decode_letters(&bytes)) {
@@ -470,7 +489,7 @@ fn load(kept: Kept, config: &WebhooksConfig) -> Result<Hook, HookError> {
             None => Standing { read: from, ..Standing::default() },
             Some(Ok(standing)) => standing,
             Some(Err(what)) => {
-                let file = super::book::file_name(id, Part::Standing);
+                let file = super::file_name(id, Part::Standing);
                 tracing::error!(webhook = id, file, what, "the cursor is damaged: the subscription is paused until it is rewound");
                 state.subscription.pause = Some(Pause::CursorDamaged);
                 Standing { read: from, ..Standing::default() }
@@ -498,9 +517,17 @@ struct Reading {
     names: Arc<Names>,
 }
 
+impl Reading {
+    async fn learn_names(&mut self, inner: &Inner, tenant: TenantId) -> Option<bool> {
+        let is_learnt;
+        (self.names, is_learnt) = inner.node.names(tenant, Arc::clone(&self.names)).await;
+        is_learnt
+    }
+}
+
 async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
     let tenant = hook.state().subscription.tenant;
-    let Some(mut news) = inner.node.upgrade().and_then(|node| node.news(tenant)) else { return };
+    let Some(mut news) = inner.node.signal(tenant) else { return };
     let mut sends: JoinSet<Ended> = JoinSet::new();
     let mut reading = {
         let state = hook.state();
@@ -509,11 +536,7 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
     let mut save_at: Option<Instant> = None;
     let mut read_at = Instant::now();
     // Names first: what a stop left pending is sent as it was before.
-    while let Some(node) = inner.node.upgrade()
-        && !node.learn_names(tenant, Arc::make_mut(&mut reading.names)).await
-        && !inner.stopping.load(Ordering::Acquire)
-    {
-        drop(node);
+    while reading.learn_names(&inner, tenant).await == Some(false) && !inner.stopping.load(Ordering::Acquire) {
         tokio::time::sleep(AGAIN).await;
     }
     loop {
@@ -591,8 +614,8 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
             }
             state.subscription.tenant
         };
-        let Some(node) = inner.node.upgrade() else { return true };
-        let (cursor, page) = match node.event_page(reading.cursor, tenant).await {
+        let Some(read) = inner.node.page(reading.cursor, tenant).await else { return true };
+        let (cursor, page) = match read {
             Ok(read) => read,
             Err(error) => {
                 tracing::error!(webhook = hook.id, error = chain(&error), "events cannot be read");
@@ -601,7 +624,7 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
             }
         };
         if page.events.iter().any(|event| matches!(event.fact, Fact::PolicyActivated { .. })) {
-            node.learn_names(tenant, Arc::make_mut(&mut reading.names)).await;
+            reading.learn_names(inner, tenant).await;
         }
         let mut state = hook.state();
         if state.life != reading.life {
@@ -630,7 +653,7 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
         return None;
     }
     // A node that stood still and goes on: another one may deliver by now.
-    if inner.node.upgrade().is_some_and(|node| node.cluster().is_some() && !node.cell().may_emit()) {
+    if !inner.node.may_send() {
         return Some(inner.now_ms() + UNSURE_MS);
     }
     loop {
@@ -650,10 +673,7 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
 }
 
 async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: &Names) -> Answer {
-    let body = match inner.node.upgrade() {
-        Some(node) if subscription.include_bodies => node.event_body(event).await,
-        _ => Body::Withheld,
-    };
+    let body = if subscription.include_bodies { inner.node.body(*event).await } else { Body::Withheld };
     let body = cloud_event(event, names, &body).to_string();
     // Without a full stop, which joins the signed parts; the same for every attempt.
     let id = format!("msg_{:x}_{}", subscription.id, event.no);

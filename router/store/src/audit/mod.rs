@@ -17,10 +17,10 @@ mod verify;
 pub use record::{Actor, Head, Record};
 pub use verify::{Broken, Verified, VerifyError, read, verify};
 
+use crate::files::{self, Directory};
 use record::Line;
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -70,7 +70,7 @@ pub struct Audit {
 struct Writer {
     directory: PathBuf,
     key: [u8; 32],
-    file: File,
+    disk: Arc<dyn Directory>,
     number: u32,
     bytes: u64,
     head: Head,
@@ -100,23 +100,28 @@ impl Audit {
     /// # Errors
     /// [`AuditError`]; a broken chain is never written on.
     pub fn open(directory: &Path, key: [u8; 32], now: fn() -> u64) -> Result<Self, AuditError> {
+        let disk = files::open(directory).map_err(|source| AuditError::Io { path: directory.to_owned(), what: "made", source })?;
+        Self::in_directory(disk, directory, key, now)
+    }
+
+    /// As [`Self::open`], on any disk; `directory` names it in errors.
+    pub fn in_directory(disk: Arc<dyn Directory>, directory: &Path, key: [u8; 32], now: fn() -> u64) -> Result<Self, AuditError> {
         let io = |what| move |source| AuditError::Io { path: directory.to_owned(), what, source };
-        std::fs::create_dir_all(directory).map_err(io("made"))?;
-        let torn = verify::set_torn_tail_aside(directory).map_err(io("read"))?;
-        let verified = verify::verify(directory, &key, None).map_err(|error| match error {
+        let torn = verify::set_torn_tail_aside(&*disk).map_err(io("read"))?;
+        let verified = verify::verify_in(&*disk, directory, &key, None).map_err(|error| match error {
             verify::VerifyError::Io(source) => io("read")(source),
             verify::VerifyError::Broken(broken) => AuditError::Broken { path: directory.to_owned(), broken },
         })?;
         let number = verified.files.max(1);
-        let path = record::file(directory, number);
-        let file = OpenOptions::new().create(true).append(true).open(&path).map_err(io("opened"))?;
-        let bytes = file.metadata().map_err(io("read"))?.len();
-        // A name that the directory does not hold durably could vanish with everything written to it.
-        File::open(directory).and_then(|d| d.sync_all()).map_err(io("synced"))?;
-        let writer = Writer { directory: directory.to_owned(), key, file, number, bytes, head: verified.head, is_failed: false };
+        let name = record::file(number);
+        if verified.files == 0 {
+            disk.replace(&name, &[]).map_err(io("opened"))?;
+        }
+        let bytes = disk.reader(&name, 0).map_err(io("read"))?.0;
+        let writer = Writer { directory: directory.to_owned(), key, disk, number, bytes, head: verified.head, is_failed: false };
         let audit = Self { inner: Arc::new(Mutex::new(writer)), now };
         if let Some(torn) = torn {
-            tracing::warn!(bytes = torn, "{} ended in an incomplete record, which was set aside", path.display());
+            tracing::warn!(bytes = torn, "{} ended in an incomplete record, which was set aside", directory.join(name).display());
             let line = Line::new("audit.torn_tail", Actor::node()).detail("bytes", torn.to_string());
             audit.lock().append(line.done((now)(), None, "done"))?;
         }
@@ -168,8 +173,11 @@ impl Audit {
     /// # Errors
     /// [`AuditError::Io`], also for a line that is no record.
     pub fn read(&self, after: u64, max: usize) -> Result<Vec<Record>, AuditError> {
-        let directory = self.lock().directory.clone();
-        verify::read(&directory, after, max).map_err(|source| AuditError::Io { path: directory, what: "read", source })
+        let (directory, disk) = {
+            let writer = self.lock();
+            (writer.directory.clone(), Arc::clone(&writer.disk))
+        };
+        verify::read_in(&*disk, after, max).map_err(|source| AuditError::Io { path: directory, what: "read", source })
     }
 
     fn lock(&self) -> MutexGuard<'_, Writer> {
@@ -213,14 +221,11 @@ impl Writer {
 
     fn write(&mut self, text: &str) -> io::Result<()> {
         if self.bytes > 0 && self.bytes + text.len() as u64 > FILE_BYTES_MAX {
-            let path = record::file(&self.directory, self.number + 1);
-            self.file = OpenOptions::new().create_new(true).append(true).open(path)?;
-            File::open(&self.directory)?.sync_all()?;
+            self.disk.replace(&record::file(self.number + 1), &[])?;
             self.number += 1;
             self.bytes = 0;
         }
-        self.file.write_all(text.as_bytes())?;
-        self.file.sync_data()?;
+        self.disk.write_tail(&record::file(self.number), self.bytes, text.as_bytes())?;
         self.bytes += text.len() as u64;
         Ok(())
     }

@@ -7,7 +7,6 @@ use super::{DETAIL_BYTES_MAX, DETAILS_MAX};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 /// The newest record: its number from 1 (0: none) and its hash.
@@ -163,8 +162,8 @@ impl FromStr for Head {
 }
 
 /// The path of a file by its number.
-pub(super) fn file(directory: &Path, number: u32) -> PathBuf {
-    directory.join(format!("audit-{number:06}.ndjson"))
+pub(super) fn file(number: u32) -> String {
+    format!("audit-{number:06}.ndjson")
 }
 
 mod hex {

@@ -153,7 +153,7 @@ fn after_a_failed_write_nothing_more_is_promised() {
     let dir = filled(1);
     let audit = Audit::open(dir.path(), KEY, now).expect("opened");
     // A descriptor that cannot be written to, as a failing disk.
-    audit.lock().file = File::open(dir.path().join("audit-000001.ndjson")).expect("read only");
+    audit.lock().disk = Arc::new(tidegate_journal::RealDisk::beside(dir.path()).expect("read only"));
     assert!(matches!(audit.asked("a", actor(), None, &[]), Err(AuditError::Io { .. })));
     assert!(matches!(audit.asked("a", actor(), None, &[]), Err(AuditError::Failed)));
     assert_eq!(audit.head().n, 2);

@@ -4,10 +4,11 @@
 //! a crash leaves them.
 
 use super::record::{Head, Record, file};
+use crate::files::Directory;
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
+use tidegate_journal::RealDisk;
 
 /// Longest line that is read; a record is far shorter.
 const LINE_BYTES_MAX: u64 = 256 << 10;
@@ -54,17 +55,25 @@ pub enum VerifyError {
 /// # Errors
 /// [`VerifyError`]: the first record that does not hold, by file and line.
 pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<Verified, VerifyError> {
-    let files = files(directory)?;
+    verify_in(&RealDisk::beside(directory)?, directory, key, noted)
+}
+
+pub(super) fn verify_in(
+    disk: &dyn Directory,
+    directory: &Path,
+    key: &[u8; 32],
+    noted: Option<Head>,
+) -> Result<Verified, VerifyError> {
+    let files = files(disk)?;
     let mut head = Head::default();
     let mut open = BTreeSet::new();
     let mut is_noted = noted.is_none_or(|noted| noted == head);
-    for (index, (number, path)) in files.iter().enumerate() {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    for (index, (number, name)) in files.iter().enumerate() {
         let broken = |line: u64, what: String| Broken { file: name.clone(), line, what };
         if *number as usize != index + 1 {
             return Err(broken(0, format!("file {} is missing", index + 1)).into());
         }
-        let mut lines = BufReader::new(File::open(path)?);
+        let mut lines = BufReader::new(disk.reader(name, 0)?.1);
         let mut text = Vec::new();
         for line in 1.. {
             text.clear();
@@ -106,19 +115,23 @@ pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<V
 /// # Errors
 /// The disk's, and a line that is no record.
 pub fn read(directory: &Path, after: u64, max: usize) -> io::Result<Vec<Record>> {
-    let mut files = files(directory)?;
+    read_in(&RealDisk::beside(directory)?, after, max)
+}
+
+pub(super) fn read_in(disk: &dyn Directory, after: u64, max: usize) -> io::Result<Vec<Record>> {
+    let mut files = files(disk)?;
     // The newest file whose first record is not beyond what is asked for.
     let mut from = files.len();
     while from > 0 {
         from -= 1;
-        let first = lines(&files[from].1)?.next().transpose()?;
+        let first = lines(disk, &files[from].1)?.next().transpose()?;
         if first.is_some_and(|record| record.n <= after.saturating_add(1)) {
             break;
         }
     }
     let mut records = Vec::new();
-    for (_, path) in files.drain(from..) {
-        for record in lines(&path)? {
+    for (_, name) in files.drain(from..) {
+        for record in lines(disk, &name)? {
             if records.len() == max {
                 return Ok(records);
             }
@@ -132,8 +145,8 @@ pub fn read(directory: &Path, after: u64, max: usize) -> io::Result<Vec<Record>>
 }
 
 /// The records of a file; a line without an end is still being written and ends the reading.
-fn lines(path: &Path) -> io::Result<impl Iterator<Item = io::Result<Record>>> {
-    let mut lines = BufReader::new(File::open(path)?);
+fn lines(disk: &dyn Directory, name: &str) -> io::Result<impl Iterator<Item = io::Result<Record>> + use<>> {
+    let mut lines = BufReader::new(disk.reader(name, 0)?.1);
     let mut text = Vec::new();
     Ok(std::iter::from_fn(move || {
         text.clear();
@@ -145,34 +158,25 @@ fn lines(path: &Path) -> io::Result<impl Iterator<Item = io::Result<Record>>> {
 }
 
 /// The files by number.
-fn files(directory: &Path) -> io::Result<Vec<(u32, PathBuf)>> {
-    let mut files = Vec::new();
-    for entry in fs::read_dir(directory)? {
-        let path = entry?.path();
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or("");
-        let number = name.strip_prefix("audit-").and_then(|rest| rest.strip_suffix(".ndjson")).and_then(|n| n.parse().ok());
-        files.extend(number.map(|number| (number, path)));
-    }
+fn files(disk: &dyn Directory) -> io::Result<Vec<(u32, String)>> {
+    let numbered = |name: String| Some((name.strip_prefix("audit-")?.strip_suffix(".ndjson")?.parse().ok()?, name));
+    let mut files: Vec<_> = disk.names()?.into_iter().filter_map(numbered).collect();
     files.sort();
     Ok(files)
 }
 
 /// Takes a half-written last line off the newest file and keeps it beside; gives its length.
-pub(super) fn set_torn_tail_aside(directory: &Path) -> io::Result<Option<u64>> {
-    let Some((number, path)) = files(directory)?.pop() else { return Ok(None) };
-    let mut newest = File::options().read(true).write(true).open(&path)?;
-    let length = newest.metadata()?.len();
-    let from = length.saturating_sub(LINE_BYTES_MAX);
-    newest.seek(SeekFrom::Start(from))?;
+pub(super) fn set_torn_tail_aside(disk: &dyn Directory) -> io::Result<Option<u64>> {
+    let Some((number, name)) = files(disk)?.pop() else { return Ok(None) };
+    let from = disk.reader(&name, 0)?.0.saturating_sub(LINE_BYTES_MAX);
     let mut tail = Vec::new();
-    newest.read_to_end(&mut tail)?;
+    disk.reader(&name, from)?.1.read_to_end(&mut tail)?;
     let whole = tail.iter().rposition(|b| *b == b'\n').map_or(0, |at| at + 1);
     let torn = &tail[whole..];
     if torn.is_empty() {
         return Ok(None);
     }
-    fs::write(file(directory, number).with_extension("torn"), torn)?;
-    newest.set_len(from + whole as u64)?;
-    newest.sync_all()?;
+    disk.replace(&file(number).replace(".ndjson", ".torn"), torn)?;
+    disk.write_tail(&name, from + whole as u64, &[])?;
     Ok(Some(torn.len() as u64))
 }

@@ -10,17 +10,16 @@
 //! Drive it: [`Admins::new`] with a random key, [`Admins::add`] for each configured token, [`Admins::check`] per request;
 //! [`Tokens`] for those that the API makes, [`Role::may`] for what they permit.
 
-mod oidc;
 mod role;
 mod tokens;
 
-pub use oidc::{KEYS_AGAIN, KEYS_KEPT, OidcConfig, OidcError, PENDING_KEPT, PENDING_MAX, Person, Provider, RoleOf, Started};
 pub use role::{NoRole, Permission, Role, TABLE};
 pub use tokens::{
     GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, TOKEN_BYTES, TOKENS_MAX, TokenText, TokenView, Tokens, TokensError,
 };
 
-pub(crate) use tokens::common::name_of as token_name;
+#[doc(hidden)]
+pub use tokens::common::name_of as token_name;
 
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 use tidegate_model::ids::{SeatId, TenantId};

@@ -196,7 +196,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     const DOCUMENT: &str =
-        concat!(include_str!("../../../docs/operating/roles.md"), include_str!("../../../docs/operating/roles.zh.md"));
+        concat!(include_str!("../../../../docs/operating/roles.md"), include_str!("../../../../docs/operating/roles.zh.md"));
 
     /// Rows of the tables of a document: permission, then a mark a role in the heading's order.
     fn tables(text: &str) -> Vec<BTreeMap<String, Vec<Role>>> {

@@ -14,13 +14,12 @@
 pub(crate) mod common;
 
 use super::{AdminGrant, Role};
+use crate::files::{self, Directory};
 use arc_swap::ArcSwap;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -155,6 +154,7 @@ pub enum TokensError {
 pub struct Tokens {
     key: [u8; 32],
     path: PathBuf,
+    directory: Arc<dyn Directory>,
     now: fn() -> u64,
     rows: ArcSwap<BTreeMap<String, Arc<Row>>>,
     /// Held through a change and its write: changes are made one after the other.
@@ -232,16 +232,21 @@ impl Tokens {
     /// # Errors
     /// [`TokensError::Io`], [`TokensError::Damaged`].
     pub fn open(path: &Path, secret: &[u8], now: fn() -> u64) -> Result<Self, TokensError> {
+        let unreadable = |source| TokensError::Io { path: path.to_owned(), what: "read", source };
+        Self::in_directory(Arc::new(files::locate(path, files::PRIVATE).map_err(unreadable)?.0), path, secret, now)
+    }
+
+    /// As [`Self::open`], on any disk; `path` names the file.
+    pub fn in_directory(directory: Arc<dyn Directory>, path: &Path, secret: &[u8], now: fn() -> u64) -> Result<Self, TokensError> {
         let io = |what| move |source| TokensError::Io { path: path.to_owned(), what, source };
         let damaged = |what: String| TokensError::Damaged { path: path.to_owned(), what };
-        let rows = match std::fs::metadata(path) {
+        let rows = match directory.reader(&path.file_name().unwrap_or_default().to_string_lossy(), 0) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
             Err(error) => return Err(io("read")(error)),
-            Ok(meta) if meta.len() > FILE_BYTES_MAX => {
-                return Err(damaged(format!("the file is too large ({} bytes)", meta.len())));
-            }
-            Ok(_) => {
-                let bytes = std::fs::read(path).map_err(io("read"))?;
+            Ok((bytes, _)) if bytes > FILE_BYTES_MAX => return Err(damaged(format!("the file is too large ({bytes} bytes)"))),
+            Ok((_, mut reader)) => {
+                let mut bytes = Vec::new();
+                reader.read_to_end(&mut bytes).map_err(io("read"))?;
                 // The error's text tells where and never what: hashes are not for logs.
                 let place = |e: serde_json::Error| damaged(format!("invalid content at line {} column {}", e.line(), e.column()));
                 let kept: OnDisk<Row> = serde_json::from_slice(&bytes).map_err(place)?;
@@ -257,7 +262,7 @@ impl Tokens {
             }
         };
         let key = blake3::derive_key("tidegate 2026-11-20 API tokens", secret);
-        Ok(Self { key, path: path.to_owned(), now, rows: ArcSwap::from_pointee(rows), writing: Mutex::new(()) })
+        Ok(Self { key, path: path.to_owned(), directory, now, rows: ArcSwap::from_pointee(rows), writing: Mutex::new(()) })
     }
 
     /// What a token permits; nothing for an unknown, expired or revoked one. O(log tokens) in the id, which is public;
@@ -393,13 +398,7 @@ impl Tokens {
         let io = |what| move |source| TokensError::Io { path: self.path.clone(), what, source };
         let kept = OnDisk { version: 1, tokens: rows.values().map(Arc::as_ref).collect() };
         let text = serde_json::to_vec_pretty(&kept).map_err(|error| io("written")(error.into()))?;
-        let beside = self.path.with_extension("json.new");
-        let mut file =
-            OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&beside).map_err(io("written"))?;
-        file.write_all(&text).and_then(|()| file.sync_all()).map_err(io("written"))?;
-        std::fs::rename(&beside, &self.path).map_err(io("replaced"))?;
-        let directory = self.path.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        File::open(directory).and_then(|directory| directory.sync_all()).map_err(io("synced"))
+        self.directory.replace(&self.path.file_name().unwrap_or_default().to_string_lossy(), &text).map_err(io("written"))
     }
 
     fn secret(&self, id: &str) -> Result<(String, String), TokensError> {

@@ -14,11 +14,12 @@
 
 mod copies;
 
-pub(crate) use copies::{Lent, Listed, record_name};
+#[doc(hidden)]
+pub use copies::{Lent, Listed, record_name};
 
 use super::BlobLimits;
-use super::book::{Book, Key, Reserved, charge};
 use super::tree::TEMPORARY;
+use super::usage::{Book, Key, Reserved, charge};
 use crate::keys::{FILE_HEAD, FileKey, Keys, PART, SEALED_PART, opened_length};
 use std::collections::BTreeSet;
 use std::io;
@@ -657,9 +658,9 @@ pub fn decode_record(bytes: &[u8]) -> Option<(FileFacts, u64)> {
 }
 
 /// The largest that a tenant's or an hour's limit must at least allow: one file of the largest size.
-pub(super) fn least(limits: &BlobLimits) -> u64 {
+pub fn least(limits: &BlobLimits) -> u64 {
     charge(limits.file_bytes)
 }
 
 /// A pause for callers when too much is under way.
-pub(super) const AGAIN: Millis = Millis(250);
+pub const AGAIN: Millis = Millis(250);

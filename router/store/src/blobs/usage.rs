@@ -6,7 +6,7 @@
 //! a sliding one, counted to the millisecond. It refuses to know the disk and takes the time as an argument.
 
 use super::BlobLimits;
-use crate::depot::{Digests, Name, Version};
+use crate::replicated::{Digests, Name, Version};
 use std::collections::{BTreeMap, VecDeque};
 use tidegate_model::file::{BlobError, FileHash, FileOwner, Uploader};
 use tidegate_model::ids::{ConversationId, TenantId};

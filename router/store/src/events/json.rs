@@ -32,7 +32,8 @@ impl Names {
     }
 
     /// Learns what the rules of a review are called.
-    pub(crate) fn learn_rules<'a>(&mut self, names: impl Iterator<Item = &'a String>) {
+    #[doc(hidden)]
+    pub fn learn_rules<'a>(&mut self, names: impl Iterator<Item = &'a String>) {
         for name in names {
             self.0.entry(tidegate_model::name::symbol(name)).or_insert_with(|| name.clone());
         }
@@ -192,7 +193,7 @@ fn decision(record: &DecisionRecord, names: &Names) -> Value {
 }
 
 /// Numbers of messages, without the places that none takes.
-pub(crate) fn shown(shows: [u32; 2]) -> Vec<u32> {
+pub fn shown(shows: [u32; 2]) -> Vec<u32> {
     shows.into_iter().filter(|n| *n > 0).collect()
 }
 
@@ -222,21 +223,10 @@ const fn withdrawn(why: Rescind) -> &'static str {
     }
 }
 
-/// Milliseconds since the epoch as RFC 3339 in UTC. Civil date from days: Hinnant, "chrono-compatible low-level date
-/// algorithms", `civil_from_days`. Past the year 9999 the form has no room: the last moment that it can say is said.
+/// RFC 3339 in UTC. The form has no room for years past 9999, so those show as its last millisecond.
 fn rfc3339(at: Timestamp) -> String {
-    let at = at.0.min(253_402_300_799_999);
-    let (days, of_day) = (at / 86_400_000, at % 86_400_000);
-    let z = days + 719_468;
-    let (era, day_of_era) = (z / 146_097, z % 146_097);
-    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let shifted = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * shifted + 2) / 5 + 1;
-    let month = if shifted < 10 { shifted + 3 } else { shifted - 9 };
-    let year = year_of_era + era * 400 + u64::from(month <= 2);
-    let (hour, minute, second, milli) = (of_day / 3_600_000, of_day / 60_000 % 60, of_day / 1_000 % 60, of_day % 1_000);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
+    let since = jiff::SignedDuration::from_millis(at.0.min(253_402_300_799_999) as i64);
+    format!("{:.3}Z", jiff::civil::date(1970, 1, 1).at(0, 0, 0, 0).saturating_add(since))
 }
 
 #[cfg(test)]

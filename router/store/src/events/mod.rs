@@ -28,7 +28,8 @@ mod writer;
 pub use derive::Deriver;
 pub use fact::{Event, EventNo, EventNoError, Fact, KINDS};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
-pub(crate) use json::shown;
+#[doc(hidden)]
+pub use json::shown;
 pub use json::{Body, Names, cloud_event};
 pub use read::{Cursor, Gap, Page, ReadEventsError};
 pub use record::{RecordError, decode as decode_record, encode as encode_record};

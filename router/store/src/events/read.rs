@@ -26,7 +26,8 @@ impl Cursor {
     }
 
     /// The same place in another counting.
-    pub(crate) const fn numbered(self, after: EventNo) -> Self {
+    #[doc(hidden)]
+    pub const fn numbered(self, after: EventNo) -> Self {
         Self { after, place: self.place }
     }
 

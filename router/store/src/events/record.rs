@@ -104,7 +104,7 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Record<'_>, RecordError> {
 }
 
 /// Reads the events of a record behind its head.
-pub(crate) fn events(mut bytes: &[u8], tenant: TenantId, seq: Seq) -> impl Iterator<Item = Result<Event, RecordError>> + '_ {
+pub fn events(mut bytes: &[u8], tenant: TenantId, seq: Seq) -> impl Iterator<Item = Result<Event, RecordError>> + '_ {
     std::iter::from_fn(move || {
         if bytes.is_empty() {
             return None;

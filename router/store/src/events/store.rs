@@ -9,13 +9,13 @@ use super::fact::{EventNo, Fact};
 use super::read::{Cursor, Page, ReadEventsError};
 use super::record;
 use super::writer::{self, Shelf, Shelved};
-use crate::cell::{EntryTap, Machines, TapError};
-use crate::gauge::Gauges;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
+use tidegate_cell::cell::{EntryTap, Machines, TapError};
+use tidegate_cell::gauge::Gauges;
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, RealDisk, Verify, WriterError};
 use tidegate_matcher::ring::spsc;
 use tidegate_model::output::Output;
@@ -254,7 +254,7 @@ impl Events {
         let options = Options {
             segment_bytes: config.segment_bytes,
             max_payload_bytes: config.segment_bytes / 4,
-            salt: crate::cell::entropy(),
+            salt: tidegate_cell::cell::entropy(),
             on_damage: OnDamage::Serve,
             verify: Verify::Tail,
             ..Options::default()

@@ -7,11 +7,11 @@
 use super::read::{Cursor, Page, ReadEventsError, page};
 use super::record::{self, Record};
 use super::store::{Batch, EventsError, Shared};
-use crate::cell::{Parker, chain};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::Poll;
 use std::time::{Duration, Instant};
+use tidegate_cell::cell::{Parker, chain};
 use tidegate_journal::{Disk, Journal, Position, ScanStep, Writer};
 use tidegate_matcher::ring::{Pop, spsc};
 use tidegate_model::{Seq, TenantId, Timestamp};

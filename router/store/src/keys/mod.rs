@@ -23,10 +23,10 @@ pub use listing::Listing;
 pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
 
 pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, opened_length};
-pub(crate) use shared::Need;
+#[doc(hidden)]
+pub use shared::Need;
 
-use crate::cell::{LogError, Sealer};
-use crate::depot::Digests;
+use crate::replicated::Digests;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use form::{KeyId, Sealed, Secret, seal};
@@ -35,6 +35,7 @@ use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use tidegate_cell::cell::{LogError, Sealer};
 use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ClaimId, ConversationId, CustomerId, TenantId};
@@ -476,7 +477,8 @@ impl Keys {
     }
 
     /// Whether the key of a file with these first bytes is destroyed, as far as this node knows.
-    pub(crate) fn is_erased(&self, head: &[u8; FILE_HEAD]) -> bool {
+    #[doc(hidden)]
+    pub fn is_erased(&self, head: &[u8; FILE_HEAD]) -> bool {
         FileKey::named(head).is_some_and(|key| matches!(self.secret(key), Err(Unsealed::Erased)))
     }
 

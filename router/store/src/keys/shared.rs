@@ -1,14 +1,14 @@
-//! Keys that the nodes of a cluster have in common: each node's shelf of them, behind [`crate::depot`].
+//! Keys that the nodes of a cluster have in common: each node's shelf of them, behind [`crate::replicated`].
 //!
 //! A text names its key by a base, which is drawn once for a thread and stays, and the generation: so whoever has the thread's newest
 //! object knows of every text whether he has its key, whether it is erased, or whether he has missed something. Only the leader seals, and
 //! only under a key of which he knows in his own term that a majority has it on the disk (`settled`). A grave holds a base and no key. It
-//! refuses to know other nodes: `crate::cluster` asks them.
+//! refuses to know other nodes: `tidegate_cluster` asks them.
 
 use super::form::{KeyId, Sealed, Secret};
 use super::slots::{self, Held};
 use super::{Book, Clock, FULL_AGAIN, Found, KEYS_MAX, Keys, KeysError, NAME_MARK, Unsealed};
-use crate::depot::{Name, Object, Shelf, Version};
+use crate::replicated::{Name, Object, Shelf, Version};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use std::collections::HashSet;
@@ -77,7 +77,8 @@ impl Shared {
 
 /// A thread that needs a key before its input can be sealed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Need {
+#[doc(hidden)]
+pub struct Need {
     pub name: Name,
     pub customer: CustomerId,
 }
@@ -163,38 +164,44 @@ impl Keys {
     }
 
     /// Whether these are the keys of a node among others.
-    pub(crate) fn is_shared(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_shared(&self) -> bool {
         self.inner.shared.is_some()
     }
 
     /// Who tells the term of the cell here; once.
-    pub(crate) fn follow_term(&self, term: impl Fn() -> u64 + Send + Sync + 'static) {
+    #[doc(hidden)]
+    pub fn follow_term(&self, term: impl Fn() -> u64 + Send + Sync + 'static) {
         if let Some(shared) = &self.inner.shared {
             let _first = shared.term.set(Box::new(term)).is_ok();
         }
     }
 
     /// This node has heard what it missed.
-    pub(crate) fn caught_up(&self) {
+    #[doc(hidden)]
+    pub fn caught_up(&self) {
         if let Some(shared) = &self.inner.shared {
             shared.is_current.store(true, Ordering::Release);
         }
     }
 
     /// Whether it has.
-    pub(crate) fn is_current(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_current(&self) -> bool {
         self.inner.shared.as_ref().is_some_and(|shared| shared.is_current.load(Ordering::Acquire))
     }
 
     /// The thread whose key must be settled before this input can be sealed; nothing when it can be.
-    pub(crate) fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
+    #[doc(hidden)]
+    pub fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
         self.inner.shared.as_ref()?;
         let (conversation, customer) = self.said(tenant, input)?.thread;
         self.need_of(tenant, conversation, customer)
     }
 
     /// The same of a thread whose customer may be known by now.
-    pub(crate) fn need_of(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Option<Need> {
+    #[doc(hidden)]
+    pub fn need_of(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Option<Need> {
         let shared = self.inner.shared.as_ref()?;
         let need = Need { name: name(tenant, conversation), customer };
         let term = shared.term();
@@ -235,7 +242,8 @@ impl Keys {
     ///
     /// # Errors
     /// `Busy` without room for one more, `Closed` when the system gives no random bytes.
-    pub(crate) fn wanted(&self, need: &Need, newest: Option<&Object>, term: u64) -> Result<Object, PortError> {
+    #[doc(hidden)]
+    pub fn wanted(&self, need: &Need, newest: Option<&Object>, term: u64) -> Result<Object, PortError> {
         if let Some(there) = newest.filter(|object| !object.version.is_grave) {
             let owner = if need.customer.is_none() { there.owner } else { need.customer.0 };
             return Ok(Object { owner, version: there.version.next(term), ..there.clone() });
@@ -261,14 +269,16 @@ impl Keys {
     }
 
     /// The grave of an object: its base, and no key.
-    pub(crate) fn grave(object: &Object, term: u64) -> Object {
+    #[doc(hidden)]
+    pub fn grave(object: &Object, term: u64) -> Object {
         let mut body = object.body.clone();
         body.iter_mut().skip(16).for_each(|byte| *byte = 0);
         Object { version: Version { is_grave: true, ..object.version.next(term) }, body, ..object.clone() }
     }
 
     /// A majority has these objects, as this node saw while it leads in a term.
-    pub(crate) fn settled<'a>(&self, objects: impl IntoIterator<Item = &'a Object>, term: u64) {
+    #[doc(hidden)]
+    pub fn settled<'a>(&self, objects: impl IntoIterator<Item = &'a Object>, term: u64) {
         let mut book = self.change();
         for object in objects {
             let slot = book.named(&object.name).map(|(slot, _)| slot);
@@ -280,7 +290,8 @@ impl Keys {
     }
 
     /// Every other node was asked for the key of a thread, and none has it.
-    pub(crate) fn is_lost(&self, tenant: TenantId, conversation: ConversationId) {
+    #[doc(hidden)]
+    pub fn is_lost(&self, tenant: TenantId, conversation: ConversationId) {
         if let Some(shared) = &self.inner.shared {
             let mut lost = shared.lost();
             if lost.len() >= LOST_MAX {
@@ -375,6 +386,6 @@ impl Shelf for Keys {
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        self.objects(|held| wanted.binary_search(&crate::depot::bucket_of(&name(held.tenant, held.conversation))).is_ok())
+        self.objects(|held| wanted.binary_search(&crate::replicated::bucket_of(&name(held.tenant, held.conversation))).is_ok())
     }
 }

@@ -18,7 +18,7 @@
 use super::KEYS_MAX;
 use super::form::Secret;
 use super::shared::Mark;
-use crate::depot::Version;
+use crate::replicated::Version;
 use std::io;
 use tidegate_journal::{Disk, DiskFile};
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};

@@ -11,10 +11,11 @@
 
 use super::plan::{Counts, Letter, Pending};
 use crate::events::{Event, EventNo};
+use crate::files::Directory;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io;
-use tidegate_journal::{Disk, DiskFile};
+use tidegate_journal::Disk;
 use tidegate_model::TenantId;
 
 const MAGIC: &[u8; 8] = b"TGHOOK01";
@@ -304,34 +305,13 @@ impl<D: Disk> Book<D> {
 
     pub fn write(&self, id: u32, part: Part, bytes: &[u8]) -> Result<(), BookError> {
         let name = file_name(id, part);
-        let beside = format!("{name}.new");
-        let act = || {
-            match self.0.remove(&beside) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => {}
-            }
-            let file = self.0.create(&beside)?;
-            file.write_all_at(bytes, 0)?;
-            file.sync_data()?;
-            self.0.rename(&beside, &name)?;
-            self.0.sync_dir()
-        };
-        act().map_err(|source| BookError::Disk { file: name.clone(), source })
+        self.0.replace(&name, bytes).map_err(|source| BookError::Disk { file: name, source })
     }
 
     /// A file's bytes; none when it is not there.
     pub fn read(&self, id: u32, part: Part) -> Result<Option<Vec<u8>>, BookError> {
         let name = file_name(id, part);
-        let named = |source| BookError::Disk { file: name.clone(), source };
-        let file = match self.0.open(&name) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(named(error)),
-        };
-        let mut bytes = vec![0; usize::try_from(file.len().map_err(named)?).unwrap_or(usize::MAX)];
-        let count = file.read_full_at(&mut bytes, 0).map_err(named)?;
-        bytes.truncate(count);
-        Ok(Some(bytes))
+        self.0.read(&name).map_err(|source| BookError::Disk { file: name, source })
     }
 
     /// Removes a subscription, its settings first: what is left then belongs to nobody.
@@ -348,7 +328,7 @@ impl<D: Disk> Book<D> {
 }
 
 /// The name of a subscription's file.
-pub(super) fn file_name(id: u32, part: Part) -> String {
+pub fn file_name(id: u32, part: Part) -> String {
     format!("{id:08x}.{}", part.ending())
 }
 

@@ -2,9 +2,8 @@
 //!
 //! Plain data and its checks; what runs is in `run.rs`. It refuses to know files and tasks.
 
-use super::book::{BookError, Subscription};
-use super::client::UrlError;
 use super::plan::{Counts, Pace};
+use super::records::{BookError, Subscription};
 use crate::events::{EventNo, FilterError};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,8 +14,29 @@ pub const HOOKS_PER_TENANT_MAX: usize = 32;
 /// Bytes of a secret's key, as the specification recommends them.
 pub const SECRET_BYTES: std::ops::RangeInclusive<usize> = 24..=64;
 
+/// Bytes of a URL.
+pub const URL_BYTES_MAX: usize = 2_048;
+
+/// Why a URL is none of a receiver.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum UrlError {
+    /// Not a URL, or not whole.
+    #[error("expected http:// or https:// with a host, at most {URL_BYTES_MAX} bytes")]
+    Form,
+    /// It carries a user's name.
+    #[error("a user name or password in the URL is not sent: sign with the secret instead")]
+    User,
+    /// It leads inside.
+    #[error("{host} is a private address; webhooks may use it only if webhooks.allow_inside is set in the node's configuration")]
+    Inside {
+        /// The host.
+        host: String,
+    },
+}
+
 /// The place that a subscription has among those of its tenant: no two of one tenant have the same.
-pub(crate) const fn place_of(id: u32) -> u32 {
+pub const fn place_of(id: u32) -> u32 {
     id % HOOKS_PER_TENANT_MAX as u32
 }
 
@@ -148,7 +168,7 @@ pub struct HookView {
 }
 
 /// A secret that somebody else made.
-pub(super) fn checked_secret(text: String) -> Result<String, HookError> {
+pub fn checked_secret(text: String) -> Result<String, HookError> {
     let Some(body) = text.strip_prefix("whsec_") else { return Err(HookError::Secret) };
     let bytes = (body.len() / 4 * 3).saturating_sub(body.bytes().rev().take_while(|b| *b == b'=').count());
     if !SECRET_BYTES.contains(&bytes) || standardwebhooks::Webhook::new(&text).is_err() {
@@ -158,7 +178,7 @@ pub(super) fn checked_secret(text: String) -> Result<String, HookError> {
 }
 
 /// Forty characters of base64: thirty bytes of the system's entropy.
-pub(super) fn new_secret() -> Result<String, HookError> {
+pub fn new_secret() -> Result<String, HookError> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut random = [0_u8; 40];
     getrandom::fill(&mut random).map_err(|_| HookError::Entropy)?;

@@ -1,10 +1,10 @@
-//! Where subscriptions lie: a node alone has files of its own, the nodes of a cluster have them in common (`crate::cluster`).
+//! Where subscriptions lie: a node alone has files of its own, the nodes of a cluster have them in common (`tidegate_cluster`).
 //!
 //! A subscription has three parts ([`Part`]), each replaced whole. Whoever delivers loads all of them once and writes what changed.
 //! It refuses to know what the parts say.
 
-use super::book::{Book, BookError, Part};
-use super::face::HookError;
+use super::records::{Book, BookError, Part};
+use super::settings::HookError;
 use std::path::Path;
 use std::sync::Arc;
 use tidegate_journal::RealDisk;
@@ -13,7 +13,8 @@ use tidegate_model::port::BoxFuture;
 
 /// What is kept of a subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Kept {
+#[doc(hidden)]
+pub struct Kept {
     pub id: u32,
     pub subscription: Vec<u8>,
     pub standing: Option<Vec<u8>>,
@@ -21,7 +22,7 @@ pub(crate) struct Kept {
 }
 
 /// See the module head.
-pub(crate) trait Store: Send + Sync + 'static {
+pub trait Store: Send + Sync + 'static {
     /// Every subscription, by number, and the highest number that is known to have been given.
     fn load(&self) -> BoxFuture<Result<(Vec<Kept>, u32), HookError>>;
 
@@ -33,7 +34,7 @@ pub(crate) trait Store: Send + Sync + 'static {
 }
 
 /// The files of a node alone.
-pub(crate) struct Files {
+pub struct Files {
     book: Arc<Book<RealDisk>>,
     runtime: tokio::runtime::Handle,
 }

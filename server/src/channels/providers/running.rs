@@ -1,59 +1,70 @@
-//! Accounts at providers, from their configuration to what the floor runs.
-//!
-//! One variant a kind of provider: its settings, and how it is opened. Everything behind that is `tidegate_channels::provider`'s.
+//! Provider accounts as a running channel: callbacks in, replies out.
 
+use axum::extract::Request;
+use axum::response::Response;
+use std::collections::HashMap;
 use std::sync::Arc;
-use tidegate_channels::kit::{KitAccount, KitConfig};
-use tidegate_channels::provider::{Account, Allowance, Ports, Provider};
-use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
-use tidegate_model::{Millis, SeatId};
+use tidegate_channels::channel::{Host, Running, Started, Status, Terms};
+use tidegate_channels::gauges::Gauge;
+use tidegate_channels::provider::{self, Account, Health, Outward, Provider};
+use tidegate_model::port::{BoxFuture, Delivery, PushAnswer, PushChannel};
+use tidegate_model::survey::Questions;
+use tidegate_model::{ContactId, ConversationId};
 
-/// An account at a provider, as configured.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ProviderConfig {
-    /// A WeChat official account or mini-program.
-    WeChat(OfficialConfig),
-    /// An account of WeCom's customer service.
-    WeCom(KefuConfig),
-    /// An account that a profile describes.
-    Kit(KitConfig),
+struct Providers {
+    handle: provider::Handle,
+    /// By account name.
+    senders: HashMap<String, Arc<Outward>>,
 }
 
-impl ProviderConfig {
-    /// The account.
-    pub fn account(&self) -> &Account {
-        match self {
-            Self::WeChat(config) => &config.account,
-            Self::WeCom(config) => &config.account,
-            Self::Kit(config) => &config.account,
-        }
+pub(super) fn start(providers: Vec<Arc<dyn Provider>>, host: &Host) -> Started {
+    let sender =
+        |one: &Arc<dyn Provider>| (one.account().name.clone(), Arc::new(Outward::new(Arc::clone(one), host.ports.clone())));
+    let senders = providers.iter().map(sender).collect();
+    Ok(Box::new(Providers { handle: provider::serve(providers, host.ports.clone()).1, senders }))
+}
+
+/// The terms of an account that was opened and never runs.
+pub(super) fn terms(idle: &dyn Provider) -> Terms {
+    let mut terms = Terms::default();
+    (terms.promise, terms.callback_timeout, terms.callback_bytes_max) = (idle.promise(), idle.patience(), idle.body_bytes_max());
+    terms
+}
+
+impl Running for Providers {
+    fn callback(&self, account: &Account, request: Request) -> BoxFuture<Response> {
+        let (handle, name) = (self.handle.clone(), account.name.clone());
+        Box::pin(async move { handle.answer(name, request).await })
     }
 
-    fn allowance(&self) -> Allowance {
-        match self {
-            Self::WeChat(config) => config.answers,
-            Self::WeCom(config) => config.answers,
-            Self::Kit(config) => config.answers(),
-        }
+    fn send(&self, account: &Account, delivery: Delivery) -> BoxFuture<PushAnswer> {
+        self.senders[&account.name].deliver(delivery)
     }
 
-    /// How many answers are taken after a customer's word; none for any number.
-    pub fn answers(&self) -> Option<u16> {
-        Some(self.allowance().messages).filter(|messages| *messages != Allowance::ANY)
+    fn survey(&self, account: &Account, of: (ConversationId, ContactId), questions: Questions) -> BoxFuture<()> {
+        let sender = Arc::clone(&self.senders[&account.name]);
+        Box::pin(async move {
+            sender.survey(of.0, of.1, questions).await;
+        })
     }
 
-    /// How long after his last word a customer can be answered; none for always.
-    pub fn answerable_for(&self) -> Option<Millis> {
-        let answers = self.allowance();
-        (answers.within_s != Allowance::ENDLESS.within_s).then_some(Millis(answers.within_s.saturating_mul(1_000)))
+    fn health(&self, account: &Account) -> Option<Status> {
+        let (sender, mut status) = (self.senders.get(&account.name)?, Status::default());
+        status.health = sender.provider().health().map(Health::report).unwrap_or_default();
+        (status.inbound, status.replies) = (self.handle.counters_of(&account.name), sender.counts().into());
+        Some(status)
     }
 
-    /// Opens it. Accounts of WeCom share a callback, so they share their bells.
-    pub fn open(self, ports: Ports, bells: &Bells, ai_seats: Vec<SeatId>) -> Arc<dyn Provider> {
-        match self {
-            Self::WeChat(config) => Official::with_ai_seats(config, ports, ai_seats),
-            Self::WeCom(config) => Kefu::new(config, ports, bells.clone()),
-            Self::Kit(config) => KitAccount::new(config, ports),
-        }
+    fn gauges(&self) -> Vec<Gauge> {
+        self.handle.gauges()
+    }
+
+    fn stop(&self) {
+        self.handle.stop();
+    }
+
+    fn drain(&self) -> BoxFuture<()> {
+        let handle = self.handle.clone();
+        Box::pin(async move { handle.drain().await })
     }
 }

@@ -1,6 +1,6 @@
 //! The keys of accounts at providers: `[[tenant.channel]]`, `[[tenant.wechat]]` and `[[tenant.wecom]]`.
 
-use super::one;
+use crate::channels::one;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! The keys of `[web]`, `[desk]` and `[[tenant.inbox]]`.
 
-use super::one;
+use crate::channels::one;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,5 +1,6 @@
 //! The keys of `[[tenant.ai]]`.
 
+pub use crate::ai::trust::AiMode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -146,19 +147,6 @@ const fn model_tokens() -> u32 {
 
 const fn assisted() -> AiMode {
     AiMode::Assisted
-}
-
-/// Who answers a type of question.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum AiMode {
-    /// The AI agent alone.
-    #[default]
-    Alone,
-    /// The AI agent drafts; a human agent approves or corrects the reply before it is sent.
-    Assisted,
-    /// Human agents only.
-    Person,
 }
 
 const fn silence_minutes() -> u32 {

@@ -5,7 +5,7 @@
 //! one anywhere. A version here is a digest of the row: it tells that two differ, not which is newer.
 
 use super::{DEAD_KEPT_MS, Row, TOKENS_MAX, Tokens};
-use crate::depot::{Digests, Name, Object, Shelf, Version, bucket_of};
+use crate::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::ids::TenantId;
 
 /// What a token is called among the cluster's objects; nothing for what is no token's id.
-pub(crate) fn name_of(id: &str) -> Option<Name> {
+pub fn name_of(id: &str) -> Option<Name> {
     Some(Name { tenant: TenantId(0), of: u128::from_str_radix(id, 16).ok()? })
 }
 

@@ -4,7 +4,7 @@
 //! more; whoever takes it writes it down as an upload is written: bytes, then record, each durable before the next.
 
 use super::{Disk, DiskFile, FILE_HEAD, Key, Keys, PART, Store, copy_name, copy_of, decode_record, key_of, name_of};
-use crate::depot::bucket_of;
+use crate::replicated::bucket_of;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ pub(crate) const LENT_BYTES_MAX: usize = 16 * PART;
 
 /// Some of a file, as it is lent.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct Lent {
+pub struct Lent {
     /// The record's bytes.
     pub record: Vec<u8>,
     /// Whether what it names is sealed.
@@ -29,27 +29,30 @@ pub(crate) struct Lent {
 }
 
 /// A record by its name, and when it was used last.
-pub(crate) type Listed = (String, u64);
+pub type Listed = (String, u64);
 
 /// The name of an owner's record.
-pub(crate) fn record_name(hash: FileHash, owner: FileOwner) -> String {
+pub fn record_name(hash: FileHash, owner: FileOwner) -> String {
     name_of(Key { hash, owner })
 }
 
 impl<D: Disk> Store<D> {
     /// Digests of what is here, in as many parts as a depot has.
-    pub(crate) fn digests(&self) -> Vec<u64> {
+    #[doc(hidden)]
+    pub fn digests(&self) -> Vec<u64> {
         self.book().digests()
     }
 
     /// The records of some parts, which are given in order. O(records).
-    pub(crate) fn listed(&self, buckets: &[usize]) -> Vec<Listed> {
+    #[doc(hidden)]
+    pub fn listed(&self, buckets: &[usize]) -> Vec<Listed> {
         let is_wanted = |key: &Key| buckets.binary_search(&bucket_of(&key.place())).is_ok();
         self.book().durable().filter(|(key, _)| is_wanted(key)).map(|(key, used_at)| (name_of(*key), used_at)).collect()
     }
 
     /// The record that is meant by a name which may leave the conversation open.
-    pub(crate) fn which(&self, record: &str) -> Option<String> {
+    #[doc(hidden)]
+    pub fn which(&self, record: &str) -> Option<String> {
         let key = key_of(record)?;
         let book = self.book();
         let found = if key.owner.conversation.is_none() { book.any_of(key.hash, key.owner) } else { Some(key) };
@@ -57,23 +60,22 @@ impl<D: Disk> Store<D> {
     }
 
     /// Some record of an address, of whose conversation ever.
-    pub(crate) fn any(&self, hash: FileHash) -> Option<String> {
+    #[doc(hidden)]
+    pub fn any(&self, hash: FileHash) -> Option<String> {
         self.book().first(hash).map(name_of)
     }
 
     /// Whether this record should come here: it is not here, and stands in a transcript or may yet.
-    pub(crate) fn is_wanted(
-        &self,
-        (record, used_at): &Listed,
-        stands: impl FnOnce(TenantId, ConversationId, FileHash) -> bool,
-    ) -> bool {
+    #[doc(hidden)]
+    pub fn is_wanted(&self, (record, used_at): &Listed, stands: impl FnOnce(TenantId, ConversationId, FileHash) -> bool) -> bool {
         let Some(key) = key_of(record).filter(|key| !self.book().has(*key)) else { return false };
         let is_young = used_at.saturating_add(self.limits.grace.0) > (self.clock)();
         is_young || stands(key.owner.tenant, key.owner.conversation, key.hash)
     }
 
     /// The next part of a file behind `at` bytes; nothing when it is not here, is damaged or cannot be opened any more.
-    pub(crate) fn lend(&self, record: &str, at: u64) -> Option<Lent> {
+    #[doc(hidden)]
+    pub fn lend(&self, record: &str, at: u64) -> Option<Lent> {
         let key = key_of(record).filter(|key| self.book().holds(key))?;
         let is_sealed = self.copies().contains(&key.copy());
         let name = if is_sealed { copy_name(key.copy()) } else { key.hash.to_string() };
@@ -97,7 +99,8 @@ impl<D: Disk> Store<D> {
     ///
     /// # Errors
     /// What the disk says; what was removed before stays removed.
-    pub(crate) fn forget_erased(&self) -> io::Result<()> {
+    #[doc(hidden)]
+    pub fn forget_erased(&self) -> io::Result<()> {
         let Some(keys) = &self.keys else { return Ok(()) };
         let copies: Vec<_> = self.copies().iter().copied().collect();
         for copy in copies {
@@ -114,7 +117,8 @@ impl<D: Disk> Store<D> {
     ///
     /// # Errors
     /// [`BlobError::Unknown`] when the other node breaks off or gives something else than was asked for; or of the disk.
-    pub(crate) fn take(self: &Arc<Self>, record: &str, next: &mut dyn FnMut(u64) -> Option<Lent>) -> Result<(), BlobError> {
+    #[doc(hidden)]
+    pub fn take(self: &Arc<Self>, record: &str, next: &mut dyn FnMut(u64) -> Option<Lent>) -> Result<(), BlobError> {
         if self.has_failed() {
             return Err(BlobError::Failed);
         }
@@ -260,7 +264,7 @@ mod tests {
     fn what_is_damaged_is_not_lent_and_what_was_swept_does_not_come_back() {
         let (from, to) = (Node::new(1), Node::new(2));
         let record = record_name(from.bring(b"said and gone"), OWNER);
-        let listed = from.store.listed(&(0..crate::depot::BUCKETS).collect::<Vec<_>>()).pop().expect("one");
+        let listed = from.store.listed(&(0..crate::replicated::BUCKETS).collect::<Vec<_>>()).pop().expect("one");
         assert_eq!(listed.0, record);
         assert!(to.store.is_wanted(&listed, |_, _, _| false), "it may be named yet");
         to.now.fetch_add(BlobLimits::default().grace.0, Ordering::Relaxed);
