@@ -1,10 +1,6 @@
 //! The system's clock and random numbers.
 
-/// Wall clock, in milliseconds since the Unix epoch.
-pub fn wall_ms() -> u64 {
-    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    since.map_or(0, |span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX))
-}
+pub use tidegate_router::blobs::wall_ms;
 
 /// Bytes of the operating system's entropy.
 pub fn random() -> anyhow::Result<[u8; 32]> {

@@ -19,13 +19,14 @@ use openidconnect::{
     IdToken, IdTokenClaims, IssuerUrl, Nonce, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope, SignatureVerificationError,
     TokenResponse,
 };
+use parking_lot::Mutex as Lock;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Arc, Mutex as Lock, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
+use std::time::Duration;
 use tidegate_http::client::{self, Client};
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_store::auth::Role;
@@ -214,7 +215,7 @@ impl Provider {
 
     /// Sign-ins under way.
     pub fn pending(&self) -> usize {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.pending.lock().len()
     }
 
     /// Begins a sign-in that ends at `back`.
@@ -234,7 +235,7 @@ impl Provider {
         let (url, state, nonce) = asked.url();
         let state = state.secret().clone();
         let now = Instant::now();
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = self.pending.lock();
         pending.retain(|_, one| now.duration_since(one.at) < PENDING_KEPT);
         if pending.len() >= PENDING_MAX {
             let oldest = pending.iter().min_by_key(|(_, one)| one.at).map(|(state, _)| state.clone());
@@ -249,7 +250,7 @@ impl Provider {
     /// # Errors
     /// [`OidcError`].
     pub async fn finish(&self, state: &str, code: &str) -> Result<(Person, String), OidcError> {
-        let taken = self.pending.lock().unwrap_or_else(PoisonError::into_inner).remove(state);
+        let taken = self.pending.lock().remove(state);
         let pending = taken.filter(|one| one.at.elapsed() < PENDING_KEPT).ok_or(OidcError::State)?;
         let metadata = self.metadata(false).await?;
         let client = CoreClient::from_provider_metadata(metadata.clone(), self.client_id(), self.client_secret());
@@ -429,7 +430,7 @@ fn wrong(error: &ClaimsVerificationError) -> OidcError {
 }
 
 fn now_s() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_secs() as i64)
+    (tidegate_store::wall_ms() / 1_000) as i64
 }
 
 async fn call(client: Client, request: HttpRequest) -> Result<HttpResponse, client::Error> {

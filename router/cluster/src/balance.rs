@@ -116,7 +116,7 @@ impl Cluster {
 
     /// Whether another node could lead this cell now.
     fn is_well(&self, node: NodeId) -> bool {
-        self.peers().get(&node).is_some_and(|peer| peer.is_there() && peer.news.ready && !peer.news.leaves)
+        self.inner.peers.lock().get(&node).is_some_and(|peer| peer.is_there() && peer.news.ready && !peer.news.leaves)
     }
 
     async fn renew_snapshot(&self) {

@@ -7,8 +7,6 @@
 use super::Cluster;
 use super::health::Fitness;
 use super::messages::{Said, read, write};
-use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Submitted};
 use tidegate_model::input::{Input, SeatAct, SeatInput};
@@ -39,15 +37,14 @@ const CATCH_UP: Duration = Duration::from_secs(2);
 /// How an input is given to the cell on this node.
 type Here = fn(&CellHandle, TenantId, &Input<'_>) -> Submitted;
 
+#[doc(hidden)]
 impl Cluster {
     /// Submits an input here or at the leader's, whichever it is.
-    #[doc(hidden)]
     pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         self.insist(tenant, input, CellHandle::submit)
     }
 
     /// As [`Self::submit`], but answered as soon as the input is durable when this node leads.
-    #[doc(hidden)]
     pub fn commit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         self.insist(tenant, input, CellHandle::commit)
     }
@@ -193,15 +190,14 @@ impl Cluster {
     }
 
     /// A seat's act, with what only a cluster knows: its desk may have moved to another node before this one noticed that it lost it.
-    #[doc(hidden)]
     pub fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         let SeatInput { seat, act, .. } = input;
         let key = (tenant, seat);
         if matches!(act, SeatAct::SignIn | SeatAct::SignOut | SeatAct::LinkUp | SeatAct::LinkDown) {
-            self.deskless().remove(&key);
+            self.inner.site.deskless.lock().remove(&key);
         }
         match act {
-            SeatAct::LinkDown | SeatAct::LeaseEnd if self.moved().contains(&key) => {
+            SeatAct::LinkDown | SeatAct::LeaseEnd if self.inner.site.moved.lock().contains(&key) => {
                 let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
                 Box::pin(std::future::ready(Ok(outcome)))
             }
@@ -209,7 +205,7 @@ impl Cluster {
                 Box::pin(std::future::ready(Err(BUSY)))
             }
             SeatAct::SignIn | SeatAct::LinkUp => {
-                self.moved().remove(&key);
+                self.inner.site.moved.lock().remove(&key);
                 let act = if matches!(act, SeatAct::SignIn) { SeatAct::SignIn } else { SeatAct::LinkUp };
                 let input = Input::Seat(SeatInput { seat, command: input.command, act });
                 let submitted = self.leads().then(|| self.submit(tenant, &input));
@@ -231,23 +227,17 @@ impl Cluster {
     }
 
     /// A seat was signed in over HTTP: it needs no desk for as long as this node runs.
-    #[doc(hidden)]
     pub fn hold_without_desk(&self, tenant: TenantId, seat: SeatId) {
-        self.deskless().insert((tenant, seat));
+        self.inner.site.deskless.lock().insert((tenant, seat));
     }
 
     /// Seats that this node answers for: those with a desk here, and those signed in here over HTTP.
-    #[doc(hidden)]
     pub fn seats_held_here(&self) -> Vec<(TenantId, SeatId)> {
         let mut held = self.inner.desks.get().map(|desks| desks.connected()).unwrap_or_default();
-        let (mut deskless, moved) = (self.deskless(), self.moved());
+        let (mut deskless, moved) = (self.inner.site.deskless.lock(), self.inner.site.moved.lock());
         deskless.retain(|seat| !moved.contains(seat));
         held.extend(deskless.iter());
         held
-    }
-
-    fn deskless(&self) -> MutexGuard<'_, BTreeSet<(TenantId, SeatId)>> {
-        self.inner.site.deskless.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Tells the others that a seat's desk is here.

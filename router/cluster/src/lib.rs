@@ -61,13 +61,14 @@ use futures_util::stream::FuturesUnordered;
 use log::{GroupFiles, Replicated};
 use messages::{Answer, Question, Written};
 use monitor::Lookout;
+use parking_lot::Mutex;
 use peers::Peers;
 use site::Site;
 use snapshots::Shelf;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_cell::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
 use tidegate_core::SEM_VERSION;
@@ -277,69 +278,8 @@ impl Cluster {
         }
     }
 
-    /// Starts the cell on the replicated log; blocks.
-    #[doc(hidden)]
-    pub fn start_cell<D: Disk + Clone>(
-        &self,
-        config: CellConfig,
-        disk: D,
-        sink: Box<dyn CellSink>,
-    ) -> Result<(CellHandle, RecoveryReport), StartError> {
-        let Inner { me, site, group, runtime, .. } = &*self.inner;
-        let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
-        let log_files = Arc::clone(&files);
-        let (place, runtime) = ((*me, group.clone()), runtime.clone());
-        Cell::start_replica(config, *me, disk, sink, files, move |after| {
-            Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
-        })
-    }
-
-    /// The cell and what stands around it are there: the node speaks to the others from now on.
-    #[doc(hidden)]
-    pub fn attach(&self, cell: CellHandle, desks: Box<dyn Desks>, events: Option<Events>, texts: Box<dyn Texts>) {
-        if let Some(events) = events {
-            let _first = self.inner.events.set(events).is_ok();
-        }
-        // Once, by the node that starts.
-        let _first = (self.inner.cell.set(cell).is_ok(), self.inner.desks.set(desks).is_ok(), self.inner.texts.set(texts).is_ok());
-        for peer in self.others() {
-            self.inner.runtime.spawn(self.clone().keep_telling(peer));
-        }
-        self.inner.runtime.spawn(self.clone().keep_ringing());
-        self.inner.runtime.spawn(self.clone().keep_comparing());
-        self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
-        self.inner.runtime.spawn(self.clone().keep_looking());
-        self.inner.runtime.spawn(self.clone().keep_members());
-        self.inner.runtime.spawn(self.clone().keep_versions());
-    }
-
-    /// Who takes over seats that no node has a desk of.
-    #[doc(hidden)]
-    pub fn adopt_with(&self, adopt: Adopt) {
-        let _first = self.inner.adopt.set(adopt).is_ok();
-    }
-
-    /// Hands seats over whose desks have gone with their node.
-    #[doc(hidden)]
-    pub fn adopt(&self, tenant: TenantId, seats: &[SeatId]) {
-        let mut moved = self.moved();
-        moved.retain(|(of, seat)| *of != tenant || !seats.contains(seat));
-        drop(moved);
-        if let Some(adopt) = self.inner.adopt.get() {
-            adopt(tenant, seats);
-        }
-    }
-
     fn others(&self) -> Vec<NodeId> {
         self.inner.nodes.load().iter().copied().filter(|node| *node != self.inner.me).collect()
-    }
-
-    fn peers(&self) -> MutexGuard<'_, Peers> {
-        self.inner.peers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn moved(&self) -> MutexGuard<'_, BTreeSet<(TenantId, SeatId)>> {
-        self.inner.site.moved.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// This node.
@@ -382,91 +322,8 @@ impl Cluster {
         led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell)
     }
 
-    /// Whether that is so of all cells of this node.
-    #[doc(hidden)]
-    pub fn are_all_ready(&self) -> bool {
-        self.inner.site.cells().all(|cell| cell.is_some_and(|cell| cell.is_ready()))
-    }
-
-    /// The transcripts of all cells of this node that run.
-    #[doc(hidden)]
-    pub fn all_transcripts(&self) -> Vec<Arc<tidegate_cell::transcript::Transcripts>> {
-        self.inner.site.cells().filter_map(|cell| Some(cell?.inner.cell.get()?.transcripts())).collect()
-    }
-
-    /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
-    #[doc(hidden)]
-    pub fn end_bootstrap(&self) {
-        self.inner.bootstrapped.store(true, Ordering::Release);
-    }
-
-    /// Whether this node leads and takes inputs.
-    #[doc(hidden)]
-    pub fn leads(&self) -> bool {
-        self.inner.cell.get().is_some_and(peers::leads)
-    }
-
-    /// The same for whoever asks often and must not keep the cluster alive.
-    #[doc(hidden)]
-    pub fn leading(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
-        let inner = Arc::downgrade(&self.inner);
-        Arc::new(move || inner.upgrade().is_some_and(|inner| Self { inner }.leads()))
-    }
-
-    /// The node drains: nobody gives it a lead from now on.
-    #[doc(hidden)]
-    pub fn begin_to_leave(&self) {
-        self.inner.leaving.store(true, Ordering::Release);
-    }
-
     fn is_leaving(&self) -> bool {
         self.inner.leaving.load(Ordering::Acquire) || self.has_ended()
-    }
-
-    /// Whether the node has left.
-    #[doc(hidden)]
-    pub fn has_ended(&self) -> bool {
-        self.inner.ended.load(Ordering::Acquire)
-    }
-
-    /// The text of a policy that another node has.
-    #[doc(hidden)]
-    pub async fn policy_text(&self, hash: [u8; 32]) -> Option<String> {
-        for peer in self.others() {
-            if let Some(Answer::Policy(Some(text))) = self.ask(peer, &Question::Policy(hash)).await {
-                return Some(text);
-            }
-        }
-        None
-    }
-
-    /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
-    /// a release that does not know the question fetches it later.
-    #[doc(hidden)]
-    pub async fn spread_text(&self, text: &str) {
-        let (others, question) = (self.others(), Question::Text(text.to_owned()));
-        let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();
-        let kept = answers.filter(|answer| std::future::ready(*answer == Some(Answer::Noted)));
-        kept.take(others.len().div_ceil(2)).count().await;
-    }
-
-    /// Items whose bodies this node does not have, because it was given its state by another one.
-    #[doc(hidden)]
-    pub async fn transcript(
-        &self,
-        tenant: TenantId,
-        conversation: ConversationId,
-        after: u32,
-        max: usize,
-    ) -> Result<Vec<TranscriptItem>, PortError> {
-        for peer in self.others() {
-            let question = Question::Transcript(tenant, conversation, after, max);
-            if let Some(Answer::Transcript(Some(items))) = self.ask(peer, &question).await {
-                let read = |item: Written| TranscriptItem { n: item.n, at: item.at, item: item.item, body: item.body.into() };
-                return Ok(items.into_iter().map(read).collect());
-            }
-        }
-        Err(PortError::AskAgain { leader: None })
     }
 
     /// Gives the lead to another node: to this one, or to whoever takes it. False when nobody did, or this node did not lead.
@@ -491,9 +348,134 @@ impl Cluster {
         }
         false
     }
+}
+
+// For the router's other crates only.
+#[doc(hidden)]
+impl Cluster {
+    /// Starts the cell on the replicated log; blocks.
+    pub fn start_cell<D: Disk + Clone>(
+        &self,
+        config: CellConfig,
+        disk: D,
+        sink: Box<dyn CellSink>,
+    ) -> Result<(CellHandle, RecoveryReport), StartError> {
+        let Inner { me, site, group, runtime, .. } = &*self.inner;
+        let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
+        let log_files = Arc::clone(&files);
+        let (place, runtime) = ((*me, group.clone()), runtime.clone());
+        Cell::start_replica(config, *me, disk, sink, files, move |after| {
+            Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
+        })
+    }
+
+    /// The cell and what stands around it are there: the node speaks to the others from now on.
+    pub fn attach(&self, cell: CellHandle, desks: Box<dyn Desks>, events: Option<Events>, texts: Box<dyn Texts>) {
+        if let Some(events) = events {
+            let _first = self.inner.events.set(events).is_ok();
+        }
+        // Once, by the node that starts.
+        let _first = (self.inner.cell.set(cell).is_ok(), self.inner.desks.set(desks).is_ok(), self.inner.texts.set(texts).is_ok());
+        for peer in self.others() {
+            self.inner.runtime.spawn(self.clone().keep_telling(peer));
+        }
+        self.inner.runtime.spawn(self.clone().keep_ringing());
+        self.inner.runtime.spawn(self.clone().keep_comparing());
+        self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
+        self.inner.runtime.spawn(self.clone().keep_looking());
+        self.inner.runtime.spawn(self.clone().keep_members());
+        self.inner.runtime.spawn(self.clone().keep_versions());
+    }
+
+    /// Who takes over seats that no node has a desk of.
+    pub fn adopt_with(&self, adopt: Adopt) {
+        let _first = self.inner.adopt.set(adopt).is_ok();
+    }
+
+    /// Hands seats over whose desks have gone with their node.
+    pub fn adopt(&self, tenant: TenantId, seats: &[SeatId]) {
+        let mut moved = self.inner.site.moved.lock();
+        moved.retain(|(of, seat)| *of != tenant || !seats.contains(seat));
+        drop(moved);
+        if let Some(adopt) = self.inner.adopt.get() {
+            adopt(tenant, seats);
+        }
+    }
+
+    /// Whether that is so of all cells of this node.
+    pub fn are_all_ready(&self) -> bool {
+        self.inner.site.cells().all(|cell| cell.is_some_and(|cell| cell.is_ready()))
+    }
+
+    /// The transcripts of all cells of this node that run.
+    pub fn all_transcripts(&self) -> Vec<Arc<tidegate_cell::transcript::Transcripts>> {
+        self.inner.site.cells().filter_map(|cell| Some(cell?.inner.cell.get()?.transcripts())).collect()
+    }
+
+    /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
+    pub fn end_bootstrap(&self) {
+        self.inner.bootstrapped.store(true, Ordering::Release);
+    }
+
+    /// Whether this node leads and takes inputs.
+    pub fn leads(&self) -> bool {
+        self.inner.cell.get().is_some_and(peers::leads)
+    }
+
+    /// The same for whoever asks often and must not keep the cluster alive.
+    pub fn leading(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
+        let inner = Arc::downgrade(&self.inner);
+        Arc::new(move || inner.upgrade().is_some_and(|inner| Self { inner }.leads()))
+    }
+
+    /// The node drains: nobody gives it a lead from now on.
+    pub fn begin_to_leave(&self) {
+        self.inner.leaving.store(true, Ordering::Release);
+    }
+
+    /// Whether the node has left.
+    pub fn has_ended(&self) -> bool {
+        self.inner.ended.load(Ordering::Acquire)
+    }
+
+    /// The text of a policy that another node has.
+    pub async fn policy_text(&self, hash: [u8; 32]) -> Option<String> {
+        for peer in self.others() {
+            if let Some(Answer::Policy(Some(text))) = self.ask(peer, &Question::Policy(hash)).await {
+                return Some(text);
+            }
+        }
+        None
+    }
+
+    /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
+    /// a release that does not know the question fetches it later.
+    pub async fn spread_text(&self, text: &str) {
+        let (others, question) = (self.others(), Question::Text(text.to_owned()));
+        let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();
+        let kept = answers.filter(|answer| std::future::ready(*answer == Some(Answer::Noted)));
+        kept.take(others.len().div_ceil(2)).count().await;
+    }
+
+    /// Items whose bodies this node does not have, because it was given its state by another one.
+    pub async fn transcript(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        after: u32,
+        max: usize,
+    ) -> Result<Vec<TranscriptItem>, PortError> {
+        for peer in self.others() {
+            let question = Question::Transcript(tenant, conversation, after, max);
+            if let Some(Answer::Transcript(Some(items))) = self.ask(peer, &question).await {
+                let read = |item: Written| TranscriptItem { n: item.n, at: item.at, item: item.item, body: item.body.into() };
+                return Ok(items.into_iter().map(read).collect());
+            }
+        }
+        Err(PortError::AskAgain { leader: None })
+    }
 
     /// The node goes: its part in the log ends, cleanly. Behind the cell's own end.
-    #[doc(hidden)]
     pub async fn leave(&self) {
         if !self.inner.ended.swap(true, Ordering::AcqRel) {
             // Its replica votes on until the last cell has gone.

@@ -44,7 +44,7 @@ impl Cluster {
             self.inner.runtime.spawn(self.clone().keep_telling(peer));
         }
         let nodes = self.inner.nodes.load();
-        self.peers().retain(|peer, _| nodes.contains(peer));
+        self.inner.peers.lock().retain(|peer, _| nodes.contains(peer));
     }
 
     /// Brings the group to the list, whenever this node leads.
@@ -57,7 +57,7 @@ impl Cluster {
                 continue;
             }
             let status = self.inner.group.status();
-            let peers = self.peers().clone();
+            let peers = self.inner.peers.lock().clone();
             let own = (self.inner.me, self.inner.depot.compared());
             joint = if status.is_joint { joint + 1 } else { 0 };
             let step = if joint > JOINT_MAX {

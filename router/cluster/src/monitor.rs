@@ -85,7 +85,7 @@ impl Cluster {
 
     fn sight(&self) -> Sight {
         let (me, voters, has_lease) = (self.inner.me, self.inner.group.status().voters, self.inner.group.has_lease());
-        let peers = self.peers();
+        let peers = self.inner.peers.lock();
         let other = |node: &NodeId| {
             let (answers, news) = peers.get(node).map(|peer| (peer.answers, peer.news.clone())).unwrap_or_default();
             Other { node: *node, answers, leads: news.log_time.is_some(), ready: news.ready, vitals: news.vitals }

@@ -9,7 +9,7 @@ use super::stores::webhooks;
 use super::{Cluster, members};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Digested, Intake};
 use tidegate_model::port::{BoxFuture, TranscriptItem};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
@@ -80,7 +80,7 @@ impl Cluster {
     /// Every node, this one included, in the order of the configuration.
     #[must_use]
     pub fn standings(&self) -> Vec<Standing> {
-        let peers = self.peers().clone();
+        let peers = self.inner.peers.lock().clone();
         let of = |node: &NodeId| {
             let (news, silent, skew_ms) = match peers.get(node) {
                 _ if *node == self.inner.me => (self.news(Vec::new()), Some(Duration::ZERO), 0),
@@ -114,7 +114,7 @@ impl Cluster {
     /// Nodes that were not heard lately.
     #[doc(hidden)]
     pub fn silent(&self) -> BTreeSet<NodeId> {
-        let peers = self.peers();
+        let peers = self.inner.peers.lock();
         let is_silent = |node: &&NodeId| !peers.get(node).is_some_and(Peer::is_there);
         self.others().iter().filter(is_silent).copied().collect()
     }
@@ -138,7 +138,7 @@ impl Cluster {
             applied: cell.map_or(0, |cell| cell.applied().0),
             committed: cell.filter(|_| leads).map(|cell| cell.status().committed.0),
             log_time: cell.filter(|_| leads).map(|cell| cell.log_time().0),
-            wall_ms: wall_ms(),
+            wall_ms: tidegate_store::wall_ms(),
             list: members::number_of(&self.inner.nodes.load()),
             current: self.inner.depot.is_current(),
             compared: self.inner.depot.compared(),
@@ -168,8 +168,9 @@ impl Cluster {
                 cell.hear_digests(from, &said);
             }
         }
-        let skew_ms = i64::try_from(news.wall_ms).unwrap_or(i64::MAX).saturating_sub(i64::try_from(wall_ms()).unwrap_or(0));
-        let mut peers = self.peers();
+        let skew_ms =
+            i64::try_from(news.wall_ms).unwrap_or(i64::MAX).saturating_sub(i64::try_from(tidegate_store::wall_ms()).unwrap_or(0));
+        let mut peers = self.inner.peers.lock();
         let peer = peers.entry(from).or_default();
         (peer.heard, peer.skew_ms) = (Some(Instant::now()), skew_ms);
         peer.news = News { digests: Vec::new(), ..news };
@@ -186,16 +187,16 @@ impl Cluster {
     pub(super) async fn keep_telling(self, peer: NodeId) {
         let mut has_missed = false;
         while !self.inner.ended.load(Ordering::Acquire) && self.inner.nodes.load().contains(&peer) {
-            let untold = std::mem::take(&mut self.peers().entry(peer).or_default().untold);
+            let untold = std::mem::take(&mut self.inner.peers.lock().entry(peer).or_default().untold);
             match self.ask(peer, &Question::News(self.news(untold.clone()))).await {
                 Some(Answer::News(news)) => {
                     self.note(peer, news);
-                    self.peers().entry(peer).or_default().answers += 1;
+                    self.inner.peers.lock().entry(peer).or_default().answers += 1;
                     has_missed = has_missed && !self.learn_desks(peer).await;
                 }
                 _ => {
                     has_missed = true;
-                    let mut peers = self.peers();
+                    let mut peers = self.inner.peers.lock();
                     let waiting = &mut peers.entry(peer).or_default().untold;
                     waiting.splice(0..0, untold);
                     let surplus = waiting.len().saturating_sub(DIGESTS_MAX);
@@ -211,7 +212,7 @@ impl Cluster {
     async fn learn_desks(&self, peer: NodeId) -> bool {
         let Some(Answer::Desks(theirs)) = self.ask(peer, &Question::Desks).await else { return false };
         let own: BTreeSet<_> = self.inner.desks.get().map(|desks| desks.connected()).unwrap_or_default().into_iter().collect();
-        self.moved().extend(theirs.into_iter().filter(|seat| !own.contains(seat)));
+        self.inner.site.moved.lock().extend(theirs.into_iter().filter(|seat| !own.contains(seat)));
         true
     }
 
@@ -238,7 +239,7 @@ impl Cluster {
     }
 
     fn spread(&self, said: &[Digested]) {
-        let mut peers = self.peers();
+        let mut peers = self.inner.peers.lock();
         for peer in self.others() {
             peers.entry(peer).or_default().untold.extend_from_slice(said);
         }
@@ -270,7 +271,7 @@ impl Cluster {
             }
             Question::Desks => Answer::Desks(self.seats_held_here()),
             Question::Moved(tenant, seat) => {
-                self.moved().insert((tenant, seat));
+                self.inner.site.moved.lock().insert((tenant, seat));
                 Answer::Noted
             }
             Question::Transcript(tenant, conversation, after, max) => {
@@ -299,10 +300,6 @@ impl Cluster {
 /// Whether the cell takes inputs here, as the leader's.
 pub(super) fn leads(cell: &CellHandle) -> bool {
     matches!(cell.intake(), Intake::Open | Intake::NoNewContacts)
-}
-
-fn wall_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX))
 }
 
 /// What the others ask this node.

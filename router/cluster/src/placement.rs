@@ -7,11 +7,12 @@
 use super::messages::{read, write};
 use super::{AGAIN, TELL_EVERY, Transport};
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
 use tidegate_model::{CellId, Millis, NodeId, TenantId};
 use tidegate_store::files::{PRIVATE, locate};
@@ -153,10 +154,6 @@ impl Register {
         Ok(Self { file, cells: wanted.cells, recorded: Mutex::new(recorded) })
     }
 
-    fn recorded(&self) -> MutexGuard<'_, Placement> {
-        self.recorded.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns once a majority, this node among them, has recorded what is wanted.
     pub async fn agree(
         self: &Arc<Self>,
@@ -165,7 +162,7 @@ impl Register {
         me: NodeId,
         nodes: &[NodeId],
     ) -> Result<(), PlacementError> {
-        if self.file.is_none() || self.recorded().has(wanted) {
+        if self.file.is_none() || self.recorded.lock().has(wanted) {
             return Ok(());
         }
         // Asked first: a mistake that one of them knows of is recorded by none.
@@ -179,7 +176,7 @@ impl Register {
 
     /// Records all of it or nothing, and gives what is recorded then. Blocks for the disk.
     fn record(&self, more: &Placement) -> io::Result<Placement> {
-        let mut recorded = self.recorded();
+        let mut recorded = self.recorded.lock();
         if more.cells == self.cells && !recorded.has(more) && recorded.allows(more, "").is_ok() {
             let both = Placement {
                 cells: self.cells,
@@ -197,7 +194,7 @@ impl Register {
     pub async fn answer(self: Arc<Self>, body: Vec<u8>) -> Result<Vec<u8>, Refused> {
         let (asked, cells) = (read(&body)?, self.cells);
         let known = tokio::task::spawn_blocking(move || match asked {
-            Asked::Placement => Ok(self.recorded().clone()),
+            Asked::Placement => Ok(self.recorded.lock().clone()),
             Asked::Place(more) => self.record(&more),
         });
         match known.await.map_err(|_| Refused::Closing)? {

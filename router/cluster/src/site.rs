@@ -12,9 +12,10 @@ use super::placement::{Placement, Register};
 use super::routing_table::Atlas;
 use super::{Cluster, ClusterConfig, Inner, JoinError, Transport, gateway, health::Fitness, leader_term, peers, stores};
 use futures_util::future::try_join_all;
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_journal::Disk;
 use tidegate_model::port::BoxFuture;
@@ -124,7 +125,7 @@ impl Site {
 
     /// People are sent away for as long as any cell wants it.
     pub fn shed(&self, cell: CellId, sheds: bool) {
-        let mut shedding = self.shedding.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shedding = self.shedding.lock();
         let were_open = shedding.is_empty();
         if sheds {
             shedding.insert(cell);

@@ -3,8 +3,8 @@
 //! They are the keeper's own files (`cell::keeper`). One that comes from a peer is written among them and says itself at which entry it
 //! stands; the feed then has the cell load it. It refuses to know what a state holds.
 
+use parking_lot::Mutex;
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use tidegate_cell::cell::{SNAPSHOT_HEAD_BYTES, SNAPSHOT_NAME, snapshot_place};
 use tidegate_journal::{Disk, Position, SnapshotError, SnapshotId, SnapshotReader, SnapshotStore, SnapshotWriter};
 use tidegate_replica::{Index, Snapshot, SnapshotSink, Snapshots};
@@ -57,10 +57,6 @@ impl<D: Disk> Shelf<D> {
         Self { store: SnapshotStore::new(disk), inner: Mutex::new(Inner { sound: None, loans: Vec::new() }) }
     }
 
-    fn inner(&self) -> MutexGuard<'_, Inner<D>> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The cell's own, newest first.
     fn ours(&self) -> io::Result<Vec<SnapshotId>> {
         let all = self.store.list().map_err(|error| failed(&error))?;
@@ -78,7 +74,7 @@ impl<D: Disk> Shelf<D> {
 
     /// What was sound cannot be read: [`Snapshots::newest`] is to look again.
     fn spoilt(&self, error: &SnapshotError) -> io::Error {
-        self.inner().sound = None;
+        self.inner.lock().sound = None;
         failed(error)
     }
 
@@ -101,12 +97,12 @@ impl<D: Disk> Shelf<D> {
 impl<D: Disk> Snapshots for Shelf<D> {
     fn newest(&self) -> io::Result<Option<Snapshot>> {
         for id in self.ours()? {
-            if let Some((_, sound)) = self.inner().sound.as_ref().filter(|(known, _)| *known == id) {
+            if let Some((_, sound)) = self.inner.lock().sound.as_ref().filter(|(known, _)| *known == id) {
                 return Ok(Some(*sound));
             }
             if let Some(sound) = self.check(&id)? {
                 // A loan that its peer gave up would keep a removed file's room. Those that go on open theirs again.
-                *self.inner() = Inner { sound: Some((id, sound)), loans: Vec::new() };
+                *self.inner.lock() = Inner { sound: Some((id, sound)), loans: Vec::new() };
                 return Ok(Some(sound));
             }
         }
@@ -120,13 +116,13 @@ impl<D: Disk> Snapshots for Shelf<D> {
 
     fn read(&self, snapshot: &Snapshot, offset: u64, bytes: usize) -> io::Result<Vec<u8>> {
         let begun = {
-            let loans = &mut self.inner().loans;
+            let loans = &mut self.inner.lock().loans;
             loans.iter().rposition(|loan| (&loan.of, loan.offset) == (snapshot, offset)).map(|at| loans.remove(at))
         };
         let mut loan = begun.map_or_else(|| self.lend(snapshot, offset), Ok)?;
         let piece = loan.take(bytes).map_err(|error| self.spoilt(&error))?;
         if loan.offset < snapshot.bytes {
-            let loans = &mut self.inner().loans;
+            let loans = &mut self.inner.lock().loans;
             loans.drain(..loans.len().saturating_sub(LOANS_MAX - 1));
             loans.push(loan);
         }
@@ -208,12 +204,12 @@ mod tests {
             let (offset, bytes) = (peers[at].len(), 100_003 * (at + 1));
             let piece = shelf.read(&snapshot, offset as u64, bytes).unwrap();
             assert!(piece == state[offset..state.len().min(offset + bytes)], "peer {at} from {offset}");
-            assert!(shelf.inner().loans.len() <= LOANS_MAX);
+            assert!(shelf.inner.lock().loans.len() <= LOANS_MAX);
             peers[at].extend(piece);
         }
         shelf.read(&snapshot, 0, 10).unwrap();
         shelf.store.write(SnapshotId { name: SNAPSHOT_NAME.to_owned(), sequence: 2 }, Position::from_bits(8), [b"new"]).unwrap();
-        assert!(shelf.newest().unwrap() != Some(snapshot) && shelf.inner().loans.is_empty(), "nothing is held open for ever");
+        assert!(shelf.newest().unwrap() != Some(snapshot) && shelf.inner.lock().loans.is_empty(), "nothing is held open for ever");
         assert_eq!(shelf.read(&snapshot, 10, 10).unwrap(), state[10..20]);
     }
 }

@@ -16,7 +16,7 @@ impl Cluster {
     /// The newest version that every node has said to know; nothing while one was never heard.
     fn known_by_all(&self) -> Option<u32> {
         let others = self.others();
-        let peers = self.peers();
+        let peers = self.inner.peers.lock();
         let known = |node: &NodeId| peers.get(node).filter(|peer| peer.was_heard()).map(|peer| peer.news.decides);
         others.iter().try_fold(self.inner.decides, |least, node| Some(least.min(known(node)?)))
     }

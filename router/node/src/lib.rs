@@ -6,6 +6,7 @@
 
 pub mod actors;
 pub mod blobs;
+mod gauges;
 pub mod node;
 pub mod queue_position;
 pub mod statistics;

@@ -13,3 +13,9 @@ pub mod keys;
 pub mod notes;
 pub mod replicated;
 pub mod webhook;
+
+/// Wall clock, in milliseconds since the Unix epoch.
+#[must_use]
+pub fn wall_ms() -> u64 {
+    std::time::UNIX_EPOCH.elapsed().map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+}

@@ -5,10 +5,11 @@
 //! writes: the one under way, and the newest. It refuses to know what a note says. Drive it with [`NoteFiles::open`].
 
 use crate::files::{self, Directory};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::provider::{NOTE_BYTES_MAX, NoteError, Notes};
@@ -54,7 +55,7 @@ impl NoteFiles {
     }
 
     fn slot(&self, tenant: TenantId, account: AccountId) -> Arc<Slot> {
-        Arc::clone(lock(&self.inner.slots).entry((tenant, account)).or_default())
+        Arc::clone(self.inner.slots.lock().entry((tenant, account)).or_default())
     }
 }
 
@@ -70,7 +71,7 @@ impl Notes for NoteFiles {
         }
         let (slot, dir) = (self.slot(tenant, account), Arc::clone(&self.inner.dir));
         let mine = {
-            let mut wanted = lock(&slot.wanted);
+            let mut wanted = slot.wanted.lock();
             wanted.number += 1;
             wanted.note = note.into();
             wanted.number
@@ -81,7 +82,7 @@ impl Notes for NoteFiles {
                 return Ok(());
             }
             let (number, note) = {
-                let wanted = lock(&slot.wanted);
+                let wanted = slot.wanted.lock();
                 (wanted.number, Arc::clone(&wanted.note))
             };
             blocking(move || write(&*dir, &name(tenant, account), &note)).await?;
@@ -113,10 +114,6 @@ pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
 #[doc(hidden)]
 pub fn write(dir: &dyn Directory, name: &str, note: &[u8]) -> io::Result<()> {
     dir.replace(name, &[blake3::hash(note).as_bytes(), note].concat())
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -5,13 +5,13 @@
 //! (`tidegate answers judged`): whoever is erased there is erased here.
 
 use anyhow::Context;
+use parking_lot::Mutex;
 use serde_json::json;
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
 use tidegate_channels::desk::Judged;
 use tokio::sync::Semaphore;
 
@@ -43,7 +43,7 @@ impl Kept {
 
     /// Keeps one; never waits.
     pub(super) fn keep(&self, judged: &Judged) {
-        let at = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_secs());
+        let at = crate::system::wall_ms() / 1_000;
         let line = json!({
             "at": at, "tenant": judged.tenant.0, "seat": judged.seat.0, "conversation": format!("{:032x}", judged.conversation.0),
             "n": judged.n, "draft": judged.draft.text, "source": judged.draft.source,
@@ -54,7 +54,7 @@ impl Kept {
         };
         let file = Arc::clone(&self.file);
         tokio::task::spawn_blocking(move || {
-            let (path, file) = &mut *file.lock().unwrap_or_else(PoisonError::into_inner);
+            let (path, file) = &mut *file.lock();
             if let Err(error) = write(path, file, &format!("{line}\n")) {
                 tracing::warn!(%error, "an agent's verdict on a draft was not saved");
             }

@@ -17,9 +17,10 @@ use axum::extract::{Path as UrlPath, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Host, Running, RunsOn, Terms};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
@@ -122,7 +123,7 @@ impl Channels {
     /// Takes no more work, and waits for what is under way. Desks go last.
     pub async fn drain(&self) {
         self.following.iter().for_each(JoinHandle::abort);
-        let led: Vec<_> = self.cells.iter().filter_map(|cell| cell.led().take()).collect();
+        let led: Vec<_> = self.cells.iter().filter_map(|cell| cell.led.lock().take()).collect();
         for channel in led.iter().chain([&self.local]).flat_map(|group| group.running.iter().rev()) {
             channel.drain().await;
         }
@@ -175,12 +176,8 @@ impl Cell {
         cell
     }
 
-    fn led(&self) -> MutexGuard<'_, Option<Arc<Group>>> {
-        self.led.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn find(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
-        self.local.accounts.get(&key).cloned().or_else(|| self.led().as_ref()?.accounts.get(&key).cloned())
+        self.local.accounts.get(&key).cloned().or_else(|| self.led.lock().as_ref()?.accounts.get(&key).cloned())
     }
 
     /// The accounts of the tenants that this cell decides for.
@@ -273,12 +270,12 @@ async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>, a
         if wanted == runs && !has_failed {
             continue;
         }
-        (runs, *cell.led(), has_failed) = (wanted, None, false);
+        (runs, *cell.led.lock(), has_failed) = (wanted, None, false);
         if reign.is_some() {
             host.ports.notes = cluster.notes(reign);
             let started = Group::start(&kinds, &own, &host, &node).await;
             has_failed = started.as_ref().inspect_err(|error| tracing::error!("{error:#}; will retry")).is_err();
-            *cell.led() = started.ok().map(Arc::new);
+            *cell.led.lock() = started.ok().map(Arc::new);
         }
     }
 }

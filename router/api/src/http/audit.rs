@@ -16,8 +16,9 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::mask::mask_text;
@@ -129,7 +130,7 @@ impl Security {
 
     /// Whether one more refused attempt is recorded now, and how many were left out since the last.
     fn may_record(&self) -> Option<u64> {
-        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refused = self.refused.lock();
         let now = Instant::now();
         if refused.since.is_none_or(|since| now.duration_since(since) >= REFUSED_WINDOW) {
             (refused.since, refused.recorded) = (Some(now), 0);

@@ -8,9 +8,10 @@
 //! It refuses to know what a write does.
 
 use axum::http::{HeaderMap, StatusCode};
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::identity::Evidence;
@@ -173,7 +174,7 @@ impl Answers {
             hash.update(headers.get(header).map_or(&b""[..], |value| value.as_bytes())).update(b"\n");
         }
         let request = *hash.update(body).finalize().as_bytes();
-        let mut table = self.lock();
+        let mut table = self.0.lock();
         table.forget(Instant::now());
         match table.rows.get(&name) {
             Some(row) if row.request != request => Err(conflict()),
@@ -196,10 +197,6 @@ impl Answers {
     pub(super) fn downgrade(&self) -> Length {
         Length(Arc::downgrade(&self.0))
     }
-
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// The key was used with another body.
@@ -212,7 +209,7 @@ pub(super) struct Length(Weak<Mutex<Table>>);
 
 impl Length {
     pub(super) fn len(&self) -> Option<u64> {
-        self.0.upgrade().map(|table| table.lock().unwrap_or_else(PoisonError::into_inner).rows.len() as u64)
+        self.0.upgrade().map(|table| table.lock().rows.len() as u64)
     }
 }
 
@@ -240,7 +237,7 @@ impl Held {
     /// Keeps the answer of a write that was done.
     pub(super) fn finish(mut self, answer: &Answer) {
         self.finished = true;
-        let mut table = self.table.lock();
+        let mut table = self.table.0.lock();
         if let Some(row) = table.rows.get_mut(&self.name) {
             row.answer = Some(answer.clone());
         }
@@ -251,7 +248,7 @@ impl Held {
 impl Drop for Held {
     fn drop(&mut self) {
         if !self.finished {
-            self.table.lock().rows.remove(&self.name);
+            self.table.0.lock().rows.remove(&self.name);
         }
     }
 }

@@ -5,9 +5,8 @@
 
 use super::checks::{self, Query};
 use super::idempotency::Answer;
-use super::request::once;
+use super::request::{Asked, once};
 use super::{Api, shape};
-use axum::Extension;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
@@ -19,6 +18,7 @@ use std::collections::HashMap;
 use tidegate_core::OwnerRole;
 use tidegate_core::policy::FileFaults;
 use tidegate_http::Problem;
+use tidegate_model::ids::TenantId;
 use tidegate_model::name::QueueName;
 use tidegate_model::policy::{Policy, Queue};
 use tidegate_node::node::{ActivateError, IfActive, PolicyText};
@@ -34,24 +34,17 @@ pub(super) const TEXT_KINDS: [&str; 3] = ["application/toml", "text/plain", "tex
 const FAULTS_SHOWN_MAX: usize = 64;
 
 /// GET: the active policy's text.
-pub(super) async fn read(
-    State(api): State<Api>,
-    Path(tenant): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
-    Query::read(query.as_deref(), &[])?;
-    let active = api.node(tenant).policy_hash(tenant).await.map_err(|error| Problem::of_port(&error))?;
+pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let active = asked.api.node(tenant).policy_hash(tenant).await.map_err(|error| Problem::of_port(&error))?;
     let Some(hash) = active else {
         return Err(Problem::not_found("unknown-policy", "the tenant has no active policy: PUT one"));
     };
     let tag = etag(&hash);
-    if headers.get(header::IF_NONE_MATCH).is_some_and(|value| value.as_bytes() == tag.as_bytes()) {
+    if asked.headers.get(header::IF_NONE_MATCH).is_some_and(|value| value.as_bytes() == tag.as_bytes()) {
         return Ok((StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response());
     }
-    match api.node(tenant).policy_text(hash).await {
+    match asked.api.node(tenant).policy_text(hash).await {
         Some(text) => {
             let kind = HeaderValue::from_static("application/toml");
             let tag = HeaderValue::from_str(&tag).unwrap_or_else(|_| HeaderValue::from_static(""));
@@ -70,28 +63,14 @@ pub(super) async fn write(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, Problem> {
-    let ready = prepared(&api, &tenant, query.as_deref(), &headers, body).await?;
-    let path = format!("{}/policy?{}", ready.tenant.0, ready.dry_run);
-    let claim = api.answers().claim(&headers, &ready.holder, &path, ready.text.as_bytes())?;
-    once(claim, activate(&api, ready.tenant, ready.text, ready.expected, ready.dry_run)).await
-}
-
-struct Prepared {
-    holder: String,
-    tenant: tidegate_model::ids::TenantId,
-    text: String,
-    expected: IfActive,
-    dry_run: bool,
-}
-
-async fn prepared(api: &Api, tenant: &str, query: Option<&str>, headers: &HeaderMap, body: Body) -> Result<Prepared, Problem> {
-    let dry_run = Query::read(query, &["dry_run"]).and_then(|query| query.switch("dry_run"));
+    let dry_run = Query::read(query.as_deref(), &["dry_run"]).and_then(|query| query.switch("dry_run"));
     let need = if matches!(dry_run, Ok(true)) { Permission::CheckPolicy } else { Permission::WritePolicy };
-    let (grant, tenant) = api.allow_at(headers, need, tenant)?;
+    let (grant, tenant) = api.allow_at(&headers, need, &tenant)?;
     let dry_run = dry_run?;
-    let expected = condition(headers)?;
-    let text = text(headers, body).await?;
-    Ok(Prepared { holder: grant.name, tenant, text, expected, dry_run })
+    let expected = condition(&headers)?;
+    let text = text(&headers, body).await?;
+    let claim = api.answers().claim(&headers, &grant.name, &format!("{}/policy?{dry_run}", tenant.0), text.as_bytes())?;
+    once(claim, activate(&api, tenant, text, expected, dry_run)).await
 }
 
 async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
@@ -101,13 +80,7 @@ async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
         .map_err(|error| Problem::malformed(format!("invalid UTF-8 at byte {}", error.utf8_error().valid_up_to())))
 }
 
-async fn activate(
-    api: &Api,
-    tenant: tidegate_model::ids::TenantId,
-    text: String,
-    expected: IfActive,
-    dry_run: bool,
-) -> Result<Answer, Problem> {
+async fn activate(api: &Api, tenant: TenantId, text: String, expected: IfActive, dry_run: bool) -> Result<Answer, Problem> {
     let source = PolicyText { file: "policy.toml".to_owned(), text };
     let done = api.node(tenant).activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
@@ -207,28 +180,20 @@ pub(super) struct PolicyChecked {
 }
 
 /// POST policy/validate: everything that an activation would say, and nothing that it would do.
-pub(super) async fn validate(
-    State(api): State<Api>,
-    Path(tenant): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Json<PolicyChecked>, Problem> {
-    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
-    Query::read(query.as_deref(), &[])?;
-    let text = text(&headers, body).await?;
+pub(super) async fn validate(Path(tenant): Path<String>, asked: Asked, body: Body) -> Result<Json<PolicyChecked>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let text = text(&asked.headers, body).await?;
     let hash = blake3::hash(text.as_bytes()).to_hex().to_string();
     match tidegate_core::policy::parse("policy.toml", &text) {
         Err(errors) => Ok(Json(PolicyChecked { valid: false, hash, faults: errors.0.len(), errors: faults(&errors), swap: None })),
         Ok(policy) => {
-            let swap = swap_effect(&api, tenant, &policy).await?;
+            let swap = swap_effect(&asked.api, tenant, &policy).await?;
             Ok(Json(PolicyChecked { valid: true, hash, faults: 0, errors: Vec::new(), swap: Some(swap) }))
         }
     }
 }
 
-async fn swap_effect(api: &Api, tenant: tidegate_model::ids::TenantId, policy: &Policy) -> Result<SwapEffect, Problem> {
+async fn swap_effect(api: &Api, tenant: TenantId, policy: &Policy) -> Result<SwapEffect, Problem> {
     let named = |queue: &Queue| -> Vec<(QueueName, Vec<String>)> {
         let steps: Vec<String> = queue.steps.iter().map(|s| s.name.clone()).collect();
         core::iter::once(&queue.name).chain(&queue.replaces).map(|name| (QueueName::of(name), steps.clone())).collect()

@@ -4,10 +4,10 @@
 //! valid token is never refused for the failures of its address: behind one proxy everybody has the same address, and tokens
 //! of 256 bits are not guessed. IPv6 counts by /64. Forwarded-for headers are not believed. It refuses to know what was asked.
 
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use tidegate_http::Problem;
 use tidegate_model::bucket::Bucket;
 use tidegate_model::time::{Millis, Timestamp};
@@ -58,7 +58,7 @@ impl<K: Hash + Eq> Keyed<K> {
 
     /// Takes one; what is left.
     fn take(&self, key: K, now: Timestamp) -> Result<u64, Millis> {
-        let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut buckets = self.buckets.lock();
         if buckets.len() >= RATED_MAX && !buckets.contains_key(&key) {
             buckets.retain(|_, bucket| !bucket.is_full(now));
             if buckets.len() >= RATED_MAX {
@@ -70,7 +70,7 @@ impl<K: Hash + Eq> Keyed<K> {
     }
 
     fn len(&self) -> u64 {
-        self.buckets.lock().unwrap_or_else(PoisonError::into_inner).len() as u64
+        self.buckets.lock().len() as u64
     }
 }
 

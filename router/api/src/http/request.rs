@@ -27,8 +27,8 @@ fn need(parts: &Parts) -> Result<Permission, Problem> {
 /// A read, whose path is known.
 pub(super) struct Asked {
     pub(super) api: Api,
-    need: Permission,
-    headers: HeaderMap,
+    pub(super) need: Permission,
+    pub(super) headers: HeaderMap,
     query: Option<String>,
 }
 
@@ -49,7 +49,18 @@ impl Asked {
     /// Lets a read at a tenant in; its parameters, which are among `known`.
     pub(super) fn read_at(&self, tenant: &str, known: &[&str]) -> Result<(TenantId, Query<'_>), Problem> {
         let (_, tenant) = self.api.allow_at(&self.headers, self.need, tenant)?;
-        Ok((tenant, Query::read(self.query.as_deref(), known)?))
+        Ok((tenant, self.query(known)?))
+    }
+
+    /// Admits a request without parameters that needs a node-wide token.
+    pub(super) fn node_wide(&self) -> Result<AdminGrant, Problem> {
+        let grant = self.api.allow(&self.headers, self.need)?;
+        self.query(&[]).map(|_| grant)
+    }
+
+    /// The parameters, which are among `known`.
+    pub(super) fn query(&self, known: &[&str]) -> Result<Query<'_>, Problem> {
+        Query::read(self.query.as_deref(), known)
     }
 }
 

@@ -4,13 +4,13 @@
 //! that an operator asks first: intake, log, stages, queues, tenants with ledger and pressure, live halves. It refuses to
 //! compute figures of its own: each is read where it is kept.
 
-use super::checks::{self, Query};
+use super::checks;
 use super::policy::hex;
+use super::request::Asked;
 use super::{Api, shape};
-use axum::Extension;
 use axum::Json;
-use axum::extract::{Path, RawQuery, State};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::extract::{Path, State};
+use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -22,7 +22,6 @@ use tidegate_http::Problem;
 use tidegate_model::ids::{CellId, TenantId};
 use tidegate_node::actors::{Census, LiveStatus};
 use tidegate_node::node::{AccountStatus, Cells, GLANCE, NodeHandle};
-use tidegate_store::auth::Permission;
 use tokio::time::Instant;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -53,60 +52,34 @@ pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Proble
 }
 
 /// GET /metrics.
-pub(super) async fn metrics(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    api.allow(&headers, need)?;
-    Query::read(query.as_deref(), &[])?;
-    let text = crate::metrics::render(api.cells()).await;
+pub(super) async fn metrics(asked: Asked) -> Result<Response, Problem> {
+    asked.node_wide()?;
+    let text = crate::metrics::render(asked.api.cells()).await;
     let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
     Ok(([(header::CONTENT_TYPE, kind)], text).into_response())
 }
 
 /// GET the figures of one tenant.
-pub(super) async fn tenant_metrics(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    let (_, id) = api.allow_at(&headers, need, &id)?;
-    Query::read(query.as_deref(), &[])?;
-    Ok(Json(tenant(api.node(id), id, Instant::now() + GLANCE).await))
+pub(super) async fn tenant_metrics(Path(id): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
+    let (id, _) = asked.read_at(&id, &[])?;
+    Ok(Json(tenant(asked.api.node(id), id, Instant::now() + GLANCE).await))
 }
 
 /// POST /v1/drain.
-pub(super) async fn drain(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let grant = api.allow(&headers, need)?;
-    Query::read(query.as_deref(), &[])?;
-    let is_first = api.cells().begin_drain();
+pub(super) async fn drain(asked: Asked) -> Result<Response, Problem> {
+    let grant = asked.node_wide()?;
+    let is_first = asked.api.cells().begin_drain();
     tracing::info!(by = grant.name, is_first, "drain requested");
-    api.drain_wanted().notify_one();
+    asked.api.drain_wanted().notify_one();
     Ok((StatusCode::ACCEPTED, Json(json!({ "draining": true, "first": is_first }))).into_response())
 }
 
 /// POST /v1/cells/{cell}/lead.
-pub(super) async fn lead(
-    State(api): State<Api>,
-    Path(cell): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, need)?;
-    Query::read(query.as_deref(), &[])?;
-    let (id, count) = (CellId(checks::id("cell", &cell)?), api.cells().all().len());
+pub(super) async fn lead(Path(cell): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
+    asked.node_wide()?;
+    let (id, count) = (CellId(checks::id("cell", &cell)?), asked.api.cells().all().len());
     let unknown = || Problem::not_found("unknown", format!("this node has cells 1 to {count}")).at("cell");
-    let node = api.cells().get(id).ok_or_else(unknown)?;
+    let node = asked.api.cells().get(id).ok_or_else(unknown)?;
     if let Some(cluster) = node.cluster()
         && !cluster.take_lead().await
     {
@@ -119,20 +92,13 @@ pub(super) async fn lead(
 }
 
 /// PUT /v1/cells/{cell}/tenants/{tenant}.
-pub(super) async fn take(
-    State(api): State<Api>,
-    Path((cell, tenant)): Path<(String, String)>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, need)?;
-    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
-    Query::read(query.as_deref(), &[])?;
+pub(super) async fn take(Path((cell, tenant)): Path<(String, String)>, asked: Asked) -> Result<Json<Value>, Problem> {
+    asked.api.allow(&asked.headers, asked.need)?;
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
     let (cell, began) = (CellId(checks::id("cell", &cell)?), Instant::now());
-    let moves = match api.cells().first().cluster() {
+    let moves = match asked.api.cells().first().cluster() {
         Some(cluster) => cluster.move_tenant(tenant, cell).await,
-        None => api.cells().get(cell).map(|_| 0).ok_or(MoveError::NoCell { cells: 1 }),
+        None => asked.api.cells().get(cell).map(|_| 0).ok_or(MoveError::NoCell { cells: 1 }),
     };
     let moves = moves.map_err(|error| match error {
         MoveError::NoCell { .. } => Problem::not_found("unknown", error.to_string()).at("cell"),
@@ -140,22 +106,16 @@ pub(super) async fn take(
         MoveError::NotOver => Problem::of("timeout", error.to_string()),
         _ => Problem::of("not-movable", error.to_string()),
     })?;
-    let (home, took_ms) = (api.cells().home_of(tenant) + 1, began.elapsed().as_millis() as u64);
+    let (home, took_ms) = (asked.api.cells().home_of(tenant) + 1, began.elapsed().as_millis() as u64);
     Ok(Json(json!({ "tenant": tenant.0, "cell": cell.0, "home": home, "moves": moves, "took_ms": took_ms })))
 }
 
 /// GET /v1/status.
-pub(super) async fn status(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    api.allow(&headers, need)?;
-    Query::read(query.as_deref(), &[])?;
-    let mut shown = document(api.cells()).await;
+pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
+    asked.node_wide()?;
+    let mut shown = document(asked.api.cells()).await;
     // To be noted elsewhere: a chain alone does not see its own end cut off.
-    shown["audit"] = json!(api.security().map(|security| security.audit.head().to_string()));
+    shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
     Ok(Json(shown))
 }
 

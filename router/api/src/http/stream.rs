@@ -8,11 +8,9 @@
 //! the others. At most one page is held for a reader, however slow.
 //! It refuses to know how events are kept. Bodies of messages never stand here.
 
-use super::Api;
-use super::checks::Query;
-use axum::Extension;
-use axum::extract::{Path, RawQuery, State};
-use axum::http::HeaderMap;
+use super::checks;
+use super::request::Asked;
+use axum::extract::Path;
 use axum::response::sse::{self, Sse};
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
@@ -23,7 +21,6 @@ use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
 use tidegate_node::node::{News, NodeHandle};
-use tidegate_store::auth::Permission;
 use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, KINDS, Names, cloud_event};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -34,28 +31,21 @@ pub const HEARTBEAT: Duration = Duration::from_secs(15);
 const RETRY: Millis = Millis(1_000);
 
 /// GET the stream.
-pub(super) async fn read(
-    State(api): State<Api>,
-    Path(tenant): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let (_, tenant) = api.allow_at(&headers, need, &tenant)?;
-    let query = Query::read(query.as_deref(), &["types", "conversation", "after"])?;
+pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["types", "conversation", "after"])?;
     let types = query.value("types").unwrap_or_default();
     let filter = Filter::of(types.split(',').filter(|name| !name.is_empty()))
         .map_err(|error| Problem::parameter("types", error.to_string()))?;
-    let conversation = query.value("conversation").map(conversation).transpose()?;
-    let resumed = headers.get("last-event-id").map(|value| place("Last-Event-ID", value.to_str().unwrap_or_default()));
-    let asked = query.value("after").map(|text| place("after", text)).transpose()?;
-    let node = api.node(tenant).clone();
+    let conversation = query.value("conversation").map(checks::conversation).transpose()?;
+    let resumed = asked.headers.get("last-event-id").map(|value| place("Last-Event-ID", value.to_str().unwrap_or_default()));
+    let wanted = query.value("after").map(|text| place("after", text)).transpose()?;
+    let node = asked.api.node(tenant).clone();
     let (Some(news), Some(newest), Some(floor)) = (node.news(tenant), node.newest_event(tenant), node.oldest_event(tenant)) else {
         return Err(Problem::not_found("no-events", "this node keeps no events: configure [events]"));
     };
     // A client that resumes by itself sends both: what it has seen last is the truth.
     let resumed = resumed.transpose()?;
-    let after = resumed.or(asked).unwrap_or(newest);
+    let after = resumed.or(wanted).unwrap_or(newest);
     let exists = if after > newest { node.comes_to(after, tenant).await } else { Ok(true) };
     let Ok(exists) = exists else {
         // A browser gives up for good on any status but 200.
@@ -66,7 +56,7 @@ pub(super) async fn read(
         let detail = format!("the newest event here is {newest}; {after} belongs to another node or another log");
         return Err(Problem::parameter(if resumed.is_some() { "Last-Event-ID" } else { "after" }, detail));
     }
-    let is_gone = resumed.is_none() && asked.is_some_and(|asked| asked != EventNo::START && asked < floor);
+    let is_gone = resumed.is_none() && wanted.is_some_and(|wanted| wanted != EventNo::START && wanted < floor);
     if is_gone && !node.is_given_events_after(after, tenant).await {
         return Err(Problem::of("events-gone", format!("reload the current state, then resume with after={floor}"))
             .with("oldest", json!(floor.to_string())));
@@ -100,12 +90,6 @@ pub(super) async fn read(
 
 fn place(name: &str, text: &str) -> Result<EventNo, Problem> {
     text.parse().map_err(|error: tidegate_store::events::EventNoError| Problem::parameter(name, error.to_string()))
-}
-
-fn conversation(text: &str) -> Result<ConversationId, Problem> {
-    let is_hex = (1..=32).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_hexdigit());
-    let id = is_hex.then(|| u128::from_str_radix(text, 16).ok()).flatten().filter(|id| *id != 0);
-    id.map(ConversationId).ok_or_else(|| Problem::parameter("conversation", "expected a non-zero id of 1 to 32 hexadecimal digits"))
 }
 
 /// One reader.

@@ -15,14 +15,13 @@
 
 use super::Api;
 use super::audit::{Details, Security};
-use super::checks::{self, Query};
+use super::checks;
 use super::idempotency::Answer;
 use super::json::Fields;
-use super::request::{Ready, Sent};
-use axum::Extension;
+use super::request::{Asked, Ready, Sent};
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Path, RawQuery, State};
+use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
@@ -99,30 +98,19 @@ async fn minted(
 }
 
 /// GET the tokens within reach.
-pub(super) async fn list(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    let (grant, security) = (api.grant(&headers, need)?, api.secured()?);
-    Query::read(query.as_deref(), &[])?;
+pub(super) async fn list(asked: Asked) -> Result<Json<Value>, Problem> {
+    let (grant, security) = (asked.api.grant(&asked.headers, asked.need)?, asked.api.secured()?);
+    asked.query(&[])?;
     let rows: Vec<_> = security.tokens.list().into_iter().filter(|row| reaches(&grant, row)).collect();
     Ok(Json(json!({ "tokens": rows })))
 }
 
 /// DELETE a token.
-pub(super) async fn revoke(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let (_, security) = known(&api, &headers, need, &id)?;
-    Query::read(query.as_deref(), &[])?;
+pub(super) async fn revoke(Path(id): Path<String>, asked: Asked) -> Result<Response, Problem> {
+    let (_, security) = known(&asked.api, &asked.headers, asked.need, &id)?;
+    asked.query(&[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
-    if !api.tell_of_token(&view.id).await {
+    if !asked.api.tell_of_token(&view.id).await {
         let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }
@@ -167,14 +155,9 @@ pub(super) fn disabled() -> Problem {
 }
 
 /// GET a page of the audit.
-pub(super) async fn audit(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    headers: HeaderMap,
-) -> Result<Json<Value>, Problem> {
-    let (_, security) = (api.allow(&headers, need)?, api.secured()?);
-    let query = Query::read(query.as_deref(), &["after", "limit"])?;
+pub(super) async fn audit(asked: Asked) -> Result<Json<Value>, Problem> {
+    let (_, security) = (asked.api.allow(&asked.headers, asked.need)?, asked.api.secured()?);
+    let query = asked.query(&["after", "limit"])?;
     let after = query.integer("after", 0..=RECORDS_MAX, 0)?;
     let limit = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let head = security.audit.head();

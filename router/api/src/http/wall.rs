@@ -8,11 +8,9 @@
 //! Drive it: `GET /v1/wall/events?token=…`, scope viewer; `EventSource` cannot set headers, hence the parameter.
 
 use super::Api;
-use super::checks::Query;
-use axum::Extension;
+use super::request::Asked;
 use axum::body::{Body, Bytes};
-use axum::extract::{RawQuery, State};
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use serde_json::{Value, json};
@@ -31,7 +29,7 @@ use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
 use tidegate_node::node::Cells;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
-use tidegate_store::auth::{AdminGrant, Permission};
+use tidegate_store::auth::AdminGrant;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -259,23 +257,17 @@ fn coded(tenant: TenantId, tally: &Tally) -> Vec<Value> {
 }
 
 /// GET /v1/wall/events.
-pub(super) async fn events(
-    State(api): State<Api>,
-    RawQuery(query): RawQuery,
-    Extension(need): Extension<Permission>,
-    mut headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let query = Query::read(query.as_deref(), &["token"])?;
-    if let Some(token) = query.value("token") {
-        let value = HeaderValue::from_str(&format!("Bearer {token}"));
-        headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
+pub(super) async fn events(mut asked: Asked) -> Result<Response, Problem> {
+    let bearer = asked.query(&["token"])?.value("token").map(|token| HeaderValue::from_str(&format!("Bearer {token}")));
+    if let Some(value) = bearer {
+        asked.headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
     }
-    let AdminGrant { tenant, .. } = api.grant(&headers, need)?;
+    let AdminGrant { tenant, .. } = asked.api.grant(&asked.headers, asked.need)?;
     let full = || Problem::of("busy", format!("at most {VIEWERS_MAX} viewers at once")).after(tidegate_model::time::Millis(1_000));
-    let place = api.wall().seats.clone().try_acquire_owned().map_err(|_| full())?;
+    let place = asked.api.wall().seats.clone().try_acquire_owned().map_err(|_| full())?;
     let mut tick = interval(PUSH);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let body = stream::unfold((api, tick, place), move |(api, mut tick, place): (Api, _, OwnedSemaphorePermit)| async move {
+    let body = stream::unfold((asked.api, tick, place), move |(api, mut tick, place): (Api, _, OwnedSemaphorePermit)| async move {
         tick.tick().await;
         // A node that goes down closes its streams; the page comes back by itself.
         if api.cells().first().is_draining() {

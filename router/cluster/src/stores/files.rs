@@ -126,9 +126,9 @@ impl Asked {
     }
 }
 
+#[doc(hidden)]
 impl Cluster {
     /// The files that this node has in common with the others; once.
-    #[doc(hidden)]
     pub fn keep_files(&self, rack: Arc<dyn Rack>) {
         let _first = self.inner.depot.files.set(rack).is_ok();
         self.inner.runtime.spawn(self.clone().keep_comparing_files());
@@ -148,19 +148,16 @@ impl Cluster {
     }
 
     /// Has the others fetch a file that is durable here. True once a majority has it; the rest go on.
-    #[doc(hidden)]
     pub async fn spread_file(&self, record: String, bytes: u64) -> bool {
         self.ask_all(DepotAsked::File(Asked::Take(self.inner.me, record, bytes)), false).await.is_some()
     }
 
     /// Fetches an owner's record, and what it names, from whoever has it. The name may leave the conversation open. True when it is here now.
-    #[doc(hidden)]
     pub async fn fetch_record(&self, record: String) -> bool {
         self.fetch_from_any(|| Asked::Which(record.clone())).await
     }
 
     /// Fetches what lies at an address from whoever has it whole, also when it is here and damaged. True when it was done.
-    #[doc(hidden)]
     pub async fn fetch_address(&self, hash: FileHash) -> bool {
         self.fetch_from_any(|| Asked::Any(hash.0)).await
     }
@@ -177,7 +174,6 @@ impl Cluster {
     }
 
     /// Resolves once this node has heard who was erased while it was away; false when no majority tells it.
-    #[doc(hidden)]
     pub async fn knows_erased(&self) -> bool {
         let until = Instant::now() + KNOWS_PATIENCE;
         while !self.inner.depot.is_current() {
@@ -190,7 +186,6 @@ impl Cluster {
     }
 
     /// What the others' transcripts say of a file that this node was not told of.
-    #[doc(hidden)]
     pub async fn named_file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Option<FileFacts> {
         for peer in self.others() {
             let told = self.ask_for_file(peer, Asked::Named(tenant, conversation, hash.0)).await;

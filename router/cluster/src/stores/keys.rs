@@ -11,8 +11,8 @@
 
 use super::{Asked, Kind, Told};
 use crate::Cluster;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_model::port::PortError;
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId};
@@ -49,22 +49,19 @@ pub(crate) struct Settling {
 impl Settling {
     /// Inputs that wait for a key.
     pub fn length(&self) -> u64 {
-        self.waiting().len() as u64
-    }
-
-    fn waiting(&self) -> MutexGuard<'_, Vec<(Need, oneshot::Sender<Answer>)>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock().len() as u64
     }
 }
 
 const NOT_NOW: PortError = PortError::AskAgain { leader: None };
 
+#[doc(hidden)]
 impl Cluster {
     /// Resolves once a thread has a key under which this node, leading, may seal.
     pub(crate) async fn settle(&self, need: Need) -> Answer {
         let (sender, answer) = oneshot::channel();
         {
-            let mut waiting = self.inner.depot.settling.waiting();
+            let mut waiting = self.inner.depot.settling.waiting.lock();
             if waiting.len() >= SETTLING_MAX {
                 return Err(PortError::Busy { retry_after: AGAIN });
             }
@@ -78,7 +75,6 @@ impl Cluster {
     ///
     /// # Errors
     /// `Busy` when nobody leads for long, or there is no room for one more key.
-    #[doc(hidden)]
     pub async fn borrow_key(&self, tenant: TenantId, conversation: ConversationId) -> Answer {
         let Some(keys) = self.inner.depot.keys().cloned() else { return Ok(()) };
         let until = Instant::now() + BORROW_PATIENCE;
@@ -131,7 +127,7 @@ impl Cluster {
         let settling = &self.inner.depot.settling;
         while !self.has_ended() {
             let batch: Vec<_> = {
-                let mut waiting = settling.waiting();
+                let mut waiting = settling.waiting.lock();
                 let count = waiting.len().min(AT_ONCE);
                 waiting.drain(..count).collect()
             };
@@ -156,7 +152,7 @@ impl Cluster {
             }
         }
         // Nobody serves whoever is left: he is told so.
-        settling.waiting().clear();
+        settling.waiting.lock().clear();
     }
 
     async fn settle_all(&self, keys: &Keys, needs: impl Iterator<Item = Need>, refused: &mut BTreeMap<Name, PortError>) -> Answer {
@@ -182,7 +178,6 @@ impl Cluster {
     ///
     /// # Errors
     /// [`EraseError`].
-    #[doc(hidden)]
     pub async fn erase(&self, tenant: TenantId, whom: Whom) -> Result<Vec<ConversationId>, EraseError> {
         let (customer, conversation) = match whom {
             Whom::Customer(customer) => (customer, ConversationId::NONE),

@@ -16,10 +16,11 @@ use crate::messages::{packed, unpacked};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use keys::{SETTLING_MAX, Settling};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::port::BoxFuture;
@@ -165,9 +166,9 @@ impl Depot {
     }
 }
 
+#[doc(hidden)]
 impl Cluster {
     /// The keys that this node has in common with the others, before its cell starts.
-    #[doc(hidden)]
     pub fn keep_keys(&self, keys: Keys, gauges: &Gauges) {
         let group = self.inner.group.clone();
         let cluster = Arc::downgrade(&self.inner);
@@ -260,7 +261,6 @@ impl Cluster {
     }
 
     /// Looks everywhere for the key of a thread that this node lacks. True when it has something new now.
-    #[doc(hidden)]
     pub async fn fetch_key(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         let Some(keys) = self.inner.depot.keys().cloned() else { return false };
         let asked = Asked::Look(Kind::Keys, vec![Name { tenant, of: conversation.0 }]);
@@ -342,7 +342,7 @@ impl Cluster {
         let shelf = |kind| depot.shelf(kind).ok_or(Refused::Busy);
         check(&asked)?;
         // Nobody's term may change between the look and the act: then a later leader might read before an earlier one's word arrives.
-        let gate = || depot.gate.lock().unwrap_or_else(PoisonError::into_inner);
+        let gate = || depot.gate.lock();
         let is_now = |term: u64| self.inner.group.status().term.0 == term;
         Ok(match asked {
             Asked::Newest(kind, term, names) => {

@@ -6,11 +6,12 @@
 
 use super::Kind;
 use crate::{Cluster, Reign};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
@@ -61,15 +62,11 @@ impl Drawer {
         }
         Ok(Self { dir, inner: Mutex::new(inner) })
     }
-
-    fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Shelf for Drawer {
     fn read(&self, names: &[Name]) -> Vec<Object> {
-        let inner = self.inner();
+        let inner = self.inner.lock();
         names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
     }
 
@@ -79,7 +76,7 @@ impl Shelf for Drawer {
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
         // Held while it is written: nobody is told of a note that is not durable.
-        let mut inner = self.inner();
+        let mut inner = self.inner.lock();
         for object in objects {
             if inner.held.get(&object.name).is_some_and(|held| held.version >= object.version) {
                 continue;
@@ -92,11 +89,11 @@ impl Shelf for Drawer {
     }
 
     fn digests(&self) -> Vec<u64> {
-        self.inner().digests.all()
+        self.inner.lock().digests.all()
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        let inner = self.inner();
+        let inner = self.inner.lock();
         inner.held.values().filter(|object| wanted.binary_search(&bucket_of(&object.name)).is_ok()).cloned().collect()
     }
 }

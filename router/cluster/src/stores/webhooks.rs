@@ -118,23 +118,21 @@ impl Store for Common {
     }
 }
 
+#[doc(hidden)]
 impl Cluster {
     /// Keeps this node's share of all subscriptions in a directory; once.
-    #[doc(hidden)]
     pub fn open_hooks(&self, dir: &Path) -> Result<(), NotesError> {
         self.keep_hooks(Arc::new(Drawer::open(dir)?));
         Ok(())
     }
 
     /// The subscriptions, for whoever delivers while this node leads in a reign.
-    #[doc(hidden)]
     pub fn hooks(&self, reign: Reign) -> Arc<dyn Store> {
         Arc::new(Common { cluster: self.clone(), reign })
     }
 
     /// Events that this node lacks, of another one that has them; with the number up to which they are whole. Nothing once every other node
     /// has said that it lacks them, too, or those who do not answer were waited for.
-    #[doc(hidden)]
     pub async fn events_within(&self, tenant: TenantId, gap: Gap) -> Option<(Vec<Event>, EventNo)> {
         let question = Question::Events(tenant, gap.from, gap.oldest);
         let (until, mut silent) = (Instant::now() + BACK_MAX, self.others());

@@ -78,8 +78,7 @@ impl Back {
     }
 
     /// Log time now; 0 before the cell stands, so that nothing seems late.
-    #[doc(hidden)]
-    pub fn log_time(&self) -> Timestamp {
+    pub(crate) fn log_time(&self) -> Timestamp {
         self.0.load().as_ref().map_or(Timestamp(0), |cell| cell.log_time())
     }
 

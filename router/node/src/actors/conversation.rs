@@ -14,9 +14,10 @@ use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig, RESTED};
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
+use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::port::{Egress, Watch};
@@ -60,7 +61,7 @@ pub(crate) struct Conversations {
 }
 
 /// What outlives the actor.
-struct Slot {
+pub(crate) struct Slot {
     key: ConversationKey,
     bell: Bell,
     /// Newest number that exists, as far as was heard.
@@ -138,7 +139,7 @@ impl Conversations {
         let now = Instant::now();
         let until = now + span.min(SIGNAL_SPAN_MAX);
         {
-            let mut signals = slot.signals();
+            let mut signals = slot.signals.lock();
             signals.retain(|(other, end)| *other != party && *end > now);
             if signals.len() >= SIGNALS_MAX {
                 return false;
@@ -156,41 +157,18 @@ impl Conversations {
     pub(crate) fn signals(&self, key: ConversationKey) -> Vec<Party> {
         let Some(slot) = self.slot(key) else { return Vec::new() };
         let now = Instant::now();
-        let signals = slot.signals();
+        let signals = slot.signals.lock();
         signals.iter().filter(|(_, end)| *end > now).map(|(party, _)| *party).collect()
     }
 
     /// Slots, actors, connections, and bells that are rung.
     pub(crate) fn census(&self) -> Census {
-        let mut census = Census::default();
-        for slot in &self.slots {
-            census.slots += 1;
-            census.live += u64::from(slot.bell.is_installed());
-            census.watchers += slot.watchers().len() as u64;
-            census.rung += u64::from(slot.bell.is_rung());
-        }
-        census
+        self.count(|slot| slot.watchers.lock().len() as u64)
     }
 
     /// Rung bells: the conversations whose half must look.
     pub(crate) fn rung(&self) -> u64 {
         self.slots.iter().filter(|slot| slot.bell.is_rung()).count() as u64
-    }
-
-    /// Cells of the halves that live now.
-    pub(crate) fn cells(&self) -> Vec<ActorCell> {
-        self.slots.iter().filter_map(|slot| slot.bell.cell()).collect()
-    }
-
-    /// Plants a panic in a half.
-    pub(crate) fn fail(&self, key: ConversationKey) {
-        if let Some(slot) = self.slot(key) {
-            slot.bell.tell(Knock::Fail);
-        }
-    }
-
-    fn slot(&self, key: ConversationKey) -> Option<Arc<Slot>> {
-        self.slots.get(&key).map(|slot| Arc::clone(slot.value()))
     }
 
     fn ring(&self, slot: &Slot) {
@@ -199,13 +177,13 @@ impl Conversations {
 
     fn unwatch(&self, key: ConversationKey, id: u64) {
         if let Some(slot) = self.slot(key) {
-            slot.watchers().retain(|watcher| watcher.id != id);
+            slot.watchers.lock().retain(|watcher| watcher.id != id);
             self.drop_unused(key);
         }
     }
 
     fn drop_unused(&self, key: ConversationKey) {
-        self.slots.remove_if(&key, |_, slot| !slot.bell.is_installed() && slot.watchers().is_empty());
+        self.slots.remove_if(&key, |_, slot| !slot.bell.is_installed() && slot.watchers.lock().is_empty());
     }
 
     fn now_ms(&self) -> u64 {
@@ -241,20 +219,12 @@ impl Slot {
     }
 
     fn admit(&self, watcher: Watcher) -> bool {
-        let mut watchers = self.watchers();
+        let mut watchers = self.watchers.lock();
         let room = watchers.len() < WATCHERS_MAX;
         if room {
             watchers.push(watcher);
         }
         room
-    }
-
-    fn watchers(&self) -> MutexGuard<'_, Vec<Watcher>> {
-        self.watchers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn signals(&self) -> MutexGuard<'_, Vec<(Party, Instant)>> {
-        self.signals.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -291,7 +261,7 @@ impl ConversationHalf {
             return;
         }
         let typing = self.slot.typing.swap(0, Ordering::AcqRel);
-        let watchers = self.slot.watchers().clone();
+        let watchers = self.slot.watchers.lock().clone();
         for watcher in watchers {
             self.slot.waking.store(watcher.id, Ordering::Release);
             watcher.egress.wake(self.slot.key.conversation, n);
@@ -323,7 +293,7 @@ impl Actor for ConversationHalf {
         let guilty = self.slot.waking.swap(0, Ordering::AcqRel);
         if guilty != 0 {
             // Its fault is its own: the connection that panicked when woken is let go, the others are served.
-            self.slot.watchers().retain(|watcher| watcher.id != guilty);
+            self.slot.watchers.lock().retain(|watcher| watcher.id != guilty);
             if let Some(table) = self.table.upgrade() {
                 table.counters.watchers_dropped.fetch_add(1, Ordering::Relaxed);
             }
@@ -334,10 +304,7 @@ impl Actor for ConversationHalf {
 
     async fn handle(&self, myself: ActorRef<Knock>, knock: Knock, (): &mut ()) -> Result<(), ActorProcessingErr> {
         match knock {
-            Knock::Look => {
-                self.look();
-                Ok(())
-            }
+            Knock::Look => self.look(),
             Knock::Rest => {
                 if self.slot.bell.rest() {
                     if let Some(table) = self.table.upgrade() {
@@ -346,15 +313,16 @@ impl Actor for ConversationHalf {
                     }
                     myself.stop(Some(RESTED.to_owned()));
                 }
-                Ok(())
             }
-            Knock::Fail => Err("planted fault".into()),
+            Knock::Fail => return Err("planted fault".into()),
         }
+        Ok(())
     }
 }
 
 impl Family for Conversations {
     type Key = ConversationKey;
+    type Slot = Slot;
     const NAME: &'static str = "conversations";
 
     async fn spawn(&self, key: ConversationKey, supervisor: ActorCell) -> Spawned {
@@ -364,7 +332,7 @@ impl Family for Conversations {
     }
 
     fn wanted(&self, key: ConversationKey) -> bool {
-        self.slot(key).is_some_and(|slot| slot.bell.is_rung() || !slot.watchers().is_empty())
+        self.slot(key).is_some_and(|slot| slot.bell.is_rung() || !slot.watchers.lock().is_empty())
     }
 
     fn forget(&self, key: ConversationKey) {
@@ -377,12 +345,12 @@ impl Family for Conversations {
         }
     }
 
-    fn installed(&self, key: ConversationKey) -> Option<ActorCell> {
-        self.slot(key)?.bell.cell()
+    fn slots(&self) -> &DashMap<ConversationKey, Arc<Slot>> {
+        &self.slots
     }
 
-    fn keys(&self) -> Vec<ConversationKey> {
-        self.slots.iter().map(|slot| *slot.key()).collect()
+    fn bell(slot: &Slot) -> &Bell {
+        &slot.bell
     }
 
     fn sweep(&self) {
@@ -391,7 +359,7 @@ impl Family for Conversations {
         let mut unused = Vec::new();
         for slot in &self.slots {
             if !slot.bell.is_installed() {
-                if slot.watchers().is_empty() {
+                if slot.watchers.lock().is_empty() {
                     unused.push(slot.key);
                 }
             } else if now.saturating_sub(slot.looked_at.load(Ordering::Relaxed)) >= idle_ms {

@@ -13,9 +13,10 @@ use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
 use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig};
 use dashmap::DashMap;
+use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{AccountId, EffectId, TenantId};
@@ -49,7 +50,7 @@ pub(crate) struct Outboxes {
     this: Weak<Self>,
 }
 
-struct Slot {
+pub(crate) struct Slot {
     key: OutboxKey,
     bell: Bell,
     rows: Mutex<Rows>,
@@ -84,8 +85,7 @@ impl Outboxes {
 
     /// Registers an account's way out; rows that are open already are read from the machine. The first registration of an
     /// account holds for the life of the node.
-    #[doc(hidden)]
-    pub fn register(&self, key: OutboxKey, channel: Arc<dyn PushChannel>) -> bool {
+    pub(crate) fn register(&self, key: OutboxKey, channel: Arc<dyn PushChannel>) -> bool {
         let mut is_new = false;
         let slot = Arc::clone(&self.slots.entry(key).or_insert_with(|| {
             is_new = true;
@@ -93,17 +93,13 @@ impl Outboxes {
             Arc::new(Slot { key, bell: Bell::default(), rows, channel, armed_ms: AtomicU64::new(u64::MAX) })
         }));
         if is_new {
-            let weak = Arc::downgrade(&slot);
-            let limit = self.config.outbox_rows_max as u64;
-            self.gauges.register("outbox_rows", limit, move || weak.upgrade().map(|slot| slot.rows().len() as u64));
-            let weak = Arc::downgrade(&slot);
-            let limit = self.config.outbox_in_flight_max as u64;
-            self.gauges.register("outbox_in_flight", limit, move || weak.upgrade().map(|slot| slot.rows().in_flight() as u64));
-            let weak = Arc::downgrade(&slot);
-            let limit = self.config.outbox_rows_max as u64;
-            self.gauges.register("outbox_results", limit, move || weak.upgrade().map(|slot| slot.rows().results_len() as u64));
-        }
-        if is_new {
+            crate::gauges::watch(&self.gauges, "outbox_rows", self.config.outbox_rows_max, &slot, |slot| slot.rows.lock().len());
+            crate::gauges::watch(&self.gauges, "outbox_in_flight", self.config.outbox_in_flight_max, &slot, |slot| {
+                slot.rows.lock().in_flight()
+            });
+            crate::gauges::watch(&self.gauges, "outbox_results", self.config.outbox_rows_max, &slot, |slot| {
+                slot.rows.lock().results_len()
+            });
             self.ring(&slot);
         }
         is_new
@@ -119,7 +115,7 @@ impl Outboxes {
     /// told to it.
     pub(crate) fn yielded(&self, is_gone: impl Fn(TenantId) -> bool) {
         for slot in self.slots.iter().filter(|slot| is_gone(slot.key.tenant)) {
-            slot.rows().yielded();
+            slot.rows.lock().yielded();
         }
     }
 
@@ -139,7 +135,7 @@ impl Outboxes {
             attempts: 0,
             inherited: self.inherited_up_to.get(&tenant).is_some_and(|up_to| open.id <= *up_to),
         };
-        slot.rows().push(row);
+        slot.rows.lock().push(row);
         self.ring(&slot);
     }
 
@@ -147,7 +143,7 @@ impl Outboxes {
     pub(crate) fn closed(&self, tenant: TenantId, effect: EffectId) {
         for slot in &self.slots {
             if slot.key.tenant == tenant {
-                slot.rows().closed(effect);
+                slot.rows.lock().closed(effect);
             }
         }
     }
@@ -159,40 +155,19 @@ impl Outboxes {
 
     /// Rows held over all accounts.
     pub(crate) fn census(&self) -> super::Census {
-        let mut census = super::Census::default();
-        for slot in &self.slots {
-            census.slots += 1;
-            census.live += u64::from(slot.bell.is_installed());
-            census.rung += u64::from(slot.bell.is_rung());
-        }
-        census
+        self.count(|_| 0)
     }
 
     /// Whether nothing is in flight and no result waits for the log.
     pub(crate) fn is_quiet(&self) -> bool {
         self.slots.iter().all(|slot| {
-            let rows = slot.rows();
+            let rows = slot.rows.lock();
             rows.in_flight() == 0 && rows.results_len() == 0
         })
     }
 
-    /// Cells of the halves that live now.
-    pub(crate) fn cells(&self) -> Vec<ActorCell> {
-        self.slots.iter().filter_map(|slot| slot.bell.cell()).collect()
-    }
-
-    fn slot(&self, key: OutboxKey) -> Option<Arc<Slot>> {
-        self.slots.get(&key).map(|slot| Arc::clone(slot.value()))
-    }
-
     fn ring(&self, slot: &Slot) {
         slot.bell.ring(|| self.nursery.start(slot.key));
-    }
-}
-
-impl Slot {
-    fn rows(&self) -> MutexGuard<'_, Rows> {
-        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -207,7 +182,7 @@ struct Attempt {
 impl Drop for Attempt {
     fn drop(&mut self) {
         let Some(table) = self.table.upgrade() else { return };
-        self.slot.rows().answered(&self.row, self.answer, table.epoch.elapsed());
+        self.slot.rows.lock().answered(&self.row, self.answer, table.epoch.elapsed());
         table.ring(&self.slot);
     }
 }
@@ -225,7 +200,7 @@ impl OutboxHalf {
         self.rescan(&table).await;
         self.start_attempts(&table);
         self.log_results(&table).await;
-        let due = self.slot.rows().next_due();
+        let due = self.slot.rows.lock().next_due();
         if let Some(due) = due {
             self.ring_at(&table, due);
         }
@@ -251,7 +226,7 @@ impl OutboxHalf {
 
     async fn rescan(&self, table: &Arc<Outboxes>) {
         // What is open while another node leads is its own: kept here, it would be sent once more when this one does.
-        if !table.back.leads() || !self.slot.rows().must_rescan() {
+        if !table.back.leads() || !self.slot.rows.lock().must_rescan() {
             return;
         }
         for (id, valid_until, effect) in table.back.open_effects(self.slot.key.tenant).await {
@@ -271,7 +246,7 @@ impl OutboxHalf {
         let log_time = table.back.log_time();
         loop {
             let row = {
-                let mut rows = self.slot.rows();
+                let mut rows = self.slot.rows.lock();
                 if rows.in_flight() >= table.config.outbox_in_flight_max {
                     return;
                 }
@@ -286,7 +261,7 @@ impl OutboxHalf {
 
     async fn log_results(&self, table: &Arc<Outboxes>) {
         loop {
-            let results = self.slot.rows().results(EFFECT_RESULTS_MAX);
+            let results = self.slot.rows.lock().results(EFFECT_RESULTS_MAX);
             if results.is_empty() {
                 return;
             }
@@ -295,7 +270,7 @@ impl OutboxHalf {
                 self.ring_at(table, table.epoch.elapsed() + super::rows::PAUSE_FIRST);
                 return;
             }
-            self.slot.rows().logged(&results);
+            self.slot.rows.lock().logged(&results);
             table.counters.results_logged.fetch_add(results.len() as u64, Ordering::Relaxed);
         }
     }
@@ -356,6 +331,7 @@ impl Actor for OutboxHalf {
 
 impl Family for Outboxes {
     type Key = OutboxKey;
+    type Slot = Slot;
     const NAME: &'static str = "outbox";
 
     async fn spawn(&self, key: OutboxKey, supervisor: ActorCell) -> Spawned {
@@ -375,12 +351,12 @@ impl Family for Outboxes {
         }
     }
 
-    fn installed(&self, key: OutboxKey) -> Option<ActorCell> {
-        self.slot(key)?.bell.cell()
+    fn slots(&self) -> &DashMap<OutboxKey, Arc<Slot>> {
+        &self.slots
     }
 
-    fn keys(&self) -> Vec<OutboxKey> {
-        self.slots.iter().map(|slot| *slot.key()).collect()
+    fn bell(slot: &Slot) -> &Bell {
+        &slot.bell
     }
 
     fn sweep(&self) {}

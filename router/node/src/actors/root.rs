@@ -9,9 +9,10 @@ use super::outbox::Outboxes;
 use super::seat::Seats;
 use super::supervisor::{Family, Nursery};
 use super::{Counters, LiveConfig};
+use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 /// What the tree stands on.
 #[derive(Clone)]
@@ -118,7 +119,7 @@ impl Warden {
                 tree.counters.root_restarts.fetch_add(1, Ordering::Relaxed);
                 match Actor::spawn(None, Root, tree.clone()).await {
                     Ok((root, next)) => {
-                        *place.lock().unwrap_or_else(PoisonError::into_inner) = Some(root.get_cell());
+                        *place.lock() = Some(root.get_cell());
                         ended = next;
                     }
                     Err(error) => {
@@ -157,5 +158,5 @@ impl Warden {
 }
 
 fn root_of(place: &Mutex<Option<ActorCell>>) -> Option<ActorCell> {
-    place.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    place.lock().clone()
 }

@@ -14,10 +14,11 @@ use super::wake::{Bell, Knock};
 use super::{Counters, LiveConfig, RESTED};
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
+use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::output::{Presence, SeatNotice};
@@ -57,7 +58,7 @@ pub(crate) struct Seats {
     this: Weak<Self>,
 }
 
-struct Slot {
+pub(crate) struct Slot {
     key: SeatKey,
     bell: Bell,
     inbox: Mutex<Inbox>,
@@ -102,7 +103,7 @@ impl Seats {
     pub(crate) fn notice(&self, key: SeatKey, notice: SeatNotice) {
         let Some(slot) = self.slot(key) else { return };
         {
-            let mut inbox = slot.inbox();
+            let mut inbox = slot.inbox.lock();
             if inbox.notices.len() >= NOTICES_MAX {
                 inbox.notices.clear();
                 inbox.resync = true;
@@ -117,7 +118,7 @@ impl Seats {
     pub(crate) fn wake(&self, key: SeatKey, conversation: ConversationId, n: u32) {
         let Some(slot) = self.slot(key) else { return };
         {
-            let mut inbox = slot.inbox();
+            let mut inbox = slot.inbox.lock();
             let full = inbox.wakes.len() >= WAKES_MAX;
             match inbox.wakes.iter_mut().find(|(known, _)| *known == conversation) {
                 Some((_, newest)) => *newest = n.max(*newest),
@@ -137,7 +138,7 @@ impl Seats {
     pub(crate) fn typing(&self, key: SeatKey, conversation: ConversationId) -> bool {
         let Some(slot) = self.slot(key) else { return false };
         {
-            let mut inbox = slot.inbox();
+            let mut inbox = slot.inbox.lock();
             if inbox.typing.len() >= TYPING_MAX || inbox.typing.contains(&conversation) {
                 return false;
             }
@@ -151,7 +152,7 @@ impl Seats {
     pub(crate) fn replies(&self, key: SeatKey, conversation: ConversationId, replies: Replies) -> bool {
         let Some(slot) = self.slot(key) else { return false };
         {
-            let mut inbox = slot.inbox();
+            let mut inbox = slot.inbox.lock();
             // Only the newest counts.
             inbox.replies.retain(|(known, _)| *known != conversation);
             if inbox.replies.len() >= WAKES_MAX {
@@ -168,7 +169,7 @@ impl Seats {
         let slots: Vec<_> =
             self.slots.iter().filter(|slot| slot.key().tenant == tenant).map(|slot| Arc::clone(slot.value())).collect();
         for slot in slots {
-            slot.inbox().policy_changed = true;
+            slot.inbox.lock().policy_changed = true;
             self.ring(&slot);
         }
     }
@@ -181,7 +182,7 @@ impl Seats {
         let full = self.slots.len() >= self.config.seats_max;
         let (slot, replaced) = match self.slots.entry(key) {
             Entry::Occupied(slot) => {
-                let replaced = slot.get().desk().replace(desk);
+                let replaced = slot.get().desk.lock().replace(desk);
                 (Arc::clone(slot.get()), replaced)
             }
             Entry::Vacant(_) if full => {
@@ -190,13 +191,8 @@ impl Seats {
             }
             Entry::Vacant(place) => {
                 let slot = Arc::new(Slot::new(key, desk));
-                let weak = Arc::downgrade(&slot);
-                self.gauges.register("seat_notices", NOTICES_MAX as u64, move || {
-                    weak.upgrade().map(|slot| slot.inbox().notices.len() as u64)
-                });
-                let weak = Arc::downgrade(&slot);
-                self.gauges
-                    .register("seat_wakes", WAKES_MAX as u64, move || weak.upgrade().map(|slot| slot.inbox().wakes.len() as u64));
+                crate::gauges::watch(&self.gauges, "seat_notices", NOTICES_MAX, &slot, |slot| slot.inbox.lock().notices.len());
+                crate::gauges::watch(&self.gauges, "seat_wakes", WAKES_MAX, &slot, |slot| slot.inbox.lock().wakes.len());
                 place.insert(Arc::clone(&slot));
                 (slot, None)
             }
@@ -204,48 +200,25 @@ impl Seats {
         if let Some(old) = replaced {
             old.sink.replaced();
         }
-        slot.inbox().resync = true;
+        slot.inbox.lock().resync = true;
         self.ring(&slot);
         Box::new(Registration { table: self.this.clone(), key, id })
     }
 
     /// Seats with a desk, and halves.
     pub(crate) fn census(&self) -> super::Census {
-        let mut census = super::Census::default();
-        for slot in &self.slots {
-            census.slots += 1;
-            census.live += u64::from(slot.bell.is_installed());
-            census.watchers += u64::from(slot.desk().is_some());
-            census.rung += u64::from(slot.bell.is_rung());
-        }
-        census
+        self.count(|slot| u64::from(slot.desk.lock().is_some()))
     }
 
     /// Every seat with a desk on this node.
     pub(crate) fn desks(&self) -> Vec<(TenantId, SeatId)> {
-        let with_desk = self.slots.iter().filter(|slot| slot.desk().is_some());
+        let with_desk = self.slots.iter().filter(|slot| slot.desk.lock().is_some());
         with_desk.map(|slot| (slot.key().tenant, slot.key().seat)).collect()
     }
 
     /// Whether the seat has a desk on this node.
     pub(crate) fn has_desk(&self, key: SeatKey) -> bool {
-        self.slot(key).is_some_and(|slot| slot.desk().is_some())
-    }
-
-    /// Cells of the halves that live now.
-    pub(crate) fn cells(&self) -> Vec<ActorCell> {
-        self.slots.iter().filter_map(|slot| slot.bell.cell()).collect()
-    }
-
-    /// Plants a panic in a half.
-    pub(crate) fn fail(&self, key: SeatKey) {
-        if let Some(slot) = self.slot(key) {
-            slot.bell.tell(Knock::Fail);
-        }
-    }
-
-    fn slot(&self, key: SeatKey) -> Option<Arc<Slot>> {
-        self.slots.get(&key).map(|slot| Arc::clone(slot.value()))
+        self.slot(key).is_some_and(|slot| slot.desk.lock().is_some())
     }
 
     fn ring(&self, slot: &Slot) {
@@ -255,7 +228,7 @@ impl Seats {
     fn unwatch(&self, key: SeatKey, id: u64) {
         if let Some(slot) = self.slot(key) {
             {
-                let mut desk = slot.desk();
+                let mut desk = slot.desk.lock();
                 if desk.as_ref().is_some_and(|desk| desk.id == id) {
                     *desk = None;
                 }
@@ -265,7 +238,7 @@ impl Seats {
     }
 
     fn drop_unused(&self, key: SeatKey) {
-        self.slots.remove_if(&key, |_, slot| !slot.bell.is_installed() && slot.desk().is_none());
+        self.slots.remove_if(&key, |_, slot| !slot.bell.is_installed() && slot.desk.lock().is_none());
     }
 }
 
@@ -273,24 +246,12 @@ impl Slot {
     fn new(key: SeatKey, desk: Desk) -> Self {
         Self { key, bell: Bell::default(), inbox: Mutex::default(), desk: Mutex::new(Some(desk)) }
     }
-
-    fn inbox(&self) -> MutexGuard<'_, Inbox> {
-        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn desk(&self) -> MutexGuard<'_, Option<Desk>> {
-        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Desk {
-    fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Hands over one notice. Noted as told before the sink sees it, so that a sink that panics is not told it twice.
     fn tell(&self, notice: SeatNotice) {
-        self.told().note(&notice);
+        self.told.lock().note(&notice);
         self.busy.store(true, Ordering::Release);
         self.sink.notice(notice);
         self.busy.store(false, Ordering::Release);
@@ -335,12 +296,12 @@ impl SeatHalf {
         self.slot.bell.answer();
         let Some(table) = self.table.upgrade() else { return };
         loop {
-            let Some(desk) = self.slot.desk().clone() else {
-                *self.slot.inbox() = Inbox::default();
+            let Some(desk) = self.slot.desk.lock().clone() else {
+                *self.slot.inbox.lock() = Inbox::default();
                 return;
             };
             let resync = {
-                let mut inbox = self.slot.inbox();
+                let mut inbox = self.slot.inbox.lock();
                 if inbox.resync {
                     // Notices from here on are kept: they are newer than the snapshot, or repeat what it says in order.
                     inbox.notices.clear();
@@ -358,7 +319,7 @@ impl SeatHalf {
                 // A sign-out may be among the notices that were dropped.
                 desk.guarded(|sink| sink.check_access());
                 if let Some(snapshot) = snapshot {
-                    let difference = desk.told().difference(&snapshot);
+                    let difference = desk.told.lock().difference(&snapshot);
                     for notice in difference {
                         desk.tell(notice);
                     }
@@ -369,7 +330,7 @@ impl SeatHalf {
                 continue;
             }
             let Inbox { notices, wakes, typing, replies, policy_changed, .. } = {
-                let mut inbox = self.slot.inbox();
+                let mut inbox = self.slot.inbox.lock();
                 let resync = inbox.resync;
                 std::mem::replace(&mut *inbox, Inbox { resync, ..Inbox::default() })
             };
@@ -381,7 +342,7 @@ impl SeatHalf {
                 if matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut }) {
                     desk.guarded(|sink| sink.check_access());
                 }
-                if desk.told().is_news(&notice) {
+                if desk.told.lock().is_news(&notice) {
                     desk.tell(notice);
                 }
             }
@@ -406,7 +367,7 @@ struct Again<'s>(&'s Slot);
 
 impl Drop for Again<'_> {
     fn drop(&mut self) {
-        self.0.inbox().resync = true;
+        self.0.inbox.lock().resync = true;
     }
 }
 
@@ -422,7 +383,7 @@ impl Actor for SeatHalf {
 
     async fn post_start(&self, _: ActorRef<Knock>, (): &mut ()) -> Result<(), ActorProcessingErr> {
         {
-            let mut desk = self.slot.desk();
+            let mut desk = self.slot.desk.lock();
             if let Some(at) = desk.as_ref()
                 && at.busy.swap(false, Ordering::AcqRel)
                 && at.strikes.fetch_add(1, Ordering::Relaxed) + 1 >= u64::from(STRIKES)
@@ -433,7 +394,7 @@ impl Actor for SeatHalf {
                 }
             }
         }
-        self.slot.inbox().resync = true;
+        self.slot.inbox.lock().resync = true;
         self.look().await;
         Ok(())
     }
@@ -443,7 +404,7 @@ impl Actor for SeatHalf {
             Knock::Look => self.look().await,
             Knock::Rest => {
                 // A seat's half rests only when its desk has gone: there are few of them, and each start asks the cell.
-                if self.slot.desk().is_none() && self.slot.bell.rest() {
+                if self.slot.desk.lock().is_none() && self.slot.bell.rest() {
                     if let Some(table) = self.table.upgrade() {
                         table.drop_unused(self.slot.key);
                     }
@@ -458,6 +419,7 @@ impl Actor for SeatHalf {
 
 impl Family for Seats {
     type Key = SeatKey;
+    type Slot = Slot;
     const NAME: &'static str = "seats";
 
     async fn spawn(&self, key: SeatKey, supervisor: ActorCell) -> Spawned {
@@ -467,12 +429,12 @@ impl Family for Seats {
     }
 
     fn wanted(&self, key: SeatKey) -> bool {
-        self.slot(key).is_some_and(|slot| slot.desk().is_some())
+        self.slot(key).is_some_and(|slot| slot.desk.lock().is_some())
     }
 
     fn forget(&self, key: SeatKey) {
         if let Some(slot) = self.slot(key) {
-            if slot.bell.clear() && slot.desk().is_some() {
+            if slot.bell.clear() && slot.desk.lock().is_some() {
                 self.nursery.start(key);
             } else {
                 self.drop_unused(key);
@@ -480,17 +442,17 @@ impl Family for Seats {
         }
     }
 
-    fn installed(&self, key: SeatKey) -> Option<ActorCell> {
-        self.slot(key)?.bell.cell()
+    fn slots(&self) -> &DashMap<SeatKey, Arc<Slot>> {
+        &self.slots
     }
 
-    fn keys(&self) -> Vec<SeatKey> {
-        self.slots.iter().map(|slot| *slot.key()).collect()
+    fn bell(slot: &Slot) -> &Bell {
+        &slot.bell
     }
 
     fn sweep(&self) {
         for slot in &self.slots {
-            if slot.bell.is_installed() && slot.desk().is_none() {
+            if slot.bell.is_installed() && slot.desk.lock().is_none() {
                 slot.bell.tell(Knock::Rest);
             }
         }

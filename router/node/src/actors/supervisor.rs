@@ -6,7 +6,9 @@
 //!
 //! Its mailbox holds at most one `Start` for each slot (a bell rings once) and one `Sweep`; both are counted by [`Starts`].
 
-use super::wake::Knock;
+use super::Census;
+use super::wake::{Bell, Knock};
+use dashmap::DashMap;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -40,6 +42,9 @@ pub(crate) trait Family: Send + Sync + 'static {
     /// What names a half.
     type Key: Copy + Eq + Hash + Debug + Send + Sync + 'static;
 
+    /// What outlives a half.
+    type Slot;
+
     /// What the nursery is called in logs.
     const NAME: &'static str;
 
@@ -52,11 +57,11 @@ pub(crate) trait Family: Send + Sync + 'static {
     /// Forgets a dead half that is not wanted.
     fn forget(&self, key: Self::Key);
 
-    /// The half that was installed last, dead or alive.
-    fn installed(&self, key: Self::Key) -> Option<ActorCell>;
+    /// The family's slots.
+    fn slots(&self) -> &DashMap<Self::Key, Arc<Self::Slot>>;
 
-    /// Everything that may have had a half: asked once, by a new nursery.
-    fn keys(&self) -> Vec<Self::Key>;
+    /// A slot's bell.
+    fn bell(slot: &Self::Slot) -> &Bell;
 
     /// Puts idle halves to rest and drops slots without use.
     fn sweep(&self);
@@ -66,6 +71,34 @@ pub(crate) trait Family: Send + Sync + 'static {
 
     /// Counts a restart.
     fn restarted(&self);
+
+    fn slot(&self, key: Self::Key) -> Option<Arc<Self::Slot>> {
+        self.slots().get(&key).map(|slot| Arc::clone(slot.value()))
+    }
+
+    /// Cells of the halves that live now.
+    fn cells(&self) -> Vec<ActorCell> {
+        self.slots().iter().filter_map(|slot| Self::bell(&slot).cell()).collect()
+    }
+
+    /// Plants a panic in a half.
+    fn fail(&self, key: Self::Key) {
+        if let Some(slot) = self.slot(key) {
+            Self::bell(&slot).tell(Knock::Fail);
+        }
+    }
+
+    /// Slots, halves, bells that are rung, and the connections that `watchers` counts in each slot.
+    fn count(&self, watchers: impl Fn(&Self::Slot) -> u64) -> Census {
+        let mut census = Census::default();
+        for slot in self.slots() {
+            census.slots += 1;
+            census.live += u64::from(Self::bell(&slot).is_installed());
+            census.watchers += watchers(&slot);
+            census.rung += u64::from(Self::bell(&slot).is_rung());
+        }
+        census
+    }
 }
 
 /// What a nursery is told.
@@ -156,16 +189,13 @@ impl<F: Family> Actor for Nursery<F> {
     }
 
     async fn post_start(&self, myself: ActorRef<Self::Msg>, state: &mut Self::State) -> Result<(), ActorProcessingErr> {
-        for key in state.family.keys() {
+        let keys: Vec<_> = state.family.slots().iter().map(|slot| *slot.key()).collect();
+        for key in keys {
             // A half of the nursery before this one is told to die with it, but may still be on its way: never two on a slot.
-            if let Some(old) = state.family.installed(key) {
+            if let Some(old) = state.family.slot(key).and_then(|slot| F::bell(&slot).cell()) {
                 drop(old.kill_and_wait(None).await);
             }
-            if state.family.wanted(key) {
-                state.spawn(key, &myself).await;
-            } else {
-                state.family.forget(key);
-            }
+            state.spawn_if_wanted(key, &myself).await;
         }
         drop(myself.send_after(state.sweep_every, || NurseryMsg::Sweep));
         Ok(())
@@ -182,13 +212,7 @@ impl<F: Family> Actor for Nursery<F> {
                 state.family.nursery().took_start();
                 state.spawn(key, &myself).await;
             }
-            NurseryMsg::StartAgain(key) => {
-                if state.family.wanted(key) {
-                    state.spawn(key, &myself).await;
-                } else {
-                    state.family.forget(key);
-                }
-            }
+            NurseryMsg::StartAgain(key) => state.spawn_if_wanted(key, &myself).await,
             NurseryMsg::Sweep => {
                 state.family.sweep();
                 let now = Instant::now();
@@ -238,6 +262,10 @@ impl<F: Family> NurseryState<F> {
                 drop(myself.send_after(pause, move || NurseryMsg::StartAgain(key)));
             }
         }
+    }
+
+    async fn spawn_if_wanted(&mut self, key: F::Key, myself: &ActorRef<NurseryMsg<F::Key>>) {
+        if self.family.wanted(key) { self.spawn(key, myself).await } else { self.family.forget(key) }
     }
 
     async fn again(&mut self, key: F::Key, myself: &ActorRef<NurseryMsg<F::Key>>) {

@@ -4,8 +4,9 @@
 //! those that it does not know until the spans of others have passed. It refuses to know who is told.
 
 use super::ConversationKey;
+use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tokio::time::Instant;
@@ -33,17 +34,14 @@ pub(crate) struct Limiter {
 impl Limiter {
     pub(crate) fn new(gauges: &Gauges) -> Self {
         let last = Arc::new(Mutex::new((Last::new(), Instant::now())));
-        let weak = Arc::downgrade(&last);
-        gauges.register("typing", TYPISTS_MAX as u64, move || {
-            weak.upgrade().map(|last| last.lock().unwrap_or_else(PoisonError::into_inner).0.len() as u64)
-        });
+        crate::gauges::watch(gauges, "typing", TYPISTS_MAX, &last, |last| last.lock().0.len());
         Self { last }
     }
 
     /// Whether a sign may go on now.
     pub(crate) fn admits(&self, key: ConversationKey, direction: Direction) -> bool {
         let now = Instant::now();
-        let mut held = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.last.lock();
         let (last, swept) = &mut *held;
         if now.duration_since(*swept) >= TYPING_EVERY {
             // Each entry is swept once: linear in those that typed since, and at most once in the span.

@@ -7,9 +7,9 @@
 //! The protocol: a producer writes to the slot, then rings. The half calls [`Bell::answer`] first and reads the slot then.
 //! A half that dies leaves the bell rung or not; its successor answers and reads, so nothing written before is missed.
 
+use parking_lot::Mutex;
 use ractor::{ActorCell, ActorRef};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// What a live half is told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Bell {
         if self.rung.swap(true, Ordering::AcqRel) {
             return;
         }
-        let half = self.lock();
+        let half = self.half.lock();
         match &*half {
             // A dead half refuses the message: the bell stays rung, and its nursery starts another that looks at once.
             Some(half) => drop(half.send_message(Knock::Look)),
@@ -59,22 +59,22 @@ impl Bell {
 
     /// Whether there is a half that takes messages.
     pub(crate) fn is_live(&self) -> bool {
-        self.lock().as_ref().is_some_and(|half| half.get_status() < ractor::ActorStatus::Draining)
+        self.half.lock().as_ref().is_some_and(|half| half.get_status() < ractor::ActorStatus::Draining)
     }
 
     /// Whether a half was installed and not put to rest: dead ones count.
     pub(crate) fn is_installed(&self) -> bool {
-        self.lock().is_some()
+        self.half.lock().is_some()
     }
 
     /// Installs the half that serves the slot from now on.
     pub(crate) fn install(&self, half: ActorRef<Knock>) {
-        *self.lock() = Some(half);
+        *self.half.lock() = Some(half);
     }
 
     /// Ends the half's service, unless somebody rang. True when it may stop.
     pub(crate) fn rest(&self) -> bool {
-        let mut half = self.lock();
+        let mut half = self.half.lock();
         if self.is_rung() {
             return false;
         }
@@ -85,24 +85,20 @@ impl Bell {
     /// Forgets a dead half. True when somebody rang meanwhile and was told to a dead one: a new half must be started.
     #[must_use]
     pub(crate) fn clear(&self) -> bool {
-        let mut half = self.lock();
+        let mut half = self.half.lock();
         *half = None;
         self.is_rung()
     }
 
     /// Sends a message to the half, past the bell.
     pub(crate) fn tell(&self, knock: Knock) {
-        if let Some(half) = &*self.lock() {
+        if let Some(half) = &*self.half.lock() {
             drop(half.send_message(knock));
         }
     }
 
     /// The half's cell, to be killed by a test or a drill.
     pub(crate) fn cell(&self) -> Option<ActorCell> {
-        self.lock().as_ref().map(|half| half.get_cell())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<ActorRef<Knock>>> {
-        self.half.lock().unwrap_or_else(PoisonError::into_inner)
+        self.half.lock().as_ref().map(|half| half.get_cell())
     }
 }

@@ -9,13 +9,15 @@ mod cells;
 
 pub use cells::FilesByCell;
 pub use tidegate_store::blobs::*;
+#[doc(hidden)]
+pub use tidegate_store::wall_ms;
 
 use crate::node::NodeHandle;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use store::{Reading, Upload};
 use tidegate_cell::cell::LogError;
 use tidegate_cell::transcript::Transcripts;
@@ -80,7 +82,7 @@ impl<D: Disk> Clone for Files<D> {
 /// The system's wall clock.
 #[must_use]
 pub fn wall_clock() -> Clock {
-    Arc::new(|| SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_millis() as u64))
+    Arc::new(wall_ms)
 }
 
 impl<D: Disk> Files<D> {
@@ -106,13 +108,10 @@ impl<D: Disk> Files<D> {
         let Opened { records, temporaries, broken } = opened;
         tracing::info!(records, temporaries, broken, "files opened");
         let counts = Arc::new(FileCounts::default());
-        let open = Arc::new(Semaphore::new(OPEN_MAX));
         let tenants = node.cell().known_tenants().len().max(1) as u64;
-        let (weak, weak_open) = (Arc::downgrade(&store), Arc::downgrade(&open));
+        let weak = Arc::downgrade(&store);
         node.gauges().register("file_bytes", limits.tenant_bytes.saturating_mul(tenants), move || Some(weak.upgrade()?.size().1));
-        node.gauges().register("files_open", OPEN_MAX as u64, move || {
-            Some((OPEN_MAX - weak_open.upgrade()?.available_permits().min(OPEN_MAX)) as u64)
-        });
+        let open = crate::gauges::semaphore(node.gauges(), "files_open", OPEN_MAX);
         node.count_files(&counts);
         let (transcripts, cluster) = (node.cell().transcripts(), node.cluster().cloned());
         if let Some(cluster) = &cluster {

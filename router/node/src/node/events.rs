@@ -70,43 +70,6 @@ impl NodeHandle {
         self.inner.events.as_ref()
     }
 
-    /// A place among the streams; `None` while all are taken.
-    #[doc(hidden)]
-    pub fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
-        Arc::clone(&self.inner.streams).try_acquire_owned().ok()
-    }
-
-    /// A tenant's next page behind a cursor, and the cursor behind it: from one of its cells after the other.
-    ///
-    /// # Errors
-    /// [`ReadEventsError`]. A node without events, or one whose runtime ends, gives an empty page.
-    #[doc(hidden)]
-    pub async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
-        let ((moves, own), legs) = (cursor.position().parted(), self.legs(tenant));
-        let Some(&Leg { cell, after, until }) = legs.get(moves) else {
-            // A number of a move that this node has not seen yet waits for it.
-            return if moves == 0 { self.own_page(cursor, tenant).await } else { Ok((cursor, Page::default())) };
-        };
-        let (node, until) = (self.beside(Some(cell)), until.map(EventNo::after_entry));
-        if let Some(until) = until {
-            // No news of that cell wakes this reader any more.
-            node.has_written(until).await;
-        }
-        let is_before = own.seq < after;
-        let own = if is_before { Cursor::after(EventNo::after_entry(after)) } else { cursor.numbered(own) };
-        let (own, mut page) = node.own_page(own, tenant).await?;
-        let mut cursor = own.numbered(own.position().behind_moves(moves));
-        if let Some(until) = until.filter(|until| own.position() >= *until) {
-            // What follows there is of a later stay.
-            page.events.retain(|event| event.no <= until);
-            page.gap = page.gap.filter(|gap| gap.from < until).map(|gap| Gap { oldest: until, ..gap });
-            (cursor, page.more) = (Cursor::after(EventNo::START.behind_moves(moves + 1)), true);
-        }
-        page.events.iter_mut().for_each(|event| event.no = event.no.behind_moves(moves));
-        page.gap = page.gap.map(|gap| Gap { from: gap.from.behind_moves(moves), oldest: gap.oldest.behind_moves(moves) });
-        Ok((cursor, page))
-    }
-
     /// The same of this cell alone, in its own counting.
     async fn own_page(&self, mut cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
         let Some(events) = self.inner.events.clone() else { return Ok((cursor, Page::default())) };
@@ -135,75 +98,9 @@ impl NodeHandle {
         }
     }
 
-    /// Behind a tenant's newest event, if the node keeps any.
-    #[doc(hidden)]
-    pub fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
-        let legs = self.legs(tenant);
-        let newest = self.beside(legs.last().map(|leg| leg.cell)).events()?.newest();
-        Some(newest.behind_moves(legs.len().saturating_sub(1)))
-    }
-
-    /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
-    #[doc(hidden)]
-    pub fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
-        let kept = |(moves, leg): (usize, Leg)| {
-            let floor = self.beside(Some(leg.cell)).events()?.floor();
-            let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
-            leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves))
-        };
-        self.legs(tenant).into_iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
-    }
-
-    /// What wakes a reader of a tenant, if the node keeps events.
-    #[doc(hidden)]
-    pub fn news(&self, tenant: TenantId) -> Option<News> {
-        let redrawn = self.atlas().map(|atlas| atlas.watch());
-        Some(News { node: self.downgrade(), tenant, written: self.at(tenant).events()?.watch(), redrawn })
-    }
-
-    /// Whether another node has what followed an event that is older than what this one keeps.
-    #[doc(hidden)]
-    pub async fn is_given_events_after(&self, after: EventNo, tenant: TenantId) -> bool {
-        // What is left of the very entry where this node begins nobody would miss, and so nobody would ask for it.
-        let is_older = self.oldest_event(tenant).is_some_and(|oldest| after.seq < oldest.seq);
-        let is_whole = async || matches!(self.event_page(Cursor::after(after), tenant).await, Ok((_, Page { gap: None, .. })));
-        self.cluster().is_some() && is_older && is_whole().await
-    }
-
-    /// Whether an event that a reader may have seen on another node exists; waits until this node has it.
-    ///
-    /// # Errors
-    /// `Busy` while this node is too far behind to tell.
-    #[doc(hidden)]
-    pub async fn comes_to(&self, no: EventNo, tenant: TenantId) -> Result<bool, PortError> {
-        let has_come = || self.newest_event(tenant).is_some_and(|newest| no <= newest);
-        let Some(cluster) = self.cluster() else { return Ok(has_come()) };
-        cluster.catch_up_all().await?;
-        let applied = EventNo::after_entry(self.at(tenant).cell().applied());
-        if no > applied.behind_moves(self.legs(tenant).len().saturating_sub(1)) {
-            return Ok(has_come());
-        }
-        // Its entry is here, and the event journal follows.
-        if let Some(mut news) = self.news(tenant) {
-            let _as_it_stands = timeout(BEHIND_MAX, async { while !has_come() && news.changed().await {} }).await;
-        }
-        if has_come() { Ok(true) } else { Err(PortError::Busy { retry_after: Millis(1_000) }) }
-    }
-
     /// Learns what the rules are called by which conversations of a tenant are reviewed while they run: events and the wall name them.
     pub fn name_rules(&self, tenant: TenantId, names: impl IntoIterator<Item = String>) {
         self.live().tallies().name_rules(tenant, names);
-    }
-
-    /// Adds the names of the tenant's active policy; whether the node could answer. Where it could not, symbols are shown.
-    #[doc(hidden)]
-    pub async fn learn_names(&self, tenant: TenantId, names: &mut Names) -> bool {
-        let policy = self.query(tenant, |machine| machine.policy().cloned()).await;
-        if let Ok(Some(policy)) = &policy {
-            names.learn(policy);
-        }
-        self.at(tenant).live().tallies().read(tenant, |tally| names.learn_rules(tally.rules()));
-        policy.is_ok()
     }
 
     /// The body of a message event.
@@ -236,6 +133,105 @@ impl NodeHandle {
     ) -> Result<Option<tidegate_model::port::TranscriptItem>, PortError> {
         let items = self.transcript(tenant, conversation, n.saturating_sub(1), 1).await?;
         Ok(items.into_iter().next().filter(|item| item.n == n))
+    }
+}
+
+// For the router's other crates only.
+#[doc(hidden)]
+impl NodeHandle {
+    /// A place among the streams; `None` while all are taken.
+    pub fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.inner.streams).try_acquire_owned().ok()
+    }
+
+    /// A tenant's next page behind a cursor, and the cursor behind it: from one of its cells after the other.
+    ///
+    /// # Errors
+    /// [`ReadEventsError`]. A node without events, or one whose runtime ends, gives an empty page.
+    pub async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
+        let ((moves, own), legs) = (cursor.position().parted(), self.legs(tenant));
+        let Some(&Leg { cell, after, until }) = legs.get(moves) else {
+            // A number of a move that this node has not seen yet waits for it.
+            return if moves == 0 { self.own_page(cursor, tenant).await } else { Ok((cursor, Page::default())) };
+        };
+        let (node, until) = (self.beside(Some(cell)), until.map(EventNo::after_entry));
+        if let Some(until) = until {
+            // No news of that cell wakes this reader any more.
+            node.has_written(until).await;
+        }
+        let is_before = own.seq < after;
+        let own = if is_before { Cursor::after(EventNo::after_entry(after)) } else { cursor.numbered(own) };
+        let (own, mut page) = node.own_page(own, tenant).await?;
+        let mut cursor = own.numbered(own.position().behind_moves(moves));
+        if let Some(until) = until.filter(|until| own.position() >= *until) {
+            // What follows there is of a later stay.
+            page.events.retain(|event| event.no <= until);
+            page.gap = page.gap.filter(|gap| gap.from < until).map(|gap| Gap { oldest: until, ..gap });
+            (cursor, page.more) = (Cursor::after(EventNo::START.behind_moves(moves + 1)), true);
+        }
+        page.events.iter_mut().for_each(|event| event.no = event.no.behind_moves(moves));
+        page.gap = page.gap.map(|gap| Gap { from: gap.from.behind_moves(moves), oldest: gap.oldest.behind_moves(moves) });
+        Ok((cursor, page))
+    }
+
+    /// Behind a tenant's newest event, if the node keeps any.
+    pub fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
+        let legs = self.legs(tenant);
+        let newest = self.beside(legs.last().map(|leg| leg.cell)).events()?.newest();
+        Some(newest.behind_moves(legs.len().saturating_sub(1)))
+    }
+
+    /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
+    pub fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
+        let kept = |(moves, leg): (usize, Leg)| {
+            let floor = self.beside(Some(leg.cell)).events()?.floor();
+            let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
+            leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves))
+        };
+        self.legs(tenant).into_iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
+    }
+
+    /// What wakes a reader of a tenant, if the node keeps events.
+    pub fn news(&self, tenant: TenantId) -> Option<News> {
+        let redrawn = self.atlas().map(|atlas| atlas.watch());
+        Some(News { node: self.downgrade(), tenant, written: self.at(tenant).events()?.watch(), redrawn })
+    }
+
+    /// Whether another node has what followed an event that is older than what this one keeps.
+    pub async fn is_given_events_after(&self, after: EventNo, tenant: TenantId) -> bool {
+        // What is left of the very entry where this node begins nobody would miss, and so nobody would ask for it.
+        let is_older = self.oldest_event(tenant).is_some_and(|oldest| after.seq < oldest.seq);
+        let is_whole = async || matches!(self.event_page(Cursor::after(after), tenant).await, Ok((_, Page { gap: None, .. })));
+        self.cluster().is_some() && is_older && is_whole().await
+    }
+
+    /// Whether an event that a reader may have seen on another node exists; waits until this node has it.
+    ///
+    /// # Errors
+    /// `Busy` while this node is too far behind to tell.
+    pub async fn comes_to(&self, no: EventNo, tenant: TenantId) -> Result<bool, PortError> {
+        let has_come = || self.newest_event(tenant).is_some_and(|newest| no <= newest);
+        let Some(cluster) = self.cluster() else { return Ok(has_come()) };
+        cluster.catch_up_all().await?;
+        let applied = EventNo::after_entry(self.at(tenant).cell().applied());
+        if no > applied.behind_moves(self.legs(tenant).len().saturating_sub(1)) {
+            return Ok(has_come());
+        }
+        // Its entry is here, and the event journal follows.
+        if let Some(mut news) = self.news(tenant) {
+            let _as_it_stands = timeout(BEHIND_MAX, async { while !has_come() && news.changed().await {} }).await;
+        }
+        if has_come() { Ok(true) } else { Err(PortError::Busy { retry_after: Millis(1_000) }) }
+    }
+
+    /// Adds the names of the tenant's active policy; whether the node could answer. Where it could not, symbols are shown.
+    pub async fn learn_names(&self, tenant: TenantId, names: &mut Names) -> bool {
+        let policy = self.query(tenant, |machine| machine.policy().cloned()).await;
+        if let Ok(Some(policy)) = &policy {
+            names.learn(policy);
+        }
+        self.at(tenant).live().tallies().read(tenant, |tally| names.learn_rules(tally.rules()));
+        policy.is_ok()
     }
 }
 

@@ -290,16 +290,8 @@ where
         if let Some(cluster) = &cluster {
             live.join(cluster.clone());
         }
-        let reads = Arc::new(tokio::sync::Semaphore::new(READS_MAX));
-        let gauge = Arc::downgrade(&reads);
-        gauges.register("transcript_reads", READS_MAX as u64, move || {
-            gauge.upgrade().map(|reads| (READS_MAX - reads.available_permits().min(READS_MAX)) as u64)
-        });
-        let streams = Arc::new(tokio::sync::Semaphore::new(EVENT_STREAMS_MAX));
-        let gauge = Arc::downgrade(&streams);
-        gauges.register("event_streams", EVENT_STREAMS_MAX as u64, move || {
-            gauge.upgrade().map(|places| (EVENT_STREAMS_MAX - places.available_permits().min(EVENT_STREAMS_MAX)) as u64)
-        });
+        let reads = crate::gauges::semaphore(&gauges, "transcript_reads", READS_MAX);
+        let streams = crate::gauges::semaphore(&gauges, "event_streams", EVENT_STREAMS_MAX);
         let inner = Inner {
             name,
             cell,

@@ -5,9 +5,10 @@
 //! them. One activation of a tenant at a time: a second one meanwhile is a conflict, never a race. It refuses to know HTTP.
 
 use super::{NodeHandle, WeakNode};
+use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cluster::Texts;
 use tidegate_core::policy::{self, FileFault, FileFaults, Options};
@@ -93,14 +94,10 @@ impl PolicyTexts {
         Self { directory, recent: Mutex::default(), under_way: Mutex::default(), writing: Mutex::default() }
     }
 
-    fn recent(&self) -> MutexGuard<'_, VecDeque<([u8; 32], Arc<str>)>> {
-        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Keeps a text, and says whether that went well; called where blocking is allowed.
     fn keep(&self, hash: [u8; 32], text: &str) -> bool {
         {
-            let mut recent = self.recent();
+            let mut recent = self.recent.lock();
             recent.retain(|(other, _)| *other != hash);
             if recent.len() == TEXTS_MAX {
                 recent.pop_front();
@@ -108,7 +105,7 @@ impl PolicyTexts {
             recent.push_back((hash, text.into()));
         }
         let Some(directory) = &self.directory else { return true };
-        let _one_writer = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one_writer = self.writing.lock();
         let write = || files::open(directory)?.replace(&file_name(&hash), text.as_bytes());
         // The policy is in the log all the same; only its text cannot be shown after a restart.
         write().inspect_err(|error| tracing::warn!(%error, "the text of a policy could not be stored")).is_ok()
@@ -116,7 +113,7 @@ impl PolicyTexts {
 
     /// A text by its hash; called where blocking is allowed.
     fn find(&self, hash: &[u8; 32]) -> Option<Arc<str>> {
-        if let Some((_, text)) = self.recent().iter().find(|(other, _)| other == hash) {
+        if let Some((_, text)) = self.recent.lock().iter().find(|(other, _)| other == hash) {
             return Some(Arc::clone(text));
         }
         let text = std::fs::read_to_string(self.directory.as_ref()?.join(file_name(hash))).ok()?;
@@ -146,7 +143,7 @@ struct Activation<'n> {
 
 impl Drop for Activation<'_> {
     fn drop(&mut self) {
-        self.texts.under_way.lock().unwrap_or_else(PoisonError::into_inner).retain(|tenant| *tenant != self.tenant);
+        self.texts.under_way.lock().retain(|tenant| *tenant != self.tenant);
     }
 }
 
@@ -213,7 +210,7 @@ impl NodeHandle {
     ) -> Result<ActivePolicy, ActivateError> {
         let texts = &self.inner.texts;
         let _activation = {
-            let mut under_way = texts.under_way.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut under_way = texts.under_way.lock();
             if under_way.contains(&tenant) {
                 return Err(ActivateError::UnderWay);
             }

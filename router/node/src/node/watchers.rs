@@ -5,8 +5,9 @@
 
 use super::{NodeHandle, WeakNode};
 use crate::actors::Live;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use tidegate_model::port::Watch;
 use tidegate_model::{CellId, TenantId};
 
@@ -46,7 +47,7 @@ impl Watch for Registration {}
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        lock(&self.crowd.all).remove(&self.number);
+        self.crowd.all.lock().remove(&self.number);
     }
 }
 
@@ -66,7 +67,7 @@ impl Watchers {
         let (mut turn, place) = crowd.follow(node, tenant);
         let watcher = Arc::new(Watcher { registered: Mutex::new(register(place.live())), register: Box::new(register) });
         turn.came += 1;
-        lock(&crowd.all).insert(turn.came, Arc::downgrade(&watcher));
+        crowd.all.lock().insert(turn.came, Arc::downgrade(&watcher));
         Box::new(Registration { crowd: Arc::clone(crowd), number: turn.came, _watcher: watcher })
     }
 
@@ -94,13 +95,13 @@ impl Watchers {
 impl Crowd {
     /// Takes the turn, and registers everybody where the tenant is.
     fn follow(&self, node: &NodeHandle, tenant: TenantId) -> (MutexGuard<'_, Turn>, NodeHandle) {
-        let mut turn = lock(&self.turn);
+        let mut turn = self.turn.lock();
         let place = node.atlas().and_then(|atlas| atlas.place(tenant));
         let there = node.beside(place.map(|(cell, _)| cell));
         if std::mem::replace(&mut turn.place, place) != place {
-            let all: Vec<_> = lock(&self.all).values().filter_map(Weak::upgrade).collect();
+            let all: Vec<_> = self.all.lock().values().filter_map(Weak::upgrade).collect();
             for watcher in all {
-                let mut registered = lock(&watcher.registered);
+                let mut registered = watcher.registered.lock();
                 // It may be the same cell again, where a desk would take its own place.
                 *registered = Box::new(Nowhere);
                 *registered = (watcher.register)(there.live());
@@ -113,7 +114,3 @@ impl Crowd {
 struct Nowhere;
 
 impl Watch for Nowhere {}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}

@@ -24,8 +24,9 @@ pub use pace::{DEPARTURE_AGE_MAX, DEPARTURES_MAX, DEPARTURES_MIN, WAIT_MAX};
 use arc_swap::ArcSwapOption;
 use dashmap::DashMap;
 use names::Known;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cell::gauge::Gauges;
@@ -121,15 +122,9 @@ impl Standings {
             moved: Notify::new(),
             lost: AtomicBool::new(false),
         });
-        let weak = Arc::downgrade(&inner);
-        gauges.register("standing_contacts", CONTACTS_MAX as u64, move || {
-            weak.upgrade().map(|inner| inner.contacts.load(Ordering::Relaxed) as u64)
-        });
-        let weak = Arc::downgrade(&inner);
-        gauges.register("standing_names", NAMES_MAX as u64, move || weak.upgrade().map(|inner| lock(&inner.names).len() as u64));
-        let weak = Arc::downgrade(&inner);
-        let replies = move || weak.upgrade().map(|inner| lock(&inner.replies).len() as u64);
-        gauges.register("standing_replies", NAMES_MAX as u64, replies);
+        crate::gauges::watch(gauges, "standing_contacts", CONTACTS_MAX, &inner, |inner| inner.contacts.load(Ordering::Relaxed));
+        crate::gauges::watch(gauges, "standing_names", NAMES_MAX, &inner, |inner| inner.names.lock().len());
+        crate::gauges::watch(gauges, "standing_replies", NAMES_MAX, &inner, |inner| inner.replies.lock().len());
         Self { inner }
     }
 
@@ -141,7 +136,7 @@ impl Standings {
     /// Asks the machines for what is open, and keeps the views from then on, on the current runtime.
     pub(crate) async fn start(&self, cell: CellHandle) {
         self.inner.cell.store(Some(Arc::new(cell)));
-        let receiver = lock(&self.inner.receiver).take();
+        let receiver = self.inner.receiver.lock().take();
         let Some(receiver) = receiver else { return };
         self.inner.rebuild_all().await;
         tokio::spawn(keep(Arc::downgrade(&self.inner), receiver));
@@ -156,7 +151,7 @@ impl Standings {
     pub(crate) fn standing(&self, tenant: TenantId, conversation: ConversationId) -> Option<Standing> {
         let at = self.inner.cell.load().as_ref()?.log_time();
         let view = self.inner.view(tenant)?;
-        let place = lock(&view).place(conversation, at)?;
+        let place = view.lock().place(conversation, at)?;
         // Quantiles cost microseconds: not under the lock that the keeper waits for.
         let wait = place.observed.interval(place.position);
         Some(Standing { queue: place.queue, position: place.position, waiting: place.waiting, wait, at })
@@ -164,12 +159,12 @@ impl Standings {
 
     /// Since when the longest waiting contact of each queue waits, where somebody does.
     pub(crate) fn oldest(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
-        self.inner.view(tenant).map(|view| lock(&view).oldest()).unwrap_or_default()
+        self.inner.view(tenant).map(|view| view.lock().oldest()).unwrap_or_default()
     }
 
     /// The seat that serves a conversation.
     pub(crate) fn served_by(&self, tenant: TenantId, conversation: ConversationId) -> Option<SeatId> {
-        lock(&*self.inner.view(tenant)?).served_by(conversation)
+        self.inner.view(tenant)?.lock().served_by(conversation)
     }
 
     /// Once the view knows all outputs that were handed over before the call, or is late.
@@ -197,25 +192,25 @@ impl Standings {
     /// What to know of a contact beside its offer, as of all outputs handed over before the question.
     pub(crate) async fn context(&self, tenant: TenantId, conversation: ConversationId) -> Option<OfferContext> {
         self.caught_up().await;
-        let asked = lock(&*self.inner.view(tenant)?).asked(conversation)?;
+        let asked = self.inner.view(tenant)?.lock().asked(conversation)?;
         Some(OfferContext {
             account: asked.account,
             class: asked.class,
             skills: asked.skills.into_iter().filter(|(skill, _)| !skill.is_none()).collect(),
             returned: asked.returned,
-            customer: lock(&self.inner.names).of((tenant, conversation)),
-            replies: lock(&self.inner.replies).of((tenant, conversation)),
+            customer: self.inner.names.lock().of((tenant, conversation)),
+            replies: self.inner.replies.lock().of((tenant, conversation)),
         })
     }
 
     /// Keeps what a customer wants to be called.
     pub(crate) fn introduce(&self, tenant: TenantId, conversation: ConversationId, name: &str) {
-        lock(&self.inner.names).keep((tenant, conversation), (!name.is_empty()).then(|| Arc::from(name)));
+        self.inner.names.lock().keep((tenant, conversation), (!name.is_empty()).then(|| Arc::from(name)));
     }
 
     /// Keeps how many answers a conversation's provider still lets through.
     pub(crate) fn replies(&self, tenant: TenantId, conversation: ConversationId, replies: Replies) {
-        lock(&self.inner.replies).keep((tenant, conversation), Some(replies));
+        self.inner.replies.lock().keep((tenant, conversation), Some(replies));
     }
 }
 
@@ -234,7 +229,7 @@ impl Inner {
         let mut anew = false;
         // One lock a handful of events: a reader never waits for a whole batch.
         for events in batch.events.chunks(16) {
-            let mut view = lock(&view);
+            let mut view = view.lock();
             let before = view.len();
             for event in events {
                 let room = self.contacts.load(Ordering::Relaxed) + view.len() - before < CONTACTS_MAX;
@@ -245,7 +240,7 @@ impl Inner {
         }
         if batch.events.last() == Some(&Event::Gone) {
             self.views.remove(&batch.tenant);
-            self.count(lock(&view).len(), 0);
+            self.count(view.lock().len(), 0);
             return false;
         }
         anew
@@ -272,7 +267,7 @@ impl Inner {
         let Some((classes, now)) = self.ask(tenant, |machine| (machine.classes(), machine.now())).await else { return };
         let view = self.view_or_new(tenant);
         {
-            let mut view = lock(&view);
+            let mut view = view.lock();
             let before = view.len();
             view.begin_rebuild(classes, now);
             self.count(before, 0);
@@ -283,7 +278,7 @@ impl Inner {
                 return;
             };
             for rows in rows.chunks(64) {
-                let mut view = lock(&view);
+                let mut view = view.lock();
                 let before = view.len();
                 let room = CONTACTS_MAX.saturating_sub(self.contacts.load(Ordering::Relaxed));
                 for row in rows.iter().take(room) {
@@ -336,10 +331,6 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>) {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -370,7 +361,7 @@ mod tests {
         assert_eq!((reading.length, reading.limit), (BATCHES_MAX as u64, BATCHES_MAX as u64));
         assert!(standings.inner.lost.load(Ordering::Acquire));
         // The keeper throws away what has a hole; what comes after the rebuild counts.
-        let receiver = lock(&standings.inner.receiver).take().expect("not started yet");
+        let receiver = standings.inner.receiver.lock().take().expect("not started yet");
         let keeper = tokio::spawn(keep(Arc::downgrade(&standings.inner), receiver));
         while standings.inner.applied.load(Ordering::Acquire) < 10 * BATCHES_MAX as u64 {
             tokio::task::yield_now().await;

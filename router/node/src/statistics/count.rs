@@ -125,6 +125,7 @@ pub struct Evenness {
     pub idle_gap: Millis,
 }
 
+#[doc(hidden)]
 impl Tally {
     /// Counts against the targets of this table from now on.
     pub(crate) fn aim(&mut self, desk: Arc<Desk>) {
@@ -190,7 +191,6 @@ impl Tally {
     }
 
     /// Fairness among equal agents: those of one supply class.
-    #[doc(hidden)]
     pub fn evenness(&mut self, seats: &[SeatView], now: Timestamp) -> Evenness {
         let window = self.agents_since.map_or(WINDOW, |since| now.since(since).min(WINDOW));
         let mut classes = HashMap::<u32, Fairness>::new();
@@ -210,7 +210,6 @@ impl Tally {
     }
 
     /// Waits by customer class over the last hour.
-    #[doc(hidden)]
     pub fn waits(&self, now: Timestamp) -> impl Iterator<Item = (ClassName, ClassWaits)> {
         self.classes.iter().filter_map(move |(class, tally)| Some((*class, tally.waits(now)?)))
     }
@@ -235,49 +234,41 @@ impl Tally {
     }
 
     /// What the rules of the review are called.
-    #[doc(hidden)]
     pub fn rules(&self) -> impl Iterator<Item = &String> {
         self.rules.values()
     }
 
     /// What was found, by rule and its name.
-    #[doc(hidden)]
     pub fn findings(&self) -> impl Iterator<Item = (Option<&str>, Findings)> {
         self.findings.iter().map(|(rule, findings)| (self.rules.get(rule).map(String::as_str), *findings))
     }
 
     /// The counts of a queue, if any contact of it has left.
-    #[doc(hidden)]
     pub fn queue(&self, name: QueueName) -> Option<&QueueTally> {
         self.queues.get(&name)
     }
 
     /// Refused contacts, in the order of [`REFUSALS`].
-    #[doc(hidden)]
     pub fn refused(&self) -> [u64; REFUSALS.len()] {
         self.refused
     }
 
     /// The target of a queue.
-    #[doc(hidden)]
     pub fn target(&self, name: QueueName) -> Target {
         self.targets.get(&name).copied().unwrap_or_default()
     }
 
     /// Codes and how often each was chosen.
-    #[doc(hidden)]
     pub fn codes(&self) -> impl Iterator<Item = (ReasonName, u64)> {
         self.codes.iter().map(|(code, count)| (*code, *count))
     }
 
     /// The table that is shown from.
-    #[doc(hidden)]
     pub fn desk(&self) -> &Desk {
         &self.desk
     }
 
     /// When the first contact left that is counted here.
-    #[doc(hidden)]
     pub fn since(&self) -> Option<Timestamp> {
         self.since
     }

@@ -20,8 +20,9 @@ pub use fair::ClassWaits;
 
 use dashmap::DashMap;
 use fair::Turn;
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::name::ReasonName;
@@ -100,6 +101,7 @@ impl Feed {
     }
 }
 
+#[doc(hidden)]
 impl Tallies {
     /// Empty ones; their queue is registered in `gauges`.
     pub(crate) fn new(gauges: &Gauges) -> Self {
@@ -115,26 +117,24 @@ impl Tallies {
 
     /// Counts from now on, on the current runtime.
     pub(crate) fn start(&self, tenants: Vec<TenantId>, desk_of: DeskOf, log_time: LogTime) {
-        if let Some(receiver) = lock(&self.inner.receiver).take() {
+        if let Some(receiver) = self.inner.receiver.lock().take() {
             tokio::spawn(keep(Arc::downgrade(&self.inner), receiver, tenants, desk_of, log_time));
         }
     }
 
     /// Learns what the rules of a tenant's review are called.
     pub(crate) fn name_rules(&self, tenant: TenantId, names: impl IntoIterator<Item = String>) {
-        lock(&self.inner.tally(tenant)).name_rules(names);
+        self.inner.tally(tenant).lock().name_rules(names);
     }
 
     /// Looks at a tenant's counts.
-    #[doc(hidden)]
     pub fn read<R>(&self, tenant: TenantId, look: impl FnOnce(&mut Tally) -> R) -> Option<R> {
         let tally = Arc::clone(self.inner.tallies.get(&tenant)?.value());
-        let seen = look(&mut lock(&tally));
+        let seen = look(&mut tally.lock());
         Some(seen)
     }
 
     /// Events that did not fit and are in no count.
-    #[doc(hidden)]
     pub fn missed(&self) -> u64 {
         self.inner.missed.load(Ordering::Relaxed)
     }
@@ -153,10 +153,10 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
             }
             let Some(tally) = inner.upgrade().map(|inner| inner.tally(tenant)) else { return };
             match event {
-                Event::Left(record) => lock(&tally).left(&record),
-                Event::WrappedUp(code) => lock(&tally).wrapped_up(code),
-                Event::Flagged(rule, gravity, at) => lock(&tally).flagged(rule, gravity, at),
-                Event::Seat(seat, turn) => lock(&tally).turned(seat, turn, log_time()),
+                Event::Left(record) => tally.lock().left(&record),
+                Event::WrappedUp(code) => tally.lock().wrapped_up(code),
+                Event::Flagged(rule, gravity, at) => tally.lock().flagged(rule, gravity, at),
+                Event::Seat(seat, turn) => tally.lock().turned(seat, turn, log_time()),
                 Event::Policy => {}
             }
         }
@@ -168,7 +168,7 @@ async fn aim(inner: &Weak<Inner>, tenant: TenantId, desk_of: &DeskOf) {
     if let Some(desk) = desk_of(tenant).await
         && let Some(inner) = inner.upgrade()
     {
-        lock(&inner.tally(tenant)).aim(desk);
+        inner.tally(tenant).lock().aim(desk);
     }
 }
 
@@ -176,10 +176,6 @@ impl Inner {
     fn tally(&self, tenant: TenantId) -> Arc<Mutex<Tally>> {
         Arc::clone(self.tallies.entry(tenant).or_default().value())
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -197,7 +193,7 @@ mod tests {
             feed.outputs(TenantId(1), &[]);
         }
         assert_eq!(tallies.missed(), 10);
-        let receiver = lock(&tallies.inner.receiver).take().expect("not started yet");
+        let receiver = tallies.inner.receiver.lock().take().expect("not started yet");
         let keeper = tokio::spawn(keep(
             Arc::downgrade(&tallies.inner),
             receiver,

@@ -5,8 +5,9 @@
 //! thrown away by the keeper, because its story has a hole. Of several nodes only the one that leads hands anything over. It refuses to know spans.
 
 use super::status::Counters;
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 use tidegate_cell::cell::{Passage, PassageTap};
 use tidegate_model::input::Input;
@@ -66,7 +67,7 @@ pub(super) struct Feed {
 impl PassageTap for Feed {
     fn passed(&self, passage: &Passage<'_>) {
         let moments = Moments { seq: passage.seq, received: passage.submitted, durable: passage.durable, decided: passage.decided };
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = self.pending.lock();
         for output in passage.outputs {
             if let Some(what) = of(output, passage.bytes) {
                 pending.push(Fact { tenant: passage.tenant, moments, what });
@@ -75,7 +76,7 @@ impl PassageTap for Feed {
     }
 
     fn flush(&self) {
-        let mut facts = std::mem::take(&mut *self.pending.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut facts = std::mem::take(&mut *self.pending.lock());
         let leads = (self.leads)();
         if self.led.swap(leads, Ordering::AcqRel) != leads {
             // Whoever begins to lead asks the machines what is open, and whoever has led follows it no more.

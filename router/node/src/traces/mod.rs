@@ -38,11 +38,12 @@ use feed::{Fact, Feed, What};
 use link::Links;
 use opentelemetry_otlp::SpanExporter;
 use opentelemetry_sdk::trace::SpanData;
+use parking_lot::Mutex;
 use spans::{Anchor, Book, Words};
 use status::Counters;
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cell::cell::PassageTap;
@@ -121,18 +122,16 @@ impl Traces {
             tasks: Mutex::default(),
             stop: Notify::new(),
         });
-        let weak = Arc::downgrade(&inner);
-        gauges.register("trace_contacts", CONTACTS_MAX as u64, move || {
-            weak.upgrade().map(|inner| inner.counters.followed.load(Ordering::Relaxed))
+        crate::gauges::watch(gauges, "trace_contacts", CONTACTS_MAX, &inner, |inner| {
+            inner.counters.followed.load(Ordering::Relaxed) as usize
         });
-        let weak = Arc::downgrade(&inner);
-        gauges.register("trace_links", LINKS_MAX as u64, move || weak.upgrade().map(|inner| lock(&inner.links).len() as u64));
+        crate::gauges::watch(gauges, "trace_links", LINKS_MAX, &inner, |inner| inner.links.lock().len());
         Ok((Self { inner }, Arc::new(feed)))
     }
 
     /// Asks the machines for what is open, and follows contacts from then on, on the current runtime.
     pub(crate) fn start(&self, node: impl Cells + 'static) {
-        let Some(Idle { config, exporter, facts, spans: (sender, receiver), words, leads }) = lock(&self.inner.idle).take() else {
+        let Some(Idle { config, exporter, facts, spans: (sender, receiver), words, leads }) = self.inner.idle.lock().take() else {
             return;
         };
         let keeper = Keeper {
@@ -145,7 +144,7 @@ impl Traces {
             made: Vec::new(),
         };
         let exporting = export::run(exporter, receiver, Arc::clone(&self.inner.counters), config.company);
-        *lock(&self.inner.tasks) = vec![tokio::spawn(keeper.run(facts)), tokio::spawn(exporting)];
+        *self.inner.tasks.lock() = vec![tokio::spawn(keeper.run(facts)), tokio::spawn(exporting)];
     }
 
     /// How they stand.
@@ -158,14 +157,14 @@ impl Traces {
     /// passed over.
     pub fn link(&self, tenant: TenantId, event: EventId, header: &str) {
         if let Some(parent) = parent(header) {
-            lock(&self.inner.links).keep((tenant, event), parent);
+            self.inner.links.lock().keep((tenant, event), parent);
         }
     }
 
     /// Sends what stands here, for a few seconds at most; then nothing is followed any more.
     pub(crate) async fn stop(&self) {
         self.inner.stop.notify_one();
-        let tasks = std::mem::take(&mut *lock(&self.inner.tasks));
+        let tasks = std::mem::take(&mut *self.inner.tasks.lock());
         let until = tokio::time::Instant::now() + FLUSH;
         for mut task in tasks {
             if tokio::time::timeout_at(until, &mut task).await.is_err() {
@@ -218,7 +217,7 @@ impl Keeper {
             for fact in batch {
                 is_new_policy |= matches!(fact.what, What::PolicyChanged);
                 let links = &self.inner.links;
-                self.book.take(fact, &self.words, |tenant, event| lock(links).of((tenant, event)), &mut self.made);
+                self.book.take(fact, &self.words, |tenant, event| links.lock().of((tenant, event)), &mut self.made);
             }
             if is_new_policy {
                 self.learn_words().await;
@@ -278,8 +277,4 @@ impl Keeper {
             }
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -9,10 +9,11 @@ use super::{Answer, Letter, Next, Plan, Ticket, Verdict};
 use super::{BookError, Part, Pause, Secret, Standing, Subscription, decode_letters, encode_letters};
 use super::{Draft, HOOKS_PER_TENANT_MAX, HookError, HookView, WebhooksConfig, checked_secret, new_secret, place_of};
 use super::{Kept, Store};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tidegate_cell::cell::chain;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{Seq, TenantId, Timestamp};
@@ -94,24 +95,14 @@ struct State {
     removed: bool,
 }
 
-impl Hook {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl Inner {
-    fn hooks(&self) -> MutexGuard<'_, BTreeMap<u32, Arc<Hook>>> {
-        self.hooks.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn now_ms(&self) -> u64 {
         self.began.1 + self.began.0.elapsed().as_millis() as u64
     }
 
     fn find(&self, tenant: TenantId, id: u32) -> Result<Arc<Hook>, HookError> {
-        let hook = self.hooks().get(&id).cloned().ok_or(HookError::Unknown)?;
-        let own = hook.state().subscription.tenant == tenant;
+        let hook = self.hooks.lock().get(&id).cloned().ok_or(HookError::Unknown)?;
+        let own = hook.state.lock().subscription.tenant == tenant;
         if own { Ok(hook) } else { Err(HookError::Unknown) }
     }
 
@@ -119,7 +110,7 @@ impl Inner {
     async fn save(self: &Arc<Self>, hook: &Arc<Hook>) -> Result<(), HookError> {
         let _one = hook.saving.lock().await;
         let (tenant, parts) = {
-            let mut state = hook.state();
+            let mut state = hook.state.lock();
             if state.removed || !state.dirty {
                 return Ok(());
             }
@@ -138,7 +129,7 @@ impl Inner {
         let with_letters = parts.len() > 1;
         let written = self.store.write(tenant, hook.id, parts).await;
         if written.is_err() {
-            let mut state = hook.state();
+            let mut state = hook.state.lock();
             state.dirty = true;
             state.letters_dirty |= with_letters;
         }
@@ -162,7 +153,7 @@ impl Webhooks {
         node: impl EventSource + 'static,
         runtime: tokio::runtime::Handle,
     ) -> Result<Self, HookError> {
-        let wall = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_millis() as u64);
+        let wall = tidegate_store::wall_ms();
         let (kept, last) = store.load().await?;
         let mut hooks = BTreeMap::new();
         for kept in kept {
@@ -181,7 +172,7 @@ impl Webhooks {
             began: (Instant::now(), wall),
         });
         let webhooks = Self { inner };
-        let all: Vec<_> = webhooks.inner.hooks().values().cloned().collect();
+        let all: Vec<_> = webhooks.inner.hooks.lock().values().cloned().collect();
         for hook in all {
             webhooks.spawn(hook);
         }
@@ -190,7 +181,7 @@ impl Webhooks {
 
     fn spawn(&self, hook: Arc<Hook>) {
         let inner = Arc::clone(&self.inner);
-        let mut loops = self.inner.loops.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut loops = self.inner.loops.lock();
         while loops.try_join_next().is_some() {}
         loops.spawn_on(run(inner, hook), &self.inner.runtime);
     }
@@ -198,11 +189,11 @@ impl Webhooks {
     /// Ends all loops; attempts under way are dropped (and made again later), cursors are saved.
     pub(crate) async fn stop(&self) {
         self.inner.stopping.store(true, Ordering::Release);
-        let all: Vec<_> = self.inner.hooks().values().cloned().collect();
+        let all: Vec<_> = self.inner.hooks.lock().values().cloned().collect();
         for hook in &all {
             hook.bell.notify_one();
         }
-        let mut loops = std::mem::take(&mut *self.inner.loops.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut loops = std::mem::take(&mut *self.inner.loops.lock());
         while loops.join_next().await.is_some() {}
     }
 
@@ -221,8 +212,8 @@ impl Webhooks {
             None => new_secret()?,
         };
         let mut last = inner.list.lock().await;
-        let is_own = |hook: &&Arc<Hook>| hook.state().subscription.tenant == tenant;
-        let places: BTreeSet<u32> = inner.hooks().values().filter(is_own).map(|hook| place_of(hook.id)).collect();
+        let is_own = |hook: &&Arc<Hook>| hook.state.lock().subscription.tenant == tenant;
+        let places: BTreeSet<u32> = inner.hooks.lock().values().filter(is_own).map(|hook| place_of(hook.id)).collect();
         if places.len() >= HOOKS_PER_TENANT_MAX {
             return Err(HookError::TooMany);
         }
@@ -242,7 +233,7 @@ impl Webhooks {
         let hook = Arc::new(hook_of(subscription.clone(), filter, &inner.config, from));
         inner.save_settings(&hook, &subscription).await?;
         *last = id;
-        inner.hooks().insert(id, Arc::clone(&hook));
+        inner.hooks.lock().insert(id, Arc::clone(&hook));
         self.spawn(Arc::clone(&hook));
         Ok((self.view_of(&hook), secret))
     }
@@ -254,7 +245,7 @@ impl Webhooks {
     pub async fn change(&self, tenant: TenantId, id: u32, draft: Draft) -> Result<HookView, HookError> {
         let _one = self.inner.list.lock().await;
         let hook = self.inner.find(tenant, id)?;
-        let mut subscription = hook.state().subscription.clone();
+        let mut subscription = hook.state.lock().subscription.clone();
         if let Some(url) = draft.url {
             self.inner.sender.check(&url)?;
             subscription.url = url;
@@ -271,7 +262,7 @@ impl Webhooks {
         }
         self.inner.save_settings(&hook, &subscription).await?;
         {
-            let mut state = hook.state();
+            let mut state = hook.state.lock();
             state.subscription = subscription;
             state.filter = filter;
             state.revision += 1;
@@ -298,14 +289,14 @@ impl Webhooks {
             Some(text) => checked_secret(text)?,
             None => new_secret()?,
         };
-        let mut subscription = hook.state().subscription.clone();
+        let mut subscription = hook.state.lock().subscription.clone();
         let now = self.inner.now_ms();
         // Two at a time: of those before only the newest goes on, for its time.
         let before = subscription.secrets.pop().map(|old| Secret { until_ms: Some(now + keep.as_millis() as u64), ..old });
         subscription.secrets = before.into_iter().filter(|old| old.until_ms > Some(now)).collect();
         subscription.secrets.push(Secret { text: text.clone(), until_ms: None });
         self.inner.save_settings(&hook, &subscription).await?;
-        hook.state().subscription = subscription;
+        hook.state.lock().subscription = subscription;
         Ok((self.view_of(&hook), text))
     }
 
@@ -318,14 +309,14 @@ impl Webhooks {
         let hook = self.inner.find(tenant, id)?;
         {
             let _saved = hook.saving.lock().await;
-            hook.state().removed = true;
+            hook.state.lock().removed = true;
             let removed = self.inner.store.remove(tenant, id).await;
             if removed.is_err() {
-                hook.state().removed = false;
+                hook.state.lock().removed = false;
             }
             removed?;
         }
-        self.inner.hooks().remove(&id);
+        self.inner.hooks.lock().remove(&id);
         hook.bell.notify_one();
         Ok(())
     }
@@ -333,14 +324,14 @@ impl Webhooks {
     /// The tenant's subscriptions, by number.
     #[must_use]
     pub fn list(&self, tenant: TenantId) -> Vec<HookView> {
-        let all: Vec<_> = self.inner.hooks().values().cloned().collect();
+        let all: Vec<_> = self.inner.hooks.lock().values().cloned().collect();
         all.iter().map(|hook| self.view_of(hook)).filter(|view| view.subscription.tenant == tenant).collect()
     }
 
     /// Every subscription of the node, by number.
     #[must_use]
     pub fn all(&self) -> Vec<HookView> {
-        let all: Vec<_> = self.inner.hooks().values().cloned().collect();
+        let all: Vec<_> = self.inner.hooks.lock().values().cloned().collect();
         all.iter().map(|hook| self.view_of(hook)).collect()
     }
 
@@ -359,7 +350,7 @@ impl Webhooks {
     /// [`HookError::Unknown`].
     pub fn letters(&self, tenant: TenantId, id: u32, after: EventNo, max: usize) -> Result<Vec<Letter>, HookError> {
         let hook = self.inner.find(tenant, id)?;
-        let letters = hook.state().plan.letters(after).take(max).cloned().collect();
+        let letters = hook.state.lock().plan.letters(after).take(max).cloned().collect();
         Ok(letters)
     }
 
@@ -370,7 +361,7 @@ impl Webhooks {
     pub async fn resend(&self, tenant: TenantId, id: u32, no: EventNo) -> Result<(), HookError> {
         let hook = self.inner.find(tenant, id)?;
         {
-            let mut state = hook.state();
+            let mut state = hook.state.lock();
             if !state.plan.resend(no) {
                 return Err(HookError::UnknownLetter);
             }
@@ -393,7 +384,7 @@ impl Webhooks {
             return Err(HookError::Place { floor, newest });
         }
         {
-            let mut state = hook.state();
+            let mut state = hook.state.lock();
             state.plan.rewind();
             state.read = after;
             state.life += 1;
@@ -410,7 +401,7 @@ impl Webhooks {
     /// [`HookError::Unknown`].
     pub async fn ping(&self, tenant: TenantId, id: u32) -> Result<Answer, HookError> {
         let hook = self.inner.find(tenant, id)?;
-        let subscription = hook.state().subscription.clone();
+        let subscription = hook.state.lock().subscription.clone();
         let at = Timestamp(self.inner.now_ms());
         // Its own number: a receiver that drops repetitions must hear each ping.
         let no = EventNo { seq: Seq(at.0), index: u32::MAX };
@@ -422,9 +413,9 @@ impl Webhooks {
     }
 
     fn view_of(&self, hook: &Hook) -> HookView {
-        let tenant = hook.state().subscription.tenant;
+        let tenant = hook.state.lock().subscription.tenant;
         let newest = self.inner.node.range(tenant).map_or(EventNo::START, |(_, newest)| newest);
-        let state = hook.state();
+        let state = hook.state.lock();
         let (pending, in_flight) = state.plan.load();
         HookView {
             subscription: state.subscription.clone(),
@@ -446,7 +437,7 @@ impl Webhooks {
 
 impl std::fmt::Debug for Webhooks {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Webhooks").field("subscriptions", &self.inner.hooks().len()).finish_non_exhaustive()
+        f.debug_struct("Webhooks").field("subscriptions", &self.inner.hooks.lock().len()).finish_non_exhaustive()
     }
 }
 
@@ -483,7 +474,7 @@ fn load(kept: Kept, config: &WebhooksConfig) -> Result<Hook, HookError> {
     let from = subscription.from;
     let hook = hook_of(subscription, filter, config, from);
     {
-        let mut state = hook.state();
+        let mut state = hook.state.lock();
         let standing = match kept.standing.map(|bytes| Standing::decode(&bytes)) {
             // Killed before its first save: it begins where it began.
             None => Standing { read: from, ..Standing::default() },
@@ -526,11 +517,11 @@ impl Reading {
 }
 
 async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
-    let tenant = hook.state().subscription.tenant;
+    let tenant = hook.state.lock().subscription.tenant;
     let Some(mut news) = inner.node.signal(tenant) else { return };
     let mut sends: JoinSet<Ended> = JoinSet::new();
     let mut reading = {
-        let state = hook.state();
+        let state = hook.state.lock();
         Reading { cursor: Cursor::after(state.read), life: state.life, has_more: true, names: Arc::default() }
     };
     let mut save_at: Option<Instant> = None;
@@ -540,7 +531,7 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
         tokio::time::sleep(AGAIN).await;
     }
     loop {
-        if inner.stopping.load(Ordering::Acquire) || hook.state().removed {
+        if inner.stopping.load(Ordering::Acquire) || hook.state.lock().removed {
             break;
         }
         // News that came while an answer was being dealt with is news all the same.
@@ -549,7 +540,7 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
             read_at = Instant::now() + AGAIN;
         }
         let wake = start(&inner, &hook, &reading, &mut sends);
-        if hook.state().dirty && save_at.is_none() {
+        if hook.state.lock().dirty && save_at.is_none() {
             save_at = Some(Instant::now() + inner.config.save_every);
         }
         if save_at.is_some_and(|at| at <= Instant::now()) {
@@ -597,7 +588,7 @@ fn unsaved(hook: &Hook, error: &HookError, what: &str) {
 async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
     loop {
         let tenant = {
-            let state = hook.state();
+            let state = hook.state.lock();
             if state.life != reading.life {
                 *reading = Reading {
                     cursor: Cursor::after(state.read),
@@ -619,14 +610,14 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
             Ok(read) => read,
             Err(error) => {
                 tracing::error!(webhook = hook.id, error = chain(&error), "events cannot be read");
-                hook.state().last_failure = Some("the event journal cannot be read; see the node's log".to_owned());
+                hook.state.lock().last_failure = Some("the event journal cannot be read; see the node's log".to_owned());
                 return false;
             }
         };
         if page.events.iter().any(|event| matches!(event.fact, Fact::PolicyActivated { .. })) {
             reading.learn_names(inner, tenant).await;
         }
-        let mut state = hook.state();
+        let mut state = hook.state.lock();
         if state.life != reading.life {
             continue;
         }
@@ -648,7 +639,7 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
 
 /// Starts what may be sent now; when the next may, if nothing else happens.
 fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut JoinSet<Ended>) -> Option<u64> {
-    let mut state = hook.state();
+    let mut state = hook.state.lock();
     if state.subscription.pause.is_some() {
         return None;
     }
@@ -684,7 +675,7 @@ async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: 
 async fn ended_one(inner: &Arc<Inner>, hook: &Arc<Hook>, ended: Result<Ended, tokio::task::JoinError>) {
     // A panic of an attempt is a fault of ours: without its ticket the lane would wait for ever, so everything is read again.
     let Ok((ticket, revision, answer)) = ended else {
-        let mut state = hook.state();
+        let mut state = hook.state.lock();
         let oldest = state.plan.pending().first().map(|pending| pending.event.no);
         if let Some(no) = oldest {
             state.read = EventNo { seq: Seq(no.seq.0.saturating_sub(1)), index: u32::MAX };
@@ -694,7 +685,7 @@ async fn ended_one(inner: &Arc<Inner>, hook: &Arc<Hook>, ended: Result<Ended, to
         return;
     };
     let pause = {
-        let mut state = hook.state();
+        let mut state = hook.state.lock();
         if let Answer::Failed { why, .. } = &answer {
             state.last_failure = Some(why.clone());
         }
@@ -713,7 +704,7 @@ async fn ended_one(inner: &Arc<Inner>, hook: &Arc<Hook>, ended: Result<Ended, to
     if pause.is_some() {
         // Behind any change that is being saved, and as it stands then.
         let _one = inner.list.lock().await;
-        let subscription = hook.state().subscription.clone();
+        let subscription = hook.state.lock().subscription.clone();
         if let Err(error) = inner.save_settings(hook, &subscription).await {
             tracing::error!(webhook = hook.id, error = chain(&error), "the pause cannot be saved; it lasts only until a restart");
         }

@@ -18,11 +18,12 @@ pub use record::{Actor, Head, Record};
 pub use verify::{Broken, Verified, VerifyError, read, verify};
 
 use crate::files::{self, Directory};
+use parking_lot::Mutex;
 use record::Line;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 /// A file of the audit is at most about this long, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -123,7 +124,7 @@ impl Audit {
         if let Some(torn) = torn {
             tracing::warn!(bytes = torn, "{} ended in an incomplete record, which was set aside", directory.join(name).display());
             let line = Line::new("audit.torn_tail", Actor::node()).detail("bytes", torn.to_string());
-            audit.lock().append(line.done((now)(), None, "done"))?;
+            audit.inner.lock().append(line.done((now)(), None, "done"))?;
         }
         Ok(audit)
     }
@@ -131,7 +132,7 @@ impl Audit {
     /// The newest record's number and hash.
     #[must_use]
     pub fn head(&self) -> Head {
-        self.lock().head
+        self.inner.lock().head
     }
 
     /// Records durably that an act is asked for. Blocking: one fdatasync.
@@ -144,7 +145,7 @@ impl Audit {
         for (name, value) in details {
             line = line.detail(name, value.clone());
         }
-        let act = self.lock().append(line.clone().done((self.now)(), None, "asked"))?;
+        let act = self.inner.lock().append(line.clone().done((self.now)(), None, "asked"))?;
         Ok(Asked { audit: self.clone(), act, what: line })
     }
 
@@ -165,7 +166,7 @@ impl Audit {
         for (name, value) in details {
             line = line.detail(name, value.clone());
         }
-        self.lock().append(line.done((self.now)(), None, outcome)).map(drop)
+        self.inner.lock().append(line.done((self.now)(), None, outcome)).map(drop)
     }
 
     /// Records after number `after`, `max` at most, oldest first. Blocking; reads files of the audit that hold them.
@@ -174,14 +175,10 @@ impl Audit {
     /// [`AuditError::Io`], also for a line that is no record.
     pub fn read(&self, after: u64, max: usize) -> Result<Vec<Record>, AuditError> {
         let (directory, disk) = {
-            let writer = self.lock();
+            let writer = self.inner.lock();
             (writer.directory.clone(), Arc::clone(&writer.disk))
         };
         verify::read_in(&*disk, after, max).map_err(|source| AuditError::Io { path: directory, what: "read", source })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Writer> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -196,7 +193,7 @@ impl Asked {
         for (name, value) in details {
             line = line.detail(name, value.clone());
         }
-        self.audit.lock().append(line.done((self.audit.now)(), Some(self.act), outcome)).map(drop)
+        self.audit.inner.lock().append(line.done((self.audit.now)(), Some(self.act), outcome)).map(drop)
     }
 }
 

@@ -119,7 +119,7 @@ fn files_follow_each_other() {
     // As if the first file were full.
     for _ in 0..3 {
         audit.asked("a", actor(), None, &[]).expect("asked").outcome("done", &[]).expect("written");
-        audit.lock().bytes = FILE_BYTES_MAX;
+        audit.inner.lock().bytes = FILE_BYTES_MAX;
     }
     drop(audit);
     let verified = verify(dir.path(), &KEY, None).expect("it holds");
@@ -153,7 +153,7 @@ fn after_a_failed_write_nothing_more_is_promised() {
     let dir = filled(1);
     let audit = Audit::open(dir.path(), KEY, now).expect("opened");
     // A descriptor that cannot be written to, as a failing disk.
-    audit.lock().disk = Arc::new(tidegate_journal::RealDisk::beside(dir.path()).expect("read only"));
+    audit.inner.lock().disk = Arc::new(tidegate_journal::RealDisk::beside(dir.path()).expect("read only"));
     assert!(matches!(audit.asked("a", actor(), None, &[]), Err(AuditError::Io { .. })));
     assert!(matches!(audit.asked("a", actor(), None, &[]), Err(AuditError::Failed)));
     assert_eq!(audit.head().n, 2);

@@ -16,13 +16,14 @@ pub(crate) mod common;
 use super::{AdminGrant, Role};
 use crate::files::{self, Directory};
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use subtle::ConstantTimeEq;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
@@ -386,7 +387,7 @@ impl Tokens {
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Arc<Row>>, u64) -> Result<T, TokensError>,
     ) -> Result<T, TokensError> {
-        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.writing.lock();
         let mut rows = BTreeMap::clone(&self.rows.load());
         let done = change(&mut rows, (self.now)())?;
         self.write(&rows)?;

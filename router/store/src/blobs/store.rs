@@ -21,10 +21,11 @@ use super::BlobLimits;
 use super::tree::TEMPORARY;
 use super::usage::{Book, Key, Reserved, charge};
 use crate::keys::{FILE_HEAD, FileKey, Keys, PART, SEALED_PART, opened_length};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tidegate_journal::{Disk, DiskFile};
 use tidegate_model::file::{BlobError, FileFacts, FileHash, FileOwner, FileRef, Uploader};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
@@ -162,20 +163,12 @@ impl<D: Disk> Store<D> {
 
     /// Records, and bytes that tenants are charged.
     pub fn size(&self) -> (u64, u64) {
-        self.book().size()
-    }
-
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn copies(&self) -> MutexGuard<'_, BTreeSet<(FileHash, TenantId, ConversationId)>> {
-        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+        self.book.lock().size()
     }
 
     /// The sealed blobs of an address.
     fn copies_of(&self, hash: FileHash) -> Vec<String> {
-        let copies = self.copies();
+        let copies = self.copies.lock();
         let all = copies.range((hash, TenantId(0), ConversationId(0))..).take_while(|(of, ..)| *of == hash);
         all.map(|copy| copy_name(*copy)).collect()
     }
@@ -213,14 +206,14 @@ impl<D: Disk> Store<D> {
             Some(bytes) if bytes > limit => return Err(BlobError::TooBig { limit }),
             _ => {}
         }
-        let reserved = self.book().reserve(owner, announced.unwrap_or(limit), &self.limits, (self.clock)())?;
+        let reserved = self.book.lock().reserve(owner, announced.unwrap_or(limit), &self.limits, (self.clock)())?;
         let name = self.temporary();
         let begun = self.disk.create(&name).map_err(|error| self.fault("creating a temporary file", &error));
         let begun = begun.and_then(|file| Ok((self.sealing(owner, &file)?, file)));
         let (sealing, file) = match begun {
             Ok(begun) => begun,
             Err(error) => {
-                self.book().settle(&reserved, None);
+                self.book.lock().settle(&reserved, None);
                 let _ = self.disk.remove(&name);
                 return Err(error);
             }
@@ -252,7 +245,7 @@ impl<D: Disk> Store<D> {
     /// [`BlobError::Unknown`] without one, [`BlobError::Damaged`] when it cannot be read.
     pub fn granted(&self, owner: FileOwner, hash: FileHash) -> Result<FileFacts, BlobError> {
         let key = {
-            let mut book = self.book();
+            let mut book = self.book.lock();
             let key = if owner.conversation.is_none() { book.any_of(hash, owner) } else { Some(Key { hash, owner }) };
             key.filter(|key| book.touch(*key, (self.clock)())).ok_or(BlobError::Unknown)?
         };
@@ -326,23 +319,23 @@ impl<D: Disk> Store<D> {
         let names = self.disk.list()?;
         let needed: BTreeSet<FileHash> = referenced.iter().map(|(.., hash)| *hash).collect();
         let mut swept = Swept::default();
-        let unused = self.book().unused_since(before);
+        let unused = self.book.lock().unused_since(before);
         for key in unused {
             if referenced.contains(&(key.owner.tenant, key.owner.conversation, key.hash)) {
                 continue;
             }
             // Under the lock: whoever asks for the record now either used it before, or finds it gone.
-            let mut book = self.book();
+            let mut book = self.book.lock();
             if book.forget(key, before) {
                 self.gone(&name_of(key))?;
                 swept.records += 1;
             }
         }
         for name in names {
-            let book = self.book();
+            let book = self.book.lock();
             if let Some((hash, tenant, conversation)) = copy_of(&name) {
                 if !referenced.contains(&(tenant, conversation, hash)) && !book.names_for(hash, tenant, conversation) {
-                    self.copies().remove(&(hash, tenant, conversation));
+                    self.copies.lock().remove(&(hash, tenant, conversation));
                     self.gone(&name)?;
                     swept.blobs += 1;
                 }
@@ -361,7 +354,7 @@ impl<D: Disk> Store<D> {
                 swept.blobs += 1;
             }
         }
-        self.book().tidy(now);
+        self.book.lock().tidy(now);
         Ok(swept)
     }
 
@@ -372,7 +365,7 @@ impl<D: Disk> Store<D> {
     pub fn forget(&self, tenant: TenantId, conversations: &[ConversationId]) -> io::Result<Swept> {
         let mut swept = Swept::default();
         let is_his = |of: TenantId, conversation| of == tenant && conversations.contains(&conversation);
-        let mut book = self.book();
+        let mut book = self.book.lock();
         for key in book.unused_since(u64::MAX) {
             if is_his(key.owner.tenant, key.owner.conversation) && book.forget(key, u64::MAX) {
                 self.gone(&name_of(key))?;
@@ -383,7 +376,7 @@ impl<D: Disk> Store<D> {
                 }
             }
         }
-        let mut copies = self.copies();
+        let mut copies = self.copies.lock();
         let gone: Vec<_> = copies.iter().filter(|(_, of, conversation)| is_his(*of, *conversation)).copied().collect();
         for copy in gone {
             self.gone(&copy_name(copy))?;
@@ -483,16 +476,16 @@ impl<D: Disk> Upload<D> {
         let key = Key { hash, owner: self.owner };
         {
             // Name and record in one step, as a sweep sees it.
-            let mut book = store.book();
+            let mut book = store.book.lock();
             if let Some(temporary) = &self.temporary {
                 store.disk.rename(temporary, &blob).map_err(|error| store.fault("renaming a blob", &error))?;
-                store.copies().extend(copy_of(&blob));
+                store.copies.lock().extend(copy_of(&blob));
             }
             self.temporary = None;
             book.pend(key, facts.bytes);
         }
         let written = store.write_record(key, &encode_record(stored.as_ref(), (store.clock)()));
-        let mut book = store.book();
+        let mut book = store.book.lock();
         book.unpend(key, written.is_ok(), (store.clock)());
         if let Some(reserved) = self.reserved.take() {
             book.settle(&reserved, written.is_ok().then_some(facts.bytes));
@@ -531,7 +524,7 @@ impl Sealing {
 impl<D: Disk> Drop for Upload<D> {
     fn drop(&mut self) {
         if let Some(reserved) = self.reserved.take() {
-            self.store.book().settle(&reserved, None);
+            self.store.book.lock().settle(&reserved, None);
         }
         if let Some(temporary) = self.temporary.take() {
             // One that stays is swept at the next start.

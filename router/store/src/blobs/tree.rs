@@ -7,12 +7,13 @@
 //!
 //! The data directory's own lock keeps a second process out; [`Tree::open`] comes after it was taken.
 
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use tidegate_journal::Disk;
 
 /// How names of temporaries begin.
@@ -65,7 +66,7 @@ impl Tree {
     }
 
     fn changed(&self, directory: PathBuf) {
-        self.inner.dirty.lock().unwrap_or_else(PoisonError::into_inner).insert(directory);
+        self.inner.dirty.lock().insert(directory);
     }
 }
 
@@ -121,9 +122,9 @@ impl Disk for Tree {
     }
 
     fn sync_dir(&self) -> io::Result<()> {
-        let _turn = self.inner.syncing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.inner.syncing.lock();
         // Whoever took our directory from the set has synced it, or failed at it, before we had our turn.
-        let dirty = std::mem::take(&mut *self.inner.dirty.lock().unwrap_or_else(PoisonError::into_inner));
+        let dirty = std::mem::take(&mut *self.inner.dirty.lock());
         for directory in dirty {
             if let Err(error) = File::open(&directory).and_then(|directory| directory.sync_all()) {
                 self.inner.failed.store(true, Ordering::Release);

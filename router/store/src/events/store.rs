@@ -9,9 +9,10 @@ use super::fact::{EventNo, Fact};
 use super::read::{Cursor, Page, ReadEventsError};
 use super::record;
 use super::writer::{self, Shelf, Shelved};
+use parking_lot::{Condvar, Mutex};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tidegate_cell::cell::{EntryTap, Machines, TapError};
@@ -200,12 +201,6 @@ pub(crate) struct Progress {
     pub ended: bool,
 }
 
-impl Shared {
-    pub fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 /// What egress and replay put in.
 struct Intake {
     deriver: Deriver,
@@ -306,10 +301,6 @@ impl Events {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    fn intake(&self) -> MutexGuard<'_, Intake> {
-        self.inner.intake.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn hand_over(&self, intake: &mut Intake, other: Option<Batch>) {
         let batch = other.unwrap_or_else(|| {
             let next = Batch { upto: intake.batch.upto, bytes: Vec::new(), spans: Vec::new() };
@@ -328,10 +319,10 @@ impl Events {
     pub fn make_durable(&self, seq: Seq) -> Result<(), EventsError> {
         let shared = &self.inner.shared;
         shared.wanted.fetch_max(seq.0, Ordering::SeqCst);
-        if let Some(thread) = self.inner.thread.lock().unwrap_or_else(PoisonError::into_inner).as_ref() {
+        if let Some(thread) = self.inner.thread.lock().as_ref() {
             thread.thread().unpark();
         }
-        let mut progress = shared.progress();
+        let mut progress = shared.progress.lock();
         loop {
             if shared.covered.load(Ordering::Acquire) >= seq.0 {
                 return Ok(());
@@ -342,16 +333,16 @@ impl Events {
             if progress.ended {
                 return Err(EventsError::Closed);
             }
-            progress = shared.moved.wait(progress).unwrap_or_else(PoisonError::into_inner);
+            shared.moved.wait(&mut progress);
         }
     }
 
     /// Writes what was taken, ends the writer and lets go of its thread. Readers go on reading what is durable.
     pub fn close(&self) {
         self.flush();
-        self.intake().ring.close();
+        self.inner.intake.lock().ring.close();
         self.end_streams();
-        let thread = self.inner.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.inner.thread.lock().take();
         if let Some(thread) = thread {
             // Its panic has ended the progress already, and there is nobody left to tell.
             let _panicked = thread.join();
@@ -421,8 +412,8 @@ impl Events {
             dropped: load(&shared.dropped),
             syncs: load(&shared.syncs),
             gaps: load(&shared.gaps),
-            failure: shared.progress().failure.clone(),
-            open_engagements: self.intake().deriver.open() as u64,
+            failure: shared.progress.lock().failure.clone(),
+            open_engagements: self.inner.intake.lock().deriver.open() as u64,
             recovery: self.inner.recovery.clone(),
         }
     }
@@ -432,7 +423,7 @@ impl EntryTap for Events {
     /// A replay begins behind `seq`, with these machines. What the journal should hold up to there and does not is named
     /// as a gap: nobody can make it again.
     fn replay_from(&self, seq: Seq, machines: &Machines) {
-        let mut intake = self.intake();
+        let mut intake = self.inner.intake.lock();
         for (_, machine) in machines.iter() {
             intake.deriver.seed(machine);
         }
@@ -457,7 +448,7 @@ impl EntryTap for Events {
     /// [`EventsError::Ahead`]: the journal holds events of entries that this log does not have; its numbers would be used
     /// a second time for other events.
     fn replayed(&self, last: Seq) -> Result<(), TapError> {
-        let known = self.intake().known;
+        let known = self.inner.intake.lock().known;
         if known > last {
             return Err(TapError(EventsError::Ahead { known, last }.to_string()));
         }
@@ -467,7 +458,7 @@ impl EntryTap for Events {
 
     /// Takes the outputs of one entry, in log order. The batch goes to the writer by [`Self::flush`], or when it is large.
     fn entry(&self, tenant: TenantId, seq: Seq, at: Timestamp, outputs: &[Output]) {
-        let mut intake = self.intake();
+        let mut intake = self.inner.intake.lock();
         let Intake { deriver, known, batch, .. } = &mut *intake;
         let skipped = seq <= *known;
         let start = batch.bytes.len();
@@ -497,7 +488,7 @@ impl EntryTap for Events {
 
     /// Hands what was taken to the writer. Waits while the ring is full: that is the back-pressure.
     fn flush(&self) {
-        let mut intake = self.intake();
+        let mut intake = self.inner.intake.lock();
         if intake.batch.upto.0 > self.inner.shared.taken.load(Ordering::Relaxed) || !intake.batch.spans.is_empty() {
             self.hand_over(&mut intake, None);
         }

@@ -7,8 +7,9 @@
 use super::read::{Cursor, Page, ReadEventsError, page};
 use super::record::{self, Record};
 use super::store::{Batch, EventsError, Shared};
+use parking_lot::RwLock;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError, RwLock};
 use std::task::Poll;
 use std::time::{Duration, Instant};
 use tidegate_cell::cell::{Parker, chain};
@@ -61,12 +62,12 @@ struct Marks {
 impl Index {
     /// Nothing behind this entry is missing.
     pub fn floor(&self) -> Seq {
-        self.inner.read().unwrap_or_else(PoisonError::into_inner).floor
+        self.inner.read().floor
     }
 
     /// Where to begin for what follows `seq`. O(log marks).
     pub fn find(&self, seq: Seq) -> Position {
-        let inner = self.inner.read().unwrap_or_else(PoisonError::into_inner);
+        let inner = self.inner.read();
         // The record of `seq` itself may hold events behind the reader's.
         let behind = inner.marks.partition_point(|mark| mark.seq <= seq);
         match behind.checked_sub(1).or(if inner.marks.is_empty() { None } else { Some(0) }) {
@@ -76,12 +77,12 @@ impl Index {
     }
 
     fn add(&self, mark: Mark) {
-        self.inner.write().unwrap_or_else(PoisonError::into_inner).marks.push(mark);
+        self.inner.write().marks.push(mark);
     }
 
     /// Records before `position` are going, and `floor` is the last of them.
     fn forget_before(&self, position: Position, floor: Seq) {
-        let mut inner = self.inner.write().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = self.inner.write();
         inner.floor = inner.floor.max(floor);
         let gone = inner.marks.partition_point(|mark| mark.position < position);
         inner.marks.drain(..gone);
@@ -89,7 +90,7 @@ impl Index {
 
     /// The first mark of each segment.
     fn segments(&self) -> Vec<Mark> {
-        let inner = self.inner.read().unwrap_or_else(PoisonError::into_inner);
+        let inner = self.inner.read();
         let mut firsts: Vec<Mark> = Vec::new();
         for mark in &inner.marks {
             if firsts.last().is_none_or(|last| last.position.segment < mark.position.segment) {
@@ -216,7 +217,7 @@ struct Ending<'a>(&'a Shared);
 
 impl Drop for Ending<'_> {
     fn drop(&mut self) {
-        let mut progress = self.0.progress();
+        let mut progress = self.0.progress.lock();
         progress.ended = true;
         if std::thread::panicking() && progress.failure.is_none() {
             progress.failure = Some("its writer panicked (internal error)".to_owned());
@@ -244,7 +245,7 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
             }
         }
         company(&mut ring, &parker, &pen, shared, &mut batches);
-        let failed = shared.progress().failure.is_some();
+        let failed = shared.progress.lock().failure.is_some();
         let result = if failed { Err(None) } else { pen.write(&mut writer, &mut batches, shelf, shared, is_over).map_err(Some) };
         match result {
             Ok(()) => {}
@@ -253,7 +254,7 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
                 shared.dropped.fetch_add(dropped, Ordering::Relaxed);
                 if let Some(why) = why {
                     tracing::error!(why, "events cannot be written; snapshots are suspended until a restart rebuilds the events");
-                    shared.progress().failure = Some(why);
+                    shared.progress.lock().failure = Some(why);
                 }
                 shared.moved.notify_all();
             }
@@ -262,10 +263,10 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
             break;
         }
     }
-    if shared.progress().failure.is_none()
+    if shared.progress.lock().failure.is_none()
         && let Err(error) = writer.close()
     {
-        shared.progress().failure = Some(chain(&error));
+        shared.progress.lock().failure = Some(chain(&error));
     }
 }
 
@@ -306,7 +307,7 @@ impl Pen {
     /// Whether somebody wants the journal to say that it covers entries that had no events.
     fn owes(&self, shared: &Shared) -> bool {
         let wanted = shared.wanted.load(Ordering::SeqCst);
-        wanted > self.last.0 && self.upto.0 >= wanted && shared.progress().failure.is_none()
+        wanted > self.last.0 && self.upto.0 >= wanted && shared.progress.lock().failure.is_none()
     }
 
     fn write<D: Disk>(
@@ -348,7 +349,7 @@ impl Pen {
         shared.durable.store(self.upto.0, Ordering::Release);
         shared.covered.store(self.last.0, Ordering::Release);
         // Between the look and the wait of somebody who waits, this lock stands.
-        drop(shared.progress());
+        drop(shared.progress.lock());
         shared.moved.notify_all();
         shared.news.send_replace(self.upto);
         let segment = writer.position().segment;

@@ -30,11 +30,12 @@ use crate::replicated::Digests;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use form::{KeyId, Sealed, Secret, seal};
+use parking_lot::{Mutex, RwLock};
 use slots::{Held, SLOT_BYTES as BYTES, Slot, Slots};
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use tidegate_cell::cell::{LogError, Sealer};
 use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
@@ -232,28 +233,16 @@ impl Keys {
         Ok((Self { inner: Arc::new(inner) }, found))
     }
 
-    fn book(&self) -> RwLockReadGuard<'_, Book> {
-        self.inner.book.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn change(&self) -> RwLockWriteGuard<'_, Book> {
-        self.inner.book.write().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn claims(&self) -> MutexGuard<'_, Claims> {
-        self.inner.claims.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The key files that have damaged slots, each with their number.
     #[must_use]
     pub fn damaged_files(&self) -> Vec<(String, u64)> {
-        listing::by_file(self.book().broken.iter().copied())
+        listing::by_file(self.inner.book.read().broken.iter().copied())
     }
 
     /// How many there are.
     #[must_use]
     pub fn len(&self) -> u64 {
-        self.book().threads.len() as u64
+        self.inner.book.read().threads.len() as u64
     }
 
     /// Whether there is none.
@@ -270,7 +259,7 @@ impl Keys {
         let thread = (tenant, conversation);
         let told = |slot: u32, held: &Held| (KeyId { slot: slot | self.inner.mark, draw: held.draw }, held.secret);
         {
-            let book = self.book();
+            let book = self.inner.book.read();
             let known = book.threads.get(&thread).and_then(|slot| Some((*slot, book.held(*slot)?)));
             if let Some((slot, held)) = known.filter(|(_, held)| customer.is_none() || held.customer == customer) {
                 return Ok(told(slot, held));
@@ -281,7 +270,7 @@ impl Keys {
         }
         let mut drawn = [0; 36];
         getrandom::fill(&mut drawn).map_err(|_| PortError::Closed)?;
-        let mut book = self.change();
+        let mut book = self.inner.book.write();
         let slot = match book.threads.get(&thread) {
             Some(slot) => *slot,
             None => book.place().ok_or(PortError::Busy { retry_after: FULL_AGAIN })?,
@@ -312,17 +301,17 @@ impl Keys {
         if !self.inner.is_dirty.load(Ordering::Acquire) {
             return Ok(());
         }
-        let mut files = self.inner.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.inner.files.lock();
         let slots: Vec<_> = {
-            let dirty = std::mem::take(&mut self.change().dirty);
-            let book = self.book();
+            let dirty = std::mem::take(&mut self.inner.book.write().dirty);
+            let book = self.inner.book.read();
             dirty.into_iter().filter_map(|slot| Some((slot, *book.held(slot)?))).collect()
         };
         // Encrypted here, so that nobody waits for it who wants a key.
         let slots: Vec<_> = slots.iter().map(|(slot, held)| (*slot, slots::encode(held, *slot, &self.inner.wrap))).collect();
         self.write(&mut **files, &slots)?;
         // Only now: whoever asks meanwhile waits for this writing, and after one that failed everybody hears so.
-        let book = self.change();
+        let book = self.inner.book.write();
         self.inner.is_dirty.store(!book.dirty.is_empty(), Ordering::Release);
         Ok(())
     }
@@ -354,14 +343,14 @@ impl Keys {
     /// Tenants that have keys, in order. O(keys).
     #[must_use]
     pub fn tenants(&self) -> Vec<TenantId> {
-        let all: BTreeSet<_> = self.book().slots.iter().flatten().map(|held| held.tenant).collect();
+        let all: BTreeSet<_> = self.inner.book.read().slots.iter().flatten().map(|held| held.tenant).collect();
         all.into_iter().collect()
     }
 
     /// The conversations that [`Self::erase`] would end, in no order.
     #[must_use]
     pub fn threads_of(&self, tenant: TenantId, whom: Whom) -> Vec<ConversationId> {
-        let book = self.book();
+        let book = self.inner.book.read();
         let customer = match whom {
             Whom::Customer(customer) => customer,
             Whom::Conversation(conversation) => {
@@ -379,15 +368,15 @@ impl Keys {
 
     fn destroy(&self, is_gone: impl Fn(&Held) -> bool) -> Result<u64, EraseError> {
         // Whoever writes slots has written them by now, and the next one takes from the book what is left.
-        let mut files = self.inner.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.inner.files.lock();
         let gone: Vec<u32> = {
-            let book = self.book();
+            let book = self.inner.book.read();
             let gone = (0..).zip(&book.slots).filter(|(_, held)| held.as_ref().is_some_and(&is_gone));
             gone.map(|(slot, _)| slot).collect()
         };
         {
             // Only here are keys taken away, and one at a time: these are still theirs.
-            let mut book = self.change();
+            let mut book = self.inner.book.write();
             for slot in &gone {
                 if let Some(held) = book.slots[*slot as usize].take() {
                     book.threads.remove(&(held.tenant, held.conversation));
@@ -397,7 +386,7 @@ impl Keys {
         }
         let records: Vec<_> = gone.iter().map(|slot| (*slot, slots::DESTROYED)).collect();
         self.write(&mut **files, &records).map_err(EraseError::Disk)?;
-        self.change().free.extend(&gone);
+        self.inner.book.write().free.extend(&gone);
         Ok(gone.len() as u64)
     }
 
@@ -410,7 +399,7 @@ impl Keys {
     }
 
     fn secret(&self, key: KeyId) -> Result<Secret, Unsealed> {
-        let book = self.book();
+        let book = self.inner.book.read();
         if self.inner.shared.is_some() {
             return book.shared_secret(key);
         }
@@ -538,7 +527,7 @@ impl Keys {
                     SeatAct::SendFile { claim, file } => (claim, Words::Name(file.name)),
                     _ => return None,
                 };
-                let conversation = self.claims().known.get(&(tenant, *claim)).copied().unwrap_or_default();
+                let conversation = self.inner.claims.lock().known.get(&(tenant, *claim)).copied().unwrap_or_default();
                 ((conversation, CustomerId::NONE), command.0, words)
             }
             _ => return None,
@@ -610,15 +599,15 @@ impl Sealer for Keys {
 
     fn hear(&self, tenant: TenantId, output: &Output) {
         if let Output::Moved(Moved::Engagement { offer, is_claim: true, conversation, .. }) = output {
-            self.claims().known.insert((tenant, offer.claim()), *conversation);
+            self.inner.claims.lock().known.insert((tenant, offer.claim()), *conversation);
         }
         let Output::Seat { notice, .. } = output else { return };
         match notice {
             SeatNotice::Assigned { claim, conversation, .. } => {
-                self.claims().known.insert((tenant, *claim), *conversation);
+                self.inner.claims.lock().known.insert((tenant, *claim), *conversation);
             }
             SeatNotice::Released { claim } => {
-                let mut claims = self.claims();
+                let mut claims = self.inner.claims.lock();
                 claims.released.push_back((tenant, *claim));
                 if claims.released.len() > RELEASED_KEPT
                     && let Some(oldest) = claims.released.pop_front()
@@ -631,10 +620,14 @@ impl Sealer for Keys {
     }
 
     fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], is_known: &dyn Fn(TenantId, ConversationId) -> bool) {
-        self.claims().known.extend(claims.iter().map(|(tenant, claim, conversation)| ((*tenant, *claim), *conversation)));
+        self.inner
+            .claims
+            .lock()
+            .known
+            .extend(claims.iter().map(|(tenant, claim, conversation)| ((*tenant, *claim), *conversation)));
         if self.inner.shared.is_some() {
             // Converts key files of the first format; a failure is logged there.
-            let _converted = self.write(&mut **self.inner.files.lock().unwrap_or_else(PoisonError::into_inner), &[]);
+            let _converted = self.write(&mut **self.inner.files.lock(), &[]);
             // What this node's log has let go of another one's may still need.
             return;
         }

@@ -11,10 +11,11 @@ use super::{Book, Clock, FULL_AGAIN, Found, KEYS_MAX, Keys, KeysError, NAME_MARK
 use crate::replicated::{Name, Object, Shelf, Version};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
+use parking_lot::Mutex;
 use std::collections::HashSet;
 use std::io;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
@@ -68,10 +69,6 @@ pub(in crate::keys) struct Shared {
 impl Shared {
     fn term(&self) -> u64 {
         self.term.get().map_or(0, |term| term())
-    }
-
-    fn lost(&self) -> MutexGuard<'_, HashSet<(TenantId, ConversationId)>> {
-        self.lost.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -163,56 +160,6 @@ impl Keys {
         Self::open_as(disk, clock, KEYS_MAX, Some(Shared::default()))
     }
 
-    /// Whether these are the keys of a node among others.
-    #[doc(hidden)]
-    pub fn is_shared(&self) -> bool {
-        self.inner.shared.is_some()
-    }
-
-    /// Who tells the term of the cell here; once.
-    #[doc(hidden)]
-    pub fn follow_term(&self, term: impl Fn() -> u64 + Send + Sync + 'static) {
-        if let Some(shared) = &self.inner.shared {
-            let _first = shared.term.set(Box::new(term)).is_ok();
-        }
-    }
-
-    /// This node has heard what it missed.
-    #[doc(hidden)]
-    pub fn caught_up(&self) {
-        if let Some(shared) = &self.inner.shared {
-            shared.is_current.store(true, Ordering::Release);
-        }
-    }
-
-    /// Whether it has.
-    #[doc(hidden)]
-    pub fn is_current(&self) -> bool {
-        self.inner.shared.as_ref().is_some_and(|shared| shared.is_current.load(Ordering::Acquire))
-    }
-
-    /// The thread whose key must be settled before this input can be sealed; nothing when it can be.
-    #[doc(hidden)]
-    pub fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
-        self.inner.shared.as_ref()?;
-        let (conversation, customer) = self.said(tenant, input)?.thread;
-        self.need_of(tenant, conversation, customer)
-    }
-
-    /// The same of a thread whose customer may be known by now.
-    #[doc(hidden)]
-    pub fn need_of(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Option<Need> {
-        let shared = self.inner.shared.as_ref()?;
-        let need = Need { name: name(tenant, conversation), customer };
-        let term = shared.term();
-        let is_settled = |held: &Held| {
-            let is_known = customer.is_none() || held.customer == customer;
-            is_known && !held.is_grave() && held.shared.is_some_and(|mark| mark.is_settled(term))
-        };
-        let book = self.book();
-        (!book.named(&need.name).is_some_and(|(_, held)| is_settled(held))).then_some(need)
-    }
-
     pub(in crate::keys) fn settled_key(
         &self,
         shared: &Shared,
@@ -220,7 +167,7 @@ impl Keys {
         conversation: ConversationId,
     ) -> Result<(KeyId, Secret), PortError> {
         let term = shared.term();
-        let book = self.book();
+        let book = self.inner.book.read();
         let held = book.named(&name(tenant, conversation)).map(|(_, held)| held).filter(|held| !held.is_grave());
         let mark = held.and_then(|held| held.shared).filter(|mark| mark.is_settled(term));
         // Whoever asks again has it settled first.
@@ -230,11 +177,88 @@ impl Keys {
 
     /// The key of a thread for what lies in a file of its own: any that lives here. Whoever asks was lent it just before, so a majority has it.
     pub(in crate::keys) fn lent_key(&self, tenant: TenantId, conversation: ConversationId) -> Result<(KeyId, Secret), PortError> {
-        let book = self.book();
+        let book = self.inner.book.read();
         let held = book.named(&name(tenant, conversation)).map(|(_, held)| held).filter(|held| !held.is_grave());
         let living = held.and_then(|held| Some((held.shared?, held.secret)));
         let (mark, secret) = living.ok_or(PortError::AskAgain { leader: None })?;
         Ok((mark.key(), secret))
+    }
+
+    pub(in crate::keys) fn is_elsewhere(
+        &self,
+        shared: &Shared,
+        thread: (TenantId, ConversationId),
+        item: &Item,
+        body: &[u8],
+    ) -> bool {
+        let name =
+            if item.is_file() { FileRef::decode(body, 0).ok().and_then(|file| file.name.strip_prefix(NAME_MARK)) } else { None };
+        let name = name.and_then(|name| BASE64_STANDARD_NO_PAD.decode(name).ok());
+        let Some(sealed) = Sealed::read(name.as_deref().unwrap_or(body)) else { return false };
+        let is_known = !matches!(self.secret(sealed.key), Err(Unsealed::Elsewhere));
+        // Until this node has heard what it missed, others know better who is erased.
+        let is_answered_here = is_known && shared.is_current.load(Ordering::Acquire) || shared.lost.lock().contains(&thread);
+        !is_answered_here
+    }
+
+    fn objects(&self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Object> {
+        let (mut found, mut from) = (Vec::new(), 0);
+        loop {
+            // A part at a time: whoever seals waits for this lock.
+            let book = self.inner.book.read();
+            let Some(part) = book.slots.get(from..).filter(|rest| !rest.is_empty()) else { return found };
+            let part = &part[..part.len().min(SCANNED)];
+            found.extend(part.iter().flatten().filter(|held| is_wanted(held)).filter_map(Held::object));
+            from += part.len();
+        }
+    }
+}
+
+// For the router's other crates only.
+#[doc(hidden)]
+impl Keys {
+    /// Whether these are the keys of a node among others.
+    pub fn is_shared(&self) -> bool {
+        self.inner.shared.is_some()
+    }
+
+    /// Who tells the term of the cell here; once.
+    pub fn follow_term(&self, term: impl Fn() -> u64 + Send + Sync + 'static) {
+        if let Some(shared) = &self.inner.shared {
+            let _first = shared.term.set(Box::new(term)).is_ok();
+        }
+    }
+
+    /// This node has heard what it missed.
+    pub fn caught_up(&self) {
+        if let Some(shared) = &self.inner.shared {
+            shared.is_current.store(true, Ordering::Release);
+        }
+    }
+
+    /// Whether it has.
+    pub fn is_current(&self) -> bool {
+        self.inner.shared.as_ref().is_some_and(|shared| shared.is_current.load(Ordering::Acquire))
+    }
+
+    /// The thread whose key must be settled before this input can be sealed; nothing when it can be.
+    pub fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
+        self.inner.shared.as_ref()?;
+        let (conversation, customer) = self.said(tenant, input)?.thread;
+        self.need_of(tenant, conversation, customer)
+    }
+
+    /// The same of a thread whose customer may be known by now.
+    pub fn need_of(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Option<Need> {
+        let shared = self.inner.shared.as_ref()?;
+        let need = Need { name: name(tenant, conversation), customer };
+        let term = shared.term();
+        let is_settled = |held: &Held| {
+            let is_known = customer.is_none() || held.customer == customer;
+            is_known && !held.is_grave() && held.shared.is_some_and(|mark| mark.is_settled(term))
+        };
+        let book = self.inner.book.read();
+        (!book.named(&need.name).is_some_and(|(_, held)| is_settled(held))).then_some(need)
     }
 
     /// What a thread's object must be for a need, from the newest that a majority has. It is written anew in each term, used before or not:
@@ -242,13 +266,12 @@ impl Keys {
     ///
     /// # Errors
     /// `Busy` without room for one more, `Closed` when the system gives no random bytes.
-    #[doc(hidden)]
     pub fn wanted(&self, need: &Need, newest: Option<&Object>, term: u64) -> Result<Object, PortError> {
         if let Some(there) = newest.filter(|object| !object.version.is_grave) {
             let owner = if need.customer.is_none() { there.owner } else { need.customer.0 };
             return Ok(Object { owner, version: there.version.next(term), ..there.clone() });
         }
-        let book = self.book();
+        let book = self.inner.book.read();
         let has_room = book.named(&need.name).is_some() || !book.free.is_empty() || book.slots.len() < book.limit as usize;
         let generation = newest.map_or(0, |grave| grave.version.generation) + 1;
         if !has_room || generation >= GENERATIONS {
@@ -269,7 +292,6 @@ impl Keys {
     }
 
     /// The grave of an object: its base, and no key.
-    #[doc(hidden)]
     pub fn grave(object: &Object, term: u64) -> Object {
         let mut body = object.body.clone();
         body.iter_mut().skip(16).for_each(|byte| *byte = 0);
@@ -277,9 +299,8 @@ impl Keys {
     }
 
     /// A majority has these objects, as this node saw while it leads in a term.
-    #[doc(hidden)]
     pub fn settled<'a>(&self, objects: impl IntoIterator<Item = &'a Object>, term: u64) {
-        let mut book = self.change();
+        let mut book = self.inner.book.write();
         for object in objects {
             let slot = book.named(&object.name).map(|(slot, _)| slot);
             let held = slot.and_then(|slot| book.slots[slot as usize].as_mut());
@@ -290,43 +311,13 @@ impl Keys {
     }
 
     /// Every other node was asked for the key of a thread, and none has it.
-    #[doc(hidden)]
     pub fn is_lost(&self, tenant: TenantId, conversation: ConversationId) {
         if let Some(shared) = &self.inner.shared {
-            let mut lost = shared.lost();
+            let mut lost = shared.lost.lock();
             if lost.len() >= LOST_MAX {
                 lost.clear();
             }
             lost.insert((tenant, conversation));
-        }
-    }
-
-    pub(in crate::keys) fn is_elsewhere(
-        &self,
-        shared: &Shared,
-        thread: (TenantId, ConversationId),
-        item: &Item,
-        body: &[u8],
-    ) -> bool {
-        let name =
-            if item.is_file() { FileRef::decode(body, 0).ok().and_then(|file| file.name.strip_prefix(NAME_MARK)) } else { None };
-        let name = name.and_then(|name| BASE64_STANDARD_NO_PAD.decode(name).ok());
-        let Some(sealed) = Sealed::read(name.as_deref().unwrap_or(body)) else { return false };
-        let is_known = !matches!(self.secret(sealed.key), Err(Unsealed::Elsewhere));
-        // Until this node has heard what it missed, others know better who is erased.
-        let is_answered_here = is_known && shared.is_current.load(Ordering::Acquire) || shared.lost().contains(&thread);
-        !is_answered_here
-    }
-
-    fn objects(&self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Object> {
-        let (mut found, mut from) = (Vec::new(), 0);
-        loop {
-            // A part at a time: whoever seals waits for this lock.
-            let book = self.book();
-            let Some(part) = book.slots.get(from..).filter(|rest| !rest.is_empty()) else { return found };
-            let part = &part[..part.len().min(SCANNED)];
-            found.extend(part.iter().flatten().filter(|held| is_wanted(held)).filter_map(Held::object));
-            from += part.len();
         }
     }
 }
@@ -334,11 +325,11 @@ impl Keys {
 impl Shelf for Keys {
     fn read(&self, names: &[Name]) -> Vec<Object> {
         // What somebody is writing is not durable yet.
-        let _written = self.inner.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let _written = self.inner.files.lock();
         if self.inner.has_failed.load(Ordering::Acquire) {
             return Vec::new();
         }
-        let book = self.book();
+        let book = self.inner.book.read();
         names.iter().filter_map(|name| book.named(name)?.1.object()).collect()
     }
 
@@ -349,11 +340,11 @@ impl Shelf for Keys {
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
         let no_key = || io::Error::new(io::ErrorKind::InvalidData, "a replicated object is not a valid key");
         let new = objects.iter().map(|object| Held::of(object).ok_or_else(no_key)).collect::<io::Result<Vec<_>>>()?;
-        let mut files = self.inner.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.inner.files.lock();
         let mut written = Vec::new();
         let mut is_full = false;
         {
-            let mut book = self.change();
+            let mut book = self.inner.book.write();
             for (object, new) in objects.iter().zip(new) {
                 let old = book.named(&object.name).map(|(slot, held)| (slot, *held));
                 let slot = match &old {
@@ -382,7 +373,7 @@ impl Shelf for Keys {
     }
 
     fn digests(&self) -> Vec<u64> {
-        self.book().digests.all()
+        self.inner.book.read().digests.all()
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {

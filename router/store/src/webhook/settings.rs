@@ -179,9 +179,7 @@ pub fn checked_secret(text: String) -> Result<String, HookError> {
 
 /// Forty characters of base64: thirty bytes of the system's entropy.
 pub fn new_secret() -> Result<String, HookError> {
-    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut random = [0_u8; 40];
+    let mut random = [0_u8; 30];
     getrandom::fill(&mut random).map_err(|_| HookError::Entropy)?;
-    let body: String = random.iter().map(|byte| char::from(ALPHABET[usize::from(byte & 63)])).collect();
-    Ok(format!("whsec_{body}"))
+    Ok(format!("whsec_{}", base64::Engine::encode(&base64::prelude::BASE64_STANDARD, random)))
 }

@@ -36,48 +36,43 @@ pub fn record_name(hash: FileHash, owner: FileOwner) -> String {
     name_of(Key { hash, owner })
 }
 
+#[doc(hidden)]
 impl<D: Disk> Store<D> {
     /// Digests of what is here, in as many parts as a depot has.
-    #[doc(hidden)]
     pub fn digests(&self) -> Vec<u64> {
-        self.book().digests()
+        self.book.lock().digests()
     }
 
     /// The records of some parts, which are given in order. O(records).
-    #[doc(hidden)]
     pub fn listed(&self, buckets: &[usize]) -> Vec<Listed> {
         let is_wanted = |key: &Key| buckets.binary_search(&bucket_of(&key.place())).is_ok();
-        self.book().durable().filter(|(key, _)| is_wanted(key)).map(|(key, used_at)| (name_of(*key), used_at)).collect()
+        self.book.lock().durable().filter(|(key, _)| is_wanted(key)).map(|(key, used_at)| (name_of(*key), used_at)).collect()
     }
 
     /// The record that is meant by a name which may leave the conversation open.
-    #[doc(hidden)]
     pub fn which(&self, record: &str) -> Option<String> {
         let key = key_of(record)?;
-        let book = self.book();
+        let book = self.book.lock();
         let found = if key.owner.conversation.is_none() { book.any_of(key.hash, key.owner) } else { Some(key) };
         found.filter(|key| book.holds(key)).map(name_of)
     }
 
     /// Some record of an address, of whose conversation ever.
-    #[doc(hidden)]
     pub fn any(&self, hash: FileHash) -> Option<String> {
-        self.book().first(hash).map(name_of)
+        self.book.lock().first(hash).map(name_of)
     }
 
     /// Whether this record should come here: it is not here, and stands in a transcript or may yet.
-    #[doc(hidden)]
     pub fn is_wanted(&self, (record, used_at): &Listed, stands: impl FnOnce(TenantId, ConversationId, FileHash) -> bool) -> bool {
-        let Some(key) = key_of(record).filter(|key| !self.book().has(*key)) else { return false };
+        let Some(key) = key_of(record).filter(|key| !self.book.lock().has(*key)) else { return false };
         let is_young = used_at.saturating_add(self.limits.grace.0) > (self.clock)();
         is_young || stands(key.owner.tenant, key.owner.conversation, key.hash)
     }
 
     /// The next part of a file behind `at` bytes; nothing when it is not here, is damaged or cannot be opened any more.
-    #[doc(hidden)]
     pub fn lend(&self, record: &str, at: u64) -> Option<Lent> {
-        let key = key_of(record).filter(|key| self.book().holds(key))?;
-        let is_sealed = self.copies().contains(&key.copy());
+        let key = key_of(record).filter(|key| self.book.lock().holds(key))?;
+        let is_sealed = self.copies.lock().contains(&key.copy());
         let name = if is_sealed { copy_name(key.copy()) } else { key.hash.to_string() };
         if at == 0 {
             self.checked(&name, key.hash).ok()?;
@@ -99,10 +94,9 @@ impl<D: Disk> Store<D> {
     ///
     /// # Errors
     /// What the disk says; what was removed before stays removed.
-    #[doc(hidden)]
     pub fn forget_erased(&self) -> io::Result<()> {
         let Some(keys) = &self.keys else { return Ok(()) };
-        let copies: Vec<_> = self.copies().iter().copied().collect();
+        let copies: Vec<_> = self.copies.lock().iter().copied().collect();
         for copy in copies {
             let mut head = [0; FILE_HEAD];
             let read = self.disk.open(&copy_name(copy)).and_then(|file| file.read_full_at(&mut head, 0));
@@ -117,7 +111,6 @@ impl<D: Disk> Store<D> {
     ///
     /// # Errors
     /// [`BlobError::Unknown`] when the other node breaks off or gives something else than was asked for; or of the disk.
-    #[doc(hidden)]
     pub fn take(self: &Arc<Self>, record: &str, next: &mut dyn FnMut(u64) -> Option<Lent>) -> Result<(), BlobError> {
         if self.has_failed() {
             return Err(BlobError::Failed);
@@ -146,13 +139,13 @@ impl<D: Disk> Store<D> {
         file.sync_data().map_err(|error| self.sync_fault("a blob", &error))?;
         let blob = if first.is_sealed { copy_name(key.copy()) } else { key.hash.to_string() };
         {
-            let mut book = self.book();
+            let mut book = self.book.lock();
             self.disk.rename(&temporary.name, &blob).map_err(|error| self.fault("renaming a blob", &error))?;
-            self.copies().extend(copy_of(&blob));
+            self.copies.lock().extend(copy_of(&blob));
             book.pend(key, facts.bytes);
         }
         let done = self.write_record(key, &first.record);
-        let mut book = self.book();
+        let mut book = self.book.lock();
         // As old as it is: what is swept everywhere else must not grow young on its way.
         if book.unpend(key, done.is_ok(), at) {
             book.spent(key.owner, facts.bytes, at, (self.clock)());
