@@ -13,9 +13,10 @@ use crate::web::CustomerAct;
 use crate::web::machine::Admission;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use axum::routing::{get, post};
+use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, Millis, SeatId, TenantId, Timestamp};
@@ -139,7 +140,7 @@ impl Shared {
 
     /// Checks what a customer asks for against the inbox's allow-list.
     pub fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
-        let lists = self.allow_lists.read().unwrap_or_else(PoisonError::into_inner);
+        let lists = self.allow_lists.read();
         lists.get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(act))
     }
 
@@ -179,13 +180,8 @@ impl Shared {
 
     /// Takes one opening of a session.
     pub fn take_session(&self) -> Result<(), Problem> {
-        lock(&self.sessions).take(self.now()).map_err(Problem::rate)
+        self.sessions.lock().take(self.now()).map_err(Problem::rate)
     }
-}
-
-/// A lock whose holder cannot have left the value half-made.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The origin of a request that comes from a foreign page. A page that this node served itself (its origin is the very host
@@ -239,7 +235,7 @@ impl Handle {
 
     /// Replaces the allow-lists of all inboxes. The visitors of an inbox that has none may ask for anything.
     pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
-        *self.shared.allow_lists.write().unwrap_or_else(PoisonError::into_inner) = lists;
+        *self.shared.allow_lists.write() = lists;
     }
 
     /// Every queue and table with its length and its limit.

@@ -7,13 +7,12 @@
 
 use crate::files::http::agent;
 use crate::item::{self, conversation_text, to_json};
-use crate::json::clip;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::problem_response;
+use crate::web::http::{Reply, parameters};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::sync::Arc;
@@ -47,14 +46,9 @@ struct Page {
 }
 
 /// `GET /v1/desk/history?conversation=…[&of=…&after=…]`.
-pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Response {
-    match read(&shared, raw.as_deref(), &headers).await {
-        Ok(text) => {
-            let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
-            (StatusCode::OK, headers, text).into_response()
-        }
-        Err(problem) => problem_response(&problem),
-    }
+pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Reply {
+    let text = read(&shared, raw.as_deref(), &headers).await?;
+    Ok((StatusCode::OK, [("content-type", "application/json"), ("cache-control", "no-store")], text).into_response())
 }
 
 async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result<String, Problem> {
@@ -94,8 +88,7 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
         Ok(id) if id != 0 && value.len() == 32 && !value.starts_with('+') => Ok(Some(ConversationId(id))),
         _ => Err(Problem::parameter(name, format!("{name} must be 32 hexadecimal digits, not all 0"))),
     };
-    for pair in raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    for (name, value) in parameters(raw) {
         match name {
             "conversation" => conversation = id("conversation", value)?,
             "of" => of = id("of", value)?,
@@ -103,11 +96,7 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
                 Ok(n) if !value.starts_with('+') => after = n,
                 _ => return Err(Problem::parameter("after", "after must be a whole number")),
             },
-            other => {
-                let shown = clip(other);
-                let detail = format!("unknown parameter `{shown}`; expected one of: conversation, of, after");
-                return Err(Problem::of("unknown-parameter", detail).at(shown));
-            }
+            other => return Err(Problem::unknown_parameter(other, "conversation, of, after")),
         }
     }
     let missing = || {

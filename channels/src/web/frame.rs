@@ -379,8 +379,3 @@ pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result
         _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
     }
 }
-
-/// A pause as a frame.
-pub(crate) fn busy(id: Option<&str>, retry_after: Millis) -> String {
-    ServerFrame::Busy { client_msg_id: id, retry_after_ms: retry_after.0 }.text()
-}

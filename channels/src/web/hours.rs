@@ -1,13 +1,12 @@
 //! `GET /v1/web/hours`: whether a customer's queue is outside its opening hours, and until when.
 
-use super::http::{admit, unescape};
+use super::http::{Reply, admit, unescape};
 use crate::item::to_json;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::problem_response;
 use axum::extract::{RawQuery, State};
 use axum::http::HeaderMap;
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use serde::Serialize;
 use std::sync::Arc;
 use tidegate_model::QueueName;
@@ -27,11 +26,9 @@ struct Closed {
     takes_messages: bool,
 }
 
-pub(crate) async fn hours(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Response {
-    match opening(&shared, &headers, query.as_deref().unwrap_or_default()).await {
-        Ok(opening) => ([("content-type", "application/json"), ("cache-control", "no-store")], to_json(&opening)).into_response(),
-        Err(problem) => problem_response(&problem),
-    }
+pub(crate) async fn hours(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
+    let opening = opening(&shared, &headers, query.as_deref().unwrap_or_default()).await?;
+    Ok(([("content-type", "application/json"), ("cache-control", "no-store")], to_json(&opening)).into_response())
 }
 
 async fn opening(shared: &Shared, headers: &HeaderMap, query: &str) -> Result<Opening, Problem> {

@@ -2,44 +2,18 @@
 //!
 //! A signal is told to who reads, is never numbered, and never piles up: at most the newest of each waits for a connection.
 
-use crate::contract::support::{Stand, TENANT, stand, stand_with};
+use crate::contract::support::{Stand, TENANT, id_of, stand, stand_with, standing};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use tidegate_channels::client::{Begin, DeskClient, DeskEvent, WebClient};
-use tidegate_model::port::{Ingress, SeatPort, Standing, WaitInterval};
-use tidegate_model::{ConversationId, Millis, QueueName, SeatId, Timestamp};
+use tidegate_channels::client::Visitor;
+use tidegate_model::port::{Ingress, SeatPort};
+use tidegate_model::{Millis, SeatId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
 
 const VISITOR: &str = "visitor-0000000088";
 const SEAT: SeatId = SeatId(5);
-
-fn standing(position: u32) -> Standing {
-    let wait = Some(WaitInterval { p50: Millis(95_000), p90: Millis(210_000) });
-    Standing { queue: QueueName::of("retail"), position, waiting: 17, wait, at: Timestamp(5) }
-}
-
-fn id_of(conversation: &str) -> ConversationId {
-    ConversationId(u128::from_str_radix(conversation, 16).expect("an id"))
-}
-
-/// A customer in service of the seat's desk.
-async fn in_service(stand: &Stand) -> (String, String, DeskClient) {
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(SEAT.0)).await.expect("signed in");
-    desk.ready().await.expect("ready");
-    let visitor = stand.session(VISITOR).await;
-    let mut page = WebClient::connect(&stand.base, &visitor.token, 0).await.expect("a welcome");
-    page.begin(&Begin::default()).await.expect("begun");
-    let offer = loop {
-        if let DeskEvent::Offered(offer) = desk.next_event().await.expect("an event") {
-            break offer;
-        }
-    };
-    desk.accept(&offer.offer).await.expect("accepted");
-    page.wait_assigned().await.expect("assigned");
-    (visitor.token, visitor.conversation, desk)
-}
 
 /// The event stream, read as text.
 struct Events {
@@ -80,7 +54,7 @@ fn event(block: &str) -> Option<(Option<u32>, String, Value)> {
 #[tokio::test]
 async fn the_event_stream_tells_standing_and_typing_without_numbers() {
     let stand = stand().await;
-    let (token, conversation, _desk) = in_service(&stand).await;
+    let (Visitor { token, conversation, .. }, _, _desk, _) = stand.in_service(SEAT.0, VISITOR).await;
     stand.port.stands(&conversation, Some(standing(3)));
     let mut events = Events::open(&stand, &token).await;
     let told = events.until("standing").await;
@@ -100,9 +74,8 @@ async fn the_event_stream_tells_standing_and_typing_without_numbers() {
 #[tokio::test]
 async fn signals_never_pile_up_behind_a_slow_reader() {
     let stand = stand_with(|config| config.web.stall = Millis(600)).await;
-    let (token, conversation, mut desk) = in_service(&stand).await;
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+    let (Visitor { token, conversation, .. }, _, mut desk, _) = stand.in_service(SEAT.0, VISITOR).await;
+    let mut socket = stand.socket("/v1/web/ws").await;
     socket.send(Message::text(json!({"type": "hello", "token": token}).to_string())).await.expect("written");
     // More than the buffers of both ends hold: the connection stalls, and signals rain on it meanwhile.
     stand.port.flood(&conversation, 8_000, 4_096);
@@ -154,8 +127,7 @@ async fn a_half_open_connection_ends_though_signals_still_fit_into_its_buffers()
     let visitor = stand.session(VISITOR).await;
     stand.port.stands(&visitor.conversation, Some(standing(17)));
     let open = async |path: &str, hello: Value| {
-        let url = format!("{}{path}", stand.base.replace("http://", "ws://"));
-        let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+        let mut socket = stand.socket(path).await;
         socket.send(Message::text(hello.to_string())).await.expect("written");
         socket
     };

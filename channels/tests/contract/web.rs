@@ -3,7 +3,7 @@
 //! Exactly once under repetition and cuts; gap-free numbers on all three faces; limits at, one above and ten times above;
 //! hostile input answered by name or closed by code; slow readers cut off; overload and drain told in the channel's terms.
 
-use crate::contract::support::{ACCOUNT, OTHER_TENANT, TENANT, scaled, stand, stand_with};
+use crate::contract::support::{ACCOUNT, OTHER_TENANT, Raw, Stand, TENANT, scaled, stand, stand_with};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -60,12 +60,10 @@ async fn a_repeated_id_counts_once_and_another_body_is_a_conflict() {
     assert_eq!(other.slug(), "conflict");
     assert!(matches!(other, ClientError::Refused { status: 409, .. }));
     // The same id by HTTP is the same event.
-    let bearer = format!("Bearer {}", session.token);
     let post = |text: &str| json!({"client_msg_id": "m1", "text": text}).to_string().into_bytes();
-    let headers = [("authorization", bearer.as_str())];
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, post("a")).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", post("a")).await;
     assert_eq!((status, body["outcome"].as_str()), (200, Some("duplicate")));
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, post("b")).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", post("b")).await;
     assert_eq!((status, body["field"].as_str()), (409, Some("client_msg_id")));
     assert_eq!(stand.port.bodies(&session.conversation), ["a"]);
 }
@@ -133,9 +131,7 @@ async fn every_face_has_the_same_numbers() {
     // Ahead of the transcript: told, and everything again.
     let client = WebClient::connect(&stand.base, &session.token, 11).await.expect("welcome");
     assert_eq!(client.newest(), 0);
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
-    let (status, body) = send(&stand.base, "GET", "/v1/web/transcript?after=11", &headers, Vec::new()).await.expect("answer");
+    let (status, body) = stand.call(&session.token, "GET", "/v1/web/transcript?after=11", Vec::new()).await;
     assert_eq!((status, body["type"].as_str()), (409, Some("/problems/resume-ahead")));
 }
 
@@ -195,7 +191,6 @@ async fn a_long_poll_waits_for_the_item() {
 async fn field_limits_at_one_above_and_ten_times_above() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let list = |prefix: &str, count: usize| (0..count).map(|i| format!("{prefix}{i}")).collect::<Vec<_>>();
     let skills = move |count: usize| list("s", count).into_iter().map(|name| (name, json!(3))).collect::<serde_json::Map<_, _>>();
@@ -221,9 +216,7 @@ async fn field_limits_at_one_above_and_ten_times_above() {
             body["client_msg_id"] = json!(id);
             body.as_object_mut().expect("an object").remove("type");
             let by_socket = client.submit(frame, &id).await;
-            let (status, by_http) = send(&stand.base, "POST", path, &[("authorization", &bearer)], body.to_string().into_bytes())
-                .await
-                .expect("answer");
+            let (status, by_http) = stand.call(&session.token, "POST", path, body.to_string().into_bytes()).await;
             let refused_field = |error: &ClientError| matches!(error, ClientError::Refused { status: 422, .. });
             let form_refused = by_socket.as_ref().is_err_and(refused_field);
             assert_eq!(!form_refused, fine, "{kind}.{field} of {size}: {by_socket:?}");
@@ -251,13 +244,12 @@ async fn field_limits_at_one_above_and_ten_times_above() {
 async fn giant_frames_close_1009_and_giant_bodies_are_413() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
     let padded = |size: usize| {
         let frame = r#"{"type":"ping"}"#;
         format!("{frame}{}", " ".repeat(size - frame.len()))
     };
     for (size, fine) in [(16_384, true), (16_385, false), (163_840, false), (10 << 20, false)] {
-        let mut socket = raw(&stand.base, &session.token).await;
+        let mut socket = raw(&stand, &session.token).await;
         // A giant may be refused before all of it is written.
         let written = socket.send(Message::text(padded(size))).await;
         assert!(written.is_ok() || !fine, "{size}");
@@ -265,16 +257,15 @@ async fn giant_frames_close_1009_and_giant_bodies_are_413() {
             Ended::Frame(frame) => assert!(fine && frame["type"] == "pong", "{size}: {frame}"),
             Ended::Close(code) => assert!(!fine && code == 1009, "{size}: {code}"),
         }
-        let headers = [("authorization", bearer.as_str())];
         if size <= 1 << 20 {
             let body = format!("{{\"client_msg_id\":\"x{size}\",\"text\":\"x\"}}{}", " ".repeat(size));
             let body = body.as_bytes()[..size].to_vec();
-            let (status, _) = send(&stand.base, "POST", "/v1/web/messages", &headers, body).await.expect("an answer");
+            let (status, _) = stand.call(&session.token, "POST", "/v1/web/messages", body).await;
             assert_eq!(status, if fine { 200 } else { 413 }, "{size}");
         }
     }
     // A message in many small fragments is one message.
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     for part in 0..20 {
         let opcode = OpCode::Data(if part == 0 { Data::Text } else { Data::Continue });
         let header = FrameHeader { is_final: false, opcode, ..FrameHeader::default() };
@@ -286,23 +277,34 @@ async fn giant_frames_close_1009_and_giant_bodies_are_413() {
     assert_eq!(stand.handle.count("closed_giant"), 4);
 }
 
-type Raw = tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
-
 enum Ended {
     Frame(Value),
     Close(u16),
 }
 
 /// A WebSocket past its welcome.
-async fn raw(base: &str, token: &str) -> Raw {
-    let url = format!("{}/v1/web/ws", base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+async fn raw(stand: &Stand, token: &str) -> Raw {
+    let mut socket = stand.socket("/v1/web/ws").await;
     socket.send(Message::text(json!({"type": "hello", "token": token}).to_string())).await.expect("written");
     match answer(&mut socket).await {
         Ended::Frame(frame) => assert_eq!(frame["type"], "welcome"),
         Ended::Close(code) => panic!("closed {code}"),
     }
     socket
+}
+
+/// Types of the frames that come until the server closes, which it must do with `expected`.
+async fn kinds_until_close(socket: &mut Raw, expected: u16) -> Vec<String> {
+    let mut kinds = Vec::new();
+    loop {
+        match answer(socket).await {
+            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
+            Ended::Close(code) => {
+                assert_eq!(code, expected);
+                return kinds;
+            }
+        }
+    }
 }
 
 async fn answer(socket: &mut Raw) -> Ended {
@@ -347,7 +349,7 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
         (r#"{"type":"ack","n":-1}"#, "bad-field", Some("n")),
         (r#"{"type":"hello","token":"x"}"#, "out-of-order", None),
     ];
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     for (text, slug, field) in table {
         socket.send(Message::text(text)).await.expect("written");
         let Ended::Frame(frame) = answer(&mut socket).await else { panic!("{text} closed the connection") };
@@ -364,13 +366,12 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
     socket.send(Message::Frame(bad)).await.expect("written");
     assert!(matches!(answer(&mut socket).await, Ended::Close(1007)));
     // Binary.
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     socket.send(Message::binary(vec![1, 2, 3])).await.expect("written");
     assert!(matches!(answer(&mut socket).await, Ended::Close(1003)));
     // A first frame that is no hello.
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
     for first in [r#"{"type":"ping2"}"#, r#"{"type":"message","client_msg_id":"a","text":"x"}"#] {
-        let (mut socket, _) = tokio_tungstenite::connect_async(&url).await.expect("connected");
+        let mut socket = stand.socket("/v1/web/ws").await;
         socket.send(Message::text(first)).await.expect("written");
         assert!(matches!(answer(&mut socket).await, Ended::Frame(frame) if frame["type"] == "error"));
         assert!(matches!(answer(&mut socket).await, Ended::Close(1008)));
@@ -381,8 +382,7 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
 #[tokio::test]
 async fn nobody_says_hello() {
     let stand = stand_with(|config| config.web.hello = Millis(30)).await;
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+    let mut socket = stand.socket("/v1/web/ws").await;
     assert!(matches!(answer(&mut socket).await, Ended::Close(1008)));
     stand.wait_gauge("web_connections", 0).await;
 }
@@ -519,8 +519,6 @@ async fn foreign_origins_are_refused_on_every_face() {
 async fn http_input_is_judged_as_strictly() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
     for (path, status, field) in [
         ("/v1/web/transcript?after=x", 400, "after"),
         ("/v1/web/transcript?after=4294967296", 400, "after"),
@@ -535,7 +533,7 @@ async fn http_input_is_judged_as_strictly() {
             // In its limit: it would wait, so something is there first.
             stand.port.flood(&session.conversation, 1, 10);
         }
-        let (found, body) = send(&stand.base, "GET", path, &headers, Vec::new()).await.expect("an answer");
+        let (found, body) = stand.call(&session.token, "GET", path, Vec::new()).await;
         assert_eq!(found, if status == 0 { 200 } else { status }, "{path}: {body}");
         if status != 0 {
             assert_eq!(body["field"], field, "{path}: {body}");
@@ -543,7 +541,7 @@ async fn http_input_is_judged_as_strictly() {
     }
     let (status, _) = send(&stand.base, "GET", "/v1/web/ws", &[], Vec::new()).await.expect("an answer");
     assert_eq!(status, 400, "not an upgrade");
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, b"\xff\xfe".to_vec()).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", b"\xff\xfe".to_vec()).await;
     assert_eq!((status, body["type"].as_str()), (400, Some("/problems/malformed")));
 }
 
@@ -551,8 +549,6 @@ async fn http_input_is_judged_as_strictly() {
 async fn refusals_and_pressure_are_told_in_the_channels_terms() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let begin = Begin { queue: Some("nowhere".into()), ..Begin::default() };
     assert_eq!(client.begin(&begin).await.expect_err("refused").slug(), "unknown-queue");
@@ -565,7 +561,7 @@ async fn refusals_and_pressure_are_told_in_the_channels_terms() {
     assert!(!client.submit(json!({"type": "message", "text": "x"}), "b1").await.expect("taken").duplicate);
     stand.port.busy(1);
     let body = json!({"client_msg_id": "b2", "text": "y"}).to_string().into_bytes();
-    let (status, answer) = send(&stand.base, "POST", "/v1/web/messages", &headers, body).await.expect("an answer");
+    let (status, answer) = stand.call(&session.token, "POST", "/v1/web/messages", body).await;
     assert_eq!((status, answer["retry_after_ms"].as_u64()), (503, Some(20)));
 }
 
@@ -575,7 +571,7 @@ async fn refusals_and_pressure_are_told_in_the_channels_terms() {
 async fn a_frozen_router_bounds_what_a_connection_holds() {
     let stand = stand_with(|config| config.web.pending = 4).await;
     let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     stand.port.freeze(true);
     for i in 0..50 {
         let frame = json!({"type": "message", "client_msg_id": format!("m{i}"), "text": format!("{i}")});
@@ -599,31 +595,21 @@ async fn too_fast_is_told_and_then_closed() {
     })
     .await;
     let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     // The hello took one of five.
     for i in 0..15 {
         let frame = json!({"type": "message", "client_msg_id": format!("m{i}"), "text": "x"});
         socket.send(Message::text(frame.to_string())).await.expect("written");
     }
-    let mut kinds = Vec::new();
-    loop {
-        match answer(&mut socket).await {
-            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
-            Ended::Close(code) => {
-                assert_eq!(code, 1008);
-                break;
-            }
-        }
-    }
+    let kinds = kinds_until_close(&mut socket, 1008).await;
     assert_eq!(kinds.iter().filter(|kind| *kind == "ack").count(), 4);
     assert_eq!(kinds.iter().filter(|kind| *kind == "busy").count(), 10);
     // HTTP has the same rate, one bucket a conversation.
     let session = stand.session("visitor-0000000002").await;
-    let bearer = format!("Bearer {}", session.token);
     let mut statuses = Vec::new();
     for i in 0..8 {
         let body = json!({"client_msg_id": format!("m{i}"), "text": "x"}).to_string().into_bytes();
-        statuses.push(send(&stand.base, "POST", "/v1/web/messages", &[("authorization", &bearer)], body).await.expect("answer").0);
+        statuses.push(stand.call(&session.token, "POST", "/v1/web/messages", body).await.0);
     }
     assert_eq!(statuses[..5], [200; 5]);
     assert!(statuses[5..].contains(&429), "{statuses:?}");
@@ -649,7 +635,7 @@ async fn connections_end_at_their_limit() {
 async fn a_slow_reader_is_cut_off() {
     let stand = stand_with(|config| config.web.stall = Millis(300)).await;
     let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     // Far more than the socket buffers of both ends hold.
     stand.port.flood(&session.conversation, 8_000, 4_096);
     stand.wait_count("closed_slow", 1).await;
@@ -677,7 +663,7 @@ async fn a_slow_reader_is_cut_off() {
 async fn a_drain_answers_what_is_in_flight_and_says_bye() {
     let stand = stand().await;
     let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     let mut idle = WebClient::connect(&stand.base, &stand.session("visitor-0000000002").await.token, 0).await.expect("welcome");
     stand.port.freeze(true);
     for i in 0..3 {
@@ -689,16 +675,7 @@ async fn a_drain_answers_what_is_in_flight_and_says_bye() {
     let drained = tokio::spawn(async move { handle.drain(Millis(700)).await });
     assert_eq!(idle.next_event().await.expect("bye"), WebEvent::Bye(Duration::from_millis(700)));
     stand.port.freeze(false);
-    let mut kinds = Vec::new();
-    loop {
-        match answer(&mut socket).await {
-            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
-            Ended::Close(code) => {
-                assert_eq!(code, 1012);
-                break;
-            }
-        }
-    }
+    let kinds = kinds_until_close(&mut socket, 1012).await;
     // What waited behind was given back first; what was in flight is acknowledged.
     assert_eq!(kinds, ["busy", "busy", "ack", "bye"]);
     drained.await.expect("drained");
@@ -714,8 +691,7 @@ async fn many_connections_at_once() {
     for i in 0..count {
         let stand = std::sync::Arc::clone(&stand);
         all.spawn(async move {
-            let session = stand.session(&format!("visitor-{i:010}")).await;
-            let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
+            let mut client = stand.page(&format!("visitor-{i:010}")).await;
             client.begin(&Begin::default()).await.expect("begun");
             client.wait_for("queued").await.expect("queued");
             client.leave().await.expect("left");
