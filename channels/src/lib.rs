@@ -20,6 +20,7 @@ pub mod channel;
 #[cfg(feature = "client")]
 pub mod client;
 pub mod config;
+mod connection;
 pub mod desk;
 pub mod files;
 pub mod gauges;

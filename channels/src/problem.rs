@@ -2,6 +2,8 @@
 //!
 //! This is the compact form that protocol machines pass around. `tidegate_http::Problem` writes it as RFC 9457 problem details.
 
+use crate::json::clip;
+use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::borrow::Cow;
 use tidegate_model::Millis;
@@ -31,6 +33,13 @@ impl From<&Problem> for tidegate_http::Problem {
         let Problem { slug, title, status, detail, field, retry_after } = problem.clone();
         let status = status.try_into().unwrap_or(axum::http::StatusCode::INTERNAL_SERVER_ERROR);
         Self { slug, status, title, detail, field: field.map(Into::into), retry_after, more: serde_json::Map::new() }
+    }
+}
+
+/// A problem as an HTTP answer (RFC 9457).
+impl IntoResponse for Problem {
+    fn into_response(self) -> Response {
+        tidegate_http::Problem::from(&self).into_response()
     }
 }
 
@@ -73,6 +82,12 @@ impl Problem {
         Self::of("bad-parameter", detail).at(name)
     }
 
+    /// A query parameter that is none of the `known` ones.
+    pub(crate) fn unknown_parameter(name: &str, known: &str) -> Self {
+        let shown = clip(name);
+        Self::of("unknown-parameter", format!("unknown parameter `{shown}`; expected one of: {known}")).at(shown)
+    }
+
     /// Not JSON, or not the object expected.
     pub fn malformed(detail: impl Into<Cow<'static, str>>) -> Self {
         Self::of("malformed", detail)
@@ -80,16 +95,12 @@ impl Problem {
 
     /// Pressure: the client should wait.
     pub fn busy(retry_after: Millis) -> Self {
-        let mut problem = Self::of("busy", "nothing was processed; retry after retry_after_ms");
-        problem.retry_after = Some(retry_after);
-        problem
+        Self { retry_after: Some(retry_after), ..Self::of("busy", "nothing was processed; retry after retry_after_ms") }
     }
 
     /// This client is too fast.
     pub fn rate(retry_after: Millis) -> Self {
-        let mut problem = Self::of("rate-limited", "nothing was processed; slow down");
-        problem.retry_after = Some(retry_after);
-        problem
+        Self { retry_after: Some(retry_after), ..Self::of("rate-limited", "nothing was processed; slow down") }
     }
 
     /// The frame does not fit the state of the connection.

@@ -115,16 +115,12 @@ where
             });
             response.map(|()| Body::empty())
         }
-        Err(_) => problem_response(&Problem::of(
+        Err(_) => Problem::of(
             "not-an-upgrade",
             "send GET with Connection: Upgrade, Upgrade: websocket, Sec-WebSocket-Version: 13 and a key",
-        )),
+        )
+        .into_response(),
     }
-}
-
-/// A problem as an HTTP answer (RFC 9457).
-pub(crate) fn problem_response(problem: &Problem) -> Response {
-    tidegate_http::Problem::from(problem).into_response()
 }
 
 fn classify(message: Option<Result<Message, Error>>) -> Heard {

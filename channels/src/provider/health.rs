@@ -4,9 +4,8 @@
 //! a retry loop cannot flood the log. Messages must hold no secret and nothing that a customer wrote.
 
 use crate::auth::Clock;
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::fmt::Display;
-use std::sync::Mutex;
 
 /// Temporary errors in a row after which an account counts as failing.
 const TEMPORARY_ERRORS_MAX: u32 = 3;
@@ -63,13 +62,13 @@ impl Health {
 
     /// The account as it stands.
     pub fn report(&self) -> HealthReport {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         HealthReport { is_failing: state.is_failing(), last_error: state.last_error.clone() }
     }
 
     /// The operation succeeded.
     pub(crate) fn worked(&self, operation: Operation) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let was_failing = state.is_failing();
         state.errors[operation as usize] = 0;
         if was_failing && !state.is_failing() {
@@ -94,7 +93,7 @@ impl Health {
 
     fn record(&self, operation: Operation, weight: u32, error: String) {
         let now_s = (self.clock)();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let was_failing = state.is_failing();
         state.errors[operation as usize] = state.errors[operation as usize].saturating_add(weight);
         let failing = state.is_failing();
