@@ -5,7 +5,7 @@
 /// Methods of a `Machine`. `first` is the phase before the `hello` frame; `request` is the frame that goes to the
 /// router, and `id` the field that names it.
 macro_rules! connection_methods {
-    (first: $first:pat, hello: $hello:literal, request: $frame:ident::$request:ident, id: $id:ident, decode: $decode:expr) => {
+    (first: $first:pat, hello: $hello:literal, request: $frame:ident::$request:ident($carried:ty), id: $id:ident, decode: $decode:expr) => {
         /// Acts waiting for the router, the one in flight included.
         pub fn pending(&self) -> usize {
             self.pending.len() + usize::from(self.in_flight.is_some())
@@ -109,6 +109,17 @@ macro_rules! connection_methods {
                 self.pending.clear();
                 self.out.push_back(Act::Close { code, reason });
             }
+        }
+
+        /// Puts a request in line for the router, or says `busy`.
+        fn enqueue(&mut self, request: $carried) -> bool {
+            if self.pending.len() >= self.limits.pending || self.draining.is_some() {
+                self.busy(Some(&request.$id), Millis(1_000));
+                return false;
+            }
+            self.pending.push_back(request);
+            self.submit_next();
+            true
         }
 
         /// The router did not take the request in flight.

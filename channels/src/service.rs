@@ -10,6 +10,7 @@ use crate::desk::seats::Seats;
 use crate::gauges::{Counters, Gauge, Level, bump};
 use crate::problem::Problem;
 use crate::web::CustomerAct;
+use crate::web::frame::Kind;
 use crate::web::machine::Admission;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use axum::routing::{get, post};
@@ -18,7 +19,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
+use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, Millis, SeatId, TenantId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -107,33 +108,29 @@ impl Shared {
 
     /// Whether a desk may come from this origin.
     pub fn desk_allows(&self, headers: &HeaderMap) -> Result<(), Problem> {
-        match origin_of(headers)? {
-            Some(origin) if !origin_allowed(&self.config.desk_origins, &origin) => {
-                bump(&self.counters.origins_refused);
-                Err(foreign_origin())
-            }
-            _ => Ok(()),
+        self.check_origin(&self.config.desk_origins, origin_of(headers)?.as_deref())
+    }
+
+    /// Refuses an origin that is not among `allowed`; no origin is let in.
+    pub fn check_origin(&self, allowed: &[String], origin: Option<&str>) -> Result<(), Problem> {
+        if origin.is_some_and(|origin| !origin_allowed(allowed, origin)) {
+            bump(&self.counters.origins_refused);
+            return Err(foreign_origin());
         }
+        Ok(())
+    }
+
+    /// Counts a token that was refused.
+    pub fn bad_token(&self, error: AuthError) -> Problem {
+        bump(&self.counters.tokens_refused);
+        Problem::auth(error)
     }
 
     /// Checks a customer's token and whether its inbox takes this origin.
     pub fn admit(&self, token: &str, origin: Option<&str>) -> Result<Admission, Problem> {
-        let refused = |problem| {
-            bump(&self.counters.tokens_refused);
-            Err(problem)
-        };
-        let grant = match self.auth.customer(token) {
-            Ok(grant) => grant,
-            Err(error) => return refused(Problem::auth(error)),
-        };
-        let Some(at) = self.by_account.get(&(grant.tenant, grant.account)) else {
-            return refused(Problem::auth(tidegate_model::port::AuthError::Audience));
-        };
-        let inbox = &self.config.inboxes[*at];
-        if origin.is_some_and(|origin| !origin_allowed(&inbox.origins, origin)) {
-            bump(&self.counters.origins_refused);
-            return Err(foreign_origin());
-        }
+        let grant = self.auth.customer(token).map_err(|error| self.bad_token(error))?;
+        let inbox = self.inbox_of(grant.tenant, grant.account).ok_or_else(|| self.bad_token(AuthError::Audience))?;
+        self.check_origin(&inbox.origins, origin)?;
         let may_write = !inbox.verified_only || !grant.customer.is_none();
         Ok(Admission { grant, may_write })
     }
@@ -146,10 +143,7 @@ impl Shared {
 
     /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
     pub async fn admit_agent(&self, token: &str) -> Result<(AgentGrant, Option<u32>), Problem> {
-        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| {
-            bump(&self.counters.tokens_refused);
-            Problem::auth(error)
-        })?;
+        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| self.bad_token(error))?;
         self.check_generation(&grant, generation).await?;
         Ok((grant, generation))
     }
@@ -325,12 +319,12 @@ pub fn router(
     };
     let customers = axum::Router::new()
         .route("/v1/web/sessions", post(crate::web::http::open_session))
-        .route("/v1/web/begin", post(crate::web::http::begin))
-        .route("/v1/web/request_agent", post(crate::web::http::request_agent))
-        .route("/v1/web/messages", post(crate::web::http::message))
-        .route("/v1/web/leave", post(crate::web::http::leave))
-        .route("/v1/web/call_back", post(crate::web::http::call_back))
-        .route("/v1/web/answer", post(crate::web::http::answers))
+        .route("/v1/web/begin", crate::web::http::act(Kind::Begin))
+        .route("/v1/web/request_agent", crate::web::http::act(Kind::RequestAgent))
+        .route("/v1/web/messages", crate::web::http::act(Kind::Message))
+        .route("/v1/web/leave", crate::web::http::act(Kind::Leave))
+        .route("/v1/web/call_back", crate::web::http::act(Kind::CallBack))
+        .route("/v1/web/answer", crate::web::http::act(Kind::Answer))
         .route("/v1/web/typing", post(crate::web::http::typing))
         .route("/v1/web/inbox", get(crate::web::http::inbox))
         .route("/v1/web/hours", get(crate::web::hours::hours))

@@ -6,13 +6,12 @@
 //! know what links conversations.
 
 use crate::files::http::agent;
-use crate::item::{self, conversation_text, to_json};
+use crate::item::{self, conversation_text};
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::web::http::{Reply, parameters};
+use crate::web::http::{Reply, json, parameters};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::IntoResponse;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::sync::Arc;
@@ -47,13 +46,8 @@ struct Page {
 
 /// `GET /v1/desk/history?conversation=…[&of=…&after=…]`.
 pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Reply {
-    let text = read(&shared, raw.as_deref(), &headers).await?;
-    Ok((StatusCode::OK, [("content-type", "application/json"), ("cache-control", "no-store")], text).into_response())
-}
-
-async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result<String, Problem> {
-    let AgentGrant { tenant, seat } = agent(shared, headers).await?;
-    let Asked { conversation, of, after } = asked(raw)?;
+    let AgentGrant { tenant, seat } = agent(&shared, &headers).await?;
+    let Asked { conversation, of, after } = asked(raw.as_deref())?;
     let foreign = |error| match error {
         PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),
         error => Problem::port(&error),
@@ -66,13 +60,15 @@ async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result
             by: other.by.iter().map(|by| by.slug()).collect(),
             n: other.n,
         };
-        return Ok(to_json(&Others { conversation: conversation_text(conversation), others: others.iter().map(other).collect() }));
+        let others = others.iter().map(other).collect();
+        return Ok(json(StatusCode::OK, &Others { conversation: conversation_text(conversation), others }));
     };
     let page = HistoryPage { of, after, max: PAGE };
     let items = shared.desk_port.history_page(tenant, seat, conversation, page).await.map_err(foreign)?;
     let n = items.last().map_or(after, |item| item.n);
     let frame = |read| RawValue::from_string(item::frame(tenant, read, Some(of), &shared.config.names)).ok();
-    Ok(to_json(&Page { conversation: conversation_text(of), items: items.iter().filter_map(frame).collect(), n }))
+    let items = items.iter().filter_map(frame).collect();
+    Ok(json(StatusCode::OK, &Page { conversation: conversation_text(of), items, n }))
 }
 
 #[derive(Debug, PartialEq, Eq)]

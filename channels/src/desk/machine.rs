@@ -182,7 +182,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    connection_methods!(first: Phase::SignIn, hello: "sign_in", request: DeskFrame::Command, id: command_id, decode: decode);
+    connection_methods!(first: Phase::SignIn, hello: "sign_in", request: DeskFrame::Command(Command), id: command_id, decode: decode);
 
     /// A machine for a connection opened at `now`.
     pub fn new(limits: DeskLimits, names: Arc<NameTable>, now: Timestamp) -> Self {
@@ -244,15 +244,7 @@ impl Machine {
                 self.close(close::POLICY, "sign_in expected");
                 false
             }
-            (DeskFrame::Command(command), Phase::Open { .. }) => {
-                if self.pending.len() >= self.limits.pending || self.draining.is_some() {
-                    self.busy(Some(&command.command_id), Millis(1_000));
-                    return false;
-                }
-                self.pending.push_back(command);
-                self.submit_next();
-                true
-            }
+            (DeskFrame::Command(command), Phase::Open { .. }) => self.enqueue(command),
             (DeskFrame::Command(command), _) => {
                 self.refuse(Some(&command.command_id), &Problem::order("wait for the welcome frame"))
             }

@@ -8,11 +8,10 @@ use super::media::MediaType;
 use super::transfer::{Incoming, give, take};
 use super::{FileFrame, conversation_of, problem, too_big, unknown_file};
 use crate::gauges::{Level, Slot, bump};
-use crate::item::to_json;
 use crate::json::clip;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::web::http::{Reply, admit, bearer, parameters};
+use crate::web::http::{Reply, admit, bearer, json, parameters};
 use crate::web::machine::Admission;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, Request, State};
@@ -179,8 +178,7 @@ async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], nam
     let incoming = Incoming { owner, kind, name, announced };
     let facts = take(shared, &*blobs, incoming, request.into_body()).await?;
     drop(drain);
-    let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
-    Ok((StatusCode::CREATED, headers, to_json(&FileFrame::from(facts.as_ref()))).into_response())
+    Ok(json(StatusCode::CREATED, &FileFrame::from(facts.as_ref())))
 }
 
 async fn download(

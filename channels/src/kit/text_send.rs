@@ -191,10 +191,7 @@ pub(super) fn sending<'n>(
         code: code?,
         sent_id: sent_id?,
         errors: whole(errors)?,
-        token: match token {
-            Some(token) => Some(token?),
-            None => None,
-        },
+        token: optional(token)?,
     })
 }
 
@@ -217,10 +214,7 @@ fn error_rule(raw: &RawError, has_token: bool, names: &Names<'_>, found: &mut Fo
     if means == Some(Means::Token) && !has_token {
         found.add(raw.means.span().start, "send.error.means", "needs a [token] to refresh", "add one, or use \"account\"");
     }
-    let after_s = match &raw.after_s {
-        Some(after) => Some(template("send.error.after_s", after, names, found)?),
-        None => None,
-    };
+    let after_s = optional(raw.after_s.as_ref().map(|after| template("send.error.after_s", after, names, found)))?;
     Some(ErrorRule { when, codes: raw.codes.iter().map(i64::to_string).collect(), means: means?, after_s })
 }
 
@@ -234,11 +228,7 @@ fn token_call<'n>(raw: &Spanned<RawToken>, names: &impl Fn(Place) -> Names<'n>, 
     if *raw.life_s_default.get_ref() == 0 {
         found.add(raw.life_s_default.span().start, "token.life_s_default", "must be 1 or more", "");
     }
-    let life_s = match life_s {
-        Some(life_s) => Some(life_s?),
-        None => None,
-    };
-    Some(TokenCall { call: call?, value: value?, life_s, life_s_default: *raw.life_s_default.get_ref() })
+    Some(TokenCall { call: call?, value: value?, life_s: optional(life_s)?, life_s_default: *raw.life_s_default.get_ref() })
 }
 
 pub(super) fn media_step<'n>(
@@ -260,13 +250,15 @@ pub(super) fn media_step<'n>(
         form: None,
     };
     let call = call_form(&call, &names(Place::Media), found);
-    let next = match &raw.next {
-        Some(next) => Some(template("media.next", next, &names(Place::Answer), found)?),
-        None => None,
-    };
+    let next = optional(raw.next.as_ref().map(|next| template("media.next", next, &names(Place::Answer), found)))?;
     check_hosts(at, "media.hosts", &raw.hosts, found);
     check_hosts(at, "media.moves_to", &raw.moves_to, found);
     Some(MediaStep { call: call?, next, hosts: raw.hosts.clone(), moves_to: raw.moves_to.clone() })
+}
+
+/// A part that may be left out; nothing when it is there and faulty.
+fn optional<T>(part: Option<Option<T>>) -> Option<Option<T>> {
+    part.map_or(Some(None), |part| part.map(Some))
 }
 
 fn check_hosts(at: usize, field: &str, hosts: &[String], found: &mut Found<'_>) {

@@ -137,6 +137,11 @@ impl Peers {
         table.insert(conversation, peer);
     }
 
+    /// Changes the customer of a conversation, if the table has one.
+    fn change<T>(&self, conversation: ConversationId, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
+        self.table.lock().peers.get_mut(&conversation).map(change)
+    }
+
     /// The address of a conversation that the log may not have yet.
     pub fn unlogged(&self, conversation: ConversationId) -> Option<Arc<str>> {
         let table = self.table.lock();
@@ -145,9 +150,7 @@ impl Peers {
 
     /// This address of the conversation stands in the log; one that came meanwhile does not.
     pub fn logged(&self, conversation: ConversationId, address: &str) {
-        if let Some(peer) = self.table.lock().peers.get_mut(&conversation) {
-            peer.is_logged |= *peer.address == *address;
-        }
+        self.change(conversation, |peer| peer.is_logged |= *peer.address == *address);
     }
 
     /// The address of a customer of whom the provider was not asked yet who he is.
@@ -158,9 +161,7 @@ impl Peers {
 
     /// The provider has said who he is, or that it does not say.
     pub fn known(&self, conversation: ConversationId) {
-        if let Some(peer) = self.table.lock().peers.get_mut(&conversation) {
-            peer.is_known = true;
-        }
+        self.change(conversation, |peer| peer.is_known = true);
     }
 
     /// By how many seconds a word of `at_s` was overtaken by those that stand in the log.
@@ -170,9 +171,7 @@ impl Peers {
 
     /// A word of `at_s` stands in the log.
     pub fn said(&self, conversation: ConversationId, at_s: u64) {
-        if let Some(peer) = self.table.lock().peers.get_mut(&conversation) {
-            peer.newest_s = peer.newest_s.max(at_s);
-        }
+        self.change(conversation, |peer| peer.newest_s = peer.newest_s.max(at_s));
     }
 
     /// By what a delivery's customer is reached. Somebody who has not written since this table began is looked up in the transcript, with
@@ -310,9 +309,7 @@ impl Peers {
 
     /// The provider says that the conversation has no answer left, whatever was counted here.
     pub fn spent(&self, conversation: ConversationId) {
-        if let Some(peer) = self.table.lock().peers.get_mut(&conversation) {
-            (peer.spoke.left, peer.came.left) = (0, 0);
-        }
+        self.change(conversation, |peer| (peer.spoke.left, peer.came.left) = (0, 0));
     }
 
     /// What is left, for the desk; nothing where nobody counts.
@@ -323,7 +320,7 @@ impl Peers {
 
     /// Works on a customer's survey; nothing when the customer is not remembered.
     pub(super) fn survey<T>(&self, conversation: ConversationId, work: impl FnOnce(&mut Survey) -> T) -> Option<T> {
-        self.table.lock().peers.get_mut(&conversation).map(|peer| work(&mut peer.survey))
+        self.change(conversation, |peer| work(&mut peer.survey))
     }
 
     /// Customers remembered.

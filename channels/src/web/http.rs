@@ -22,6 +22,7 @@ use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::sse;
 use axum::response::{IntoResponse, Response};
+use axum::routing::MethodRouter;
 use dashmap::DashMap;
 use futures_util::stream;
 use percent_encoding::percent_decode_str;
@@ -140,10 +141,8 @@ pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: Hea
                 return Err(Problem::field("visitor", "send either visitor or identity, not both"));
             }
             let now_s = (shared.config.clock)();
-            let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s).map_err(|error| {
-                bump(&shared.counters.tokens_refused);
-                Problem::auth(error).at("identity")
-            })?;
+            let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s)
+                .map_err(|error| shared.bad_token(error).at("identity"))?;
             (subject, customer, true)
         }
         None if inbox.verified_only => {
@@ -174,13 +173,8 @@ pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: Hea
 
 /// The inbox of this name, if a page of this origin may use it.
 fn find_inbox<'s>(shared: &'s Shared, name: &str, origin: Option<String>) -> Result<&'s Inbox, Problem> {
-    let unknown = || Problem::of("unknown-inbox", "check the name of the inbox").at("inbox");
-    let inbox = shared.inbox(name).ok_or_else(unknown)?;
-    if origin.is_some_and(|origin| !crate::config::origin_allowed(&inbox.origins, &origin)) {
-        bump(&shared.counters.origins_refused);
-        return Err(Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`"));
-    }
-    Ok(inbox)
+    let inbox = shared.inbox(name).ok_or_else(|| Problem::of("unknown-inbox", "check the name of the inbox").at("inbox"))?;
+    shared.check_origin(&inbox.origins, origin.as_deref()).map(|()| inbox)
 }
 
 /// Logs that the site signed for this customer. His session opens in any case: what could not be logged now is with his next one.
@@ -214,32 +208,15 @@ fn anonymous(visitor: Option<&str>) -> Result<String, Problem> {
     ))
 }
 
-fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
+/// A JSON answer that nobody may cache.
+pub(crate) fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
     let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
     (status, headers, to_json(value)).into_response()
 }
 
-macro_rules! posts {
-    ($($(#[$doc:meta])* $name:ident => $kind:ident),+ $(,)?) => {
-        $($(#[$doc])* pub(crate) async fn $name(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
-            post(&shared, &headers, Kind::$kind, request).await
-        })+
-    };
-}
-
-posts! {
-    /// `POST /v1/web/begin`.
-    begin => Begin,
-    /// `POST /v1/web/request_agent`.
-    request_agent => RequestAgent,
-    /// `POST /v1/web/messages`.
-    message => Message,
-    /// `POST /v1/web/leave`.
-    leave => Leave,
-    /// `POST /v1/web/call_back`.
-    call_back => CallBack,
-    /// `POST /v1/web/answer`.
-    answers => Answer,
+/// `POST /v1/web/begin`, `request_agent`, `messages`, `leave`, `call_back` and `answer`: the route of one kind of act.
+pub(crate) fn act(kind: Kind) -> MethodRouter<Arc<Shared>> {
+    axum::routing::post(move |State(shared), headers, request| async move { post(&shared, &headers, kind, request).await })
 }
 
 async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Request) -> Reply {

@@ -171,7 +171,7 @@ struct StandingWatch {
 }
 
 impl Machine {
-    connection_methods!(first: Phase::Hello, hello: "hello", request: ClientFrame::Submit, id: client_msg_id, decode: |bytes, _| decode(bytes));
+    connection_methods!(first: Phase::Hello, hello: "hello", request: ClientFrame::Submit(Submission), id: client_msg_id, decode: |bytes, _| decode(bytes));
 
     /// A machine for a connection opened at `now` (any origin), when the wall clock showed `wall`.
     pub fn new(limits: WebLimits, names: Arc<NameTable>, now: Timestamp, wall: Timestamp) -> Self {
@@ -234,13 +234,7 @@ impl Machine {
                     let problem = Problem::of("verified-only", "this inbox requires a signed identity");
                     return self.refuse(Some(&submission.client_msg_id), &problem);
                 }
-                if self.pending.len() >= self.limits.pending || self.draining.is_some() {
-                    self.busy(Some(&submission.client_msg_id), Millis(1_000));
-                    return false;
-                }
-                self.pending.push_back(submission);
-                self.submit_next();
-                true
+                self.enqueue(submission)
             }
             (ClientFrame::Submit(submission), _) => {
                 self.refuse(Some(&submission.client_msg_id), &Problem::order("wait for the welcome frame"))

@@ -125,8 +125,7 @@ impl Stand {
 
     /// The texts of a conversation, without its address.
     fn texts(&self, thread: &str) -> Vec<String> {
-        let bodies = self.port.bodies(&format!("{:032x}", event::conversation(ACCOUNT, thread).0));
-        bodies.into_iter().filter(|body| !body.starts_with("{\"customer\"")).collect()
+        crate::contract::kit::heard(&self.port, thread)
     }
 
     fn file_names(&self, thread: &str) -> Vec<String> {

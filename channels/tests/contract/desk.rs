@@ -10,6 +10,7 @@ use std::time::Duration;
 use tidegate_channels::client::{
     AutoAnswer, Begin, ClaimSeen, ClientError, DeskClient, DeskEvent, Handling, OfferSeen, WebClient, serve,
 };
+use tidegate_channels::config::Config;
 use tidegate_model::{Millis, SeatId};
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
@@ -55,14 +56,15 @@ async fn snapshot(desk: &mut DeskClient) -> tidegate_channels::client::Snapshot 
     next!(desk, DeskEvent::Snapshot(seat) => seat)
 }
 
-/// A desk with one claim, its customer, and the claim.
-async fn in_service(stand: &Stand, seat: u64) -> (DeskClient, WebClient, ClaimSeen) {
-    let mut desk = stand.ready_desk(seat).await;
-    let customer = customer(stand, seat as usize).await;
+/// A stand, a desk with one claim, its customer, and the claim.
+async fn in_service(change: impl FnOnce(&mut Config)) -> (Stand, DeskClient, WebClient, ClaimSeen) {
+    let stand = stand_with(change).await;
+    let mut desk = stand.ready_desk(1).await;
+    let customer = customer(&stand, 1).await;
     let offer = offered(&mut desk).await;
     desk.accept(&offer.offer).await.expect("accepted");
     let claim = assigned(&mut desk).await;
-    (desk, customer, claim)
+    (stand, desk, customer, claim)
 }
 
 #[tokio::test]
@@ -89,11 +91,11 @@ async fn offer_accept_write_end_wrap_up() {
         assert_eq!(item(&mut desk).await, (expected.0, expected.1.to_owned(), expected.2.to_owned()));
     }
     desk.end(&claim.claim).await.expect("ended");
-    next!(desk, DeskEvent::WrapUp { .. } => ());
+    next!(desk, DeskEvent::WrapUp { .. });
     assert_eq!(customer.wait_ended().await.expect("ended").exit, "served");
     assert_eq!(desk.send_text(&claim.claim, "late").await.expect_err("refused").slug(), "claim-gone");
     desk.wrap_up(&claim.claim, "solved").await.expect("wrapped up");
-    next!(desk, DeskEvent::Released { .. } => ());
+    next!(desk, DeskEvent::Released { .. });
     desk.sign_out().await.expect("signed out");
     assert_eq!(stand.port.wait_link_acts(2).await, [(SeatId(0xa1), "sign_in"), (SeatId(0xa1), "sign_out")]);
     stand.wait_gauge("desk_seats", 0).await;
@@ -116,7 +118,7 @@ async fn decline_transfer_and_a_customer_who_leaves() {
     let claim = assigned(&mut first).await;
     first.pause("tired").await.expect("paused");
     first.transfer_to_queue(&claim.claim, "retail").await.expect("handed on");
-    next!(first, DeskEvent::Released { .. } => ());
+    next!(first, DeskEvent::Released { .. });
     let mut second = stand.ready_desk(2).await;
     let offer = offered(&mut second).await;
     assert_eq!(offer.contact, claim.contact);
@@ -125,8 +127,7 @@ async fn decline_transfer_and_a_customer_who_leaves() {
 
 #[tokio::test]
 async fn a_repeated_command_counts_once_and_another_content_is_a_conflict() {
-    let stand = stand().await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, claim) = in_service(|_| {}).await;
     let send = |text: &str| json!({"type": "send", "claim": claim.claim, "text": text});
     let first = desk.submit(send("a"), "c1").await.expect("sent");
     desk.cut();
@@ -140,8 +141,8 @@ async fn a_repeated_command_counts_once_and_another_content_is_a_conflict() {
 /// A thousand cuts of a desk in service: every item once, in order, and the seat keeps its claim all the time.
 #[tokio::test]
 async fn reconnects_lose_and_repeat_nothing() {
-    let stand = stand_with(|config| (config.desk.page, config.desk.lease) = (3, Duration::from_secs(60))).await;
-    let (mut desk, mut customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, mut customer, claim) =
+        in_service(|config| (config.desk.page, config.desk.lease) = (3, Duration::from_secs(60))).await;
     let rounds = scaled(1_000, 10_000);
     let mut seen = 0;
     for round in 0..rounds {
@@ -182,8 +183,7 @@ async fn reconnects_lose_and_repeat_nothing() {
 
 #[tokio::test]
 async fn the_lease_ends_when_nobody_comes_back() {
-    let stand = stand().await;
-    let (mut desk, mut customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, mut customer, claim) = in_service(|_| {}).await;
     desk.cut();
     let acts = stand.port.wait_link_acts(3).await;
     let acts: Vec<&str> = acts.iter().map(|(_, act)| *act).collect();
@@ -205,8 +205,7 @@ async fn the_lease_ends_when_nobody_comes_back() {
 
 #[tokio::test]
 async fn links_are_told_in_order_while_the_router_is_busy() {
-    let stand = stand_with(|config| config.desk.lease = Duration::from_secs(60)).await;
-    let (mut desk, _customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, _customer, claim) = in_service(|config| config.desk.lease = Duration::from_secs(60)).await;
     let before = stand.port.link_acts().len();
     stand.port.busy(5);
     desk.cut();
@@ -222,8 +221,7 @@ async fn links_are_told_in_order_while_the_router_is_busy() {
 
 #[tokio::test]
 async fn a_second_desk_replaces_the_first() {
-    let stand = stand().await;
-    let (mut first, _customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut first, _customer, claim) = in_service(|_| {}).await;
     let mut second = desk(&stand, 1).await;
     assert!(!second.session().resumed);
     let seat = snapshot(&mut second).await;
@@ -240,8 +238,7 @@ async fn a_second_desk_replaces_the_first() {
 
 #[tokio::test]
 async fn seats_left_by_a_restart_get_their_lease() {
-    let stand = stand().await;
-    let (desk, _customer, _claim) = in_service(&stand, 1).await;
+    let (stand, desk, _customer, _claim) = in_service(|_| {}).await;
     // Another seat, of which this node has no desk.
     stand.handle.adopt_seats(TENANT, &[SeatId(1), SeatId(2)]);
     let acts = stand.port.wait_link_acts(3).await;
@@ -252,12 +249,11 @@ async fn seats_left_by_a_restart_get_their_lease() {
 /// Notices that do not fit are replaced by a snapshot; what it told is not told again.
 #[tokio::test]
 async fn lost_notices_end_in_a_snapshot() {
-    let stand = stand_with(|config| {
+    let (stand, mut desk, customer, claim) = in_service(|config| {
         config.desk.notices = 4;
         config.desk.stall = Millis(60_000);
     })
     .await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
     // The desk stops reading under a flood of items, and the rim stands still in a write; notices pile up.
     stand.port.flood(customer.conversation(), 6_000, 4_096);
     let mut others = Vec::new();
@@ -323,8 +319,7 @@ async fn tokens_origins_and_unknown_seats() {
 
 #[tokio::test]
 async fn hostile_frames_are_answered_by_name() {
-    let stand = stand().await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, claim) = in_service(|_| {}).await;
     let stranger = self::customer(&stand, 77).await;
     let stranger = stranger.conversation().to_owned();
     let long = "x".repeat(4_097);
@@ -362,8 +357,7 @@ async fn hostile_frames_are_answered_by_name() {
 /// A desk may ask for a transcript again, from where it says.
 #[tokio::test]
 async fn follow_goes_back_and_continues() {
-    let stand = stand_with(|config| config.desk.page = 2).await;
-    let (mut desk, customer, _claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, _claim) = in_service(|config| config.desk.page = 2).await;
     stand.port.flood(customer.conversation(), 7, 10);
     for n in 1..=10 {
         assert_eq!(item(&mut desk).await.0, n);
@@ -377,11 +371,10 @@ async fn follow_goes_back_and_continues() {
 
 #[tokio::test]
 async fn a_drain_says_bye_and_ends() {
-    let stand = stand().await;
-    let (mut desk, _customer, _claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, _customer, _claim) = in_service(|_| {}).await;
     let handle = stand.handle.clone();
     let drained = tokio::spawn(async move { handle.drain(Millis(900)).await });
-    next!(desk, DeskEvent::Bye(pause) if pause == Duration::from_millis(900) => ());
+    next!(desk, DeskEvent::Bye(pause) if pause == Duration::from_millis(900));
     let end = end_of(&mut desk).await;
     assert!(matches!(end, ClientError::Closed { code: 1012, .. }), "{end}");
     drained.await.expect("drained");

@@ -21,14 +21,9 @@ fn png(length: usize) -> Vec<u8> {
 }
 
 async fn file_item(page: &mut WebClient) -> FileSeen {
-    loop {
-        if let WebEvent::Item(item) = page.next_event().await.expect("an item")
-            && let Some(file) = item.file
-        {
-            assert_eq!(item.text, "", "a file has no text");
-            return *file;
-        }
-    }
+    let item = next!(page, WebEvent::Item(item) if item.file.is_some() => item);
+    assert_eq!(item.text, "", "a file has no text");
+    *item.file.expect("a file")
 }
 
 /// Accepts the next offer.

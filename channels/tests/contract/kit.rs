@@ -127,7 +127,7 @@ impl Channel for Signed {
 }
 
 /// Texts of a customer, without what is for the way out alone.
-fn heard(port: &Reference, customer: &str) -> Vec<String> {
+pub fn heard(port: &Reference, customer: &str) -> Vec<String> {
     let conversation = event::conversation(ACCOUNT, customer);
     let bodies = port.bodies(&format!("{:032x}", conversation.0));
     bodies.into_iter().filter(|body| !body.starts_with("{\"customer\"")).collect()

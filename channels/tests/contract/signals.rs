@@ -3,7 +3,8 @@
 //! A signal is told to who reads, is never numbered, and never piles up: at most the newest of each waits for a connection.
 
 use crate::contract::support::{Stand, TENANT, id_of, stand, stand_with, standing};
-use futures_util::{SinkExt, StreamExt};
+use crate::contract::web::{Ended, receive};
+use futures_util::SinkExt;
 use serde_json::{Value, json};
 use tidegate_channels::client::Visitor;
 use tidegate_model::port::{Ingress, SeatPort};
@@ -16,32 +17,38 @@ const VISITOR: &str = "visitor-0000000088";
 const SEAT: SeatId = SeatId(5);
 
 /// The event stream, read as text.
-struct Events {
+pub struct Events {
     socket: TcpStream,
-    text: String,
+    pub text: String,
 }
 
 impl Events {
-    async fn open(stand: &Stand, token: &str) -> Self {
+    /// `headers` are further lines of the request.
+    pub async fn open(stand: &Stand, token: &str, headers: &str) -> Self {
         let mut socket = TcpStream::connect(stand.address).await.expect("connected");
-        let head = format!("GET /v1/web/events HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {token}\r\n\r\n", stand.address);
+        let head =
+            format!("GET /v1/web/events HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {token}\r\n{headers}\r\n", stand.address);
         socket.write_all(head.as_bytes()).await.expect("written");
         Self { socket, text: String::new() }
     }
 
     /// Reads until a frame of this type has come; all events so far, as (number, event, data).
     async fn until(&mut self, kind: &str) -> Vec<(Option<u32>, String, Value)> {
-        let mut buffer = [0_u8; 4_096];
         loop {
             let events: Vec<_> = self.text.split("\n\n").filter_map(event).collect();
             if events.iter().any(|(_, _, data)| data["type"] == kind) {
                 self.text.clear();
                 return events;
             }
-            let read = self.socket.read(&mut buffer).await.expect("read");
-            assert!(read > 0, "the stream ended: {}", self.text);
-            self.text.push_str(&String::from_utf8_lossy(&buffer[..read]));
+            self.read().await;
         }
+    }
+
+    pub async fn read(&mut self) {
+        let mut buffer = [0_u8; 4_096];
+        let read = self.socket.read(&mut buffer).await.expect("read");
+        assert!(read > 0, "the stream ended: {}", self.text);
+        self.text.push_str(&String::from_utf8_lossy(&buffer[..read]));
     }
 }
 
@@ -56,7 +63,7 @@ async fn the_event_stream_tells_standing_and_typing_without_numbers() {
     let stand = stand().await;
     let (Visitor { token, conversation, .. }, _, _desk, _) = stand.in_service(SEAT.0, VISITOR).await;
     stand.port.stands(&conversation, Some(standing(3)));
-    let mut events = Events::open(&stand, &token).await;
+    let mut events = Events::open(&stand, &token, "").await;
     let told = events.until("standing").await;
     let (id, event, data) = told.iter().find(|(_, _, data)| data["type"] == "standing").expect("told");
     assert_eq!((id, event.as_str(), &data["position"]), (&None, "frame", &json!(3)));
@@ -89,21 +96,14 @@ async fn signals_never_pile_up_behind_a_slow_reader() {
     stand.wait_count("closed_slow", 1).await;
     let (mut items, mut signals) = (0, 0);
     let code = loop {
-        match socket.next().await {
-            Some(Ok(Message::Text(text))) => {
-                let frame: Value = serde_json::from_str(&text).expect("JSON");
-                match frame["type"].as_str() {
-                    Some("item") => {
-                        items += 1;
-                        assert_eq!(frame["n"], items, "numbers have no gaps");
-                    }
-                    Some("standing" | "typing") => signals += 1,
-                    _ => {}
-                }
+        match receive(&mut socket).await {
+            Ended::Frame(frame) if frame["type"] == "item" => {
+                items += 1;
+                assert_eq!(frame["n"], items, "numbers have no gaps");
             }
-            Some(Ok(Message::Close(Some(frame)))) => break u16::from(frame.code),
-            Some(Ok(_)) => {}
-            other => panic!("after {items}: {other:?}"),
+            Ended::Frame(frame) if frame["type"] == "standing" || frame["type"] == "typing" => signals += 1,
+            Ended::Frame(_) => {}
+            Ended::Close(code) => break code,
         }
     };
     assert_eq!(code, 1013);

@@ -17,11 +17,11 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
 /// Waits for a client's next event that fits the pattern, and passes over the others.
 macro_rules! next {
-    ($client:expr, $pattern:pat $(if $guard:expr)? => $value:expr) => {
+    ($client:expr, $pattern:pat $(if $guard:expr)? $(=> $value:expr)?) => {
         loop {
             let event = tokio::time::timeout(std::time::Duration::from_secs(30), $client.next_event()).await;
             match event.expect("the event never came").expect("an event") {
-                $pattern $(if $guard)? => break $value,
+                $pattern $(if $guard)? => break $($value)?,
                 _ => {}
             }
         }

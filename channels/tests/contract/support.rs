@@ -108,6 +108,14 @@ impl Reference {
         Self { state: Arc::default(), frozen, acts, beside: Arc::default() }
     }
 
+    fn after_thaw(&self, result: Result<Outcome, PortError>) -> BoxFuture<Result<Outcome, PortError>> {
+        let mut frozen = self.frozen.subscribe();
+        Box::pin(async move {
+            let _ = frozen.wait_for(|frozen| !frozen).await;
+            result
+        })
+    }
+
     /// The next `n` inputs are answered busy.
     pub fn busy(&self, n: u32) {
         self.state.lock().busy = n;
@@ -534,11 +542,7 @@ impl Ingress for Reference {
             let mut state = self.state.lock();
             state.take_busy().map(|()| state.inbound(&inbound))
         };
-        let mut frozen = self.frozen.subscribe();
-        Box::pin(async move {
-            let _ = frozen.wait_for(|frozen| !frozen).await;
-            result
-        })
+        self.after_thaw(result)
     }
 
     /// Durable at once, whoever decides when.
@@ -638,11 +642,7 @@ impl SeatPort for Reference {
         let count = state.link_acts.len();
         drop(state);
         self.acts.send_replace(count);
-        let mut frozen = self.frozen.subscribe();
-        Box::pin(async move {
-            let _ = frozen.wait_for(|frozen| !frozen).await;
-            result
-        })
+        self.after_thaw(result)
     }
 
     fn snapshot(&self, _: TenantId, id: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>> {

@@ -150,8 +150,11 @@ async fn every_face_tells_the_standing() {
     stand.port.stands(&visitor.conversation, Some(standing(2)));
     assert_eq!(page.wait_standing().await.expect("it changed").position, 2);
 
-    let bearer = format!("Bearer {}", visitor.token);
-    let poll = |query: &str| send_get(&stand.base, format!("/v1/web/transcript?{query}"), bearer.clone());
+    let poll = async |query: &str| {
+        let (status, answer) = stand.call(&visitor.token, "GET", &format!("/v1/web/transcript?{query}"), Vec::new()).await;
+        assert_eq!(status, 200, "{answer}");
+        answer
+    };
     let answer = poll("after=0").await;
     assert_eq!((&answer["standing"]["position"], &answer["standing"]["type"]), (&json!(2), &Value::Null));
     // A poll that waits ends when the standing changed, long before its own end.
@@ -168,12 +171,6 @@ async fn every_face_tells_the_standing() {
     assert_eq!((&answer["standing"]["position"], &answer["items"]), (&json!(1), &json!([])));
     stand.port.stands(&visitor.conversation, None);
     assert!(poll("after=0").await["standing"].is_null());
-}
-
-async fn send_get(base: &str, path: String, bearer: String) -> Value {
-    let (status, answer) = send(base, "GET", &path, &[("authorization", &bearer)], Vec::new()).await.expect("an answer");
-    assert_eq!(status, 200, "{answer}");
-    answer
 }
 
 #[tokio::test]

@@ -17,7 +17,7 @@ use super::api::{Api, ApiError, Credentials};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::{BAD_DOORBELL, Meaning, meaning};
-use super::official::{answer_of, copy, sent, texts, union_id_of, upload};
+use super::official::{answer_of, copy, provider_methods, sent, texts, union_id_of, upload};
 use crate::provider::event::{conversation, id};
 use crate::provider::health::Operation;
 use crate::provider::label::RECALLED;
@@ -210,17 +210,7 @@ impl Kefu {
 }
 
 impl Provider for Kefu {
-    fn account(&self) -> &Account {
-        &self.inner.config.account
-    }
-
-    fn peers(&self) -> &Peers {
-        &self.inner.peers
-    }
-
-    fn health(&self) -> Option<&Health> {
-        Some(&self.inner.health)
-    }
+    provider_methods!("wecom");
 
     fn receive(&self, call: &Callback<'_>) -> Received {
         let fields = match self.inner.door.open(call) {
@@ -257,15 +247,6 @@ impl Provider for Kefu {
         Received::Taken { events: Vec::new(), kept: Some(kept), answer }
     }
 
-    fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
-        let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
-        Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, "wecom").await })
-    }
-
-    fn tells_union_ids(&self) -> bool {
-        self.inner.config.union_ids
-    }
-
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {
         let inner = Arc::clone(&self.inner);
         Box::pin(async move {
@@ -273,19 +254,6 @@ impl Provider for Kefu {
             let answer = inner.api.post("/cgi-bin/kf/customer/batchget", &asked).await;
             union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["customer_list"][0]["unionid"].as_str())
         })
-    }
-
-    fn promise(&self) -> Promise {
-        Promise::AtMostOnce
-    }
-
-    fn rate(&self) -> Rate {
-        self.inner.config.rate
-    }
-
-    fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        let inner = Arc::clone(&self.inner);
-        Box::pin(async move { inner.send(&delivery).await })
     }
 
     fn run(&self, intake: Intake) -> BoxFuture<()> {
