@@ -156,7 +156,7 @@ pub fn calls(paths: &[PathBuf], log: &CallLog, sink: &mut impl read::Sink, lang:
 }
 
 impl Readers {
-    /// As [`calls`]; `watch` sees what the AI agents in a node's log did.
+    /// As [`calls()`]; `watch` sees what the AI agents in a node's log did.
     pub fn calls(
         &self,
         paths: &[PathBuf],
