@@ -191,7 +191,7 @@ pub struct Serve {
     #[arg(short, long)]
     pub config: Option<PathBuf>,
     /// Address to listen on, as HOST:PORT; overrides the configuration.
-    #[arg(long, value_parser = crate::config::address)]
+    #[arg(long, value_parser = tidegate_server::config::address)]
     pub listen: Option<String>,
     /// Data directory; overrides the configuration. With neither, a temporary directory is used.
     #[arg(long)]

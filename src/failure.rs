@@ -33,6 +33,12 @@ impl Failure {
     }
 }
 
+impl From<tidegate_server::Error> for Failure {
+    fn from(error: tidegate_server::Error) -> Self {
+        Self::Check(error.into())
+    }
+}
+
 /// Everything that is neither wrong use nor bad input is a failed check: disks, sockets, faults of ours.
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {

@@ -3,9 +3,8 @@
 //! The variable TIDEGATE_LOG wins over the configuration, so that an operator can ask for more without editing a file. It
 //! refuses to know what is logged.
 
-use crate::config::file::LogFormat;
-use anyhow::Context;
 use std::io::IsTerminal;
+use tidegate_server::config::file::LogFormat;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
@@ -14,6 +13,9 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 const VARIABLE: &str = "TIDEGATE_LOG";
 /// The engine of the log warns of each heartbeat that a dead node misses, twenty times a second for each cell; the transport says it once.
 const DEFAULT: &str = "warn,openraft=error";
+/// Modules whose older names still work in directives.
+const TARGETS: [(&str, &str); 4] =
+    [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];
 
 /// The level of a process's log.
 #[derive(Clone, Debug)]
@@ -36,13 +38,44 @@ impl Logs {
     }
 
     /// Another level from now on.
-    pub fn set(&self, level: &str) -> anyhow::Result<()> {
-        self.level.reload(filter(level)).context("the log level cannot be changed")
+    pub fn set(&self, level: &str) {
+        if let Err(error) = self.level.reload(filter(level)) {
+            tracing::error!(%error, "the log level cannot be changed");
+        }
     }
 }
 
 fn filter(level: &str) -> EnvFilter {
-    let asked = EnvFilter::try_from_env(VARIABLE).ok();
-    let configured = || EnvFilter::try_new(level).ok().filter(|_| !level.trim().is_empty());
-    asked.or_else(configured).unwrap_or_else(|| EnvFilter::new(DEFAULT))
+    let parse = |directives: &str| EnvFilter::try_new(with_current_targets(directives)).ok();
+    let asked = std::env::var(VARIABLE).ok().and_then(|directives| parse(&directives));
+    asked.or_else(|| parse(level).filter(|_| !level.trim().is_empty())).unwrap_or_else(|| EnvFilter::new(DEFAULT))
+}
+
+/// Makes a directive for `tidegate_router`, or for a module of the server, apply to the crates that hold the code.
+fn with_current_targets(directives: &str) -> String {
+    let mut all = directives.to_owned();
+    for directive in directives.split(',').map(str::trim) {
+        let (target, level) = directive.split_once('=').unwrap_or((directive, "trace"));
+        let target = TARGETS.iter().fold(target.to_owned(), |target, (old, new)| target.replace(old, new));
+        let current = match target.split_once("::").unwrap_or((&target, "")) {
+            ("tidegate_router", "") => ["cell", "store", "cluster", "node", "api", "http"].map(str::to_owned).to_vec(),
+            ("tidegate_router", path) if path.starts_with("cluster") => vec![path.to_owned()],
+            ("tidegate_router", path) => ["cell", "store", "node", "api"].map(|name| format!("{name}::{path}")).to_vec(),
+            ("tidegate", path) if !path.is_empty() => vec![format!("server::{path}")],
+            _ => Vec::new(),
+        };
+        all.extend(current.iter().map(|target| format!(",tidegate_{target}={level}")));
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_directive_for_the_router_reaches_its_crates() {
+        let all = super::with_current_targets("warn,tidegate_router=info,tidegate_router::live=debug,tidegate::ai");
+        for wanted in ["warn", "tidegate_cluster=info", "tidegate_node::actors=debug", "tidegate_server::ai=trace"] {
+            assert!(all.split(',').any(|directive| directive == wanted), "{wanted} in {all}");
+        }
+    }
 }

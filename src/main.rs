@@ -1,6 +1,6 @@
-//! The `tidegate` binary: argv, configuration, wiring. No algorithm lives here.
+//! The `tidegate` binary: arguments, commands and output. The server itself is `tidegate-server`.
 //!
-//! It is the only place that reads arguments, environment and the operating system's entropy, sets the allocator and starts
+//! It is the only place that reads arguments and the environment, sets the allocator and starts
 //! runtimes. Data goes to stdout, everything else to stderr. Exit codes: 0 done, 1 a check failed, 2 wrong use, 3 bad input.
 #![forbid(unsafe_code)]
 
@@ -8,34 +8,19 @@
 #[macro_use]
 mod print;
 
-mod accounts;
-mod ai;
-mod backup;
 mod cli;
-mod cluster;
 mod commands;
 #[cfg(test)]
 mod compat_tests;
-mod config;
 mod demo;
 mod failure;
-mod floor;
-mod hearing;
-mod home;
-mod inventory;
-mod keys;
 mod l10n;
-mod listener;
 mod logs;
 mod panics;
-mod providers;
-mod reload;
 mod results;
 mod say;
-mod secret;
 mod standin;
 mod supervise;
-mod surveys;
 
 use std::process::ExitCode;
 

@@ -4,7 +4,6 @@
 //! however that ends: its standard input closes then.
 
 use crate::commands::wechat_sim::{AES_KEY, APP_ID, SECRET, TOKEN};
-use crate::providers::ProviderConfig;
 use anyhow::{Context, anyhow};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -12,8 +11,10 @@ use tidegate_channels::provider::http::{Caller, post_json};
 use tidegate_channels::provider::{Account, Rate, Secret};
 use tidegate_channels::wechat::OfficialConfig;
 use tidegate_channels::wechat::crypto::Key;
+use tidegate_model::AccountId;
 use tidegate_model::policy::{AccountProfile, Delivery};
-use tidegate_model::{AccountId, TenantId};
+use tidegate_server::channels::providers::{WeChat, limit_replies};
+use tidegate_server::config::Checked;
 
 /// Name of the account that it plays.
 const NAME: &str = "wechat";
@@ -47,10 +48,11 @@ impl Platform {
         Ok(Self { child, address: address.ok_or_else(|| anyhow!("the WeChat simulator did not report its address"))? })
     }
 
-    /// The account that it plays, for a tenant.
-    pub fn account(&self, tenant: TenantId) -> anyhow::Result<(ProviderConfig, (AccountId, AccountProfile))> {
+    /// Adds the account that it plays to the first tenant.
+    pub fn add_account(&self, checked: &mut Checked) -> anyhow::Result<()> {
+        let tenant = checked.tenants.first_mut().context("no tenant")?;
         let config = OfficialConfig {
-            account: Account { tenant, account: ACCOUNT, name: NAME.to_owned() },
+            account: Account { tenant: tenant.id, account: ACCOUNT, name: NAME.to_owned() },
             app_id: APP_ID.to_owned(),
             app_secret: Secret::new(SECRET),
             keys: vec![Key::new(TOKEN, AES_KEY, APP_ID).context("the WeChat simulator's key")?],
@@ -61,13 +63,11 @@ impl Platform {
             rate: Rate { per_second: 50, burst: 50 },
             api: self.address.clone(),
         };
-        let config = ProviderConfig::WeChat(config);
-        let profile = AccountProfile {
-            answerable_for: config.answerable_for(),
-            answers: config.answers(),
-            ..AccountProfile::new(NAME, Delivery::Push)
-        };
-        Ok((config, (ACCOUNT, profile)))
+        let mut profile = AccountProfile::new(NAME, Delivery::Push);
+        limit_replies(&mut profile, config.answers);
+        tenant.accounts.push((ACCOUNT, profile));
+        checked.accounts.put::<WeChat>(config.account.clone(), config);
+        Ok(())
     }
 
     /// Tells it where the node is; it asks that address first, as the real one does.

@@ -103,7 +103,7 @@ fn the_error_reference_uses_standard_terms() {
 #[test]
 fn the_fluent_files_use_standard_terms() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut paths: Vec<_> = ["src", "console", "sim", "channels", "router"].map(|dir| root.join(dir)).into();
+    let mut paths: Vec<_> = ["src", "console", "sim", "channels", "router", "server", "http"].map(|dir| root.join(dir)).into();
     let (mut files, mut found) = (0, Vec::new());
     while let Some(path) = paths.pop() {
         if path.is_dir() && !path.ends_with("node_modules") {

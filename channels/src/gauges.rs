@@ -102,23 +102,26 @@ impl Drop for Part {
 }
 
 macro_rules! counters {
-    ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
-        /// Counts since the start.
+    ($(#[$about:meta])* $vis:vis struct $counters:ident; $($(#[$doc:meta])* $name:ident),+ $(,)?) => {
+        $(#[$about])*
         #[derive(Debug, Default)]
-        pub struct Counters {
-            $($(#[$doc])* pub $name: AtomicU64,)+
+        $vis struct $counters {
+            $($(#[$doc])* $vis $name: AtomicU64,)+
         }
 
-        impl Counters {
+        impl $counters {
             /// All of them by name.
-            pub fn all(&self) -> Vec<(&'static str, u64)> {
+            $vis fn all(&self) -> Vec<(&'static str, u64)> {
                 vec![$((stringify!($name), self.$name.load(Ordering::Relaxed)),)+]
             }
         }
     };
 }
+pub(crate) use counters;
 
 counters! {
+    /// Counts since the start.
+    pub struct Counters;
     /// Sessions opened.
     sessions_opened,
     /// Tokens refused.

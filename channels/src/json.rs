@@ -1,25 +1,23 @@
-//! A strict reader for small JSON objects: every refusal names the field, and nothing is buffered but borrowed slices.
+//! The fields of a frame, taken one by one: every refusal names the field.
 //!
-//! The whole text is checked for depth before it is parsed; an object may have at most [`FIELDS_MAX`] fields, none twice, and
-//! after the known ones are taken whatever is left is refused by name, with the nearest known name. Reading is linear in the
-//! input and allocates a few words a field. Drive it: [`Object::parse`], the takers, then [`Object::finish`].
+//! After the known fields are taken, whatever is left is refused with the nearest known name. Use [`Object::parse`], the takers,
+//! then [`Object::finish`].
 
 use crate::problem::Problem;
-use serde::Deserialize;
-use serde::de::{Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_json::value::RawValue;
 use std::borrow::Cow;
-use std::fmt;
+use tidegate_http::json::{self, Json};
 
 /// Nesting that a frame may have.
 pub const DEPTH_MAX: usize = 16;
 /// Fields that an object may have.
 pub const FIELDS_MAX: usize = 16;
+/// Members and elements of a whole frame.
+const ITEMS_MAX: usize = 4_096;
 
 /// An object of which fields are taken one by one.
 #[derive(Debug)]
 pub struct Object<'a> {
-    fields: Vec<(Cow<'a, str>, &'a RawValue)>,
+    fields: Vec<(Cow<'a, str>, Json<'a>)>,
     known: Vec<&'static str>,
 }
 
@@ -28,136 +26,7 @@ pub struct Object<'a> {
 /// # Errors
 /// When the text nests deeper than `max`.
 pub fn check_depth(bytes: &[u8], max: usize) -> Result<(), Problem> {
-    let (mut depth, mut in_string, mut escaped) = (0_usize, false, false);
-    for &byte in bytes {
-        if in_string {
-            match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => in_string = false,
-                _ => {}
-            }
-            continue;
-        }
-        match byte {
-            b'"' => in_string = true,
-            b'{' | b'[' => {
-                depth += 1;
-                if depth > max {
-                    return Err(Problem::malformed(format!("nested deeper than {max}")));
-                }
-            }
-            b'}' | b']' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-    }
-    Ok(())
-}
-
-struct Fields;
-
-impl<'de> Visitor<'de> for Fields {
-    type Value = Vec<(Cow<'de, str>, &'de RawValue)>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut fields: Self::Value = Vec::with_capacity(8);
-        while let Some(Text(name)) = map.next_key::<Text<'de>>()? {
-            if fields.len() == FIELDS_MAX {
-                return Err(serde::de::Error::custom(format_args!("more than {FIELDS_MAX} fields")));
-            }
-            if fields.iter().any(|(known, _)| *known == name) {
-                return Err(serde::de::Error::custom(format_args!("duplicate field `{}`", clip(&name))));
-            }
-            fields.push((name, map.next_value()?));
-        }
-        Ok(fields)
-    }
-}
-
-/// A string that borrows when it can.
-struct Text<'a>(Cow<'a, str>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Text<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Borrow;
-        impl<'de> Visitor<'de> for Borrow {
-            type Value = Text<'de>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a string")
-            }
-            fn visit_borrowed_str<E>(self, text: &'de str) -> Result<Self::Value, E> {
-                Ok(Text(Cow::Borrowed(text)))
-            }
-            fn visit_str<E>(self, text: &str) -> Result<Self::Value, E> {
-                Ok(Text(Cow::Owned(text.to_owned())))
-            }
-        }
-        deserializer.deserialize_str(Borrow)
-    }
-}
-
-/// At most `max` strings.
-struct Texts(usize);
-
-impl<'de> Visitor<'de> for Texts {
-    type Value = Result<Vec<Cow<'de, str>>, usize>;
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of strings")
-    }
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Self::Value, A::Error> {
-        let mut out = Vec::new();
-        let mut count = 0;
-        while let Some(Text(text)) = seq.next_element::<Text<'de>>()? {
-            count += 1;
-            if count <= self.0 {
-                out.push(text);
-            }
-        }
-        Ok(if count > self.0 { Err(count) } else { Ok(out) })
-    }
-}
-
-/// At most `max` pairs of name and small number.
-struct Pairs(usize);
-
-/// A whole number, however it is written: to JSON 6 and 6.0 are the same.
-struct Whole(u64);
-
-impl<'de> serde::Deserialize<'de> for Whole {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let number = serde_json::Number::deserialize(deserializer)?;
-        // Doubles hold whole numbers up to 2^53.
-        let pointed = || number.as_f64().filter(|value| value.fract() == 0.0 && (0.0..=9_007_199_254_740_992.0).contains(value));
-        number
-            .as_u64()
-            .or_else(|| pointed().map(|value| value as u64))
-            .map(Self)
-            .ok_or_else(|| serde::de::Error::custom("not a whole number"))
-    }
-}
-
-impl<'de> Visitor<'de> for Pairs {
-    type Value = Result<Vec<(Cow<'de, str>, u32)>, usize>;
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object of names and numbers")
-    }
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut out = Vec::new();
-        let mut count = 0;
-        while let Some(Text(name)) = map.next_key::<Text<'de>>()? {
-            let Whole(value) = map.next_value()?;
-            let value = u32::try_from(value).map_err(|_| serde::de::Error::custom("number out of range"))?;
-            count += 1;
-            if count <= self.0 {
-                out.push((name, value));
-            }
-        }
-        Ok(if count > self.0 { Err(count) } else { Ok(out) })
-    }
+    json::measure(bytes, max, usize::MAX).map_err(|_| Problem::malformed(format!("nested deeper than {max}")))
 }
 
 /// A short, printable form of something a client sent.
@@ -175,16 +44,23 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not UTF-8, not JSON, not an object, too deep, too many fields, a field twice.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, Problem> {
-        check_depth(bytes, DEPTH_MAX)?;
-        let mut reader = serde_json::Deserializer::from_slice(bytes);
-        let fields = reader.deserialize_map(Fields).and_then(|fields| reader.end().map(|()| fields));
-        match fields {
-            Ok(fields) => Ok(Self { fields, known: Vec::with_capacity(12) }),
-            Err(error) => Err(Problem::malformed(clip_error(&error))),
+        let read = Json::read(bytes, DEPTH_MAX, ITEMS_MAX).map_err(|error| match error {
+            json::Error::TooDeep(_) => format!("nested deeper than {DEPTH_MAX}"),
+            json::Error::TooMany(_) => format!("more than {ITEMS_MAX} values"),
+            json::Error::Invalid(error) => clip_error(&error),
+        });
+        Self::of(read.map_err(Problem::malformed)?)
+    }
+
+    fn of(json: Json<'a>) -> Result<Self, Problem> {
+        match json {
+            Json::Object(fields) if fields.len() <= FIELDS_MAX => Ok(Self { fields, known: Vec::with_capacity(12) }),
+            Json::Object(_) => Err(Problem::malformed(format!("more than {FIELDS_MAX} fields"))),
+            _ => Err(Problem::malformed("expected a JSON object")),
         }
     }
 
-    fn take(&mut self, field: &'static str) -> Option<&'a RawValue> {
+    fn take(&mut self, field: &'static str) -> Option<Json<'a>> {
         self.known.push(field);
         let at = self.fields.iter().position(|(name, _)| name == field)?;
         Some(self.fields.swap_remove(at).1)
@@ -204,15 +80,11 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not a string, empty, too long.
     pub fn opt_text(&mut self, field: &'static str, max: usize) -> Result<Option<Cow<'a, str>>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(None) };
-        if raw.get() == "null" {
-            return Ok(None);
+        match self.take(field) {
+            None | Some(Json::Null) => Ok(None),
+            Some(Json::Text(text)) => check_length(field, &text, max).map(|()| Some(text)),
+            Some(_) => Err(Problem::field(field, format!("{field} must be a string of 1 to {max} bytes"))),
         }
-        let Ok(Text(text)) = serde_json::from_str::<Text<'a>>(raw.get()) else {
-            return Err(Problem::field(field, format!("{field} must be a string of 1 to {max} bytes")));
-        };
-        check_length(field, &text, max)?;
-        Ok(Some(text))
     }
 
     /// A whole number, or nothing.
@@ -220,14 +92,9 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not a whole number within 0 to `max`.
     pub fn opt_number(&mut self, field: &'static str, max: u64) -> Result<Option<u64>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(None) };
-        if raw.get() == "null" {
-            return Ok(None);
-        }
-        match serde_json::from_str::<Whole>(raw.get()) {
-            Ok(Whole(value)) if value <= max => Ok(Some(value)),
-            _ => Err(Problem::field(field, format!("{field} must be a whole number from 0 to {max}"))),
-        }
+        let Some(value) = self.take(field).filter(|value| *value != Json::Null) else { return Ok(None) };
+        let wrong = || Problem::field(field, format!("{field} must be a whole number from 0 to {max}"));
+        whole(&value).filter(|value| *value <= max).map(Some).ok_or_else(wrong)
     }
 
     /// A whole number.
@@ -244,12 +111,11 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not a list of strings, too many, one empty or too long.
     pub fn texts(&mut self, field: &'static str, count: usize, max: usize) -> Result<Vec<Cow<'a, str>>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(Vec::new()) };
-        match serde_json::Deserializer::from_str(raw.get()).deserialize_seq(Texts(count)) {
-            Ok(Ok(texts)) => texts.into_iter().map(|text| check_length(field, &text, max).map(|()| text)).collect(),
-            Ok(Err(found)) => Err(Problem::field(field, format!("{field} has {found} entries, at most {count}"))),
-            Err(_) => Err(Problem::field(field, format!("{field} must be a list of strings"))),
-        }
+        let wrong = || Problem::field(field, format!("{field} must be a list of strings"));
+        let Json::List(items) = self.take(field).unwrap_or(Json::List(Vec::new())) else { return Err(wrong()) };
+        check_count(field, items.len(), count)?;
+        let text = |item| if let Json::Text(text) = item { check_length(field, &text, max).map(|()| text) } else { Err(wrong()) };
+        items.into_iter().map(text).collect()
     }
 
     /// Up to `count` pairs of a name of 1 to `max` bytes and a number within 1 to `top`; none when absent.
@@ -257,22 +123,11 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not such an object, too many, a name empty, too long or twice, a number out of range.
     pub fn pairs(&mut self, field: &'static str, count: usize, max: usize, top: u32) -> Result<Vec<(Cow<'a, str>, u32)>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(Vec::new()) };
-        let pairs = match serde_json::Deserializer::from_str(raw.get()).deserialize_map(Pairs(count)) {
-            Ok(Ok(pairs)) => pairs,
-            Ok(Err(found)) => return Err(Problem::field(field, format!("{field} has {found} entries, at most {count}"))),
-            Err(_) => return Err(Problem::field(field, format!("{field} must be an object of names and whole numbers"))),
-        };
-        for (at, (name, value)) in pairs.iter().enumerate() {
-            check_length(field, name, max)?;
-            if *value == 0 || *value > top {
-                return Err(Problem::field(field, format!("{field}.{} must be 1 to {top}", clip(name))));
-            }
-            if pairs[..at].iter().any(|(other, _)| other == name) {
-                return Err(Problem::field(field, format!("{field}.{} appears twice", clip(name))));
-            }
+        let pairs = self.counters(field, count, max)?;
+        match pairs.iter().find(|(_, value)| !(1..=top).contains(value)) {
+            Some((name, _)) => Err(Problem::field(field, format!("{field}.{} must be 1 to {top}", clip(name)))),
+            None => Ok(pairs),
         }
-        Ok(pairs)
     }
 
     /// A nested object, or nothing.
@@ -280,11 +135,8 @@ impl<'a> Object<'a> {
     /// # Errors
     /// Not an object, or one that [`Self::parse`] refuses.
     pub fn object(&mut self, field: &'static str) -> Result<Option<Object<'a>>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(None) };
-        if raw.get() == "null" {
-            return Ok(None);
-        }
-        Object::parse(raw.get().as_bytes()).map(Some).map_err(|problem| problem.at(field))
+        let value = self.take(field).filter(|value| *value != Json::Null);
+        value.map(Self::of).transpose().map_err(|problem| problem.at(field))
     }
 
     /// Numbers by name, `count` at most, names of 1 to `max` bytes.
@@ -292,16 +144,14 @@ impl<'a> Object<'a> {
     /// # Errors
     /// As [`Self::pairs`], zero allowed.
     pub fn counters(&mut self, field: &'static str, count: usize, max: usize) -> Result<Vec<(Cow<'a, str>, u32)>, Problem> {
-        let Some(raw) = self.take(field) else { return Ok(Vec::new()) };
-        let pairs = match serde_json::Deserializer::from_str(raw.get()).deserialize_map(Pairs(count)) {
-            Ok(Ok(pairs)) => pairs,
-            Ok(Err(found)) => return Err(Problem::field(field, format!("{field} has {found} entries, at most {count}"))),
-            Err(_) => return Err(Problem::field(field, format!("{field} must be an object of names and whole numbers"))),
+        let wrong = || Problem::field(field, format!("{field} must be an object of names and whole numbers"));
+        let Json::Object(pairs) = self.take(field).unwrap_or(Json::Object(Vec::new())) else { return Err(wrong()) };
+        check_count(field, pairs.len(), count)?;
+        let pair = |(name, value): (Cow<'a, str>, Json<'_>)| {
+            check_length(field, &name, max)?;
+            Ok((name, whole(&value).and_then(|value| u32::try_from(value).ok()).ok_or_else(wrong)?))
         };
-        for (name, _) in &pairs {
-            check_length(field, name, max)?;
-        }
-        Ok(pairs)
+        pairs.into_iter().map(pair).collect()
     }
 
     /// Refuses whatever has not been taken.
@@ -310,14 +160,21 @@ impl<'a> Object<'a> {
     /// A field is left: it is named, with the nearest known one.
     pub fn finish(self) -> Result<(), Problem> {
         let Some((name, _)) = self.fields.first() else { return Ok(()) };
-        let near = self.known.iter().min_by_key(|known| distance(known, name)).filter(|known| distance(known, name) <= 3);
         let shown = clip(name);
-        let detail = match near {
+        let detail = match json::nearest(name, &self.known) {
             Some(near) => format!("unknown field `{shown}`; did you mean `{near}`?"),
             None => format!("unknown field `{shown}`; expected one of: {}", self.known.join(", ")),
         };
         Err(Problem::of("unknown-field", detail).at(shown))
     }
+}
+
+fn whole(value: &Json<'_>) -> Option<u64> {
+    if let Json::Number(number) = value { json::whole(number)?.try_into().ok() } else { None }
+}
+
+fn check_count(field: &'static str, found: usize, max: usize) -> Result<(), Problem> {
+    if found <= max { Ok(()) } else { Err(Problem::field(field, format!("{field} has {found} entries, at most {max}"))) }
 }
 
 fn check_length(field: &'static str, text: &str, max: usize) -> Result<(), Problem> {
@@ -339,22 +196,6 @@ fn clip_error(error: &serde_json::Error) -> String {
         serde_json::error::Category::Eof => format!("invalid JSON: unexpected end of input ({place})"),
         _ => format!("invalid JSON ({place})"),
     }
-}
-
-/// Edit distance over at most 40 characters.
-fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().take(40).collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, ca) in a.chars().take(40).enumerate() {
-        let mut left_up = row[0];
-        row[0] = i + 1;
-        for (j, cb) in b.iter().enumerate() {
-            let up = row[j + 1];
-            row[j + 1] = (left_up + usize::from(ca != *cb)).min(up + 1).min(row[j] + 1);
-            left_up = up;
-        }
-    }
-    row[b.len()]
 }
 
 #[cfg(test)]
@@ -380,7 +221,7 @@ mod tests {
         let problem = refused(r#"{"text":5}"#, |object| object.text("text", 4).map(drop));
         assert_eq!(problem.field.as_deref(), Some("text"));
         let problem = refused(r#"{"a":1,"a":2}"#, |_| Ok(()));
-        assert!(problem.detail.contains("duplicate field `a`"), "{}", problem.detail);
+        assert!(problem.detail.contains(r#"duplicate key "a""#), "{}", problem.detail);
     }
 
     #[test]

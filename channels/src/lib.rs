@@ -16,9 +16,11 @@
 
 pub mod allow;
 pub mod auth;
+pub mod channel;
 #[cfg(feature = "client")]
 pub mod client;
 pub mod config;
+mod connection;
 pub mod desk;
 pub mod files;
 pub mod gauges;

@@ -10,6 +10,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::name::symbol;
+use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::{SeatId, TenantId};
 
 /// Names that the table holds at most, beside those that it was made with.
@@ -77,6 +78,11 @@ impl NameTable {
             return None;
         }
         Some(self.find(symbol).unwrap_or_else(|| Arc::from(format!("#{symbol:016x}").as_str())))
+    }
+
+    /// The name of the rule that refused, if one did.
+    pub(crate) fn rule_of(&self, outcome: Outcome) -> Option<Arc<str>> {
+        if let Outcome::Refused(Refusal::Rule(reason)) = outcome { self.text(reason.0) } else { None }
     }
 
     /// A seat is an AI agent's.

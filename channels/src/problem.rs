@@ -1,13 +1,12 @@
-//! Errors as clients see them: RFC 9457 problem details, the same on WebSocket, SSE and HTTP.
+//! Errors of the customer and desk protocols, the same on WebSocket, SSE and HTTP.
 //!
-//! A client learns what to do (type, title, status, the field and what was expected); the log learns the cause. No body,
-//! token or secret is ever part of a problem. `type` is `/problems/<slug>`, a page of the node. Slugs, statuses
-//! and titles stand in the table of `tidegate_model::problem`, which the router's API shares.
+//! This is the compact form that protocol machines pass around. `tidegate_http::Problem` writes it as RFC 9457 problem details.
 
+use crate::json::clip;
+use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::borrow::Cow;
 use tidegate_model::Millis;
-use tidegate_model::mask::mask_text;
 use tidegate_model::output::Refusal;
 use tidegate_model::port::{AuthError, PortError};
 use tidegate_model::problem as table;
@@ -29,30 +28,24 @@ pub struct Problem {
     pub retry_after: Option<Millis>,
 }
 
-#[derive(Serialize)]
-struct Wire<'a> {
-    r#type: String,
-    title: &'a str,
-    status: u16,
-    detail: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    field: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    retry_after_ms: Option<u64>,
+impl From<&Problem> for tidegate_http::Problem {
+    fn from(problem: &Problem) -> Self {
+        let Problem { slug, title, status, detail, field, retry_after } = problem.clone();
+        let status = status.try_into().unwrap_or(axum::http::StatusCode::INTERNAL_SERVER_ERROR);
+        Self { slug, status, title, detail, field: field.map(Into::into), retry_after, more: serde_json::Map::new() }
+    }
+}
+
+/// A problem as an HTTP answer (RFC 9457).
+impl IntoResponse for Problem {
+    fn into_response(self) -> Response {
+        tidegate_http::Problem::from(&self).into_response()
+    }
 }
 
 impl Serialize for Problem {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Wire {
-            r#type: format!("{}{}", table::URI, self.slug),
-            title: self.title,
-            status: self.status,
-            // What a client sent may stand in both, and what was sent may be somebody's number.
-            detail: mask_text(&self.detail),
-            field: self.field.as_deref().map(mask_text),
-            retry_after_ms: self.retry_after.map(|span| span.0),
-        }
-        .serialize(serializer)
+        tidegate_http::Problem::from(self).serialize(serializer)
     }
 }
 
@@ -89,6 +82,12 @@ impl Problem {
         Self::of("bad-parameter", detail).at(name)
     }
 
+    /// A query parameter that is none of the `known` ones.
+    pub(crate) fn unknown_parameter(name: &str, known: &str) -> Self {
+        let shown = clip(name);
+        Self::of("unknown-parameter", format!("unknown parameter `{shown}`; expected one of: {known}")).at(shown)
+    }
+
     /// Not JSON, or not the object expected.
     pub fn malformed(detail: impl Into<Cow<'static, str>>) -> Self {
         Self::of("malformed", detail)
@@ -96,16 +95,12 @@ impl Problem {
 
     /// Pressure: the client should wait.
     pub fn busy(retry_after: Millis) -> Self {
-        let mut problem = Self::of("busy", "nothing was processed; retry after retry_after_ms");
-        problem.retry_after = Some(retry_after);
-        problem
+        Self { retry_after: Some(retry_after), ..Self::of("busy", "nothing was processed; retry after retry_after_ms") }
     }
 
     /// This client is too fast.
     pub fn rate(retry_after: Millis) -> Self {
-        let mut problem = Self::of("rate-limited", "nothing was processed; slow down");
-        problem.retry_after = Some(retry_after);
-        problem
+        Self { retry_after: Some(retry_after), ..Self::of("rate-limited", "nothing was processed; slow down") }
     }
 
     /// The frame does not fit the state of the connection.

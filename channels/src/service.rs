@@ -10,14 +10,16 @@ use crate::desk::seats::Seats;
 use crate::gauges::{Counters, Gauge, Level, bump};
 use crate::problem::Problem;
 use crate::web::CustomerAct;
+use crate::web::frame::Kind;
 use crate::web::machine::Admission;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use axum::routing::{get, post};
+use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
+use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, Millis, SeatId, TenantId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -106,49 +108,42 @@ impl Shared {
 
     /// Whether a desk may come from this origin.
     pub fn desk_allows(&self, headers: &HeaderMap) -> Result<(), Problem> {
-        match origin_of(headers)? {
-            Some(origin) if !origin_allowed(&self.config.desk_origins, &origin) => {
-                bump(&self.counters.origins_refused);
-                Err(foreign_origin())
-            }
-            _ => Ok(()),
+        self.check_origin(&self.config.desk_origins, origin_of(headers)?.as_deref())
+    }
+
+    /// Refuses an origin that is not among `allowed`; no origin is let in.
+    pub fn check_origin(&self, allowed: &[String], origin: Option<&str>) -> Result<(), Problem> {
+        if origin.is_some_and(|origin| !origin_allowed(allowed, origin)) {
+            bump(&self.counters.origins_refused);
+            return Err(foreign_origin());
         }
+        Ok(())
+    }
+
+    /// Counts a token that was refused.
+    pub fn bad_token(&self, error: AuthError) -> Problem {
+        bump(&self.counters.tokens_refused);
+        Problem::auth(error)
     }
 
     /// Checks a customer's token and whether its inbox takes this origin.
     pub fn admit(&self, token: &str, origin: Option<&str>) -> Result<Admission, Problem> {
-        let refused = |problem| {
-            bump(&self.counters.tokens_refused);
-            Err(problem)
-        };
-        let grant = match self.auth.customer(token) {
-            Ok(grant) => grant,
-            Err(error) => return refused(Problem::auth(error)),
-        };
-        let Some(at) = self.by_account.get(&(grant.tenant, grant.account)) else {
-            return refused(Problem::auth(tidegate_model::port::AuthError::Audience));
-        };
-        let inbox = &self.config.inboxes[*at];
-        if origin.is_some_and(|origin| !origin_allowed(&inbox.origins, origin)) {
-            bump(&self.counters.origins_refused);
-            return Err(foreign_origin());
-        }
+        let grant = self.auth.customer(token).map_err(|error| self.bad_token(error))?;
+        let inbox = self.inbox_of(grant.tenant, grant.account).ok_or_else(|| self.bad_token(AuthError::Audience))?;
+        self.check_origin(&inbox.origins, origin)?;
         let may_write = !inbox.verified_only || !grant.customer.is_none();
         Ok(Admission { grant, may_write })
     }
 
     /// Checks what a customer asks for against the inbox's allow-list.
     pub fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
-        let lists = self.allow_lists.read().unwrap_or_else(PoisonError::into_inner);
+        let lists = self.allow_lists.read();
         lists.get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(act))
     }
 
     /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
     pub async fn admit_agent(&self, token: &str) -> Result<(AgentGrant, Option<u32>), Problem> {
-        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| {
-            bump(&self.counters.tokens_refused);
-            Problem::auth(error)
-        })?;
+        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| self.bad_token(error))?;
         self.check_generation(&grant, generation).await?;
         Ok((grant, generation))
     }
@@ -179,13 +174,8 @@ impl Shared {
 
     /// Takes one opening of a session.
     pub fn take_session(&self) -> Result<(), Problem> {
-        lock(&self.sessions).take(self.now()).map_err(Problem::rate)
+        self.sessions.lock().take(self.now()).map_err(Problem::rate)
     }
-}
-
-/// A lock whose holder cannot have left the value half-made.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The origin of a request that comes from a foreign page. A page that this node served itself (its origin is the very host
@@ -239,7 +229,7 @@ impl Handle {
 
     /// Replaces the allow-lists of all inboxes. The visitors of an inbox that has none may ask for anything.
     pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
-        *self.shared.allow_lists.write().unwrap_or_else(PoisonError::into_inner) = lists;
+        *self.shared.allow_lists.write() = lists;
     }
 
     /// Every queue and table with its length and its limit.
@@ -329,12 +319,12 @@ pub fn router(
     };
     let customers = axum::Router::new()
         .route("/v1/web/sessions", post(crate::web::http::open_session))
-        .route("/v1/web/begin", post(crate::web::http::begin))
-        .route("/v1/web/request_agent", post(crate::web::http::request_agent))
-        .route("/v1/web/messages", post(crate::web::http::message))
-        .route("/v1/web/leave", post(crate::web::http::leave))
-        .route("/v1/web/call_back", post(crate::web::http::call_back))
-        .route("/v1/web/answer", post(crate::web::http::answers))
+        .route("/v1/web/begin", crate::web::http::act(Kind::Begin))
+        .route("/v1/web/request_agent", crate::web::http::act(Kind::RequestAgent))
+        .route("/v1/web/messages", crate::web::http::act(Kind::Message))
+        .route("/v1/web/leave", crate::web::http::act(Kind::Leave))
+        .route("/v1/web/call_back", crate::web::http::act(Kind::CallBack))
+        .route("/v1/web/answer", crate::web::http::act(Kind::Answer))
         .route("/v1/web/typing", post(crate::web::http::typing))
         .route("/v1/web/inbox", get(crate::web::http::inbox))
         .route("/v1/web/hours", get(crate::web::hours::hours))

@@ -6,7 +6,6 @@
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::StatusCode;
 use axum::response::sse::Event;
 use axum::response::{IntoResponse, Response};
 use futures_util::{SinkExt, StreamExt};
@@ -116,21 +115,12 @@ where
             });
             response.map(|()| Body::empty())
         }
-        Err(_) => problem_response(&Problem::of(
+        Err(_) => Problem::of(
             "not-an-upgrade",
             "send GET with Connection: Upgrade, Upgrade: websocket, Sec-WebSocket-Version: 13 and a key",
-        )),
+        )
+        .into_response(),
     }
-}
-
-/// A problem as an HTTP answer (RFC 9457).
-pub(crate) fn problem_response(problem: &Problem) -> Response {
-    let status = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut response = (status, [("content-type", "application/problem+json")], crate::item::to_json(problem)).into_response();
-    if let Some(span) = problem.retry_after {
-        response.headers_mut().insert("retry-after", span.0.div_ceil(1_000).max(1).into());
-    }
-    response
 }
 
 fn classify(message: Option<Result<Message, Error>>) -> Heard {

@@ -1,54 +1,19 @@
-//! The live skin of the router: one node's cell and, around it, actors, ports and the HTTP API.
+//! The live router: cells, actors, stores, the cluster and the HTTP API.
 //!
-//! [`cell`] carries inputs through ring, log and decision and hands the outputs on; [`log_time`] stamps them; [`transcript`]
-//! finds the numbered items of a conversation again; [`gauge`] lists every queue of the node. The live halves of
-//! conversations and seats, the ports of channels and the operators' API stand on [`cell::CellHandle`] and
-//! [`cell::CellSink`] and on nothing else of the cell.
-//!
-//! It never decides: decisions are `tidegate-core`'s, and a test replays this crate's log in the twin to prove it.
+//! [`node::Node`] starts a node, and [`http::router`] serves its API. For a complete server with channels, use `tidegate-server`.
+//! This crate is a facade over internal crates. Their hidden items are not part of its interface.
 
 #![forbid(unsafe_code)]
 
-// Under the checker of schedules only the cell is built, with what it stands on.
-#[cfg(not(shuttle))]
-pub mod audit;
-#[cfg(not(shuttle))]
-pub mod auth;
-#[cfg(not(shuttle))]
-pub mod blobs;
-pub mod cell;
-#[cfg(not(shuttle))]
-pub mod cluster;
-#[cfg(not(shuttle))]
-pub mod depot;
-#[cfg(not(shuttle))]
-pub mod events;
-#[cfg(not(shuttle))]
-pub mod explain;
-pub mod gauge;
-#[cfg(not(shuttle))]
-pub mod http;
-#[cfg(not(shuttle))]
-pub mod keys;
-#[cfg(not(shuttle))]
-pub mod live;
-pub mod log_time;
-#[cfg(not(shuttle))]
-pub mod metrics;
-#[cfg(not(shuttle))]
-pub mod node;
-#[cfg(not(shuttle))]
-pub mod notes;
-pub mod primitive;
-#[cfg(not(shuttle))]
-pub mod standing;
-#[cfg(not(shuttle))]
-pub mod tally;
-#[cfg(not(shuttle))]
-pub mod traces;
-pub mod transcript;
-#[cfg(not(shuttle))]
-pub mod webhook;
+pub use tidegate_api::{explain, http, metrics};
+pub use tidegate_cell::{cell, gauge, log_time, primitive, transcript};
+pub use tidegate_cluster as cluster;
+pub use tidegate_node::{actors, actors as live, blobs, node, queue_position, queue_position as standing};
+pub use tidegate_node::{statistics, statistics as tally, traces, webhook};
+pub use tidegate_store::{audit, events, files, keys, notes, replicated, replicated as depot};
 
-#[cfg(all(test, not(shuttle)))]
-mod golden_tests;
+/// Roles, tokens and single sign-on.
+pub mod auth {
+    pub use tidegate_api::oidc::*;
+    pub use tidegate_store::auth::*;
+}

@@ -32,6 +32,8 @@ pub mod trace;
 pub mod bank;
 pub mod twin;
 
+#[doc(hidden)]
+pub mod calendar;
 pub mod calibrate;
 pub mod erlang;
 pub mod forecast;

@@ -5,7 +5,6 @@
 
 use super::said::{Listener, Place, Said, listen};
 use super::{heard, print_json};
-use crate::ai::read_faq;
 use crate::cli::{Answers as Command, Faq as File};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -21,6 +20,7 @@ use tidegate_answers::faq::{Faq, Finding};
 use tidegate_answers::review::Side;
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::{ConversationId, TenantId};
+use tidegate_server::ai::read_faq;
 
 pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {

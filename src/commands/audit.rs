@@ -7,7 +7,6 @@
 use super::{heard, print_json};
 use crate::cli::Audit;
 use crate::failure::Failure;
-use crate::floor::audit_key;
 use crate::say::Lang;
 use anyhow::anyhow;
 use serde_json::json;
@@ -31,7 +30,7 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool, lang: Lang) -> Result<
     let secret = std::fs::read(&file).map_err(|error| {
         Failure::Input(anyhow!("{}: {error}; verification needs the node's secret, which keys the chain", file.display()))
     })?;
-    match audit::verify(&path, &audit_key(&secret), noted) {
+    match audit::verify(&path, &tidegate_router::audit::key(&secret), noted) {
         Ok(verified) => {
             if as_json {
                 let head = verified.head.to_string();

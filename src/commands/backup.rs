@@ -1,11 +1,9 @@
 //! `tidegate backup` and `tidegate restore`: a node's directory copied while it runs, and put back after a loss.
 //!
-//! What is copied in which order stands in [`crate::backup`]. Here: arguments, room, progress, and what is told.
+//! What is copied in which order stands in [`tidegate_server::backup`]. Here: arguments, room, progress, and what is told.
 
 use super::{heard, print_json};
-use crate::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed, restore};
 use crate::failure::Failure;
-use crate::floor::wall_ms;
 use crate::say::Lang;
 use anyhow::anyhow;
 use clap::Args;
@@ -13,6 +11,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed, restore};
+use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 
 /// The least claim on a core: a node beside it decides first.
@@ -130,7 +130,7 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         )));
     }
     let bar = bar(parts.iter().map(|part| 2 * part.manifest.bytes()).sum(), lang.say("checking and copying", "校验并复制"));
-    let restored = restore(&parts, dir, crate::cluster::entropy()?, &bar);
+    let restored = restore(&parts, dir, tidegate_server::cluster::entropy()?, &bar);
     bar.finish_and_clear();
     restored?;
     let manifest = &parts[0].manifest;
@@ -152,7 +152,7 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
 /// A directory in which a node has worked.
 fn data_directory(dir: &Path) -> Result<&Path, Failure> {
     let shared = dir.join("cluster");
-    let log = super::log_directory(if shared.is_dir() { &shared } else { dir });
+    let log = tidegate_server::data_dir::log::log_directory(if shared.is_dir() { &shared } else { dir }).map_err(Failure::Input);
     log.map(|_| dir).map_err(|_| Failure::Input(anyhow!("{} has no log: give the node's data directory", dir.display())))
 }
 

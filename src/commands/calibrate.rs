@@ -5,13 +5,13 @@
 use super::columns::{left, right};
 use super::print_json;
 use super::readers::Readers;
-use crate::ai::{AiConfig, trust};
 use crate::cli::Calibrate;
-use crate::config::{self, Environment};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::Context;
 use std::fmt::Write;
+use tidegate_server::ai::{AiConfig, trust};
+use tidegate_server::config::{self, Environment};
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, Estimate, FittedClass, Tally, calibrate};

@@ -2,24 +2,26 @@
 
 use super::{heard, print_json};
 use crate::cli::Config;
-use crate::config::{self, Environment, Origin};
 use crate::failure::Failure;
 use crate::say::Lang;
 use serde_json::json;
 use std::io::Write;
+use tidegate_server::channels::web::Web;
+use tidegate_server::config::{self, Environment, Origin};
 
 pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     match command {
         Config::Check { file, json } => {
             let checked = config::read_with(file, environment).map_err(Failure::Input)?;
             let agents: usize = checked.tenants.iter().map(|t| t.agents.len()).sum();
+            let warnings: Vec<_> = checked.warnings().iter().map(|line| crate::l10n::errors(line, lang)).collect();
             if *json {
                 return print_json(&json!({
                     "file": file, "good": true, "tenants": checked.tenants.len(), "agents": agents,
-                    "inboxes": checked.inboxes.len(), "tokens": checked.tokens.len(), "warnings": checked.warnings(lang),
+                    "inboxes": checked.accounts.of::<Web>().len(), "tokens": checked.tokens.len(), "warnings": warnings,
                 }));
             }
-            for warning in checked.warnings(lang) {
+            for warning in warnings {
                 eprintln!("{}{warning}", lang.say("warning: ", "警告："));
             }
             let (file, tenants) = (file.display(), checked.tenants.len());

@@ -4,10 +4,9 @@
 //! done. His files go first and his keys last, so that an act that was cut short can be asked for again.
 
 use super::cluster::ask;
-use super::{heard, log_directory, print_json};
+use super::{heard, print_json};
 use crate::cli::Asked;
 use crate::failure::Failure;
-use crate::floor::{audit_key, wall_ms};
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
@@ -21,6 +20,8 @@ use tidegate_router::audit::{Actor, Audit};
 use tidegate_router::blobs::{BlobLimits, Store, Tree, wall_clock};
 use tidegate_router::http::customer_of;
 use tidegate_router::keys::{EraseError, Keys, Whom};
+use tidegate_server::data_dir::log::log_directory;
+use tidegate_server::system::wall_ms;
 
 /// Who is to be erased.
 #[derive(Debug, Clone)]
@@ -148,7 +149,7 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
              (--at URL)";
         return Err(Failure::Input(anyhow!("{shown} {problem}")));
     }
-    let _stopped = RealDisk::open(log_directory(dir)?)
+    let _stopped = RealDisk::open(log_directory(dir).map_err(Failure::Input)?)
         .with_context(|| {
             format!(
                 "{shown} cannot be opened; if the node is running, use its API: POST \
@@ -156,7 +157,7 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
             )
         })
         .map_err(Failure::Input)?;
-    let keys = crate::keys::beside(dir).map_err(Failure::Input)?;
+    let keys = tidegate_server::data_dir::keys::beside(dir).map_err(Failure::Input)?;
     let keys = keys.ok_or_else(|| {
         Failure::Input(anyhow!(
             "{shown} has no keys: its messages are stored unencrypted and are deleted only when old log segments expire"
@@ -172,8 +173,8 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     if threads.is_empty() {
         return Err(Failure::Input(anyhow!("{shown}: {}", EraseError::Unknown)));
     }
-    let secret = crate::secret::open(dir).map_err(Failure::Input)?;
-    let audit = Audit::open(&dir.join("audit"), audit_key(&secret), wall_ms).context("the audit log")?;
+    let secret = tidegate_server::data_dir::secret::open(dir).map_err(Failure::Input)?;
+    let audit = Audit::open(&dir.join("audit"), tidegate_router::audit::key(&secret), wall_ms).context("the audit log")?;
     let details = [("count", threads.len().to_string()), ("conversation", format!("{:032x}", threads[0].0))];
     let actor = Actor { name: "command line".to_owned(), ..Actor::node() };
     let asked = audit.asked("customer.erase", actor, Some(tenant.0), &details).context("the audit log")?;

@@ -88,7 +88,7 @@ pub fn run(args: &Example, lang: Lang) -> Result<(), Failure> {
     }
     let Some(scenario) = SCENARIOS.iter().find(|scenario| scenario.name == args.name) else {
         let names: Vec<&str> = SCENARIOS.iter().map(|scenario| scenario.name).collect();
-        return Err(Failure::Input(anyhow!("example: {}", crate::config::unknown(&args.name, &names))));
+        return Err(Failure::Input(anyhow!("example: {}", tidegate_server::suggest::unknown(&args.name, &names))));
     };
     match &args.out {
         Some(dir) => write_files(scenario, dir),

@@ -2,7 +2,6 @@
 //!
 //! Read-only: nothing is repaired here. Bodies of messages never leave by `export`.
 
-use super::log::Log;
 use super::{heard, print_json};
 use crate::cli::{Journal as Command, JournalDir};
 use crate::failure::Failure;
@@ -15,6 +14,7 @@ use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Recovery,
 use tidegate_model::codec;
 use tidegate_model::input::{InboundAct, Input, SeatAct};
 use tidegate_router::keys;
+use tidegate_server::data_dir::log::Log;
 
 pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
@@ -45,7 +45,7 @@ struct Contents {
 }
 
 fn read(args: &JournalDir, export: bool, verify: bool, lang: Lang) -> Result<(), Failure> {
-    let log = Log::of(&args.journal)?;
+    let log = super::open_log(&args.journal)?;
     let (journal, recovery) = open(args, &log)?;
     let mut found = Contents::default();
     let known: BTreeSet<String> = recovery.holes.iter().map(ToString::to_string).collect();

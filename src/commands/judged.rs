@@ -4,13 +4,13 @@
 
 use super::heard;
 use super::said::{Listener, Place, Said, listen};
-use crate::ai::judged::files;
 use crate::failure::Failure;
 use anyhow::{Context, anyhow};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
+use tidegate_server::ai::judged::files;
 
 /// Texts that are wanted, by tenant, conversation and number.
 type Wanted = BTreeMap<(u64, String, u64), Option<String>>;

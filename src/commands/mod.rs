@@ -21,7 +21,6 @@ pub mod forecast;
 pub mod intervals;
 mod journal;
 mod judged;
-pub mod log;
 mod merge;
 pub mod outcomes;
 mod plan;
@@ -38,13 +37,14 @@ pub mod wechat_sim;
 mod workbook;
 
 use crate::cli::{Cli, Command};
-use crate::config::file::LogFormat;
-use crate::config::{ENVIRONMENT, Environment};
 use crate::failure::Failure;
 use crate::logs::Logs;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::Path;
+use tidegate_server::config::file::LogFormat;
+use tidegate_server::config::{ENVIRONMENT, Environment};
+use tidegate_server::data_dir::log::Log;
 
 /// Runs the command. `variables` are the process's own; those that are no text, or no settings, are left alone.
 pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> Result<(), Failure> {
@@ -111,14 +111,9 @@ fn heard(written: std::io::Result<()>) -> Result<(), Failure> {
     }
 }
 
-/// The directory of a stopped node's log, which must hold one already: nothing is made by looking at it.
-fn log_directory(path: &Path) -> Result<&Path, Failure> {
-    let shown = path.display();
-    let bad = |what: &str| Failure::Input(anyhow::anyhow!("{shown} {what}; give the data directory of a stopped node"));
-    let is_segment = |name: &str| name.starts_with("wal-") && name.ends_with(".seg");
-    let mut names = match std::fs::read_dir(path) {
-        Ok(entries) => entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()),
-        Err(error) => return Err(bad(&format!("cannot be read ({error})"))),
-    };
-    if names.any(|name| is_segment(&name)) { Ok(path) } else { Err(bad("has no log (no wal-*.seg)")) }
+/// The log of a stopped node.
+pub fn open_log(path: &Path) -> Result<Log, Failure> {
+    let log = Log::of(path).map_err(Failure::Input)?;
+    log.notes.iter().for_each(|note| eprintln!("{note}"));
+    Ok(log)
 }

@@ -2,10 +2,7 @@
 //!
 //! The log is handled again by the twin; each tenant's outputs go into a book, and the book is judged at the end of the log. Read-only.
 
-use super::log::Log;
 use super::{heard, print_json};
-use crate::ai::trust::{self, TrustFile};
-use crate::config::{self, Environment};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
@@ -15,18 +12,15 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use tidegate_core::payload;
-use tidegate_model::codec::Entry;
-use tidegate_model::input::{Admin, Input};
-use tidegate_model::output::Output;
-use tidegate_model::{ClassName, Millis, ReasonName, TenantId, Timestamp};
-use tidegate_outcomes::{Book, EVIDENCE, Figures, Gap, KEPT_MAX, Machines, Measure, Report, Share, WaitFigures};
-use tidegate_sim::twin::{Keep, ReplayReport, Witness, journal};
+use tidegate_model::{ReasonName, TenantId};
+use tidegate_outcomes::{Figures, Gap, Machines, Measure, Report, Share, WaitFigures};
+use tidegate_server::ai::outcomes::{Books, Tenant, WITHIN_S};
+use tidegate_server::ai::trust::{self, TrustFile};
+use tidegate_server::config::{self, Environment};
+use tidegate_sim::twin::ReplayReport;
 
 /// Seconds of the acceptable wait at most: a day.
 const WITHIN_MAX_S: u64 = 86_400;
-/// Unless something else is said.
-const WITHIN_S: u64 = 20;
 
 /// `tidegate outcomes`.
 #[derive(Debug, Args)]
@@ -62,10 +56,10 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
     let names = trust::by_symbol(&agents);
     let unreadable: Vec<String> = replay.unreadable.iter().map(ToString::to_string).collect();
     if args.json {
-        let tenants = books.tenants.iter().map(|(id, tenant)| tenant.json(*id, &names));
+        let tenants = books.tenants.iter().map(|(id, tenant)| json(tenant, *id, &names));
         print_json(&json!({ "tenants": tenants.collect::<Vec<_>>(), "unreadable": unreadable }))?;
     } else {
-        let told: String = books.tenants.iter().map(|(id, tenant)| tenant.told(*id, &names, lang)).collect();
+        let told: String = books.tenants.iter().map(|(id, tenant)| told(tenant, *id, &names, lang)).collect();
         heard(std::io::stdout().lock().write_all(told.as_bytes()))?;
         unreadable.iter().for_each(|place| eprintln!("unreadable: {place}"));
     }
@@ -88,11 +82,9 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
 }
 
 fn read(dir: &Path, within_s: u64, only: Option<TenantId>) -> Result<(Books, ReplayReport), Failure> {
-    let mut books = Books { within: Millis::from_secs(within_s), only, tenants: BTreeMap::new() };
-    let replay = journal::replay_dir_before(Log::of(dir)?, Keep::DecisionDigests, &mut books)
+    Books::read(super::open_log(dir)?, within_s, only)
         .with_context(|| format!("{} cannot be read as a log", dir.display()))
-        .map_err(Failure::Input)?;
-    Ok((books, replay))
+        .map_err(Failure::Input)
 }
 
 /// What the command says of a tenant of a whole log, as JSON and in words.
@@ -102,77 +94,18 @@ fn read(dir: &Path, within_s: u64, only: Option<TenantId>) -> Result<(Books, Rep
 pub fn of(dir: &Path, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> Result<(Value, String), Failure> {
     let (books, _) = read(dir, WITHIN_S, Some(id))?;
     let tenant = books.tenants.get(&id).ok_or_else(|| Failure::Input(anyhow!("the log has no tenant {}", id.0)))?;
-    Ok((tenant.json(id, names), tenant.told(id, names, lang)))
+    Ok((json(tenant, id, names), told(tenant, id, names, lang)))
 }
 
-/// What the machines of some tenants did in a log, and until when, as `--learn` counts it; nothing of a tenant that the log does not know.
-///
-/// # Errors
-/// A log that cannot be read, or has holes: it is no reason to trust anybody more, or less.
-pub fn learnt(dir: &Path, tenants: impl Iterator<Item = TenantId>) -> anyhow::Result<Vec<Option<(Machines, Timestamp)>>> {
-    let (books, replay) = read(dir, WITHIN_S, None).map_err(|failure| match failure {
-        Failure::Check(error) | Failure::Input(error) => error,
-    })?;
-    anyhow::ensure!(replay.unreadable_total == 0, "{} part(s) of the log cannot be read", replay.unreadable_total);
-    let of = |id: TenantId| books.tenants.get(&id).map(|tenant| (tenant.machines(), tenant.last));
-    Ok(tenants.map(of).collect())
+fn json(tenant: &Tenant, id: TenantId, names: &BTreeMap<ReasonName, String>) -> Value {
+    let mut value = serde_json::to_value(tenant.report()).unwrap_or_default();
+    value["tenant"] = json!(id.0);
+    value["intents"] = intents_json(&tenant.machines(), names);
+    value
 }
 
-/// A book a tenant.
-struct Books {
-    within: Millis,
-    only: Option<TenantId>,
-    tenants: BTreeMap<TenantId, Tenant>,
-}
-
-struct Tenant {
-    book: Book,
-    classes: BTreeMap<ClassName, String>,
-    last: Timestamp,
-}
-
-impl Tenant {
-    fn report(&self) -> Report {
-        self.book.report(self.last, |class| self.classes.get(&class).cloned().unwrap_or_default())
-    }
-
-    fn json(&self, id: TenantId, names: &BTreeMap<ReasonName, String>) -> Value {
-        let mut value = serde_json::to_value(self.report()).unwrap_or_default();
-        value["tenant"] = json!(id.0);
-        value["intents"] = intents_json(&self.machines(), names);
-        value
-    }
-
-    fn told(&self, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> String {
-        tell(id, &self.report(), lang) + &tell_intents(&self.machines(), names, lang)
-    }
-
-    /// What machines did in the time that trust looks back on.
-    fn machines(&self) -> Machines {
-        self.book.machines(self.last, self.last.before(EVIDENCE))
-    }
-}
-
-impl Witness for Books {
-    fn entry(&mut self, entry: &Entry<'_>) {
-        if self.only.is_some_and(|only| only != entry.tenant) {
-            return;
-        }
-        let new = || Tenant { book: Book::new(self.within, KEPT_MAX), classes: BTreeMap::new(), last: Timestamp(0) };
-        let tenant = self.tenants.entry(entry.tenant).or_insert_with(new);
-        tenant.last = entry.at;
-        tenant.book.entry(&entry.input);
-        if let Input::Admin(Admin::Policy { plan, .. }) = entry.input {
-            let classes = payload::read_policy(plan).map(|policy| policy.classes).unwrap_or_default();
-            tenant.classes.extend(classes.into_iter().map(|class| (ClassName::of(&class.name), class.name)));
-        }
-    }
-
-    fn output(&mut self, entry: &Entry<'_>, output: &Output) {
-        if let Some(tenant) = self.tenants.get_mut(&entry.tenant) {
-            tenant.book.output(output);
-        }
-    }
+fn told(tenant: &Tenant, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> String {
+    tell(id, &tenant.report(), lang) + &tell_intents(&tenant.machines(), names, lang)
 }
 
 fn intents_json(machines: &Machines, names: &BTreeMap<ReasonName, String>) -> Value {

@@ -6,7 +6,6 @@
 
 use super::compare::{goal, short, shown, table, words};
 use super::crew::Threads;
-use super::log::Log;
 use super::simulate::{config_sha256, policy_text};
 use super::{heard, print_json};
 use crate::cli::Replay;
@@ -63,7 +62,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
 /// The one tenant that is meant.
 fn recorded(args: &Replay) -> Result<Recorded, Failure> {
     let mut recorder = Recorder::default();
-    let report = replay_dir_before(Log::of(&args.journal)?, Keep::Contacts, &mut recorder)
+    let report = replay_dir_before(super::open_log(&args.journal)?, Keep::Contacts, &mut recorder)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     if report.unreadable_total > 0 {

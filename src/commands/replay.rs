@@ -3,7 +3,6 @@
 //! The log itself carries digests at its hash entries; the twin computes its own, and the two must agree. With `--policy` it is
 //! no replay any more but a forecast ([`super::recorded`]).
 
-use super::log::Log;
 use super::{print_json, recorded};
 use crate::cli::Replay;
 use crate::failure::Failure;
@@ -17,7 +16,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     if !args.policies.is_empty() {
         return recorded::run(args, lang);
     }
-    let report = journal::replay_dir(Log::of(&args.journal)?, Keep::Contacts)
+    let report = journal::replay_dir(super::open_log(&args.journal)?, Keep::Contacts)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     let tenants: Vec<_> = report

@@ -4,9 +4,7 @@
 //! body is held until its entry has become a message, and no longer. What was said under a key is opened with the keys beside the log;
 //! who was erased says nothing here. Who is an AI agent, the roster in the log says. It refuses to know what anybody makes of it.
 
-use super::log::Log;
 use crate::failure::Failure;
-use crate::home;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,6 +17,7 @@ use tidegate_model::output::{Item, Outcome, Output};
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::{ConversationId, SeatId, Seq, TenantId, Timestamp};
 use tidegate_router::keys::Keys;
+use tidegate_server::data_dir;
 use tidegate_sim::twin::{Keep, Witness, journal};
 
 /// Where and when.
@@ -65,11 +64,13 @@ impl Missed {
 /// Hears a log from its beginning; one tenant's, or all of them.
 pub(super) fn listen(dir: &Path, only: Option<TenantId>, listener: &mut dyn Listener) -> Result<Missed, Failure> {
     // A tenant that has moved here has its keys at its home.
-    let (node, _) = home::meant(dir);
-    let keys = home::all(&node).into_iter().filter_map(|cell| crate::keys::beside(&home::of(&node, cell)).transpose());
+    let (node, _) = data_dir::meant(dir);
+    let keys = data_dir::all(&node)
+        .into_iter()
+        .filter_map(|cell| tidegate_server::data_dir::keys::beside(&data_dir::of(&node, cell)).transpose());
     let keys = keys.collect::<Result<_, _>>().map_err(Failure::Input)?;
     let mut reader = Reader { only, listener, keys, bodies: BTreeMap::new(), machines: BTreeSet::new(), without_text: 0 };
-    let report = journal::replay_dir_before(Log::of(dir)?, Keep::DecisionDigests, &mut reader)
+    let report = journal::replay_dir_before(super::open_log(dir)?, Keep::DecisionDigests, &mut reader)
         .with_context(|| format!("{} cannot be read as a log", dir.display()))
         .map_err(Failure::Input)?;
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();

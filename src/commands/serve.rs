@@ -4,30 +4,21 @@
 //! end it gracefully: nothing that was acknowledged is lost, and open contacts are there again at the next start.
 
 use super::runtime;
-use crate::backup;
 use crate::cli::Serve;
-use crate::config::{self, Checked, Environment};
 use crate::failure::Failure;
-use crate::floor::{Floor, FloorConfig, random_token};
-use crate::home;
-use crate::inventory::{self, Tracker};
 use crate::logs::Logs;
-use crate::reload::{ReloadError, Reloader};
 use crate::say::Lang;
-use crate::secret;
 use crate::standin::Platform;
-use crate::supervise;
+use crate::{l10n, supervise};
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::path::{Path, PathBuf};
-use tidegate_model::{CellId, Millis};
 use tidegate_router::auth::Role;
-use tidegate_router::cell::CellConfig;
-use tidegate_router::events::EventsConfig;
 use tidegate_router::http::{Rate, RateLimits};
-use tidegate_router::live::LiveConfig;
-use tidegate_router::node::NodeConfig;
-use tidegate_router::webhook::WebhooksConfig;
+use tidegate_server::channels::web::Web;
+use tidegate_server::config::{self, Checked, Environment};
+use tidegate_server::system::random_token;
+use tidegate_server::{ReloadError, Server, backup};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// A directory that may vanish with the process.
@@ -46,25 +37,9 @@ impl DataDir {
 }
 
 pub fn run(args: &Serve, environment: Environment, lang: Lang) -> Result<(), Failure> {
-    let prepared = prepare(args, environment)?;
-    let logs = Logs::start(&prepared.reloader.current.log.0, prepared.reloader.current.log.1);
-    runtime()?.block_on(serve(args, prepared, &logs, lang))?;
-    Ok(())
-}
-
-/// A floor to start, where its log goes, the administration token if it was drawn here, and how to reload.
-struct Prepared {
-    floor: FloorConfig,
-    platform: Option<Platform>,
-    dir: DataDir,
-    drawn: Option<String>,
-    reloader: Reloader,
-}
-
-fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> {
-    let checked = match &args.config {
+    let mut checked = match &args.config {
         Some(path) => config::read_with(path, &environment).map_err(Failure::Input)?,
-        None => config::demonstration(args.ai.as_ref().map(Option::as_deref))?,
+        None => config::demonstration(args.ai.as_ref().map(Option::as_deref), |warning| eprintln!("{warning}"))?,
     };
     if args.wechat_sim && checked.cluster.is_some() {
         let problem = "--wechat-sim supports one node only; for a cluster, run `tidegate wechat-sim` separately and add an account in \
@@ -72,127 +47,56 @@ fn prepare(args: &Serve, environment: Environment) -> Result<Prepared, Failure> 
         return Err(Failure::Input(anyhow!(problem)));
     }
     let platform = args.wechat_sim.then(Platform::start).transpose()?;
-    let mut checked = checked;
-    if let (Some(platform), Some(tenant)) = (&platform, checked.tenants.first_mut()) {
-        let (provider, account) = platform.account(tenant.id)?;
-        checked.providers.push(provider);
-        tenant.accounts.push(account);
-    }
+    platform.iter().try_for_each(|platform| platform.add_account(&mut checked))?;
     let dir = match (&args.dir, &args.config) {
         (Some(dir), _) => DataDir::Named(dir.clone()),
         (None, Some(_)) => DataDir::Named(checked.data_dir.clone()),
         (None, None) => DataDir::Temporary(tempfile::tempdir().context("cannot create a temporary directory")?),
     };
-    std::fs::create_dir_all(dir.path()).with_context(|| format!("{} cannot be created", dir.path().display()))?;
     backup::refuse_unfinished(dir.path()).map_err(Failure::Input)?;
-    if checked.cluster.is_none() {
-        // Says so if this is a cluster node's directory, which has other files.
-        crate::cluster::log_directory(dir.path(), false)?;
-    }
-    inventory::check(dir.path(), checked.cluster.is_some())?;
-    let drawn = if checked.tokens.is_empty() { Some(random_token()?) } else { None };
-    let own: Vec<_> = drawn.iter().map(|token| ("local".to_owned(), Role::Admin, token.clone())).collect();
-    let admins = checked.tokens.iter().chain(&own).cloned().collect();
-    // Nodes of a cluster believe the same tokens.
-    let secret = match &checked.cluster {
-        Some(membership) => membership.secret.clone(),
-        None => secret::open(dir.path())?,
-    };
-    let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
-    let cells = (1..=count).map(|cell| cell_of(&checked, dir.path(), CellId(cell))).collect();
-    let failures = Rate { per_second: args.auth_failures, burst: args.auth_failures.saturating_mul(20) };
-    let rates = RateLimits { failures, ..RateLimits::default() };
-    let listen = args.listen.clone().unwrap_or_else(|| checked.listen.clone());
-    let (inboxes, files) = (checked.inboxes.clone(), checked.files.clone());
-    let (providers, ai) = (checked.providers.clone(), checked.ai.clone());
-    let (oidc, cluster) = (checked.oidc.clone(), checked.cluster.clone());
-    let floor = FloorConfig {
-        listen,
-        cells,
-        cluster,
-        sealed: true,
-        inboxes,
-        providers,
-        ai,
-        reviews: checked.reviews.clone(),
-        files,
-        secret,
-        oidc,
-        admins,
-        rates,
-        http: checked.http,
-        file: args.config.is_some().then(|| crate::floor::FromFile::of(&checked)),
-        tune: |_| {},
-    };
-    let path = args.config.clone().unwrap_or_default();
-    Ok(Prepared { floor, platform, dir, drawn, reloader: Reloader { path, environment, current: checked, drawn: own } })
+    Ok(runtime()?.block_on(serve(args, checked, environment, (platform, dir), lang))?)
 }
 
-/// What one cell is started with.
-fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
-    let dir = home::of(dir, cell);
-    let tenants: Vec<_> = checked.tenants.iter().filter(|tenant| checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect();
-    let events = EventsConfig {
-        retain_bytes: checked.events.retain_mib << 20,
-        retain_for: Millis(checked.events.retain_days * 86_400_000),
-        decisions: checked.events.decisions,
-        ..EventsConfig::new(dir.join("events"))
-    };
-    NodeConfig {
-        name: name_of(checked),
-        cell: CellConfig {
-            segment_bytes: checked.segment_bytes,
-            retain: checked.retain,
-            prefault_bytes: checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64,
-            ..CellConfig::default()
-        },
-        live: LiveConfig::default(),
-        tenants,
-        push: Vec::new(),
-        policy_texts: Some(dir.join("policies")),
-        events: Some(events),
-        webhooks: Some(WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) }),
-        traces: checked.traces.clone(),
-        keys: None,
-    }
-}
-
-/// The node's name in status and metrics.
-fn name_of(checked: &Checked) -> String {
-    let own = checked.cluster.as_ref().and_then(|cluster| cluster.nodes.iter().find(|node| node.id == cluster.me));
-    own.map_or_else(|| "tidegate".to_owned(), |node| node.name.clone())
-}
-
-async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> anyhow::Result<()> {
-    let Prepared { floor: config, platform, dir, drawn, mut reloader } = prepared;
-    let machines: Vec<_> = config.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
-    let seats = config.tenants().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
+async fn serve(
+    args: &Serve,
+    checked: Checked,
+    environment: Environment,
+    (platform, dir): (Option<Platform>, DataDir),
+    lang: Lang,
+) -> anyhow::Result<()> {
+    let logs = Logs::start(&checked.log.0, checked.log.1);
+    let machines: Vec<_> = checked.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
+    let seats = checked.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
     let seats: Vec<_> = seats.filter(|(tenant, seat, _)| !machines.contains(&(*tenant, *seat))).collect();
-    let inboxes: Vec<String> = config.inboxes.iter().map(|i| i.name.clone()).collect();
-    let tenants = config.tenants().map(|t| t.id).collect();
+    let inboxes: Vec<String> = checked.accounts.of::<Web>().into_iter().map(|(account, _)| account.name).collect();
+    let tenants = checked.tenants.iter().map(|t| t.id).collect();
     let mut terminate = signal(SignalKind::terminate()).context("signals")?;
     let mut hang_up = signal(SignalKind::hangup()).context("signals")?;
-    let token_key = config.cluster.is_none().then(|| secret::fingerprint(&config.secret));
-    inventory::report(dir.path())?;
-    if args.config.is_some() {
-        reloader.current.warnings(lang).iter().for_each(|warning| tracing::warn!("{warning}"));
+    let drawn = checked.tokens.is_empty().then(random_token).transpose()?;
+    let failures = Rate { per_second: args.auth_failures, burst: args.auth_failures.saturating_mul(20) };
+    let mut builder =
+        Server::builder().environment(environment).data_dir(dir.path()).rates(RateLimits { failures, ..RateLimits::default() });
+    builder = drawn.iter().fold(builder, |builder, token| builder.admin_token("local", Role::Admin, token));
+    builder = args.listen.iter().fold(builder, |builder, address| builder.listen(address));
+    if let Some(path) = &args.config {
+        checked.warnings().iter().for_each(|warning| tracing::warn!("{}", l10n::errors(warning, lang)));
+        builder = builder.config_file(path).on_log_level(move |level| logs.set(level));
     }
-    let floor = Floor::start(config, dir.path()).await?;
-    let tracker = Tracker::start(dir.path(), token_key)?;
-    let base = floor.base();
+    let server = builder.checked(checked).start().await?;
+    let base = server.base();
     if let Some(platform) = &platform {
         platform.introduce(&base).await?;
     }
     let phone = platform.as_ref().map(|platform| format!("{}/?who=wang", platform.address));
     let mut agents = Vec::new();
     for (tenant, seat, name) in &seats {
-        if let Some(token) = floor.configured_agent_token(*tenant, *seat).await? {
+        if let Some(token) = server.configured_agent_token(*tenant, *seat).await? {
             agents.push(json!({"seat": format!("{:016x}", seat.0), "name": name, "token": token}));
         }
     }
     if args.json {
         let line = json!({
-            "address": base, "data_dir": dir.path(), "recovered": recovered(&floor),
+            "address": base, "data_dir": dir.path(), "recovered": recovered(&server),
             "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
         });
         println!("{line}");
@@ -201,26 +105,24 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
         println!("{} {base}", lang.say("serving on", "服务地址"));
         println!("{} {}", lang.say("data directory", "数据目录"), dir.path().display());
     } else {
-        greet(&floor, &dir, lang, drawn.as_deref(), &inboxes, &agents);
+        greet(&server, &dir, lang, drawn.as_deref(), &inboxes, &agents);
         if let Some(phone) = &phone {
             println!("\n{}\n  {phone}", lang.say("simulated WeChat customer's phone:", "模拟微信客户的手机："));
         }
     }
     supervise::ready(&base);
-    let watchdog = supervise::watchdog(floor.cells.clone(), tenants);
+    let watchdog = supervise::watchdog(server.cells.clone(), tenants);
     loop {
         tokio::select! {
             result = tokio::signal::ctrl_c() => break result.context("signals")?,
             _ = terminate.recv() => break,
-            () = floor.drain_wanted.notified() => break,
-            _ = hang_up.recv() => reload(&mut reloader, args.config.is_some(), &floor, logs, lang).await,
+            () = server.drain_requested() => break,
+            _ = hang_up.recv() => reload(args.config.is_some(), &server, lang).await,
         }
     }
     supervise::stopping();
     eprintln!("{}", lang.say("draining", "正在下线"));
-    let drained = floor.drain().await;
-    tracker.stop().await;
-    drained?;
+    server.drain().await?;
     if let Some(watchdog) = watchdog {
         watchdog.abort();
     }
@@ -229,32 +131,32 @@ async fn serve(args: &Serve, prepared: Prepared, logs: &Logs, lang: Lang) -> any
 }
 
 /// A reload; whatever it says, the node goes on.
-async fn reload(reloader: &mut Reloader, is_configured: bool, floor: &Floor, logs: &Logs, lang: Lang) {
+async fn reload(is_configured: bool, server: &Server, lang: Lang) {
     if !is_configured {
         eprintln!("{}", lang.say("nothing to reload: no configuration file was given", "没有配置文件，无可重载"));
         return;
     }
     supervise::reloading();
-    match reloader.reload(floor, logs).await {
+    match server.reload().await {
         Ok(done) => eprintln!("{} {done}", lang.say("reloaded:", "已重载：")),
         Err(error) => {
             let said = match error {
                 ReloadError::Refused(_) => lang.say("reload refused; nothing has changed:", "重载被拒绝，未作任何更改："),
-                ReloadError::Halfway(_) => lang.say("the reload stopped half-way:", "重载中途停止："),
+                _ => lang.say("the reload stopped half-way:", "重载中途停止："),
             };
-            eprintln!("{said}\n{}", crate::l10n::errors(&error.to_string(), lang));
+            eprintln!("{said}\n{}", l10n::errors(&error.to_string(), lang));
         }
     }
-    supervise::ready(&floor.base());
+    supervise::ready(&server.base());
 }
 
 /// Entries that the start found, of all cells.
-fn recovered(floor: &Floor) -> u64 {
-    floor.cells.all().iter().map(|cell| cell.recovery().last.0).sum()
+fn recovered(server: &Server) -> u64 {
+    server.cells.all().iter().map(|cell| cell.recovery().last.0).sum()
 }
 
-fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes: &[String], agents: &[serde_json::Value]) {
-    let base = floor.base();
+fn greet(server: &Server, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes: &[String], agents: &[serde_json::Value]) {
+    let base = server.base();
     println!("{} {base}", lang.say("serving on", "服务地址"));
     println!(
         "{} {}{}",
@@ -266,9 +168,9 @@ fn greet(floor: &Floor, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes:
                 lang.say(" (temporary: deleted on exit; use --dir to keep the data)", "（临时目录，停止后删除；用 --dir 保留）"),
         }
     );
-    if recovered(floor) > 0 {
-        let took = floor.cells.all().iter().map(|cell| cell.recovery().took).max().unwrap_or_default();
-        println!("{} {} ({:.1} s)", lang.say("entries recovered:", "已恢复条目："), recovered(floor), took.as_secs_f64());
+    if recovered(server) > 0 {
+        let took = server.cells.all().iter().map(|cell| cell.recovery().took).max().unwrap_or_default();
+        println!("{} {} ({:.1} s)", lang.say("entries recovered:", "已恢复条目："), recovered(server), took.as_secs_f64());
     }
     pages(&base, lang, inboxes, agents);
     println!(

@@ -4,9 +4,7 @@
 //! `tidegate serve --wechat-sim` starts it as a child with secrets made for that run.
 
 use super::{print_json, runtime};
-use crate::config::HttpSettings;
 use crate::failure::Failure;
-use crate::listener::{self, Admission};
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::{Args, ValueEnum};
@@ -17,6 +15,8 @@ use std::sync::Arc;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin, http, script};
+use tidegate_server::config::HttpSettings;
+use tidegate_server::listener::{self, Admission};
 
 /// Secrets of a stand-in that nobody configured: good for trying out, and for nothing else.
 pub const TOKEN: &str = "standin";
@@ -31,7 +31,7 @@ pub const SECRET: &str = "standin-secret";
 #[derive(Debug, Args)]
 pub struct WechatSim {
     /// Address to listen on, as HOST:PORT.
-    #[arg(long, default_value = "127.0.0.1:8090", value_parser = crate::config::address)]
+    #[arg(long, default_value = "127.0.0.1:8090", value_parser = tidegate_server::config::address)]
     pub listen: String,
     /// The node's callback URL, as `http://HOST:PORT/v1/callbacks/NAME`. It can also be set later with POST /sim/callback.
     #[arg(long, value_name = "URL")]

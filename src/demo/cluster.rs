@@ -10,10 +10,7 @@ use super::history::Histories;
 use super::{LEAD, Plan, REST, START, TENANT, customer, desk, directory, floor_config, progress, until, verdict};
 use crate::cli::Demo;
 use crate::commands::cluster::begin;
-use crate::commands::log::Log;
-use crate::config::{self, Environment};
 use crate::failure::Failure;
-use crate::floor::{Floor, random, wall_ms};
 use crate::say::Lang;
 use anyhow::{Context, anyhow, ensure};
 use rustix::process::{Pid, Signal, kill_process, set_parent_process_death_signal};
@@ -27,6 +24,11 @@ use tidegate_channels::client::http::send;
 use tidegate_channels::{Key, KeyRing, TokenAuthority};
 use tidegate_model::{Millis, Timestamp};
 use tidegate_router::log_time::ClockMode;
+use tidegate_server::Server;
+use tidegate_server::config::{self, Environment};
+use tidegate_server::data_dir::log::Log;
+use tidegate_server::system::random;
+use tidegate_server::system::wall_ms;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -58,7 +60,7 @@ pub async fn node(plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure
     std::fs::create_dir_all(&checked.data_dir)
         .with_context(|| format!("cannot create the directory {}", checked.data_dir.display()))?;
     let mut end = signal(SignalKind::terminate()).context("cannot install a signal handler")?;
-    let floor = Floor::start(floor, &checked.data_dir).await?;
+    let floor = Server::assemble(floor, &checked.data_dir).await?;
     end.recv().await;
     floor.drain().await?;
     Ok(())
@@ -238,7 +240,8 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
     nodes.leader().await?;
     nodes.end().await?;
 
-    let logs: Vec<Log> = nodes.files.iter().map(|file| Log::of(&file.with_extension(""))).collect::<Result<_, _>>()?;
+    let logs: Vec<Log> =
+        nodes.files.iter().map(|file| crate::commands::open_log(&file.with_extension(""))).collect::<Result<_, _>>()?;
     let (first, others) = logs.split_first().ok_or_else(|| anyhow!("the cluster has no nodes"))?;
     let live = verdict::Live::told_by(others.iter().map(AsRef::as_ref), TENANT)?;
     verdict::judge(args, &plan, &live, &histories, first.as_ref(), clock, lang)

@@ -21,7 +21,6 @@ pub use plan::Plan;
 
 use crate::cli::Demo;
 use crate::failure::Failure;
-use crate::floor::{FileSettings, Floor, FloorConfig, random, random_token};
 use crate::say::Lang;
 use anyhow::Context;
 use clock::Scaled;
@@ -32,7 +31,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::Inbox;
 use tidegate_model::limits::Limits;
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::auth::Role;
@@ -40,6 +38,13 @@ use tidegate_router::cell::{CellConfig, Retain};
 use tidegate_router::live::LiveConfig;
 use tidegate_router::log_time::ClockMode;
 use tidegate_router::node::{NodeConfig, PolicyText, TenantConfig};
+use tidegate_server::Account;
+use tidegate_server::Server;
+use tidegate_server::channels::Accounts;
+use tidegate_server::channels::web::{Web, WebInbox};
+use tidegate_server::server::Parts;
+use tidegate_server::system::random;
+use tidegate_server::system::random_token;
 use tidegate_sim::bank::policy as bank;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
@@ -59,7 +64,7 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     announce(args, &plan, &dir, lang);
     // Whoever watches needs a token; one that reads figures is drawn for this run.
     let viewer = if args.open { Some(random_token()?) } else { None };
-    let floor = Floor::start(floor_config(&plan, viewer.as_deref())?, &dir).await?;
+    let floor = Server::assemble(floor_config(&plan, viewer.as_deref())?, &dir).await?;
     if let Some(token) = &viewer {
         wall(&format!("{}/wall/#token={token}", floor.base()), lang);
     }
@@ -133,7 +138,7 @@ fn wall(address: &str, lang: Lang) {
     }
 }
 
-fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<FloorConfig> {
+fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<Parts> {
     let mut agents = std::collections::BTreeMap::new();
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
@@ -165,34 +170,13 @@ fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<FloorConfig
         traces: None,
         keys: None,
     };
-    let inbox = Inbox {
-        name: customer::INBOX.into(),
-        tenant: TENANT,
-        account: bank::ACCOUNT,
-        origins: Vec::new(),
-        verified_only: false,
-        site_keys: None,
-        face: tidegate_channels::config::Face::named(customer::INBOX),
-    };
-    let secret = random()?.to_vec();
-    Ok(FloorConfig {
-        sealed: false,
-        cluster: None,
-        listen: "127.0.0.1:0".into(),
-        cells: vec![node],
-        inboxes: vec![inbox],
-        providers: Vec::new(),
-        ai: Vec::new(),
-        reviews: Default::default(),
-        files: FileSettings::default(),
-        secret,
-        oidc: None,
-        admins: viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect(),
-        rates: Default::default(),
-        http: Default::default(),
-        file: None,
-        tune: |_| {},
-    })
+    let mut accounts = Accounts::default();
+    accounts.put::<Web>(
+        Account { tenant: TENANT, account: bank::ACCOUNT, name: customer::INBOX.into() },
+        WebInbox::named(customer::INBOX),
+    );
+    let admins = viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect();
+    Ok(Parts { listen: "127.0.0.1:0".into(), cells: vec![node], accounts, secret: random()?.to_vec(), admins, ..Parts::default() })
 }
 
 fn announce(args: &Demo, plan: &Plan, dir: &Path, lang: Lang) {
@@ -245,7 +229,7 @@ fn progress(plan: &Plan, lang: Lang) -> ProgressBar {
 }
 
 /// The state of the floor, once a second on a terminal, every ten seconds elsewhere.
-async fn show(floor: &Floor, progress: &ProgressBar, histories: &Histories, clock: Scaled, all: u64, lang: Lang) {
+async fn show(floor: &Server, progress: &ProgressBar, histories: &Histories, clock: Scaled, all: u64, lang: Lang) {
     let Ok(ledger) = floor.cells.first().query(TENANT, |machine| machine.ledger()).await else { return };
     let counts = [
         (lang.say("waiting", "排队"), ledger.waiting + ledger.in_offer),

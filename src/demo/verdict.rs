@@ -6,7 +6,6 @@ use super::summary::Closing;
 use super::{Plan, TENANT, desk};
 use crate::cli::Demo;
 use crate::failure::Failure;
-use crate::floor::Floor;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use hdrhistogram::Histogram;
@@ -18,6 +17,7 @@ use tidegate_core::Ledger;
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::cell::StageSummary;
+use tidegate_server::Server;
 use tidegate_sim::bank::{BankDay, Presence};
 use tidegate_sim::report::{DayPicture, DaySeries, Origin, Passage, PictureColumn, Summary, figures_table};
 use tidegate_sim::twin::bank::{BankRun, Play, WITHIN_MS, passage, play};
@@ -36,7 +36,7 @@ pub struct Live {
 
 impl Live {
     /// Asks the node before it goes down.
-    pub async fn of(floor: &Floor, flushes: Vec<Duration>) -> anyhow::Result<Self> {
+    pub async fn of(floor: &Server, flushes: Vec<Duration>) -> anyhow::Result<Self> {
         let (ledger, sound, digest) = floor
             .cells
             .first()

@@ -138,7 +138,7 @@ pub fn loom(full_count: bool) -> Result<()> {
 }
 
 pub fn shuttle(full_count: bool) -> Result<()> {
-    models(&["shuttle"], "-p tidegate-matcher -p tidegate-router shuttle", full_count).run()
+    models(&["shuttle"], "-p tidegate-matcher -p tidegate-cell shuttle", full_count).run()
 }
 
 pub fn fuzz_asan() -> Result<()> {

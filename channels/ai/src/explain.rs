@@ -220,7 +220,6 @@ impl Words {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::Arc;
     use tidegate_model::port::WaitInterval;
     use tidegate_model::{ContactId, QueueName, Timestamp};
 
@@ -228,13 +227,7 @@ mod tests {
 
     /// Items a second apart, numbered from 1.
     fn items(said: &[(Item, &str)]) -> Vec<TranscriptItem> {
-        let item = |(at, (item, text)): (usize, &(Item, &str))| TranscriptItem {
-            n: at as u32 + 1,
-            at: Timestamp(at as u64 * 1_000),
-            item: *item,
-            body: Arc::from(text.as_bytes()),
-        };
-        said.iter().enumerate().map(item).collect()
+        crate::overseer::tests::items(&said.iter().zip(0..).map(|((item, text), at_s)| (at_s, *item, *text)).collect::<Vec<_>>())
     }
 
     const BEGAN: (Item, &str) = (Item::Began { contact: ContactId(1) }, "");

@@ -6,8 +6,10 @@
 //! that is in [`crate::machine`]: it is not ready while [`Gate::room`] is full, and no offer has a later number than the input that says so.
 //! Integers and a clock that is passed in; O(1) an act.
 
+use std::time::Duration;
 use tidegate_model::allowance::Allowances;
 use tidegate_model::{Millis, Timestamp};
+use tidegate_model_client::gate::Breaker;
 
 /// What bounds a mind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,18 +41,6 @@ pub enum Shut {
     Broken,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Breaker {
-    Closed {
-        faults: u8,
-    },
-    Open {
-        until: Timestamp,
-    },
-    /// One question is out to see.
-    Trying,
-}
-
 /// The gate before a mind.
 #[derive(Clone, Debug)]
 pub struct Gate {
@@ -70,16 +60,16 @@ impl Gate {
             width: u32::from(limits.slots.max(1)) << 8,
             asked: 0,
             allowed: Allowances::new(limits.requests_per_minute, limits.tokens_per_minute, now),
-            breaker: Breaker::Closed { faults: 0 },
+            breaker: Breaker::default(),
         }
     }
 
     /// Contacts that may be served at once now; none while the breaker is open.
     pub fn room(&self, now: Timestamp) -> u16 {
         match self.breaker {
-            Breaker::Open { until } if now < until => 0,
+            _ if self.next_deadline(now).is_some() => 0,
             // One contact is enough to see whether it works again.
-            Breaker::Open { .. } | Breaker::Trying => 1,
+            Breaker::Open { .. } | Breaker::Trying { .. } => 1,
             Breaker::Closed { .. } => self.width(),
         }
     }
@@ -93,33 +83,20 @@ impl Gate {
     /// # Errors
     /// [`Shut`]; nothing was taken.
     pub fn admit(&mut self, now: Timestamp) -> Result<(), Shut> {
-        match self.breaker {
-            Breaker::Open { until } if now < until => return Err(Shut::Broken),
-            Breaker::Open { .. } => self.breaker = Breaker::Trying,
-            Breaker::Trying => return Err(Shut::Broken),
-            Breaker::Closed { .. } => {}
-        }
+        self.breaker.opens_at(Duration::from_millis(now.0)).map_err(|_| Shut::Broken)?;
         if self.asked >= self.width() {
-            return Err(self.not_yet(Timestamp::NEVER));
+            return Err(Shut::Until(Timestamp::NEVER));
         }
-        if let Err(until) = self.allowed.ask(now) {
-            return Err(self.not_yet(until));
-        }
+        self.allowed.ask(now).map_err(Shut::Until)?;
+        self.breaker.enter();
         self.asked += 1;
         Ok(())
-    }
-
-    fn not_yet(&mut self, until: Timestamp) -> Shut {
-        if self.breaker == Breaker::Trying {
-            self.breaker = Breaker::Open { until: Timestamp(0) };
-        }
-        Shut::Until(until)
     }
 
     /// An answer came, or an abstention, and cost so many tokens.
     pub fn answered(&mut self, tokens: u32) {
         self.asked = self.asked.saturating_sub(1);
-        self.breaker = Breaker::Closed { faults: 0 };
+        self.breaker = Breaker::default();
         let most = u32::from(self.limits.slots.max(1)) << 8;
         self.width = (self.width + (1 << 16) / self.width.max(1)).min(most);
         self.allowed.answered(tokens);
@@ -129,22 +106,14 @@ impl Gate {
     pub fn failed(&mut self, now: Timestamp) -> bool {
         self.asked = self.asked.saturating_sub(1);
         self.width = (self.width / 2).max(1 << 8);
-        let faults = match self.breaker {
-            Breaker::Closed { faults } => faults.saturating_add(1),
-            Breaker::Trying => self.limits.faults_max,
-            Breaker::Open { .. } => return false,
-        };
-        let opens = faults >= self.limits.faults_max;
-        self.breaker = if opens { Breaker::Open { until: now + self.limits.rest } } else { Breaker::Closed { faults } };
-        opens
+        let (was_open, rest) = (matches!(self.breaker, Breaker::Open { .. }), Duration::from_millis(self.limits.rest.0));
+        self.breaker.leave_with(self.limits.faults_max.into(), rest..=rest, Duration::from_millis(now.0), true, Some(false));
+        !was_open && matches!(self.breaker, Breaker::Open { .. })
     }
 
     /// When the breaker has rested.
     pub fn next_deadline(&self, now: Timestamp) -> Option<Timestamp> {
-        match self.breaker {
-            Breaker::Open { until } if now < until => Some(until),
-            _ => None,
-        }
+        self.breaker.opens_at(Duration::from_millis(now.0)).err().flatten().map(|until| Timestamp(until.as_millis() as u64))
     }
 }
 

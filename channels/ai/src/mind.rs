@@ -4,8 +4,9 @@
 //! seat goes on meanwhile, and a wish for a person is heard before the answer. Whether an answer may be said is not its matter: [`Modes`] says
 //! which intents the machine answers alone, which it only drafts, and which are people's.
 
+use parking_lot::RwLock;
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Found, Mode};
@@ -149,16 +150,16 @@ impl Learnt {
 
     /// Puts others in the place of all.
     pub fn set(&self, modes: BTreeMap<String, Mode>) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = modes;
+        *self.0.write() = modes;
     }
 
     /// The table as it is.
     pub fn all(&self) -> BTreeMap<String, Mode> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.read().clone()
     }
 
     fn of(&self, about: &str) -> Option<Mode> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).get(about).copied()
+        self.0.read().get(about).copied()
     }
 }
 

@@ -152,7 +152,7 @@ fn alert(reviewer: &Reviewer, finding: &Finding) -> Alert {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use std::sync::Arc;
     use tidegate_model::record::Exit;
@@ -164,7 +164,7 @@ mod tests {
     const TALK: ConversationId = ConversationId(7);
     const AGENT: SeatId = SeatId(3);
 
-    fn items(said: &[(u64, Item, &str)]) -> Vec<TranscriptItem> {
+    pub(crate) fn items(said: &[(u64, Item, &str)]) -> Vec<TranscriptItem> {
         let numbered = said.iter().zip(1..);
         let item = |((at_s, item, text), n): (&(u64, Item, &str), u32)| TranscriptItem {
             n,

@@ -8,8 +8,9 @@ use crate::machine::{Act, AiAgent, Command, Machine, PAGE};
 use crate::mind::{Fault, Mind, Reply};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, SeatNotice};
@@ -88,12 +89,8 @@ struct PostBox {
 }
 
 impl PostBox {
-    fn mail(&self) -> MutexGuard<'_, Mail> {
-        self.mail.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn leave(&self, what: impl FnOnce(&mut Mail)) {
-        let mut mail = self.mail();
+        let mut mail = self.mail.lock();
         what(&mut mail);
         if mail.notices.len() > MAIL_MAX || mail.wakes.len() > MAIL_MAX {
             // The snapshot that follows tells more than any of these.
@@ -169,7 +166,7 @@ pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: imp
                 Came::Rested(conversation) => machine.rested(now(), conversation),
             },
             () = mail.bell.notified() => {
-                let Mail { notices, wakes, is_lost, is_replaced } = std::mem::take(&mut *mail.mail());
+                let Mail { notices, wakes, is_lost, is_replaced } = std::mem::take(&mut *mail.mail.lock());
                 if is_replaced {
                     return Err(AiError::Replaced);
                 }

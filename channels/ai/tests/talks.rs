@@ -51,14 +51,21 @@ struct Thread {
 }
 
 impl Thread {
+    fn assigned() -> Self {
+        let mut thread = Self::default();
+        thread.add(Item::Began { contact: ContactId(1) }, "");
+        thread.add(Item::Assigned { seat: SEAT }, "");
+        thread
+    }
+
     fn add(&mut self, item: Item, text: &str) -> u32 {
         let n = self.items.len() as u32 + 1;
         self.items.push(TranscriptItem { n, at: NOW, item, body: Arc::from(text.as_bytes()) });
         n
     }
 
-    fn take(&mut self, command: &Command) -> u32 {
-        match command {
+    fn carry_out(&mut self, machine: &mut Machine, now: Timestamp, command: &Command) {
+        let n = match command {
             Command::Say(_, text) => self.add(Item::FromSeat { seat: SEAT }, text),
             Command::Summary(_, text) => self.add(Item::Whispered { seat: SEAT }, text),
             Command::HandOver(_, _, why) => {
@@ -72,7 +79,8 @@ impl Thread {
                 self.add(Item::Ended { exit }, "")
             }
             _ => 0,
-        }
+        };
+        machine.done(now, TALK, command, &Ok(Outcome::Done { contact: ContactId(1), n }));
     }
 
     fn machine(&self) -> Machine {
@@ -98,9 +106,7 @@ fn found(text: &str) -> Reply {
 /// Plays a talk of so many questions, the last of which may be a wish for a person. Returns how often the seat was gone.
 fn play(seed: u64, questions: u32, wish: bool) -> (Thread, u32) {
     let mut drawn = Drawn(seed * 2_654_435_761 + 1);
-    let mut thread = Thread::default();
-    thread.add(Item::Began { contact: ContactId(1) }, "");
-    thread.add(Item::Assigned { seat: SEAT }, "");
+    let mut thread = Thread::assigned();
     let (mut machine, mut kills, mut asked) = (thread.machine(), 0, 0);
     let mut open: Vec<Act> = Vec::new();
     while !thread.is_over {
@@ -122,10 +128,7 @@ fn play(seed: u64, questions: u32, wish: bool) -> (Thread, u32) {
         // A kill before the act: nobody heard of it. One after it: its effect is there, and its answer is lost.
         if !(killed && drawn.below(2) == 0) {
             match act {
-                Act::Command(Some(_), command) => {
-                    let outcome = Outcome::Done { contact: ContactId(1), n: thread.take(&command) };
-                    machine.done(NOW, TALK, &command, &Ok(outcome));
-                }
+                Act::Command(Some(_), command) => thread.carry_out(&mut machine, NOW, &command),
                 Act::Page(_, after) => {
                     let items: Vec<_> = thread.items.iter().skip(after as usize).take(PAGE).cloned().collect();
                     machine.page(NOW, TALK, Ok(&items));
@@ -164,18 +167,13 @@ fn every_question_is_answered_once_and_in_order() {
 /// A customer who says no more takes no room for ever; one who waits for an answer is not sent away.
 #[test]
 fn silence_ends_a_contact_once_everything_is_answered() {
-    let mut thread = Thread::default();
-    thread.add(Item::Began { contact: ContactId(1) }, "");
-    thread.add(Item::Assigned { seat: SEAT }, "");
+    let mut thread = Thread::assigned();
     thread.add(Item::FromCustomer, "a question");
     let (mut machine, mut now, mut asked) = (thread.machine(), NOW, None);
     while !thread.is_over {
         while let Some(act) = machine.poll(now) {
             match act {
-                Act::Command(Some(_), command) => {
-                    let outcome = Outcome::Done { contact: ContactId(1), n: thread.take(&command) };
-                    machine.done(now, TALK, &command, &Ok(outcome));
-                }
+                Act::Command(Some(_), command) => thread.carry_out(&mut machine, now, &command),
                 Act::Page(_, after) => machine.page(now, TALK, Ok(&thread.items[after as usize..])),
                 Act::Ask(_, number, _) => asked = Some(number),
                 Act::Class(_) => machine.class(now, TALK, None),
@@ -220,19 +218,14 @@ fn a_wish_for_a_person_is_met_over_any_kill() {
 #[test]
 fn whoever_is_marked_for_people_is_handed_over_without_a_word() {
     for written in [None, Some("怎么退货")] {
-        let mut thread = Thread::default();
-        thread.add(Item::Began { contact: ContactId(1) }, "");
-        thread.add(Item::Assigned { seat: SEAT }, "");
+        let mut thread = Thread::assigned();
         if let Some(text) = written {
             thread.add(Item::FromCustomer, text);
         }
         let mut machine = thread.machine();
         while let Some(act) = machine.poll(NOW) {
             match act {
-                Act::Command(Some(_), command) => {
-                    let outcome = Outcome::Done { contact: ContactId(1), n: thread.take(&command) };
-                    machine.done(NOW, TALK, &command, &Ok(outcome));
-                }
+                Act::Command(Some(_), command) => thread.carry_out(&mut machine, NOW, &command),
                 Act::Page(_, after) => machine.page(NOW, TALK, Ok(&thread.items[after as usize..])),
                 Act::Class(_) => machine.class(NOW, TALK, Some(ClassName::of("elder"))),
                 _ => {}

@@ -39,7 +39,6 @@ pub mod assist;
 pub mod client;
 pub mod gate;
 pub mod prompt;
-mod road;
 pub mod schema;
 #[cfg(feature = "standin")]
 pub mod standin;

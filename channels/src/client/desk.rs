@@ -4,7 +4,7 @@
 //! [`crate::client::auto`] drives one as an auto-answering agent.
 
 use crate::client::http::{download, upload};
-use crate::client::nodes::{Link, Linked};
+use crate::client::nodes::{Link, Linked, client_methods};
 use crate::client::web::ItemSeen;
 use crate::client::{Ack, ClientError, FileSeen, busy, number, refused, text};
 use serde_json::{Value, json};
@@ -158,6 +158,8 @@ pub struct DeskClient {
 }
 
 impl DeskClient {
+    client_methods!(DeskEvent);
+
     /// Signs in with an agent's token.
     ///
     /// # Errors
@@ -200,25 +202,6 @@ impl DeskClient {
     /// Newest number it has of a conversation.
     pub fn newest(&self, conversation: &str) -> u32 {
         self.newest.get(conversation).copied().unwrap_or(0)
-    }
-
-    /// Loses the connection without a word.
-    pub fn cut(&mut self) {
-        self.link.wire = None;
-    }
-
-    /// Connects to another node of the same cluster from the next [`Self::resume`] on.
-    pub fn move_to(&mut self, base: &str) {
-        self.cut();
-        base.clone_into(&mut self.link.base);
-    }
-
-    /// Connects again, with the resume token and the numbers that it has.
-    ///
-    /// # Errors
-    /// [`ClientError`].
-    pub async fn resume(&mut self) -> Result<(), ClientError> {
-        self.greet().await
     }
 
     /// Ready for contacts.
@@ -363,48 +346,6 @@ impl DeskClient {
     pub async fn act(&mut self, frame: Value) -> Result<Ack, ClientError> {
         let id = self.fresh_id();
         self.submit(frame, &id).await
-    }
-
-    /// A new command id.
-    pub fn fresh_id(&mut self) -> String {
-        self.link.fresh_id()
-    }
-
-    /// Sends a command under an id and waits for its answer. The same id may be sent again, after a cut too.
-    ///
-    /// # Errors
-    /// As [`Self::ready`].
-    pub async fn submit(&mut self, frame: Value, id: &str) -> Result<Ack, ClientError> {
-        self.act_once(frame, id).await
-    }
-
-    /// Sends a frame as it is.
-    ///
-    /// # Errors
-    /// A lost connection.
-    pub async fn send_raw(&mut self, frame: &Value) -> Result<(), ClientError> {
-        self.link.wire()?.send(frame).await
-    }
-
-    /// The next frame as it is, past all keeping: for tests of the protocol itself.
-    ///
-    /// # Errors
-    /// A lost connection.
-    pub async fn next_raw(&mut self) -> Result<Value, ClientError> {
-        self.link.wire()?.next().await
-    }
-
-    /// The next event. May be cancelled.
-    ///
-    /// # Errors
-    /// A lost connection, a gap in a conversation's numbers, or [`ClientError::Replaced`].
-    pub async fn next_event(&mut self) -> Result<DeskEvent, ClientError> {
-        loop {
-            if let Some(event) = self.events.pop_front() {
-                return Ok(event);
-            }
-            self.hear().await?;
-        }
     }
 }
 

@@ -1,15 +1,15 @@
 //! The few HTTP requests of a customer's page: opening a session, and the REST fall-back for tests.
 //!
-//! One connection a request over hyper; no pool, no TLS, no redirects. It knows nothing of what it carries.
+//! One connection a request; no pool, no TLS, no redirects. It knows nothing of what it carries.
 
 use crate::client::{ClientError, number, refused, text};
-use http_body_util::{BodyExt, Full};
+use http_body_util::Full;
 use hyper::Request;
 use hyper::body::Bytes;
 use hyper::http::response::Parts;
-use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
-use tokio::net::TcpStream;
+use std::time::Duration;
+use tidegate_http::client::Client;
 
 /// How a visitor asks for a token.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -89,32 +89,14 @@ pub async fn exchange(
 ) -> Result<(Parts, Bytes), ClientError> {
     let host = base.trim_end_matches('/').trim_start_matches("http://").to_owned();
     let failed = |cause: String| ClientError::Connect { url: format!("http://{host}{path}"), cause };
-    let stream = TcpStream::connect(&host).await.map_err(|error| failed(error.to_string()))?;
-    let _ = stream.set_nodelay(true);
-    let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|error| failed(error.to_string()))?;
-    let mut request = Request::builder().method(method).uri(path).header("host", &host);
+    let mut request = Request::builder().method(method).uri(format!("http://{host}{path}")).header("host", &host);
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
     let request = request.body(Full::new(Bytes::from(body))).map_err(|error| failed(error.to_string()))?;
-    let exchange = async move {
-        let response = sender.send_request(request).await?;
-        let (head, body) = response.into_parts();
-        Ok::<_, hyper::Error>((head, body.collect().await?.to_bytes()))
-    };
-    // The connection is driven beside the exchange, in the same task: nothing outlives this call.
-    let mut connection = std::pin::pin!(connection);
-    let mut exchange = std::pin::pin!(exchange);
-    let result = tokio::select! {
-        biased;
-        result = &mut exchange => result,
-        ended = &mut connection => {
-            ended.map_err(|error| failed(error.to_string()))?;
-            exchange.await
-        }
-    };
-    result.map_err(|error| failed(error.to_string()))
+    // A client of its own, so that no connection is used twice. The caller limits the time.
+    let response = Client::new(Duration::MAX).fetch(request, usize::MAX, Duration::MAX).await;
+    Ok(response.map_err(|error| failed(error.to_string()))?.into_parts())
 }
 
 /// A file as the server names it.

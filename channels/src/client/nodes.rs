@@ -148,6 +148,73 @@ pub(super) trait Linked {
     }
 }
 
+/// The public methods that both clients have.
+macro_rules! client_methods {
+    ($event:ty) => {
+        /// Loses the connection without a word, as a cut cable would.
+        pub fn cut(&mut self) {
+            self.link.wire = None;
+        }
+
+        /// Connects to another node of the same cluster from the next [`Self::resume`] on.
+        pub fn move_to(&mut self, base: &str) {
+            self.cut();
+            base.clone_into(&mut self.link.base);
+        }
+
+        /// Connects again and goes on from the newest numbers it has; a desk sends its resume token too.
+        ///
+        /// # Errors
+        /// [`ClientError`]; the token may have expired meanwhile.
+        pub async fn resume(&mut self) -> Result<(), ClientError> {
+            self.greet().await
+        }
+
+        /// A new id for a message or command.
+        pub fn fresh_id(&mut self) -> String {
+            self.link.fresh_id()
+        }
+
+        /// Sends a frame under an id and waits for its answer. The same id may be sent again, after a cut too.
+        ///
+        /// # Errors
+        /// A refusal, a busy server, or a lost connection.
+        pub async fn submit(&mut self, frame: Value, id: &str) -> Result<Ack, ClientError> {
+            self.act_once(frame, id).await
+        }
+
+        /// Sends a frame as it is, without waiting for anything.
+        ///
+        /// # Errors
+        /// A lost connection.
+        pub async fn send_raw(&mut self, frame: &Value) -> Result<(), ClientError> {
+            self.link.wire()?.send(frame).await
+        }
+
+        /// The next frame as it is, past all keeping: for tests of the protocol itself.
+        ///
+        /// # Errors
+        /// A lost connection.
+        pub async fn next_raw(&mut self) -> Result<Value, ClientError> {
+            self.link.wire()?.next().await
+        }
+
+        /// The next event. May be cancelled.
+        ///
+        /// # Errors
+        /// A lost connection, a gap in the numbers, or, for a desk, [`ClientError::Replaced`].
+        pub async fn next_event(&mut self) -> Result<$event, ClientError> {
+            loop {
+                if let Some(event) = self.events.pop_front() {
+                    return Ok(event);
+                }
+                self.hear().await?;
+            }
+        }
+    };
+}
+pub(super) use client_methods;
+
 /// Waits as long as an error asks for; gives it back when that would be too late.
 async fn pause(error: ClientError, until: Instant) -> Result<(), ClientError> {
     let span = if let ClientError::Busy { retry_after } = &error { (*retry_after).max(PAUSE) } else { PAUSE };

@@ -4,7 +4,7 @@
 //! that come while an answer is awaited are kept in order and given out by [`WebClient::next_event`].
 
 use crate::client::http::{download, upload};
-use crate::client::nodes::{Link, Linked};
+use crate::client::nodes::{Link, Linked, client_methods};
 use crate::client::{Ack, ClientError, FileSeen, busy, number, refused, text};
 use serde_json::{Value, json};
 use std::collections::VecDeque;
@@ -134,6 +134,8 @@ pub struct WebClient {
 }
 
 impl WebClient {
+    client_methods!(WebEvent);
+
     /// Connects with a session's token; items after `after` follow.
     ///
     /// # Errors
@@ -210,11 +212,6 @@ impl WebClient {
         self.newest
     }
 
-    /// Loses the connection without a word, as a cut cable would.
-    pub fn cut(&mut self) {
-        self.link.wire = None;
-    }
-
     /// Closes with a close frame.
     pub async fn close(mut self) {
         if let Some(wire) = self.link.wire.take() {
@@ -222,27 +219,12 @@ impl WebClient {
         }
     }
 
-    /// Connects to another node of the same cluster from the next [`Self::resume`] on.
-    pub fn move_to(&mut self, base: &str) {
-        self.cut();
-        base.clone_into(&mut self.link.base);
-    }
-
-    /// Connects again and goes on from the newest number it has.
-    ///
-    /// # Errors
-    /// [`ClientError`]; the token may have expired meanwhile.
-    pub async fn resume(&mut self) -> Result<(), ClientError> {
-        self.greet().await
-    }
-
     /// A contact begins.
     ///
     /// # Errors
     /// [`ClientError::Refused`], [`ClientError::Busy`], or a lost connection.
     pub async fn begin(&mut self, begin: &Begin) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(begin.frame("begin"), &id).await
+        self.act(begin.frame("begin")).await
     }
 
     /// From the bot to an agent.
@@ -250,8 +232,7 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn request_agent(&mut self, begin: &Begin) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(begin.frame("request_agent"), &id).await
+        self.act(begin.frame("request_agent")).await
     }
 
     /// Writes a message.
@@ -259,8 +240,7 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn send_text(&mut self, text: &str) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(json!({"type": "message", "text": text}), &id).await
+        self.act(json!({"type": "message", "text": text})).await
     }
 
     /// Uploads a file for this conversation: durable when this returns, sent by [`Self::send_file`].
@@ -276,8 +256,7 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn send_file(&mut self, file: &FileSeen) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(file.frame("message"), &id).await
+        self.act(file.frame("message")).await
     }
 
     /// Bytes of a file that stands in the conversation, by its address.
@@ -293,8 +272,7 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn leave(&mut self) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(json!({"type": "leave"}), &id).await
+        self.act(json!({"type": "leave"})).await
     }
 
     /// Will not wait in line: called back when the turn comes, and not before so many milliseconds from now.
@@ -302,8 +280,7 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn call_back(&mut self, after_ms: u64) -> Result<Ack, ClientError> {
-        let id = self.fresh_id();
-        self.submit(json!({"type": "call_back", "after_ms": after_ms}), &id).await
+        self.act(json!({"type": "call_back", "after_ms": after_ms})).await
     }
 
     /// Answers a question of a `survey` item: `solved` (0 or 1), `satisfied` (1 to 5) or `recommends` (0 to 10).
@@ -311,50 +288,13 @@ impl WebClient {
     /// # Errors
     /// As [`Self::begin`].
     pub async fn answer(&mut self, contact: u64, question: &str, value: u8) -> Result<Ack, ClientError> {
+        self.act(json!({"type": "answer", "contact": contact, "question": question, "value": value})).await
+    }
+
+    /// Sends a frame under a fresh id.
+    async fn act(&mut self, frame: Value) -> Result<Ack, ClientError> {
         let id = self.fresh_id();
-        self.submit(json!({"type": "answer", "contact": contact, "question": question, "value": value}), &id).await
-    }
-
-    /// A new message id.
-    pub fn fresh_id(&mut self) -> String {
-        self.link.fresh_id()
-    }
-
-    /// Sends a frame under a message id and waits for its answer. The same id may be sent again, after a cut too.
-    ///
-    /// # Errors
-    /// As [`Self::begin`].
-    pub async fn submit(&mut self, frame: Value, id: &str) -> Result<Ack, ClientError> {
-        self.act_once(frame, id).await
-    }
-
-    /// Sends a frame as it is, without waiting for anything.
-    ///
-    /// # Errors
-    /// A lost connection.
-    pub async fn send_raw(&mut self, frame: &Value) -> Result<(), ClientError> {
-        self.link.wire()?.send(frame).await
-    }
-
-    /// The next frame as it is, past all keeping: for tests of the protocol itself.
-    ///
-    /// # Errors
-    /// A lost connection.
-    pub async fn next_raw(&mut self) -> Result<Value, ClientError> {
-        self.link.wire()?.next().await
-    }
-
-    /// The next event. May be cancelled.
-    ///
-    /// # Errors
-    /// A lost connection, or a gap in the numbers.
-    pub async fn next_event(&mut self) -> Result<WebEvent, ClientError> {
-        loop {
-            if let Some(event) = self.events.pop_front() {
-                return Ok(event);
-            }
-            self.hear().await?;
-        }
+        self.submit(frame, &id).await
     }
 
     /// Waits for an item of a kind; items before it are passed over. May be cancelled.

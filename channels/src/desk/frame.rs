@@ -10,7 +10,7 @@ use crate::item::{conversation_text, to_json};
 use crate::json::{Object, clip};
 use crate::names::NameTable;
 use crate::problem::Problem;
-use crate::web::frame::{BadFrame, hex_id};
+use crate::web::frame::{BadFrame, acknowledged, hex_id};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -754,13 +754,6 @@ pub(crate) fn notice(notice: &SeatNotice, card: Option<OfferCard>, names: &NameT
 /// # Errors
 /// The problem, for a conflict or a refusal.
 pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result<ServerFrame<'a>, Problem> {
-    match outcome {
-        Outcome::Done { contact, n } => {
-            Ok(ServerFrame::Ack { command_id: id, outcome: "done", contact: (!contact.is_none()).then_some(contact.0), n })
-        }
-        Outcome::Duplicate { n } => Ok(ServerFrame::Ack { command_id: id, outcome: "duplicate", contact: None, n }),
-        Outcome::Conflict => Err(Problem::conflict("command_id")),
-        Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
-        _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
-    }
+    let (outcome, contact, n) = acknowledged(outcome, "command_id", reason)?;
+    Ok(ServerFrame::Ack { command_id: id, outcome, contact, n })
 }

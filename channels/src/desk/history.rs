@@ -6,14 +6,12 @@
 //! know what links conversations.
 
 use crate::files::http::agent;
-use crate::item::{self, conversation_text, to_json};
-use crate::json::clip;
+use crate::item::{self, conversation_text};
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::problem_response;
+use crate::web::http::{Reply, json, parameters};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::sync::Arc;
@@ -47,19 +45,9 @@ struct Page {
 }
 
 /// `GET /v1/desk/history?conversation=…[&of=…&after=…]`.
-pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Response {
-    match read(&shared, raw.as_deref(), &headers).await {
-        Ok(text) => {
-            let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
-            (StatusCode::OK, headers, text).into_response()
-        }
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result<String, Problem> {
-    let AgentGrant { tenant, seat } = agent(shared, headers).await?;
-    let Asked { conversation, of, after } = asked(raw)?;
+pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Reply {
+    let AgentGrant { tenant, seat } = agent(&shared, &headers).await?;
+    let Asked { conversation, of, after } = asked(raw.as_deref())?;
     let foreign = |error| match error {
         PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),
         error => Problem::port(&error),
@@ -72,13 +60,15 @@ async fn read(shared: &Shared, raw: Option<&str>, headers: &HeaderMap) -> Result
             by: other.by.iter().map(|by| by.slug()).collect(),
             n: other.n,
         };
-        return Ok(to_json(&Others { conversation: conversation_text(conversation), others: others.iter().map(other).collect() }));
+        let others = others.iter().map(other).collect();
+        return Ok(json(StatusCode::OK, &Others { conversation: conversation_text(conversation), others }));
     };
     let page = HistoryPage { of, after, max: PAGE };
     let items = shared.desk_port.history_page(tenant, seat, conversation, page).await.map_err(foreign)?;
     let n = items.last().map_or(after, |item| item.n);
     let frame = |read| RawValue::from_string(item::frame(tenant, read, Some(of), &shared.config.names)).ok();
-    Ok(to_json(&Page { conversation: conversation_text(of), items: items.iter().filter_map(frame).collect(), n }))
+    let items = items.iter().filter_map(frame).collect();
+    Ok(json(StatusCode::OK, &Page { conversation: conversation_text(of), items, n }))
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -94,8 +84,7 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
         Ok(id) if id != 0 && value.len() == 32 && !value.starts_with('+') => Ok(Some(ConversationId(id))),
         _ => Err(Problem::parameter(name, format!("{name} must be 32 hexadecimal digits, not all 0"))),
     };
-    for pair in raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    for (name, value) in parameters(raw) {
         match name {
             "conversation" => conversation = id("conversation", value)?,
             "of" => of = id("of", value)?,
@@ -103,11 +92,7 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
                 Ok(n) if !value.starts_with('+') => after = n,
                 _ => return Err(Problem::parameter("after", "after must be a whole number")),
             },
-            other => {
-                let shown = clip(other);
-                let detail = format!("unknown parameter `{shown}`; expected one of: conversation, of, after");
-                return Err(Problem::of("unknown-parameter", detail).at(shown));
-            }
+            other => return Err(Problem::unknown_parameter(other, "conversation, of, after")),
         }
     }
     let missing = || {

@@ -8,6 +8,7 @@
 
 use crate::bucket::Bucket;
 use crate::config::DeskLimits;
+use crate::connection::connection_methods;
 use crate::desk::frame::{Cards, Command, DeskAct, DeskFrame, OfferCard, ServerFrame, answer, decode, notice, snapshot};
 use crate::desk::hints::{Hint, Hints, Judged, Said};
 use crate::item;
@@ -17,7 +18,7 @@ use crate::web::frame::BadFrame;
 use crate::web::machine::{TYPING_EVERY, close};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use tidegate_model::output::{Outcome, Refusal, SeatNotice};
+use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{AgentGrant, PortError, Replies, SeatSnapshot, TranscriptItem};
 use tidegate_model::{ClaimId, ConversationId, Millis, OfferId, TenantId, Timestamp};
 
@@ -181,6 +182,8 @@ pub struct Machine {
 }
 
 impl Machine {
+    connection_methods!(first: Phase::SignIn, hello: "sign_in", request: DeskFrame::Command(Command), id: command_id, decode: decode);
+
     /// A machine for a connection opened at `now`.
     pub fn new(limits: DeskLimits, names: Arc<NameTable>, now: Timestamp) -> Self {
         Self {
@@ -218,61 +221,9 @@ impl Machine {
         Self { hints: Some(Hints::default()), ..self }
     }
 
-    /// Whether the socket should be read.
-    pub fn wants_input(&self) -> bool {
-        let ready = matches!(self.phase, Phase::SignIn | Phase::Open { .. });
-        ready && self.draining.is_none() && self.pending.len() < self.limits.pending && self.out.len() < OUT_MAX
-    }
-
     /// Whether notices may be handed over: not before the first snapshot, nor while one is being read.
     pub fn wants_notices(&self) -> bool {
         matches!(self.phase, Phase::Open { .. }) && self.told && !self.reading_snapshot && !self.snapshot_wanted
-    }
-
-    /// Commands waiting for the router, the one in flight included.
-    pub fn pending(&self) -> usize {
-        self.pending.len() + usize::from(self.in_flight.is_some())
-    }
-
-    /// Whether it has closed.
-    pub fn is_closed(&self) -> bool {
-        matches!(self.phase, Phase::Closed)
-    }
-
-    /// A text message came. Returns whether it was taken.
-    pub fn on_frame(&mut self, now: Timestamp, bytes: &[u8]) -> bool {
-        self.on_heard(now);
-        if self.is_closed() {
-            return false;
-        }
-        let limited = self.bucket.take(now);
-        let decoded = decode(bytes, &self.names);
-        if let Err(span) = limited {
-            self.strike(span, decoded.ok());
-            return false;
-        }
-        self.strikes = 0;
-        match decoded {
-            Ok(frame) => self.take(now, frame),
-            Err(BadFrame { id, problem }) => {
-                self.refuse(id.as_deref(), &problem);
-                if matches!(self.phase, Phase::SignIn) {
-                    self.close(close::POLICY, "sign_in expected");
-                }
-                false
-            }
-        }
-    }
-
-    fn strike(&mut self, span: Millis, frame: Option<DeskFrame>) {
-        self.strikes += 1;
-        if self.strikes > self.limits.strikes {
-            self.close(close::POLICY, "too many frames");
-        } else if let Some(DeskFrame::Command(command)) = frame {
-            self.busy(Some(&command.command_id), span);
-        } else if self.strikes == 1 {
-            self.busy(None, span);
-        }
     }
 
     fn take(&mut self, now: Timestamp, frame: DeskFrame) -> bool {
@@ -293,15 +244,7 @@ impl Machine {
                 self.close(close::POLICY, "sign_in expected");
                 false
             }
-            (DeskFrame::Command(command), Phase::Open { .. }) => {
-                if self.pending.len() >= self.limits.pending || self.draining.is_some() {
-                    self.busy(Some(&command.command_id), Millis(1_000));
-                    return false;
-                }
-                self.pending.push_back(command);
-                self.submit_next();
-                true
-            }
+            (DeskFrame::Command(command), Phase::Open { .. }) => self.enqueue(command),
             (DeskFrame::Command(command), _) => {
                 self.refuse(Some(&command.command_id), &Problem::order("wait for the welcome frame"))
             }
@@ -352,15 +295,6 @@ impl Machine {
         }
     }
 
-    fn busy(&mut self, id: Option<&str>, retry_after: Millis) {
-        self.out.push_back(Act::Send(ServerFrame::Busy { command_id: id, retry_after_ms: retry_after.0 }.text()));
-    }
-
-    fn refuse(&mut self, id: Option<&str>, problem: &Problem) -> bool {
-        self.out.push_back(Act::Send(ServerFrame::Error { command_id: id, problem }.text()));
-        false
-    }
-
     fn judged(&self, claim: ClaimId, n: u32, sent: Option<&str>) -> Option<Judged> {
         let Phase::Open { grant } = &self.phase else { return None };
         self.hints.as_ref()?.judge((grant.tenant, grant.seat), *self.claims.get(&claim)?, n, sent)
@@ -398,12 +332,6 @@ impl Machine {
         };
         self.in_flight = Some((command.command_id.clone(), command.act == DeskAct::SignOut));
         self.out.push_back(Act::Submit { grant, command });
-    }
-
-    /// Anything came from the desk.
-    pub fn on_heard(&mut self, now: Timestamp) {
-        self.heard = Timestamp(self.heard.0.max(now.0));
-        self.pinged = false;
     }
 
     /// The seat was bound, or not. Register the sink before calling this: the snapshot follows.
@@ -598,41 +526,20 @@ impl Machine {
             self.out.push_back(Act::Judged(Box::new(Judged { sent: Some(*n), ..judged })));
         }
         match result {
-            Ok(outcome) => {
-                let reason = match outcome {
-                    Outcome::Refused(Refusal::Rule(reason)) => self.names.text(reason.0),
-                    _ => None,
-                };
-                match answer(&id, outcome, reason.as_deref()) {
-                    Ok(frame) => {
-                        self.out.push_back(Act::Send(frame.text()));
-                        if signs_out {
-                            self.out.push_back(Act::SignedOut);
-                            self.close(close::NORMAL, "signed out");
-                        }
+            Ok(outcome) => match answer(&id, outcome, self.names.rule_of(outcome).as_deref()) {
+                Ok(frame) => {
+                    self.out.push_back(Act::Send(frame.text()));
+                    if signs_out {
+                        self.out.push_back(Act::SignedOut);
+                        self.close(close::NORMAL, "signed out");
                     }
-                    Err(problem) => drop(self.refuse(Some(&id), &problem)),
                 }
-            }
-            Err(PortError::Busy { retry_after }) => {
-                self.busy(Some(&id), retry_after);
-                self.give_back(retry_after);
-            }
-            Err(error @ (PortError::Closed | PortError::LogFailed)) => {
-                self.refuse(Some(&id), &Problem::port(&error));
-                self.give_back(Millis(1_000));
-                self.close(close::RESTART, "this node is not accepting requests");
-            }
-            Err(error) => drop(self.refuse(Some(&id), &Problem::port(&error))),
+                Err(problem) => drop(self.refuse(Some(&id), &problem)),
+            },
+            Err(error) => self.not_taken(&id, &error),
         }
         self.submit_next();
         self.end_drain();
-    }
-
-    fn give_back(&mut self, retry_after: Millis) {
-        while let Some(command) = self.pending.pop_front() {
-            self.busy(Some(&command.command_id), retry_after);
-        }
     }
 
     /// Items were read.
@@ -667,60 +574,13 @@ impl Machine {
                 cursor.dirty = true;
             }
         }
-        match self.phase {
-            Phase::Closed => {}
-            Phase::SignIn if now >= self.started + self.limits.hello => self.close(close::POLICY, "timed out waiting for sign_in"),
-            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => self.close(close::POLICY, "idle timeout"),
-            _ if !self.pinged && now >= self.heard + self.limits.ping => {
-                self.pinged = true;
-                self.out.push_back(Act::Ping);
-            }
-            _ => {}
-        }
+        self.check_silence(now);
     }
 
     /// When [`Self::on_time`] is wanted next.
     pub fn next_deadline(&self) -> Option<Timestamp> {
-        let life = match self.phase {
-            Phase::Closed => return None,
-            Phase::SignIn => self.started + self.limits.hello,
-            _ => Timestamp::NEVER,
-        };
-        let ping = self.heard + Millis(self.limits.ping.0.saturating_mul(if self.pinged { 2 } else { 1 }));
         let again = self.cursors.values().filter_map(|cursor| cursor.again_at).min();
-        Some(life.min(ping).min(again.unwrap_or(Timestamp::NEVER)))
-    }
-
-    /// The node goes down.
-    pub fn on_drain(&mut self, retry_after: Millis) {
-        if self.draining.is_none() && !self.is_closed() {
-            self.draining = Some(retry_after);
-            self.give_back(retry_after);
-            self.end_drain();
-        }
-    }
-
-    fn end_drain(&mut self) {
-        if let (Some(retry_after), None) = (self.draining, &self.in_flight)
-            && !self.is_closed()
-        {
-            self.out.push_back(Act::Send(ServerFrame::Bye { retry_after_ms: retry_after.0 }.text()));
-            self.close(close::RESTART, "this node is shutting down");
-        }
-    }
-
-    /// The transport found a fault.
-    pub fn on_fault(&mut self, code: u16, reason: &'static str) {
-        self.close(code, reason);
-    }
-
-    fn close(&mut self, code: u16, reason: &'static str) {
-        if !self.is_closed() {
-            self.phase = Phase::Closed;
-            self.page = None;
-            self.pending.clear();
-            self.out.push_back(Act::Close { code, reason });
-        }
+        Some(self.silence_deadline()?.min(again.unwrap_or(Timestamp::NEVER)))
     }
 
     /// The next thing to do; `None` when there is nothing until something comes in.

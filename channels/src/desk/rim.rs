@@ -12,11 +12,10 @@ use crate::gauges::{Part, Slot, bump};
 use crate::ids;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::{self, Heard, Out, Pipe, ROUNDS_MAX, problem_response};
-use crate::web::machine::close;
-use crate::web::rim::{cut_off, maybe};
+use crate::socket::{self, Cut, Heard, Out, Pipe, ROUNDS_MAX};
+use crate::web::http::{Reply, place};
+use crate::web::rim::{Ending, close_code, maybe};
 use axum::extract::{Request, State};
-use axum::response::Response;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::sync::Arc;
@@ -37,20 +36,10 @@ const BIND_WAIT: Duration = Duration::from_secs(10);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// `GET /v1/desk/ws`.
-pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request) -> Response {
-    if let Err(problem) = shared.desk_allows(request.headers()) {
-        return problem_response(&problem);
-    }
-    if let Some(retry_after) = *shared.drain.borrow() {
-        let mut problem = Problem::port(&PortError::Closed);
-        problem.retry_after = Some(retry_after);
-        return problem_response(&problem);
-    }
-    let Some(slot) = shared.desk_connections.slot() else {
-        bump(&shared.counters.connections_refused);
-        return problem_response(&Problem::busy(Millis(5_000)));
-    };
-    socket::upgrade(request, move |ws| serve(shared, ws, slot))
+pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request) -> Reply {
+    shared.desk_allows(request.headers())?;
+    let slot = place(&shared, &shared.desk_connections)?;
+    Ok(socket::upgrade(request, move |ws| serve(shared, ws, slot)))
 }
 
 /// The connection's hold on a seat.
@@ -70,12 +59,7 @@ struct Binding {
 
 async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, slot: Slot) {
     let mut hold = None;
-    let (code, reason) = run(&shared, &mut pipe, &mut hold).await;
-    match code {
-        close::NOT_UTF8 => bump(&shared.counters.closed_utf8),
-        close::TOO_BIG => bump(&shared.counters.closed_giant),
-        _ => {}
-    }
+    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut hold).await);
     // The seat first: the socket's end may take its time.
     if let Some(hold) = hold {
         tokio::spawn(let_go(Arc::clone(&shared), hold));
@@ -86,7 +70,7 @@ async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, slot: Slot) {
     drop(slot);
 }
 
-async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold>) -> (u16, &'static str) {
+async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold>) -> Ending {
     let limits = shared.config.desk;
     let mut machine = Machine::new(limits, Arc::clone(&shared.config.names), shared.now());
     let assistant = shared.config.assistant.as_deref();
@@ -170,7 +154,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 }
                 Act::Close { code, reason } => {
                     drop(watch);
-                    return (code, reason);
+                    return Ok((code, reason));
                 }
                 Act::Send(text) => Out::Text(text),
                 Act::SendItem(text) => {
@@ -180,17 +164,13 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 Act::Ping => Out::Ping,
             };
             fed = true;
-            if let Err(cut) = pipe.feed(out, limits.stall).await {
-                return cut_off(shared, cut);
-            }
+            pipe.feed(out, limits.stall).await?;
         }
         // Counted from the first frame on, also where nothing follows it: whoever keeps us busy must not keep it from leaving.
         unwritten += u32::from(fed || unwritten > 0);
         if unwritten >= ROUNDS_MAX {
             unwritten = 0;
-            if let Err(cut) = pipe.flush(limits.stall).await {
-                return cut_off(shared, cut);
-            }
+            pipe.flush(limits.stall).await?;
         }
         part.set(machine.pending());
         let deadline = machine.next_deadline().unwrap_or_default();
@@ -278,13 +258,11 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 }
                 Heard::Control => machine.on_heard(shared.now()),
                 Heard::Fault { code, reason } => machine.on_fault(code, reason),
-                Heard::Closed => return (0, ""),
+                Heard::Closed => return Err(Cut::Gone),
             },
             () = yield_now(), if unwritten > 0 => {
                 unwritten = 0;
-                if let Err(cut) = pipe.flush(limits.stall).await {
-                    return cut_off(shared, cut);
-                }
+                pipe.flush(limits.stall).await?;
             }
             () = sleep_until(shared.instant(deadline)) => machine.on_time(shared.now()),
         }

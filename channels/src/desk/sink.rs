@@ -5,9 +5,9 @@
 
 use crate::config::DeskLimits;
 use crate::gauges::Level;
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use tidegate_model::ConversationId;
 use tidegate_model::output::SeatNotice;
 use tidegate_model::port::{Replies, SeatSink};
@@ -54,7 +54,7 @@ impl Sink {
 
     /// Takes what may be taken. Notices stay while `hold`: before the first snapshot they would be told twice.
     pub(crate) fn take(&self, hold: bool) -> Mail {
-        let mut mail = lock(&self.mail);
+        let mut mail = self.mail.lock();
         let wakes = std::mem::take(&mut mail.wakes);
         let (overflow, replaced) = (std::mem::take(&mut mail.overflow), mail.replaced);
         let replies = std::mem::take(&mut mail.replies);
@@ -69,13 +69,13 @@ impl Sink {
 
 impl Drop for Sink {
     fn drop(&mut self) {
-        self.level.shift(lock(&self.mail).notices.len(), 0);
+        self.level.shift(self.mail.lock().notices.len(), 0);
     }
 }
 
 impl SeatSink for Sink {
     fn notice(&self, notice: SeatNotice) {
-        let mut mail = lock(&self.mail);
+        let mut mail = self.mail.lock();
         if mail.notices.len() >= self.limits.notices {
             // The snapshot that follows tells more than any of these.
             self.level.shift(mail.notices.len(), 0);
@@ -90,7 +90,7 @@ impl SeatSink for Sink {
     }
 
     fn wake(&self, conversation: ConversationId, n: u32) {
-        let mut mail = lock(&self.mail);
+        let mut mail = self.mail.lock();
         let fits = mail.wakes.len() < self.limits.conversations.saturating_mul(4);
         match mail.wakes.get_mut(&conversation) {
             Some(newest) => *newest = n.max(*newest),
@@ -102,7 +102,7 @@ impl SeatSink for Sink {
     }
 
     fn typing(&self, conversation: ConversationId) {
-        let mut mail = lock(&self.mail);
+        let mut mail = self.mail.lock();
         if mail.typing.len() >= self.limits.conversations {
             return;
         }
@@ -112,7 +112,7 @@ impl SeatSink for Sink {
     }
 
     fn replies(&self, conversation: ConversationId, replies: Replies) {
-        let mut mail = lock(&self.mail);
+        let mut mail = self.mail.lock();
         // The next one tells it again.
         if mail.replies.len() < self.limits.conversations || mail.replies.contains_key(&conversation) {
             mail.replies.insert(conversation, replies);
@@ -122,17 +122,17 @@ impl SeatSink for Sink {
     }
 
     fn policy_changed(&self) {
-        lock(&self.mail).policy_changed = true;
+        self.mail.lock().policy_changed = true;
         self.bell.notify_one();
     }
 
     fn check_access(&self) {
-        lock(&self.mail).check_access = true;
+        self.mail.lock().check_access = true;
         self.bell.notify_one();
     }
 
     fn replaced(&self) {
-        lock(&self.mail).replaced = true;
+        self.mail.lock().replaced = true;
         self.bell.notify_one();
     }
 }
@@ -187,7 +187,7 @@ mod tests {
         for conversation in 2..5 {
             sink.wake(ConversationId(conversation), 1);
         }
-        assert!(!sink.mail.lock().expect("no panic").overflow);
+        assert!(!sink.mail.lock().overflow);
         sink.wake(ConversationId(5), 1);
         let mail = sink.take(false);
         assert_eq!(mail.wakes.get(&ConversationId(1)), Some(&5));

@@ -8,12 +8,10 @@ use super::media::MediaType;
 use super::transfer::{Incoming, give, take};
 use super::{FileFrame, conversation_of, problem, too_big, unknown_file};
 use crate::gauges::{Level, Slot, bump};
-use crate::item::to_json;
 use crate::json::clip;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::problem_response;
-use crate::web::http::{admit, bearer};
+use crate::web::http::{Reply, admit, bearer, json, parameters};
 use crate::web::machine::Admission;
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, Request, State};
@@ -28,11 +26,11 @@ use tidegate_model::{ClaimId, ConversationId, Millis, TenantId};
 /// Characters that stand for themselves in an extended parameter (RFC 8187, `attr-char`).
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-fn answer(shared: &Shared, result: Result<Response, Problem>) -> Response {
+fn answer(shared: &Shared, result: Reply) -> Response {
     result.unwrap_or_else(|problem| {
         bump(&shared.counters.files_refused);
-        let mut response = problem_response(&problem);
-        if matches!(problem.status, 408 | 413) {
+        let mut response = problem.into_response();
+        if matches!(response.status().as_u16(), 408 | 413) {
             // What is left of the body is not read.
             response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
@@ -57,8 +55,7 @@ pub(crate) async fn web_upload(State(shared): State<Arc<Shared>>, RawQuery(raw):
         drop(held);
         made
     };
-    let result = result.await;
-    answer(&shared, result)
+    answer(&shared, result.await)
 }
 
 /// `GET /v1/web/files/{file}`.
@@ -69,8 +66,7 @@ pub(crate) async fn web_download(State(shared): State<Arc<Shared>>, Path(file): 
         shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
         download(&shared, grant.tenant, &[grant.conversation], &file, &headers, held).await
     };
-    let result = result.await;
-    answer(&shared, result)
+    answer(&shared, result.await)
 }
 
 /// `POST /v1/desk/files?claim=…&name=…`.
@@ -88,8 +84,7 @@ pub(crate) async fn desk_upload(State(shared): State<Arc<Shared>>, RawQuery(raw)
         drop(held);
         made
     };
-    let result = result.await;
-    answer(&shared, result)
+    answer(&shared, result.await)
 }
 
 /// `GET /v1/desk/files/{file}`.
@@ -110,8 +105,7 @@ pub(crate) async fn desk_download(State(shared): State<Arc<Shared>>, Path(file):
         }
         download(&shared, tenant, &served, &file, &headers, held).await
     };
-    let result = result.await;
-    answer(&shared, result)
+    answer(&shared, result.await)
 }
 
 pub(crate) async fn agent(shared: &Shared, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
@@ -143,8 +137,7 @@ struct Query {
 
 fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
     let mut query = Query::default();
-    for pair in raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    for (name, value) in parameters(raw) {
         let value = percent_decode_str(&value.replace('+', " ")).decode_utf8_lossy().into_owned();
         match name {
             "name" if value.len() > FILE_NAME_BYTES_MAX => {
@@ -156,11 +149,7 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
                 Ok(claim) if claim != 0 && value.len() <= 16 && !value.starts_with('+') => query.claim = Some(ClaimId(claim)),
                 _ => return Err(Problem::parameter("claim", "claim must be 1 to 16 hexadecimal digits, not 0")),
             },
-            other => {
-                let (shown, known) = (clip(other), if of_desk { "claim, name" } else { "name" });
-                let detail = format!("unknown parameter `{shown}`; expected one of: {known}");
-                return Err(Problem::of("unknown-parameter", detail).at(shown));
-            }
+            other => return Err(Problem::unknown_parameter(other, if of_desk { "claim, name" } else { "name" })),
         }
     }
     if query.name.is_empty() {
@@ -169,13 +158,7 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
     Ok(query)
 }
 
-async fn upload(
-    shared: &Arc<Shared>,
-    owner: FileOwner,
-    kinds: &[MediaType],
-    name: String,
-    request: Request,
-) -> Result<Response, Problem> {
+async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], name: String, request: Request) -> Reply {
     let blobs = Arc::clone(blobs(shared)?);
     // A drain waits for uploads, too.
     let drain = shared.drain.subscribe();
@@ -195,8 +178,7 @@ async fn upload(
     let incoming = Incoming { owner, kind, name, announced };
     let facts = take(shared, &*blobs, incoming, request.into_body()).await?;
     drop(drain);
-    let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
-    Ok((StatusCode::CREATED, headers, to_json(&FileFrame::from(facts.as_ref()))).into_response())
+    Ok(json(StatusCode::CREATED, &FileFrame::from(facts.as_ref())))
 }
 
 async fn download(
@@ -206,7 +188,7 @@ async fn download(
     file: &str,
     headers: &HeaderMap,
     held: Slot,
-) -> Result<Response, Problem> {
+) -> Reply {
     let blobs = blobs(shared)?;
     let hash = FileHash::parse(file).ok_or_else(unknown_file)?;
     let mut facts: Option<FileFacts> = None;

@@ -3,9 +3,8 @@
 //! [`Receipts`] remembers the provider's id of each recent reply. A provider that echoes a value of ours also gets a [`receipt`],
 //! which still works after a restart and when the report arrives before the response to the send.
 
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::Mutex;
 use tidegate_model::ConversationId;
 
 /// Replies in one generation; the last two generations are kept.
@@ -17,7 +16,7 @@ pub(super) struct Receipts(Mutex<[HashMap<u128, (ConversationId, u32)>; 2]>);
 
 impl Receipts {
     pub fn insert(&self, sent_id: &str, conversation: ConversationId, n: u32) {
-        let [new, old] = &mut *lock(&self.0);
+        let [new, old] = &mut *self.0.lock();
         if new.len() >= GENERATION_MAX {
             *old = std::mem::take(new);
         }
@@ -26,7 +25,7 @@ impl Receipts {
 
     pub fn find(&self, sent_id: &str) -> Option<(ConversationId, u32)> {
         let key = key(sent_id);
-        lock(&self.0).iter().find_map(|generation| generation.get(&key).copied())
+        self.0.lock().iter().find_map(|generation| generation.get(&key).copied())
     }
 }
 

@@ -110,6 +110,15 @@ struct RawCall<'r> {
     form: Option<&'r BTreeMap<String, Text>>,
 }
 
+/// The call of a table that has all of a call's fields. They cannot be one flattened struct: serde would lose their spans.
+macro_rules! raw_call {
+    ($raw:ident, $at:expr, $table:literal, $is_bounded:expr) => {{
+        let (method, basic, json, form) = ($raw.method.as_ref(), $raw.basic.as_ref(), $raw.json.as_ref(), $raw.form.as_ref());
+        let (url, headers) = (&$raw.url, &$raw.headers);
+        RawCall { at: $at, table: $table, is_bounded: $is_bounded, method, url, basic, headers, json, form }
+    }};
+}
+
 pub(super) fn sending<'n>(
     raw: &Spanned<RawSend>,
     token: Option<&Spanned<RawToken>>,
@@ -118,17 +127,7 @@ pub(super) fn sending<'n>(
 ) -> Option<Sending> {
     let (at, send) = (raw.span().start, raw.get_ref());
     let here = names(Place::Send);
-    let call = RawCall {
-        at,
-        table: "send",
-        is_bounded: false,
-        method: send.method.as_ref(),
-        url: &send.url,
-        basic: send.basic.as_ref(),
-        headers: &send.headers,
-        json: send.json.as_ref(),
-        form: send.form.as_ref(),
-    };
+    let call = raw_call!(send, at, "send", false);
     let call = call_form(&call, &here, found);
     let promises = [("at-most-once", false), ("at-least-once", true)];
     let at_least_once = send.promise.as_ref().map_or(Some(false), |text| found.one_of("send.promise", text, &promises));
@@ -192,10 +191,7 @@ pub(super) fn sending<'n>(
         code: code?,
         sent_id: sent_id?,
         errors: whole(errors)?,
-        token: match token {
-            Some(token) => Some(token?),
-            None => None,
-        },
+        token: optional(token)?,
     })
 }
 
@@ -218,26 +214,13 @@ fn error_rule(raw: &RawError, has_token: bool, names: &Names<'_>, found: &mut Fo
     if means == Some(Means::Token) && !has_token {
         found.add(raw.means.span().start, "send.error.means", "needs a [token] to refresh", "add one, or use \"account\"");
     }
-    let after_s = match &raw.after_s {
-        Some(after) => Some(template("send.error.after_s", after, names, found)?),
-        None => None,
-    };
+    let after_s = optional(raw.after_s.as_ref().map(|after| template("send.error.after_s", after, names, found)))?;
     Some(ErrorRule { when, codes: raw.codes.iter().map(i64::to_string).collect(), means: means?, after_s })
 }
 
 fn token_call<'n>(raw: &Spanned<RawToken>, names: &impl Fn(Place) -> Names<'n>, found: &mut Found<'_>) -> Option<TokenCall> {
     let (at, raw) = (raw.span().start, raw.get_ref());
-    let call = RawCall {
-        at,
-        table: "token",
-        is_bounded: false,
-        method: raw.method.as_ref(),
-        url: &raw.url,
-        basic: raw.basic.as_ref(),
-        headers: &raw.headers,
-        json: raw.json.as_ref(),
-        form: raw.form.as_ref(),
-    };
+    let call = raw_call!(raw, at, "token", false);
     let call = call_form(&call, &names(Place::Token), found);
     let answers = names(Place::Answer);
     let value = template("token.value", &raw.value, &answers, found);
@@ -245,11 +228,7 @@ fn token_call<'n>(raw: &Spanned<RawToken>, names: &impl Fn(Place) -> Names<'n>, 
     if *raw.life_s_default.get_ref() == 0 {
         found.add(raw.life_s_default.span().start, "token.life_s_default", "must be 1 or more", "");
     }
-    let life_s = match life_s {
-        Some(life_s) => Some(life_s?),
-        None => None,
-    };
-    Some(TokenCall { call: call?, value: value?, life_s, life_s_default: *raw.life_s_default.get_ref() })
+    Some(TokenCall { call: call?, value: value?, life_s: optional(life_s)?, life_s_default: *raw.life_s_default.get_ref() })
 }
 
 pub(super) fn media_step<'n>(
@@ -271,13 +250,15 @@ pub(super) fn media_step<'n>(
         form: None,
     };
     let call = call_form(&call, &names(Place::Media), found);
-    let next = match &raw.next {
-        Some(next) => Some(template("media.next", next, &names(Place::Answer), found)?),
-        None => None,
-    };
+    let next = optional(raw.next.as_ref().map(|next| template("media.next", next, &names(Place::Answer), found)))?;
     check_hosts(at, "media.hosts", &raw.hosts, found);
     check_hosts(at, "media.moves_to", &raw.moves_to, found);
     Some(MediaStep { call: call?, next, hosts: raw.hosts.clone(), moves_to: raw.moves_to.clone() })
+}
+
+/// A part that may be left out; nothing when it is there and faulty.
+fn optional<T>(part: Option<Option<T>>) -> Option<Option<T>> {
+    part.map_or(Some(None), |part| part.map(Some))
 }
 
 fn check_hosts(at: usize, field: &str, hosts: &[String], found: &mut Found<'_>) {
@@ -288,17 +269,7 @@ fn check_hosts(at: usize, field: &str, hosts: &[String], found: &mut Found<'_>) 
 
 fn route<'n>(raw: &Spanned<RawRoute>, names: &impl Fn(Place) -> Names<'n>, found: &mut Found<'_>) -> Option<Route> {
     let (at, raw) = (raw.span().start, raw.get_ref());
-    let call = RawCall {
-        at,
-        table: "send.route",
-        is_bounded: !raw.hosts.is_empty(),
-        method: raw.method.as_ref(),
-        url: &raw.url,
-        basic: raw.basic.as_ref(),
-        headers: &raw.headers,
-        json: raw.json.as_ref(),
-        form: raw.form.as_ref(),
-    };
+    let call = raw_call!(raw, at, "send.route", !raw.hosts.is_empty());
     let call = call_form(&call, &names(Place::Send), found);
     if call.as_ref().is_some_and(|call| !call.has(&Source::Word("text".to_owned()))) {
         found.add(at, "send.route", "the text is not part of it", "put {text} where the message goes");

@@ -6,9 +6,9 @@
 
 use super::event::id;
 use super::outward::Sender;
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Delivery, PortError, PushAnswer, Undelivered};
@@ -37,12 +37,12 @@ pub(super) fn outlasts_outbox(delivery: &Delivery, pause: Millis) -> bool {
 
 impl Deferred {
     pub fn has(&self, conversation: ConversationId) -> bool {
-        lock(&self.0).contains_key(&conversation)
+        self.0.lock().contains_key(&conversation)
     }
 
     /// Queues a reply; the first of its conversation is tried after `pause`. False when there is no room.
     pub fn push(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration) -> bool {
-        let mut queues = lock(&self.0);
+        let mut queues = self.0.lock();
         let conversation = delivery.conversation;
         // The outbox repeats a reply in doubt when its provider recognises repeats.
         if queues.get(&conversation).is_some_and(|queue| queue.iter().any(|(known, _)| known.effect == delivery.effect)) {
@@ -60,12 +60,12 @@ impl Deferred {
     }
 
     fn first(&self, conversation: ConversationId) -> Option<(Delivery, Instant)> {
-        lock(&self.0).get(&conversation)?.front().cloned()
+        self.0.lock().get(&conversation)?.front().cloned()
     }
 
     /// Removes a conversation's first reply; whether more are waiting.
     fn pop(&self, conversation: ConversationId) -> bool {
-        let mut queues = lock(&self.0);
+        let mut queues = self.0.lock();
         let has_more = queues.get_mut(&conversation).is_some_and(|queue| queue.pop_front().is_some() && !queue.is_empty());
         if !has_more {
             queues.remove(&conversation);

@@ -4,9 +4,8 @@
 //! a retry loop cannot flood the log. Messages must hold no secret and nothing that a customer wrote.
 
 use crate::auth::Clock;
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::fmt::Display;
-use std::sync::Mutex;
 
 /// Temporary errors in a row after which an account counts as failing.
 const TEMPORARY_ERRORS_MAX: u32 = 3;
@@ -55,21 +54,21 @@ impl Health {
     /// A healthy account, unless it calls an HTTPS address on a system that has no CA certificates.
     pub(crate) fn new(account: &str, clock: &Clock, uses_https: bool) -> Self {
         let health = Self { account: account.to_owned(), clock: Clock::clone(clock), state: Mutex::default() };
-        if uses_https && !super::http::has_ca_certificates() {
-            health.broken(Operation::Send, super::http::NO_CA_CERTIFICATES);
+        if uses_https && !tidegate_http::client::has_ca_certificates() {
+            health.broken(Operation::Send, tidegate_http::client::NO_CA_CERTIFICATES);
         }
         health
     }
 
     /// The account as it stands.
     pub fn report(&self) -> HealthReport {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         HealthReport { is_failing: state.is_failing(), last_error: state.last_error.clone() }
     }
 
     /// The operation succeeded.
     pub(crate) fn worked(&self, operation: Operation) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let was_failing = state.is_failing();
         state.errors[operation as usize] = 0;
         if was_failing && !state.is_failing() {
@@ -94,7 +93,7 @@ impl Health {
 
     fn record(&self, operation: Operation, weight: u32, error: String) {
         let now_s = (self.clock)();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let was_failing = state.is_failing();
         state.errors[operation as usize] = state.errors[operation as usize].saturating_add(weight);
         let failing = state.is_failing();

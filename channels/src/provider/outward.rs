@@ -5,9 +5,9 @@ use super::survey::Survey;
 use super::{Ports, Provider};
 use crate::bucket::Bucket;
 use crate::gauges::bump;
-use crate::service::lock;
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, Delivery, FileRef, Promise, PushAnswer, PushChannel, Undelivered};
@@ -132,7 +132,7 @@ impl Sender {
     /// Takes one message out of the account's rate, or says how long to wait.
     pub fn admit(&self) -> Result<(), Millis> {
         let now = Timestamp(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX));
-        lock(&self.bucket).take(now).inspect_err(|_| bump(&self.counts.later))
+        self.bucket.lock().take(now).inspect_err(|_| bump(&self.counts.later))
     }
 
     /// Calls the provider once.

@@ -10,9 +10,9 @@
 
 use super::BUSY_PAUSE;
 use super::survey::Survey;
-use crate::service::lock;
+use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, Millis, Timestamp};
@@ -114,7 +114,7 @@ impl Peers {
     /// A customer did something at `at_s`, by the provider's clock. What is older than his last word changes nothing: a repeated
     /// callback gives no new allowance.
     pub fn heard(&self, conversation: ConversationId, address: &str, did: Did, allowance: Allowance, at_s: u64) {
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         let known = table.peers.get(&conversation).cloned();
         let mut peer = known.unwrap_or_else(|| Peer {
             address: Arc::from(address),
@@ -137,42 +137,41 @@ impl Peers {
         table.insert(conversation, peer);
     }
 
+    /// Changes the customer of a conversation, if the table has one.
+    fn change<T>(&self, conversation: ConversationId, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
+        self.table.lock().peers.get_mut(&conversation).map(change)
+    }
+
     /// The address of a conversation that the log may not have yet.
     pub fn unlogged(&self, conversation: ConversationId) -> Option<Arc<str>> {
-        let table = lock(&self.table);
+        let table = self.table.lock();
         table.peers.get(&conversation).filter(|peer| !peer.is_logged).map(|peer| Arc::clone(&peer.address))
     }
 
     /// This address of the conversation stands in the log; one that came meanwhile does not.
     pub fn logged(&self, conversation: ConversationId, address: &str) {
-        if let Some(peer) = lock(&self.table).peers.get_mut(&conversation) {
-            peer.is_logged |= *peer.address == *address;
-        }
+        self.change(conversation, |peer| peer.is_logged |= *peer.address == *address);
     }
 
     /// The address of a customer of whom the provider was not asked yet who he is.
     pub fn unknown(&self, conversation: ConversationId) -> Option<Arc<str>> {
-        let table = lock(&self.table);
+        let table = self.table.lock();
         table.peers.get(&conversation).filter(|peer| !peer.is_known).map(|peer| Arc::clone(&peer.address))
     }
 
     /// The provider has said who he is, or that it does not say.
     pub fn known(&self, conversation: ConversationId) {
-        if let Some(peer) = lock(&self.table).peers.get_mut(&conversation) {
-            peer.is_known = true;
-        }
+        self.change(conversation, |peer| peer.is_known = true);
     }
 
     /// By how many seconds a word of `at_s` was overtaken by those that stand in the log.
     pub fn overtaken_s(&self, conversation: ConversationId, at_s: u64) -> u64 {
-        lock(&self.table).peers.get(&conversation).map_or(0, |peer| peer.newest_s.saturating_sub(at_s))
+        self.table.lock().peers.get(&conversation).map_or(0, |peer| peer.newest_s.saturating_sub(at_s))
     }
 
     /// A word of `at_s` stands in the log.
     pub fn said(&self, conversation: ConversationId, at_s: u64) {
-        if let Some(peer) = lock(&self.table).peers.get_mut(&conversation) {
-            peer.newest_s = peer.newest_s.max(at_s);
-        }
+        self.change(conversation, |peer| peer.newest_s = peer.newest_s.max(at_s));
     }
 
     /// By what a delivery's customer is reached. Somebody who has not written since this table began is looked up in the transcript, with
@@ -188,7 +187,7 @@ impl Peers {
         allowance: Allowance,
         now_s: u64,
     ) -> Result<Arc<str>, PushAnswer> {
-        let known = lock(&self.table).peers.get(&delivery.conversation).map(|peer| (Arc::clone(&peer.address), peer.is_recalled));
+        let known = self.table.lock().peers.get(&delivery.conversation).map(|peer| (Arc::clone(&peer.address), peer.is_recalled));
         if let Some((address, true)) = known {
             return Ok(address);
         }
@@ -217,7 +216,7 @@ impl Peers {
         let address = found.address.clone().ok_or(PortError::Unknown)?;
         // The message was written a little before its row ends: seconds are counted against ourselves.
         let spoke = found.grant(allowance, delivery.valid_until, now_s);
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         if let Some(peer) = table.peers.get_mut(&delivery.conversation) {
             // Whoever wrote while the transcript was read is known better by that.
             if !peer.is_recalled {
@@ -241,7 +240,7 @@ impl Peers {
 
     /// By what a conversation's customer is reached, if he is remembered.
     pub fn address(&self, conversation: ConversationId) -> Option<Arc<str>> {
-        lock(&self.table).peers.get(&conversation).map(|peer| Arc::clone(&peer.address))
+        self.table.lock().peers.get(&conversation).map(|peer| Arc::clone(&peer.address))
     }
 
     /// Sends a message in its parts, one after the other, each an answer out of the conversation's allowance; `send` tries one of
@@ -285,7 +284,7 @@ impl Peers {
     /// # Errors
     /// [`Undelivered::Spent`] or [`Undelivered::TooLate`]; nothing was taken.
     pub fn take(&self, conversation: ConversationId, count: usize, now_s: u64) -> Result<(), Undelivered> {
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         let Some(peer) = table.peers.get_mut(&conversation) else { return Err(Undelivered::TooLate) };
         let is_late = now_s >= peer.spoke.until_s && now_s >= peer.came.until_s;
         if usize::from(peer.replies(now_s).left) < count {
@@ -302,7 +301,7 @@ impl Peers {
 
     /// The provider did not take so many answers: they may be given again. What ended meanwhile stays ended.
     pub fn give_back(&self, conversation: ConversationId, count: usize) {
-        if let Some(peer) = lock(&self.table).peers.get_mut(&conversation) {
+        if let Some(peer) = self.table.lock().peers.get_mut(&conversation) {
             let grant = if peer.spoke.until_s > 0 { &mut peer.spoke } else { &mut peer.came };
             grant.left = grant.left.saturating_add(u16::try_from(count).unwrap_or(u16::MAX));
         }
@@ -310,25 +309,23 @@ impl Peers {
 
     /// The provider says that the conversation has no answer left, whatever was counted here.
     pub fn spent(&self, conversation: ConversationId) {
-        if let Some(peer) = lock(&self.table).peers.get_mut(&conversation) {
-            (peer.spoke.left, peer.came.left) = (0, 0);
-        }
+        self.change(conversation, |peer| (peer.spoke.left, peer.came.left) = (0, 0));
     }
 
     /// What is left, for the desk; nothing where nobody counts.
     pub fn replies(&self, conversation: ConversationId, now_s: u64) -> Option<Replies> {
-        let replies = lock(&self.table).peers.get(&conversation).map(|peer| peer.replies(now_s));
+        let replies = self.table.lock().peers.get(&conversation).map(|peer| peer.replies(now_s));
         replies.filter(|replies| replies.left != Allowance::ANY)
     }
 
     /// Works on a customer's survey; nothing when the customer is not remembered.
     pub(super) fn survey<T>(&self, conversation: ConversationId, work: impl FnOnce(&mut Survey) -> T) -> Option<T> {
-        lock(&self.table).peers.get_mut(&conversation).map(|peer| work(&mut peer.survey))
+        self.change(conversation, |peer| work(&mut peer.survey))
     }
 
     /// Customers remembered.
     pub fn len(&self) -> usize {
-        lock(&self.table).peers.len()
+        self.table.lock().peers.len()
     }
 
     /// Whether nobody is remembered.

@@ -11,8 +11,7 @@ use super::event::{bodies, following};
 use super::media::CopyError;
 use super::survey::Survey;
 use super::{Account, Answer, Callback, Event, Ports, Provider, Received, Said};
-use crate::gauges::{Gauge, Level, bump};
-use crate::service::lock;
+use crate::gauges::{Gauge, Level, bump, counters};
 use axum::body::{Body, Bytes};
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
@@ -20,9 +19,10 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use dashmap::DashMap;
 use http_body_util::{BodyExt, Limited};
+use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
@@ -55,23 +55,9 @@ const IDENTITY_TIME: Duration = Duration::from_millis(500);
 const COPY_AGAIN: [Duration; 4] =
     [Duration::from_secs(1), Duration::from_secs(10), Duration::from_secs(60), Duration::from_secs(600)];
 
-macro_rules! counts {
-    ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
-        /// Counts of callbacks since the start.
-        #[derive(Debug, Default)]
-        struct Counts {
-            $($(#[$doc])* $name: AtomicU64,)+
-        }
-
-        impl Counts {
-            fn all(&self) -> Vec<(&'static str, u64)> {
-                vec![$((stringify!($name), self.$name.load(Ordering::Relaxed)),)+]
-            }
-        }
-    };
-}
-
-counts! {
+counters! {
+    /// Counts of callbacks since the start.
+    struct Counts;
     /// Answered after their events were durable.
     callbacks_taken,
     /// Answered without anything to keep.
@@ -146,7 +132,7 @@ impl Handle {
             shared.callbacks.gauge("provider_callbacks"),
             shared.late.gauge("provider_late_copies"),
             shared.asking.gauge("provider_identities"),
-            Gauge { name: "provider_typists", used: lock(&shared.typists.watches).len(), limit: TYPISTS_MAX },
+            Gauge { name: "provider_typists", used: shared.typists.watches.lock().len(), limit: TYPISTS_MAX },
             Gauge { name: "provider_lanes", used: shared.lanes.len(), limit: CALLBACKS_MAX },
         ]
     }
@@ -396,14 +382,14 @@ struct Followed {
 impl Typists {
     fn follow(&self, shared: &Shared, provider: &Arc<dyn Provider>, tenant: TenantId, conversation: ConversationId) {
         let key = (tenant, conversation);
-        if lock(&self.watches).iter().any(|followed| followed.key == key) {
+        if self.watches.lock().iter().any(|followed| followed.key == key) {
             return;
         }
         let typist = Arc::new(Typist(Arc::downgrade(provider)));
         // Registered and dropped outside the lock: both ask the router.
         let watch = shared.ports.ingress.watch(tenant, conversation, typist);
         let oldest = {
-            let mut watches = lock(&self.watches);
+            let mut watches = self.watches.lock();
             watches.push_back(Followed { key, _watch: watch });
             if watches.len() > TYPISTS_MAX { watches.pop_front() } else { None }
         };

@@ -5,8 +5,9 @@
 //! one than the current takes the current, so that a burst of refusals costs one refresh. It refuses to know how tokens are got.
 
 use super::http::NoAnswer;
+use parking_lot::Mutex;
 use std::future::Future;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -68,7 +69,7 @@ impl Tokens {
         F: Future<Output = Result<Fresh, TokenError>>,
     {
         let now = Instant::now();
-        let old = match &*self.held() {
+        let old = match &*self.held.lock() {
             Some(held) if now < held.refresh_at => return Ok(Arc::clone(&held.token)),
             Some(held) if now < held.ends => Some(Arc::clone(&held.token)),
             _ => None,
@@ -79,7 +80,7 @@ impl Tokens {
             (_, Ok(mine)) => mine,
             (None, Err(_)) => self.fetching.lock().await,
         };
-        if let Some(held) = self.held().as_ref().filter(|held| Instant::now() < held.refresh_at) {
+        if let Some(held) = self.held.lock().as_ref().filter(|held| Instant::now() < held.refresh_at) {
             return Ok(Arc::clone(&held.token));
         }
         if let Some((_, error)) = last.as_ref().filter(|(at, _)| at.elapsed() < PAUSE) {
@@ -90,14 +91,14 @@ impl Tokens {
             Ok(Fresh { token, life }) => {
                 let now = Instant::now();
                 let held = Held { token: Arc::clone(&token), refresh_at: now + life * 4 / 5, ends: now + life };
-                *self.held() = Some(held);
+                *self.held.lock() = Some(held);
                 *last = None;
                 Ok(token)
             }
             Err(error) => {
                 *last = Some((Instant::now(), error.clone()));
                 // An old one serves to its end.
-                let held = self.held();
+                let held = self.held.lock();
                 held.as_ref().filter(|held| Instant::now() < held.ends).map(|held| Arc::clone(&held.token)).ok_or(error)
             }
         }
@@ -105,16 +106,12 @@ impl Tokens {
 
     /// The provider refused this token: nobody uses it again.
     pub fn refused(&self, token: &str) {
-        self.held().take_if(|held| &*held.token == token);
+        self.held.lock().take_if(|held| &*held.token == token);
     }
 
     /// How often a token was fetched.
     pub fn fetched(&self) -> u64 {
         self.fetched.load(std::sync::atomic::Ordering::Relaxed)
-    }
-
-    fn held(&self) -> MutexGuard<'_, Option<Held>> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -369,18 +369,21 @@ impl StandingFrame {
 /// # Errors
 /// The problem, for a conflict or a refusal.
 pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result<ServerFrame<'a>, Problem> {
+    let (outcome, contact, n) = acknowledged(outcome, "client_msg_id", reason)?;
+    Ok(ServerFrame::Ack { client_msg_id: id, outcome, contact, n })
+}
+
+/// The `outcome`, `contact` and `n` of an `ack` frame. A conflict is told at the field `id`.
+pub(crate) fn acknowledged(
+    outcome: Outcome,
+    id: &'static str,
+    reason: Option<&str>,
+) -> Result<(&'static str, Option<u64>, u32), Problem> {
     match outcome {
-        Outcome::Done { contact, n } => {
-            Ok(ServerFrame::Ack { client_msg_id: id, outcome: "done", contact: (!contact.is_none()).then_some(contact.0), n })
-        }
-        Outcome::Duplicate { n } => Ok(ServerFrame::Ack { client_msg_id: id, outcome: "duplicate", contact: None, n }),
-        Outcome::Conflict => Err(Problem::conflict("client_msg_id")),
+        Outcome::Done { contact, n } => Ok(("done", (!contact.is_none()).then_some(contact.0), n)),
+        Outcome::Duplicate { n } => Ok(("duplicate", None, n)),
+        Outcome::Conflict => Err(Problem::conflict(id)),
         Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
         _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
     }
-}
-
-/// A pause as a frame.
-pub(crate) fn busy(id: Option<&str>, retry_after: Millis) -> String {
-    ServerFrame::Busy { client_msg_id: id, retry_after_ms: retry_after.0 }.text()
 }

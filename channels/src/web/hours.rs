@@ -1,13 +1,10 @@
 //! `GET /v1/web/hours`: whether a customer's queue is outside its opening hours, and until when.
 
-use super::http::{admit, unescape};
-use crate::item::to_json;
+use super::http::{Reply, admit, json, unescape};
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::problem_response;
 use axum::extract::{RawQuery, State};
-use axum::http::HeaderMap;
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use std::sync::Arc;
 use tidegate_model::QueueName;
@@ -27,15 +24,9 @@ struct Closed {
     takes_messages: bool,
 }
 
-pub(crate) async fn hours(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Response {
-    match opening(&shared, &headers, query.as_deref().unwrap_or_default()).await {
-        Ok(opening) => ([("content-type", "application/json"), ("cache-control", "no-store")], to_json(&opening)).into_response(),
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-async fn opening(shared: &Shared, headers: &HeaderMap, query: &str) -> Result<Opening, Problem> {
-    let grant = admit(shared, headers, None)?.grant;
+pub(crate) async fn hours(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
+    let query = query.unwrap_or_default();
+    let grant = admit(&shared, &headers, None)?.grant;
     shared.rates.take(&grant, shared.now())?;
     let queue = match query.strip_prefix("queue=").filter(|name| !name.contains('&')).and_then(unescape) {
         Some(name) => QueueName::of(&name),
@@ -48,5 +39,5 @@ async fn opening(shared: &Shared, headers: &HeaderMap, query: &str) -> Result<Op
         opens_at: closure.opens_at.map(|at| at.0),
         takes_messages: closure.takes_messages,
     });
-    Ok(Opening { open: closed.is_none(), closed })
+    Ok(json(StatusCode::OK, &Opening { open: closed.is_none(), closed }))
 }

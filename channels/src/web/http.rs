@@ -6,14 +6,14 @@
 
 use crate::auth::check_identity;
 use crate::bucket::Bucket;
-use crate::config::{FRAME_BYTES_MAX, Face, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
-use crate::gauges::{Gauge, Slot, bump};
+use crate::config::{FRAME_BYTES_MAX, Face, Inbox, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
+use crate::gauges::{Gauge, Level, Slot, bump};
 use crate::ids;
 use crate::item::{self, to_json};
 use crate::json::Object;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::{self, Sse, problem_response};
+use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
 use crate::web::machine::{Admission, Machine, STANDING_EVERY};
 use crate::web::rim::{self, Bell};
@@ -22,8 +22,10 @@ use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::sse;
 use axum::response::{IntoResponse, Response};
+use axum::routing::MethodRouter;
 use dashmap::DashMap;
 use futures_util::stream;
+use percent_encoding::percent_decode_str;
 use serde::Serialize;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -31,10 +33,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
 use tidegate_model::{CustomerId, Millis, Timestamp};
 use tokio::time::{sleep_until, timeout_at};
+
+/// What a handler answers.
+pub(crate) type Reply = Result<Response, Problem>;
 
 /// Rates of conversations that speak by HTTP: one bucket each, as a connection has.
 #[derive(Debug)]
@@ -72,14 +76,12 @@ impl Rates {
     }
 }
 
-/// A place, or the answer that there is none.
-fn place(shared: &Arc<Shared>) -> Result<Slot, Problem> {
+/// A place under `level`, or the answer that there is none.
+pub(crate) fn place(shared: &Shared, level: &Arc<Level>) -> Result<Slot, Problem> {
     if let Some(retry_after) = *shared.drain.borrow() {
-        let mut problem = Problem::port(&PortError::Closed);
-        problem.retry_after = Some(retry_after);
-        return Err(problem);
+        return Err(Problem { retry_after: Some(retry_after), ..Problem::port(&PortError::Closed) });
     }
-    shared.web_connections.slot().ok_or_else(|| {
+    level.slot().ok_or_else(|| {
         bump(&shared.counters.connections_refused);
         Problem::busy(Millis(5_000))
     })
@@ -116,16 +118,9 @@ struct SessionMade<'a> {
 }
 
 /// `POST /v1/web/sessions`.
-pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Response {
-    match session(&shared, &headers, request).await {
-        Ok(response) => response,
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) -> Result<Response, Problem> {
-    let origin = shared.any_inbox_allows(headers)?;
-    let _slot = place(shared)?;
+pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
+    let origin = shared.any_inbox_allows(&headers)?;
+    let _slot = place(&shared, &shared.web_connections)?;
     shared.take_session()?;
     let bytes = body(request).await?;
     let mut object = Object::parse(&bytes)?;
@@ -137,12 +132,7 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
         return Err(Problem::field("name", "name must have no control characters"));
     }
-    let unknown = || Problem::of("unknown-inbox", "check the name of the inbox").at("inbox");
-    let inbox = shared.inbox(&name).ok_or_else(unknown)?;
-    if origin.is_some_and(|origin| !crate::config::origin_allowed(&inbox.origins, &origin)) {
-        bump(&shared.counters.origins_refused);
-        return Err(Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`"));
-    }
+    let inbox = find_inbox(&shared, &name, origin)?;
     let (visitor, customer, verified) = match identity {
         Some(token) => {
             let no_keys = || Problem::field("identity", "this inbox does not accept signed identities");
@@ -151,10 +141,8 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
                 return Err(Problem::field("visitor", "send either visitor or identity, not both"));
             }
             let now_s = (shared.config.clock)();
-            let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s).map_err(|error| {
-                bump(&shared.counters.tokens_refused);
-                Problem::auth(error).at("identity")
-            })?;
+            let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s)
+                .map_err(|error| shared.bad_token(error).at("identity"))?;
             (subject, customer, true)
         }
         None if inbox.verified_only => {
@@ -168,7 +156,7 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
     let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
     bump(&shared.counters.sessions_opened);
     if verified {
-        prove(shared, &grant, &visitor).await;
+        prove(&shared, &grant, &visitor).await;
     }
     if let Some(called) = called {
         shared.ingress.introduce(grant.tenant, conversation, called.trim());
@@ -181,6 +169,12 @@ async fn session(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) ->
         expires_in_s: life,
     };
     Ok(json(StatusCode::CREATED, &made))
+}
+
+/// The inbox of this name, if a page of this origin may use it.
+fn find_inbox<'s>(shared: &'s Shared, name: &str, origin: Option<String>) -> Result<&'s Inbox, Problem> {
+    let inbox = shared.inbox(name).ok_or_else(|| Problem::of("unknown-inbox", "check the name of the inbox").at("inbox"))?;
+    shared.check_origin(&inbox.origins, origin.as_deref()).map(|()| inbox)
 }
 
 /// Logs that the site signed for this customer. His session opens in any case: what could not be logged now is with his next one.
@@ -214,40 +208,20 @@ fn anonymous(visitor: Option<&str>) -> Result<String, Problem> {
     ))
 }
 
-fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
+/// A JSON answer that nobody may cache.
+pub(crate) fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
     let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
     (status, headers, to_json(value)).into_response()
 }
 
-macro_rules! posts {
-    ($($(#[$doc:meta])* $name:ident => $kind:ident),+ $(,)?) => {
-        $($(#[$doc])* pub(crate) async fn $name(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Response {
-            match post(&shared, &headers, Kind::$kind, request).await {
-                Ok(response) => response,
-                Err(problem) => problem_response(&problem),
-            }
-        })+
-    };
+/// `POST /v1/web/begin`, `request_agent`, `messages`, `leave`, `call_back` and `answer`: the route of one kind of act.
+pub(crate) fn act(kind: Kind) -> MethodRouter<Arc<Shared>> {
+    axum::routing::post(move |State(shared), headers, request| async move { post(&shared, &headers, kind, request).await })
 }
 
-posts! {
-    /// `POST /v1/web/begin`.
-    begin => Begin,
-    /// `POST /v1/web/request_agent`.
-    request_agent => RequestAgent,
-    /// `POST /v1/web/messages`.
-    message => Message,
-    /// `POST /v1/web/leave`.
-    leave => Leave,
-    /// `POST /v1/web/call_back`.
-    call_back => CallBack,
-    /// `POST /v1/web/answer`.
-    answers => Answer,
-}
-
-async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Request) -> Result<Response, Problem> {
+async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Request) -> Reply {
     let admission = admit(shared, headers, None)?;
-    let slot = place(shared)?;
+    let slot = place(shared, &shared.web_connections)?;
     // A drain waits for posts, too.
     let drain = shared.drain.subscribe();
     shared.rates.take(&admission.grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
@@ -264,7 +238,7 @@ async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Re
     result
 }
 
-async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> Result<Response, Problem> {
+async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> Reply {
     let id = submission.client_msg_id.clone();
     let outcome = crate::files::accept(shared, grant, submission).await.map_err(|error| {
         if matches!(error, PortError::Busy { .. }) {
@@ -272,40 +246,37 @@ async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) 
         }
         Problem::port(&error)
     })?;
-    let reason = match outcome {
-        Outcome::Refused(Refusal::Rule(reason)) => shared.config.names.text(reason.0),
-        _ => None,
-    };
-    let frame = answer(&id, outcome, reason.as_deref())?;
+    let frame = answer(&id, outcome, shared.config.names.rule_of(outcome).as_deref())?;
     Ok(json(StatusCode::OK, &frame))
 }
 
 /// `POST /v1/web/typing`.
-pub(crate) async fn typing(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Response {
-    match types(&shared, &headers, request).await {
-        Ok(()) => StatusCode::NO_CONTENT.into_response(),
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-async fn types(shared: &Arc<Shared>, headers: &HeaderMap, request: Request) -> Result<(), Problem> {
-    let Admission { grant, may_write } = admit(shared, headers, None)?;
-    let _slot = place(shared)?;
+pub(crate) async fn typing(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
+    let Admission { grant, may_write } = admit(&shared, &headers, None)?;
+    let _slot = place(&shared, &shared.web_connections)?;
     shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
     Object::parse(&body(request).await?)?.finish()?;
     if may_write {
         bump(&shared.counters.typing_in);
         shared.ingress.typing(grant.tenant, grant.conversation);
     }
-    Ok(())
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 /// `GET /v1/web/inbox?inbox=name`: what a page needs before it opens a conversation. No token.
-pub(crate) async fn inbox(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Response {
-    match inbox_face(&shared, &headers, raw.as_deref()) {
-        Ok(response) => response,
-        Err(problem) => problem_response(&problem),
+pub(crate) async fn inbox(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let origin = shared.any_inbox_allows(&headers)?;
+    let missing = || Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME");
+    let (field, name) = raw.as_deref().and_then(|raw| raw.split_once('=')).ok_or_else(missing)?;
+    if field != "inbox" {
+        return Err(missing());
     }
+    let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
+    let inbox = find_inbox(&shared, &name, origin)?;
+    let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
+    let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max };
+    let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
+    Ok((StatusCode::OK, headers, to_json(&made)).into_response())
 }
 
 #[derive(Serialize)]
@@ -317,42 +288,16 @@ struct InboxMade<'a> {
     file_bytes_max: u64,
 }
 
-fn inbox_face(shared: &Shared, headers: &HeaderMap, raw: Option<&str>) -> Result<Response, Problem> {
-    let origin = shared.any_inbox_allows(headers)?;
-    let missing = || Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME");
-    let (field, name) = raw.and_then(|raw| raw.split_once('=')).ok_or_else(missing)?;
-    if field != "inbox" {
-        return Err(missing());
-    }
-    let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
-    let unknown = || Problem::of("unknown-inbox", "check the name of the inbox").at("inbox");
-    let inbox = shared.inbox(&name).ok_or_else(unknown)?;
-    if origin.is_some_and(|origin| !crate::config::origin_allowed(&inbox.origins, &origin)) {
-        bump(&shared.counters.origins_refused);
-        return Err(Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`"));
-    }
-    let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
-    let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max };
-    let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
-    Ok((StatusCode::OK, headers, to_json(&made)).into_response())
-}
-
 /// The text of one query value: percent signs and plus signs undone; nothing when it is none.
 pub(super) fn unescape(value: &str) -> Option<String> {
-    let mut bytes = Vec::with_capacity(value.len());
-    let mut rest = value.bytes();
-    while let Some(byte) = rest.next() {
-        bytes.push(match byte {
-            b'+' => b' ',
-            b'%' => {
-                let mut digit = || char::from(rest.next()?).to_digit(16);
-                (digit()? * 16 + digit()?) as u8
-            }
-            b'&' => return None,
-            other => other,
-        });
-    }
-    String::from_utf8(bytes).ok()
+    let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+    let is_one_value = !value.contains('&') && value.split('%').skip(1).all(is_escape);
+    percent_decode_str(&value.replace('+', " ")).decode_utf8().ok().filter(|_| is_one_value).map(String::from)
+}
+
+/// Names and values of a query, undecoded.
+pub(crate) fn parameters(raw: Option<&str>) -> impl Iterator<Item = (&str, &str)> {
+    raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, "")))
 }
 
 /// `after`, `wait_s` and `token` of a query.
@@ -365,8 +310,7 @@ struct Query {
 
 fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Query, Problem> {
     let mut query = Query::default();
-    for pair in raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    for (name, value) in parameters(raw) {
         let number = |most: u64| match value.parse::<u64>() {
             Ok(number) if number <= most && !value.starts_with('+') => Ok(number),
             _ => Err(Problem::parameter(name, format!("{} must be a whole number from 0 to {most}", crate::json::clip(name)))),
@@ -376,36 +320,24 @@ fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Quer
             "wait_s" if !with_token => query.wait = Millis(number(limits.poll.0.div_ceil(1_000))? * 1_000),
             // A token has no characters that a query escapes.
             "token" if with_token => query.token = Some(value.to_owned()),
-            other => {
-                let shown = crate::json::clip(other);
-                let known = if with_token { "after, token" } else { "after, wait_s" };
-                let detail = format!("unknown parameter `{shown}`; expected one of: {known}");
-                return Err(Problem::of("unknown-parameter", detail).at(shown));
-            }
+            other => return Err(Problem::unknown_parameter(other, if with_token { "after, token" } else { "after, wait_s" })),
         }
     }
     Ok(query)
 }
 
 /// `GET /v1/web/transcript?after=n&wait_s=s`.
-pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Response {
-    match poll(&shared, &headers, raw.as_deref()).await {
-        Ok(response) => response,
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-async fn poll(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> Result<Response, Problem> {
-    let Admission { grant, .. } = admit(shared, headers, None)?;
-    let query = query(raw, &shared.config.web, false)?;
-    let _slot = place(shared)?;
+pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let Admission { grant, .. } = admit(&shared, &headers, None)?;
+    let query = query(raw.as_deref(), &shared.config.web, false)?;
+    let _slot = place(&shared, &shared.web_connections)?;
     shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
     let mut drain = shared.drain.subscribe();
     let bell = Arc::new(Bell::default());
     let _watch = shared.ingress.watch(grant.tenant, grant.conversation, Arc::clone(&bell) as Arc<dyn Egress>);
     let until = shared.instant(shared.now() + query.wait);
-    let mut items = page(shared, &grant, query.after, shared.config.web.page).await?;
-    let last_seen = || rim::resume_page(shared, &grant, query.after - 1, 1);
+    let mut items = page(&shared, &grant, query.after, shared.config.web.page).await?;
+    let last_seen = || rim::resume_page(&shared, &grant, query.after - 1, 1);
     if items.is_empty() && query.after > 0 && last_seen().await.map_err(|error| Problem::port(&error))?.is_empty() {
         let detail = format!("item {} is not in this conversation: retry with after=0", query.after);
         return Err(Problem::of("resume-ahead", detail).at("after"));
@@ -416,7 +348,7 @@ async fn poll(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> R
         tokio::select! {
             n = timeout_at(until.min(look_at), bell.rung()) => match n {
                 Ok(n) if n <= query.after => continue,
-                Ok(_) => items = page(shared, &grant, query.after, shared.config.web.page).await?,
+                Ok(_) => items = page(&shared, &grant, query.after, shared.config.web.page).await?,
                 Err(_) if until <= look_at => break,
                 Err(_) => {
                     look_at += Duration::from_millis(STANDING_EVERY.0);
@@ -433,7 +365,7 @@ async fn poll(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> R
         if items.is_empty() {
             // A wake ran ahead of the index: look again a little later, or at the end.
             sleep_until(until.min(shared.instant(shared.now() + Millis(50)))).await;
-            items = page(shared, &grant, query.after, shared.config.web.page).await?;
+            items = page(&shared, &grant, query.after, shared.config.web.page).await?;
         }
     }
     let mut text = format!("{{\"conversation\":\"{}\",\"items\":[", item::conversation_text(grant.conversation));
@@ -464,25 +396,18 @@ async fn page(shared: &Shared, grant: &CustomerGrant, after: u32, max: usize) ->
 }
 
 /// `GET /v1/web/events`.
-pub(crate) async fn events(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Response {
-    match stream_events(&shared, &headers, raw.as_deref()) {
-        Ok(response) => response,
-        Err(problem) => problem_response(&problem),
-    }
-}
-
-fn stream_events(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -> Result<Response, Problem> {
-    let mut query = query(raw, &shared.config.web, true)?;
-    let admission = admit(shared, headers, query.token.as_deref())?;
+pub(crate) async fn events(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let mut query = query(raw.as_deref(), &shared.config.web, true)?;
+    let admission = admit(&shared, &headers, query.token.as_deref())?;
     if let Some(last) = headers.get("last-event-id") {
         let number = last.to_str().ok().and_then(|text| text.parse().ok());
         query.after = number.ok_or_else(|| Problem::parameter("Last-Event-ID", "Last-Event-ID must be the number of an item"))?;
     }
-    let slot = place(shared)?;
+    let slot = place(&shared, &shared.web_connections)?;
     let mut machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
     machine.on_admitted(admission, query.after);
     let (pipe, body) = Sse::new();
-    tokio::spawn(rim::serve(Arc::clone(shared), pipe, machine, None, slot));
+    tokio::spawn(rim::serve(Arc::clone(&shared), pipe, machine, None, slot));
     let body = stream::unfold(body, |mut body| async { body.recv().await.map(|event| (Ok::<_, Infallible>(event), body)) });
     let keep = sse::KeepAlive::new().interval(Duration::from_secs(15)).text("");
     let mut response = sse::Sse::new(body).keep_alive(keep).into_response();
@@ -491,17 +416,11 @@ fn stream_events(shared: &Arc<Shared>, headers: &HeaderMap, raw: Option<&str>) -
 }
 
 /// `GET /v1/web/ws`.
-pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request<Body>) -> Response {
-    let origin = match shared.any_inbox_allows(request.headers()) {
-        Ok(origin) => origin,
-        Err(problem) => return problem_response(&problem),
-    };
-    let slot = match place(&shared) {
-        Ok(slot) => slot,
-        Err(problem) => return problem_response(&problem),
-    };
-    socket::upgrade(request, move |ws| async move {
+pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request<Body>) -> Reply {
+    let origin = shared.any_inbox_allows(request.headers())?;
+    let slot = place(&shared, &shared.web_connections)?;
+    Ok(socket::upgrade(request, move |ws| async move {
         let machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
         rim::serve(shared, ws, machine, origin, slot).await;
-    })
+    }))
 }

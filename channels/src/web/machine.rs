@@ -11,13 +11,14 @@
 
 use crate::bucket::Bucket;
 use crate::config::WebLimits;
+use crate::connection::connection_methods;
 use crate::item;
 use crate::names::NameTable;
 use crate::problem::Problem;
-use crate::web::frame::{BadFrame, ClientFrame, ServerFrame, StandingFrame, Submission, answer, busy, decode};
+use crate::web::frame::{BadFrame, ClientFrame, ServerFrame, StandingFrame, Submission, answer, decode};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use tidegate_model::output::{Item, Outcome, Refusal};
+use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{CustomerGrant, PortError, Standing, TranscriptItem};
 use tidegate_model::{Millis, SeatId, Timestamp};
 
@@ -170,6 +171,8 @@ struct StandingWatch {
 }
 
 impl Machine {
+    connection_methods!(first: Phase::Hello, hello: "hello", request: ClientFrame::Submit(Submission), id: client_msg_id, decode: |bytes, _| decode(bytes));
+
     /// A machine for a connection opened at `now` (any origin), when the wall clock showed `wall`.
     pub fn new(limits: WebLimits, names: Arc<NameTable>, now: Timestamp, wall: Timestamp) -> Self {
         Self {
@@ -199,20 +202,6 @@ impl Machine {
         }
     }
 
-    /// Whether the socket should be read.
-    pub fn wants_input(&self) -> bool {
-        let ready = match self.phase {
-            Phase::Hello | Phase::Open { .. } => true,
-            Phase::Checking { .. } | Phase::Resuming { .. } | Phase::Closed => false,
-        };
-        ready && self.draining.is_none() && self.pending.len() < self.limits.pending && self.out.len() < OUT_MAX
-    }
-
-    /// Acts waiting for the router, the one in flight included.
-    pub fn pending(&self) -> usize {
-        self.pending.len() + usize::from(self.in_flight.is_some())
-    }
-
     /// Whether the fetch under way looks for the last item that the client has.
     pub(crate) fn is_resuming(&self) -> bool {
         matches!(self.phase, Phase::Resuming { .. })
@@ -221,47 +210,6 @@ impl Machine {
     /// Newest number sent, and newest number that the client says it showed.
     pub fn progress(&self) -> (u32, u32) {
         (self.sent_n, self.shown_n)
-    }
-
-    /// Whether it has closed.
-    pub fn is_closed(&self) -> bool {
-        matches!(self.phase, Phase::Closed)
-    }
-
-    /// A text message came. Returns whether it was taken (for counters).
-    pub fn on_frame(&mut self, now: Timestamp, bytes: &[u8]) -> bool {
-        self.on_heard(now);
-        if self.is_closed() {
-            return false;
-        }
-        let limited = self.bucket.take(now);
-        let decoded = decode(bytes);
-        if let Err(span) = limited {
-            self.strike(span, decoded.ok());
-            return false;
-        }
-        self.strikes = 0;
-        match decoded {
-            Ok(frame) => self.take(now, frame),
-            Err(BadFrame { id, problem }) => {
-                self.refuse(id.as_deref(), &problem);
-                if matches!(self.phase, Phase::Hello) {
-                    self.close(close::POLICY, "hello expected");
-                }
-                false
-            }
-        }
-    }
-
-    fn strike(&mut self, span: Millis, frame: Option<ClientFrame>) {
-        self.strikes += 1;
-        if self.strikes > self.limits.strikes {
-            self.close(close::POLICY, "too many frames");
-        } else if let Some(ClientFrame::Submit(submission)) = frame {
-            self.out.push_back(Act::Send(busy(Some(&submission.client_msg_id), span)));
-        } else if self.strikes == 1 {
-            self.out.push_back(Act::Send(busy(None, span)));
-        }
     }
 
     fn take(&mut self, now: Timestamp, frame: ClientFrame) -> bool {
@@ -286,13 +234,7 @@ impl Machine {
                     let problem = Problem::of("verified-only", "this inbox requires a signed identity");
                     return self.refuse(Some(&submission.client_msg_id), &problem);
                 }
-                if self.pending.len() >= self.limits.pending || self.draining.is_some() {
-                    self.out.push_back(Act::Send(busy(Some(&submission.client_msg_id), Millis(1_000))));
-                    return false;
-                }
-                self.pending.push_back(submission);
-                self.submit_next();
-                true
+                self.enqueue(submission)
             }
             (ClientFrame::Submit(submission), _) => {
                 self.refuse(Some(&submission.client_msg_id), &Problem::order("wait for the welcome frame"))
@@ -318,11 +260,6 @@ impl Machine {
         }
     }
 
-    fn refuse(&mut self, id: Option<&str>, problem: &Problem) -> bool {
-        self.out.push_back(Act::Send(ServerFrame::Error { client_msg_id: id, problem }.text()));
-        false
-    }
-
     fn submit_next(&mut self) {
         let Phase::Open { admission } = &self.phase else { return };
         if self.in_flight.is_some() {
@@ -331,12 +268,6 @@ impl Machine {
         let Some(submission) = self.pending.pop_front() else { return };
         self.in_flight = Some(submission.client_msg_id.clone());
         self.out.push_back(Act::Submit { grant: admission.grant.clone(), submission });
-    }
-
-    /// Anything came from the client, control frames included: it lives.
-    pub fn on_heard(&mut self, now: Timestamp) {
-        self.heard = Timestamp(self.heard.0.max(now.0));
-        self.pinged = false;
     }
 
     /// The transport itself brought the token, and it was found good: as a hello and its admission in one.
@@ -386,26 +317,12 @@ impl Machine {
                 if let Outcome::Done { n, .. } | Outcome::Duplicate { n } = outcome {
                     self.known_n = self.known_n.max(n);
                 }
-                let reason = match outcome {
-                    Outcome::Refused(Refusal::Rule(reason)) => self.names.text(reason.0),
-                    _ => None,
-                };
-                match answer(&id, outcome, reason.as_deref()) {
+                match answer(&id, outcome, self.names.rule_of(outcome).as_deref()) {
                     Ok(frame) => self.out.push_back(Act::Send(frame.text())),
                     Err(problem) => drop(self.refuse(Some(&id), &problem)),
                 }
             }
-            Err(PortError::Busy { retry_after }) => {
-                // Those behind it go back as well: taking them now would put them before it.
-                self.out.push_back(Act::Send(busy(Some(&id), retry_after)));
-                self.give_back(retry_after);
-            }
-            Err(error @ (PortError::Closed | PortError::LogFailed)) => {
-                self.refuse(Some(&id), &Problem::port(&error));
-                self.give_back(Millis(1_000));
-                self.close(close::RESTART, "this node is not accepting requests");
-            }
-            Err(error) => drop(self.refuse(Some(&id), &Problem::port(&error))),
+            Err(error) => self.not_taken(&id, &error),
         }
         self.submit_next();
         self.end_drain();
@@ -417,12 +334,6 @@ impl Machine {
         self.refuse(Some(&id), problem);
         self.submit_next();
         self.end_drain();
-    }
-
-    fn give_back(&mut self, retry_after: Millis) {
-        while let Some(submission) = self.pending.pop_front() {
-            self.out.push_back(Act::Send(busy(Some(&submission.client_msg_id), retry_after)));
-        }
     }
 
     /// Items were read.
@@ -534,60 +445,13 @@ impl Machine {
             self.standing.look_at = None;
             self.standing.wanted = true;
         }
-        match self.phase {
-            Phase::Closed => {}
-            Phase::Hello if now >= self.started + self.limits.hello => self.close(close::POLICY, "timed out waiting for hello"),
-            _ if now >= self.heard + Millis(self.limits.ping.0.saturating_mul(2)) => self.close(close::POLICY, "idle timeout"),
-            _ if !self.pinged && now >= self.heard + self.limits.ping => {
-                self.pinged = true;
-                self.out.push_back(Act::Ping);
-            }
-            _ => {}
-        }
+        self.check_silence(now);
     }
 
     /// When [`Self::on_time`] is wanted next.
     pub fn next_deadline(&self) -> Option<Timestamp> {
-        let life = match self.phase {
-            Phase::Closed => return None,
-            Phase::Hello => self.started + self.limits.hello,
-            _ => Timestamp::NEVER,
-        };
-        let ping = self.heard + Millis(self.limits.ping.0.saturating_mul(if self.pinged { 2 } else { 1 }));
         let or_never = |at: Option<Timestamp>| at.unwrap_or(Timestamp::NEVER);
-        Some(life.min(ping).min(or_never(self.again_at)).min(or_never(self.standing.look_at)))
-    }
-
-    /// The node goes down: what is in flight is answered, the rest is given back, then bye.
-    pub fn on_drain(&mut self, retry_after: Millis) {
-        if self.draining.is_none() && !self.is_closed() {
-            self.draining = Some(retry_after);
-            self.give_back(retry_after);
-            self.end_drain();
-        }
-    }
-
-    fn end_drain(&mut self) {
-        if let (Some(retry_after), None) = (self.draining, &self.in_flight)
-            && !self.is_closed()
-        {
-            self.out.push_back(Act::Send(ServerFrame::Bye { retry_after_ms: retry_after.0 }.text()));
-            self.close(close::RESTART, "this node is shutting down");
-        }
-    }
-
-    /// The transport found a fault of the client's, or of its own.
-    pub fn on_fault(&mut self, code: u16, reason: &'static str) {
-        self.close(code, reason);
-    }
-
-    fn close(&mut self, code: u16, reason: &'static str) {
-        if !self.is_closed() {
-            self.phase = Phase::Closed;
-            self.page = Vec::new().into_iter();
-            self.pending.clear();
-            self.out.push_back(Act::Close { code, reason });
-        }
+        Some(self.silence_deadline()?.min(or_never(self.again_at)).min(or_never(self.standing.look_at)))
     }
 
     /// The next thing to do; `None` when there is nothing until something comes in.

@@ -17,6 +17,9 @@ use tokio::sync::Notify;
 use tokio::task::yield_now;
 use tokio::time::sleep_until;
 
+/// The close code and reason that a machine chose, or why the transport ended first.
+pub(crate) type Ending = Result<(u16, &'static str), Cut>;
+
 /// The newest number, who types, and a bell.
 #[derive(Debug, Default)]
 pub(crate) struct Bell {
@@ -88,20 +91,15 @@ pub(crate) fn resume_page(
 
 /// Serves a connection to its end.
 pub(crate) async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, mut machine: Machine, origin: Option<String>, slot: Slot) {
-    let (code, reason) = run(&shared, &mut pipe, &mut machine, origin.as_deref()).await;
-    match code {
-        close::NOT_UTF8 => bump(&shared.counters.closed_utf8),
-        close::TOO_BIG => bump(&shared.counters.closed_giant),
-        _ => {}
-    }
+    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut machine, origin.as_deref()).await);
     if code != 0 {
         pipe.finish(code, reason).await;
     }
     drop(slot);
 }
 
-/// Runs until the connection ends; the code to close with, or 0 when the peer is gone.
-async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine, origin: Option<&str>) -> (u16, &'static str) {
+/// Runs until the connection ends.
+async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine, origin: Option<&str>) -> Ending {
     let stall = shared.config.web.stall;
     let bell = Arc::new(Bell::default());
     let mut watch: Option<Box<dyn Watch>> = None;
@@ -151,7 +149,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                 }
                 Act::Close { code, reason } => {
                     drop(watch);
-                    return (code, reason);
+                    return Ok((code, reason));
                 }
                 Act::Send(text) => Out::Text(text),
                 Act::SendItem(text) => {
@@ -166,17 +164,13 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                 }
             };
             fed = true;
-            if let Err(cut) = pipe.feed(out, stall).await {
-                return cut_off(shared, cut);
-            }
+            pipe.feed(out, stall).await?;
         }
         // Counted from the first frame on, also where nothing follows it: whoever keeps us busy must not keep it from leaving.
         unwritten += u32::from(fed || unwritten > 0);
         if unwritten >= ROUNDS_MAX {
             unwritten = 0;
-            if let Err(cut) = pipe.flush(stall).await {
-                return cut_off(shared, cut);
-            }
+            pipe.flush(stall).await?;
         }
         part.set(machine.pending());
         let deadline = machine.next_deadline().unwrap_or_default();
@@ -209,25 +203,24 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                 }
                 Heard::Control => machine.on_heard(shared.now()),
                 Heard::Fault { code, reason } => machine.on_fault(code, reason),
-                Heard::Closed => return (0, ""),
+                Heard::Closed => return Err(Cut::Gone),
             },
             () = yield_now(), if unwritten > 0 => {
                 unwritten = 0;
-                if let Err(cut) = pipe.flush(stall).await {
-                    return cut_off(shared, cut);
-                }
+                pipe.flush(stall).await?;
             }
             () = sleep_until(shared.instant(deadline)) => machine.on_time(shared.now()),
         }
     }
 }
 
-pub(crate) fn cut_off(shared: &Shared, cut: Cut) -> (u16, &'static str) {
-    match cut {
-        Cut::Slow => {
-            bump(&shared.counters.closed_slow);
-            (close::TRY_LATER, "too slow")
-        }
-        Cut::Gone => (0, ""),
+/// Counts how a connection ended; the code to close with, or 0 when the peer is gone.
+pub(crate) fn close_code(shared: &Shared, ending: Ending) -> (u16, &'static str) {
+    match ending {
+        Ok((close::NOT_UTF8, _)) => bump(&shared.counters.closed_utf8),
+        Ok((close::TOO_BIG, _)) => bump(&shared.counters.closed_giant),
+        Err(Cut::Slow) => bump(&shared.counters.closed_slow),
+        _ => {}
     }
+    ending.unwrap_or_else(|cut| if cut == Cut::Slow { (close::TRY_LATER, "too slow") } else { (0, "") })
 }

@@ -150,18 +150,48 @@ impl Inner {
     }
 }
 
+/// The methods of [`Provider`] that official accounts and WeCom share. `$stem` names a file that has no name.
+macro_rules! provider_methods {
+    ($stem:literal) => {
+        fn account(&self) -> &Account {
+            &self.inner.config.account
+        }
+
+        fn peers(&self) -> &Peers {
+            &self.inner.peers
+        }
+
+        fn health(&self) -> Option<&Health> {
+            Some(&self.inner.health)
+        }
+
+        fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
+            let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
+            Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, $stem).await })
+        }
+
+        fn tells_union_ids(&self) -> bool {
+            self.inner.config.union_ids
+        }
+
+        fn promise(&self) -> Promise {
+            Promise::AtMostOnce
+        }
+
+        fn rate(&self) -> Rate {
+            self.inner.config.rate
+        }
+
+        fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
+            let inner = Arc::clone(&self.inner);
+            Box::pin(async move { inner.send(&delivery).await })
+        }
+    };
+}
+pub(super) use provider_methods;
+
 impl Provider for Official {
-    fn account(&self) -> &Account {
-        &self.inner.config.account
-    }
-
-    fn peers(&self) -> &Peers {
-        &self.inner.peers
-    }
-
-    fn health(&self) -> Option<&Health> {
-        Some(&self.inner.health)
-    }
+    provider_methods!("wechat");
 
     fn receive(&self, call: &Callback<'_>) -> Received {
         let account = &*self.inner.config.account.name;
@@ -190,34 +220,12 @@ impl Provider for Official {
         Received::Taken { events: self.inner.events(push, file_name), kept: None, answer: done }
     }
 
-    fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
-        let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
-        Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, "wechat").await })
-    }
-
-    fn tells_union_ids(&self) -> bool {
-        self.inner.config.union_ids
-    }
-
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {
         let inner = Arc::clone(&self.inner);
         Box::pin(async move {
             let answer = inner.api.ask("/cgi-bin/user/info", "openid", &address).await;
             union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["unionid"].as_str())
         })
-    }
-
-    fn promise(&self) -> Promise {
-        Promise::AtMostOnce
-    }
-
-    fn rate(&self) -> Rate {
-        self.inner.config.rate
-    }
-
-    fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        let inner = Arc::clone(&self.inner);
-        Box::pin(async move { inner.send(&delivery).await })
     }
 
     fn shows_typing(&self) -> bool {

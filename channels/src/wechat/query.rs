@@ -1,5 +1,6 @@
 //! The signed part of a callback's address: signature, second, and what else the platform puts there.
 
+use crate::web::http::parameters;
 use percent_encoding::percent_decode_str;
 
 /// Clock difference that is forgiven, and age at which a push is no news: the platform gives up after 15 seconds.
@@ -27,8 +28,7 @@ impl Query {
     pub fn read(query: &str) -> Option<Self> {
         let mut found = Self::default();
         let mut seen = Vec::new();
-        for (name, value) in query.split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, "")))
-        {
+        for (name, value) in parameters(Some(query)) {
             // Some proxies decode and encode again: a space was a plus of base64.
             let value = percent_decode_str(value).decode_utf8().ok()?.replace(' ', "+");
             if seen.contains(&name) {

@@ -4,8 +4,9 @@
 //! transcripts. It claims nothing about disks: those are the store's own tests.
 
 use crate::contract::support::Reference;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tidegate_model::port::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, BoxFuture, FileFacts, FileHash, FileOwner};
 use tidegate_model::{ConversationId, TenantId};
 
@@ -31,29 +32,25 @@ impl Memory {
         Self { state: Arc::default(), router, largest }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Every upload ends like this from now on.
     pub fn refuse(&self, error: Option<BlobError>) {
-        self.lock().refuse = error;
+        self.state.lock().refuse = error;
     }
 
     /// The bytes of an address are damaged.
     pub fn damage(&self, hash: &str) {
-        self.lock().damaged.insert(FileHash::parse(hash).expect("an address"));
+        self.state.lock().damaged.insert(FileHash::parse(hash).expect("an address"));
     }
 
     /// Blobs and records.
     pub fn size(&self) -> (usize, usize) {
-        let state = self.lock();
+        let state = self.state.lock();
         (state.bytes.len(), state.records.len())
     }
 
     /// The longest part that was written at once.
     pub fn parts_max(&self) -> usize {
-        self.lock().parts_max
+        self.state.lock().parts_max
     }
 }
 
@@ -89,7 +86,7 @@ impl Blobs for Memory {
     }
 
     fn granted(&self, owner: FileOwner, hash: FileHash) -> BoxFuture<Result<FileFacts, BlobError>> {
-        let state = self.lock();
+        let state = self.state.lock();
         let same = |other: &FileOwner| (other.tenant, other.by) == (owner.tenant, owner.by);
         let found = if owner.conversation.is_none() {
             state.records.iter().find(|((other, of), _)| *of == hash && same(other)).map(|(_, facts)| facts)
@@ -104,7 +101,7 @@ impl Blobs for Memory {
     }
 
     fn open(&self, _: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
-        let state = self.lock();
+        let state = self.state.lock();
         ready(match state.bytes.get(&hash) {
             None => Err(BlobError::Unknown),
             Some(_) if state.damaged.contains(&hash) => Err(BlobError::Damaged),
@@ -118,7 +115,7 @@ impl Blobs for Memory {
 impl BlobWriter for Writer {
     fn write(mut self: Box<Self>, bytes: Vec<u8>) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
         self.bytes.extend_from_slice(&bytes);
-        let mut state = self.blobs.lock();
+        let mut state = self.blobs.state.lock();
         state.parts_max = state.parts_max.max(bytes.len());
         drop(state);
         let limit = self.blobs.largest;
@@ -127,7 +124,7 @@ impl BlobWriter for Writer {
 
     fn finish(self: Box<Self>, media_type: String, name: String) -> BoxFuture<Result<FileFacts, BlobError>> {
         let Self { blobs, owner, announced, bytes } = *self;
-        let mut state = blobs.lock();
+        let mut state = blobs.state.lock();
         if let Some(error) = &state.refuse {
             return ready(Err(error.clone()));
         }
@@ -154,7 +151,7 @@ impl BlobReader for Reader {
         let end = self.bytes.len().min(self.at + 1_000);
         let bytes = self.bytes[self.at..end].to_vec();
         // Damage that comes while it is read: the last part is held back.
-        if end == self.bytes.len() && self.blobs.lock().damaged.contains(&self.hash) {
+        if end == self.bytes.len() && self.blobs.state.lock().damaged.contains(&self.hash) {
             return ready(Err(BlobError::Damaged));
         }
         self.at = end;

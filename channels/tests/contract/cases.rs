@@ -3,14 +3,15 @@
 //! All values in them are invented. Every profile's API is a mock on loopback.
 
 use crate::contract::blobs::Memory;
-use crate::contract::providers::{ACCOUNT, delivery, ports};
+use crate::contract::providers::{ACCOUNT, delivery, listen, ports};
 use crate::contract::support::{Reference, TENANT};
 use crate::kit::rig::{Callback, NOW_S, Rig, feishu_seal, message, secret};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use tidegate_channels::kit::{self, BUILTIN, KitAccount, KitConfig, Machine, Profile, builtin};
 use tidegate_channels::provider::{Account, Handle, HealthReport, Provider, event, serve};
 use tidegate_model::port::{PushAnswer, Undelivered};
@@ -48,18 +49,16 @@ struct Stand {
 impl Stand {
     async fn new(profile: &str) -> Self {
         let api = Arc::new(Mutex::new(Api::default()));
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-        let base = format!("http://{}", listener.local_addr().expect("an address"));
         let seen = Arc::clone(&api);
         let routes = axum::Router::new().fallback(async move |uri: Uri, headers: HeaderMap, body: Bytes| -> Response {
-            let mut api = seen.lock().expect("no panic");
+            let mut api = seen.lock();
             api.calls.push((uri.to_string(), headers, String::from_utf8_lossy(&body).into_owned()));
             match api.responses.iter().rfind(|(end, ..)| uri.path().ends_with(end)) {
                 Some((_, status, body)) => (StatusCode::from_u16(*status).expect("a status"), body.clone()).into_response(),
                 None => StatusCode::FORBIDDEN.into_response(),
             }
         });
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        let base = format!("http://{}", listen(routes).await);
         Self::open(profile, api, base, Reference::new())
     }
 
@@ -94,12 +93,12 @@ impl Stand {
     }
 
     fn responds(&self, end: &'static str, status: u16, body: impl ToString) {
-        self.api.lock().expect("no panic").responses.push((end, status, body.to_string()));
+        self.api.lock().responses.push((end, status, body.to_string()));
     }
 
     /// URL, headers and body of the last call.
     fn last_call(&self) -> (String, HeaderMap, String) {
-        self.api.lock().expect("no panic").calls.last().cloned().expect("a call")
+        self.api.lock().calls.last().cloned().expect("a call")
     }
 
     async fn post(&self, body: &str) -> u16 {
@@ -126,8 +125,7 @@ impl Stand {
 
     /// The texts of a conversation, without its address.
     fn texts(&self, thread: &str) -> Vec<String> {
-        let bodies = self.port.bodies(&format!("{:032x}", event::conversation(ACCOUNT, thread).0));
-        bodies.into_iter().filter(|body| !body.starts_with("{\"customer\"")).collect()
+        crate::contract::kit::heard(&self.port, thread)
     }
 
     fn file_names(&self, thread: &str) -> Vec<String> {

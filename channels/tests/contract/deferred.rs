@@ -2,17 +2,21 @@
 
 use crate::contract::providers::{ACCOUNT, delivery, ports};
 use crate::contract::support::{Reference, TENANT};
+use parking_lot::Mutex;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::provider::{Account, Answer, Callback, Outward, Peers, Provider, Rate, Received};
-use tidegate_model::Millis;
-use tidegate_model::port::{BoxFuture, Delivery, Promise, PushAnswer, PushChannel, Undelivered};
+use tidegate_channels::provider::media::CopyError;
+use tidegate_channels::provider::{
+    Account, Answer, Callback, Event, Intake, Outward, Peers, Provider, Rate, Received, Said, event,
+};
+use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, PushChannel, Undelivered};
+use tidegate_model::{ConversationId, CustomerId, Millis};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
-/// Answers by a script, and tells which reply it was given in which second.
-struct Scripted {
+/// Answers by a script, and tells which reply it was given in which second. Its files never arrive.
+pub struct Scripted {
     account: Account,
     peers: Peers,
     script: Mutex<VecDeque<PushAnswer>>,
@@ -33,6 +37,18 @@ impl Provider for Scripted {
         Received::Answered(Answer::text("ok"))
     }
 
+    fn copy(&self, _: ConversationId, _: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
+        Box::pin(std::future::pending())
+    }
+
+    /// One customer sends one picture.
+    fn run(&self, intake: Intake) -> BoxFuture<()> {
+        let said = Said::Media { key: "m".to_owned(), instead: "[image]".to_owned() };
+        let (conversation, event) = (event::conversation(ACCOUNT, "wang"), event::id(ACCOUNT, "1"));
+        let event = Event { conversation, event, customer: CustomerId::NONE, at_s: 0, name: None, said };
+        Box::pin(async move { assert!(intake.take(event, Duration::from_secs(5)).await, "words stand for it in time") })
+    }
+
     fn promise(&self) -> Promise {
         Promise::AtMostOnce
     }
@@ -43,16 +59,20 @@ impl Provider for Scripted {
 
     fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
         self.tried.try_send((delivery.effect.0, self.started.elapsed().as_secs())).expect("the test listens");
-        Box::pin(std::future::ready(self.script.lock().expect("no panic").pop_front().expect("scripted")))
+        Box::pin(std::future::ready(self.script.lock().pop_front().expect("scripted")))
     }
 }
 
-fn outward(port: &Reference, script: &[PushAnswer]) -> (Outward, mpsc::Receiver<(u64, u64)>) {
+pub fn scripted(script: &[PushAnswer]) -> (Arc<Scripted>, mpsc::Receiver<(u64, u64)>) {
     let (tried, attempts) = mpsc::channel(16);
     let account = Account { tenant: TENANT, account: ACCOUNT, name: "scripted".to_owned() };
     let script = Mutex::new(script.iter().copied().collect());
-    let provider = Scripted { account, peers: Peers::default(), script, tried, started: Instant::now() };
-    (Outward::new(Arc::new(provider), ports(port)), attempts)
+    (Arc::new(Scripted { account, peers: Peers::default(), script, tried, started: Instant::now() }), attempts)
+}
+
+fn outward(port: &Reference, script: &[PushAnswer]) -> (Outward, mpsc::Receiver<(u64, u64)>) {
+    let (provider, attempts) = scripted(script);
+    (Outward::new(provider, ports(port)), attempts)
 }
 
 const fn later(seconds: u64) -> PushAnswer {

@@ -4,12 +4,13 @@
 //! losing or repeating an item; a second desk replaces the first; lost notices end in a snapshot; limits and hostile frames
 //! as on the web; leases and links are told to the router in order, also while it is busy.
 
-use crate::contract::support::{Stand, TENANT, scaled, stand, stand_with};
+use crate::contract::support::{Stand, TENANT, next, next_frame, scaled, stand, stand_with};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_channels::client::{
     AutoAnswer, Begin, ClaimSeen, ClientError, DeskClient, DeskEvent, Handling, OfferSeen, WebClient, serve,
 };
+use tidegate_channels::config::Config;
 use tidegate_model::{Millis, SeatId};
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
@@ -18,63 +19,52 @@ async fn desk(stand: &Stand, seat: u64) -> DeskClient {
 }
 
 async fn customer(stand: &Stand, i: usize) -> WebClient {
-    let session = stand.session(&format!("visitor-{i:010}")).await;
-    let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
+    let mut client = stand.page(&format!("visitor-{i:010}")).await;
     client.begin(&Begin::default()).await.expect("begun");
     client
 }
 
-async fn until<T>(desk: &mut DeskClient, mut pick: impl FnMut(DeskEvent) -> Option<T>) -> T {
+async fn offered(desk: &mut DeskClient) -> OfferSeen {
     loop {
-        let event = tokio::time::timeout(Duration::from_secs(30), desk.next_event()).await.expect("the event never came");
-        if let Some(found) = pick(event.expect("an event")) {
-            return found;
+        let event = tokio::time::timeout(Duration::from_secs(30), desk.next_event()).await.expect("no offer came");
+        match event.expect("an event") {
+            DeskEvent::Offered(offer) => return offer,
+            DeskEvent::Snapshot(mut seat) if !seat.offers.is_empty() => return seat.offers.remove(0),
+            _ => {}
         }
     }
 }
 
-async fn offered(desk: &mut DeskClient) -> OfferSeen {
-    until(desk, |event| match event {
-        DeskEvent::Offered(offer) => Some(offer),
-        DeskEvent::Snapshot(seat) => seat.offers.into_iter().next(),
-        _ => None,
-    })
-    .await
+/// Why a desk's connection ends; events before it are passed over.
+async fn end_of(desk: &mut DeskClient) -> ClientError {
+    loop {
+        if let Err(error) = desk.next_event().await {
+            return error;
+        }
+    }
 }
 
 async fn assigned(desk: &mut DeskClient) -> ClaimSeen {
-    until(desk, |event| match event {
-        DeskEvent::Assigned(claim) => Some(claim),
-        _ => None,
-    })
-    .await
+    next!(desk, DeskEvent::Assigned(claim) => claim)
 }
 
 async fn item(desk: &mut DeskClient) -> (u32, String, String) {
-    until(desk, |event| match event {
-        DeskEvent::Item(item) => Some((item.n, item.kind, item.text)),
-        _ => None,
-    })
-    .await
+    next!(desk, DeskEvent::Item(item) => (item.n, item.kind, item.text))
 }
 
 async fn snapshot(desk: &mut DeskClient) -> tidegate_channels::client::Snapshot {
-    until(desk, |event| match event {
-        DeskEvent::Snapshot(seat) => Some(seat),
-        _ => None,
-    })
-    .await
+    next!(desk, DeskEvent::Snapshot(seat) => seat)
 }
 
-/// A desk with one claim, its customer, and the claim.
-async fn in_service(stand: &Stand, seat: u64) -> (DeskClient, WebClient, ClaimSeen) {
-    let mut desk = desk(stand, seat).await;
-    desk.ready().await.expect("ready");
-    let customer = customer(stand, seat as usize).await;
+/// A stand, a desk with one claim, its customer, and the claim.
+async fn in_service(change: impl FnOnce(&mut Config)) -> (Stand, DeskClient, WebClient, ClaimSeen) {
+    let stand = stand_with(change).await;
+    let mut desk = stand.ready_desk(1).await;
+    let customer = customer(&stand, 1).await;
     let offer = offered(&mut desk).await;
     desk.accept(&offer.offer).await.expect("accepted");
     let claim = assigned(&mut desk).await;
-    (desk, customer, claim)
+    (stand, desk, customer, claim)
 }
 
 #[tokio::test]
@@ -101,11 +91,11 @@ async fn offer_accept_write_end_wrap_up() {
         assert_eq!(item(&mut desk).await, (expected.0, expected.1.to_owned(), expected.2.to_owned()));
     }
     desk.end(&claim.claim).await.expect("ended");
-    until(&mut desk, |event| matches!(event, DeskEvent::WrapUp { .. }).then_some(())).await;
+    next!(desk, DeskEvent::WrapUp { .. });
     assert_eq!(customer.wait_ended().await.expect("ended").exit, "served");
     assert_eq!(desk.send_text(&claim.claim, "late").await.expect_err("refused").slug(), "claim-gone");
     desk.wrap_up(&claim.claim, "solved").await.expect("wrapped up");
-    until(&mut desk, |event| matches!(event, DeskEvent::Released { .. }).then_some(())).await;
+    next!(desk, DeskEvent::Released { .. });
     desk.sign_out().await.expect("signed out");
     assert_eq!(stand.port.wait_link_acts(2).await, [(SeatId(0xa1), "sign_in"), (SeatId(0xa1), "sign_out")]);
     stand.wait_gauge("desk_seats", 0).await;
@@ -115,16 +105,11 @@ async fn offer_accept_write_end_wrap_up() {
 #[tokio::test]
 async fn decline_transfer_and_a_customer_who_leaves() {
     let stand = stand().await;
-    let mut first = desk(&stand, 1).await;
-    first.ready().await.expect("ready");
+    let mut first = stand.ready_desk(1).await;
     let mut leaver = customer(&stand, 1).await;
     let offer = offered(&mut first).await;
     leaver.leave().await.expect("left");
-    let (gone, why) = until(&mut first, |event| match event {
-        DeskEvent::Rescinded { offer, why } => Some((offer, why)),
-        _ => None,
-    })
-    .await;
+    let (gone, why) = next!(first, DeskEvent::Rescinded { offer, why } => (offer, why));
     assert_eq!((gone, why.as_str()), (offer.offer.clone(), "customer_left"));
     assert_eq!(first.accept(&offer.offer).await.expect_err("gone").slug(), "offer-gone");
     let _stays = customer(&stand, 2).await;
@@ -133,9 +118,8 @@ async fn decline_transfer_and_a_customer_who_leaves() {
     let claim = assigned(&mut first).await;
     first.pause("tired").await.expect("paused");
     first.transfer_to_queue(&claim.claim, "retail").await.expect("handed on");
-    until(&mut first, |event| matches!(event, DeskEvent::Released { .. }).then_some(())).await;
-    let mut second = desk(&stand, 2).await;
-    second.ready().await.expect("ready");
+    next!(first, DeskEvent::Released { .. });
+    let mut second = stand.ready_desk(2).await;
     let offer = offered(&mut second).await;
     assert_eq!(offer.contact, claim.contact);
     second.decline(&offer.offer, "not mine").await.expect("declined");
@@ -143,8 +127,7 @@ async fn decline_transfer_and_a_customer_who_leaves() {
 
 #[tokio::test]
 async fn a_repeated_command_counts_once_and_another_content_is_a_conflict() {
-    let stand = stand().await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, claim) = in_service(|_| {}).await;
     let send = |text: &str| json!({"type": "send", "claim": claim.claim, "text": text});
     let first = desk.submit(send("a"), "c1").await.expect("sent");
     desk.cut();
@@ -158,8 +141,8 @@ async fn a_repeated_command_counts_once_and_another_content_is_a_conflict() {
 /// A thousand cuts of a desk in service: every item once, in order, and the seat keeps its claim all the time.
 #[tokio::test]
 async fn reconnects_lose_and_repeat_nothing() {
-    let stand = stand_with(|config| (config.desk.page, config.desk.lease) = (3, Duration::from_secs(60))).await;
-    let (mut desk, mut customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, mut customer, claim) =
+        in_service(|config| (config.desk.page, config.desk.lease) = (3, Duration::from_secs(60))).await;
     let rounds = scaled(1_000, 10_000);
     let mut seen = 0;
     for round in 0..rounds {
@@ -200,16 +183,14 @@ async fn reconnects_lose_and_repeat_nothing() {
 
 #[tokio::test]
 async fn the_lease_ends_when_nobody_comes_back() {
-    let stand = stand().await;
-    let (mut desk, mut customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, mut customer, claim) = in_service(|_| {}).await;
     desk.cut();
     let acts = stand.port.wait_link_acts(3).await;
     let acts: Vec<&str> = acts.iter().map(|(_, act)| *act).collect();
     assert_eq!(acts, ["sign_in", "link_down", "lease_end"]);
     stand.wait_gauge("desk_seats", 0).await;
     // The contact went back with its seniority: another desk gets it, with the transcript from the beginning.
-    let mut other = self::desk(&stand, 2).await;
-    other.ready().await.expect("ready");
+    let mut other = stand.ready_desk(2).await;
     let offer = offered(&mut other).await;
     assert_eq!(offer.contact, claim.contact);
     other.accept(&offer.offer).await.expect("accepted");
@@ -224,8 +205,7 @@ async fn the_lease_ends_when_nobody_comes_back() {
 
 #[tokio::test]
 async fn links_are_told_in_order_while_the_router_is_busy() {
-    let stand = stand_with(|config| config.desk.lease = Duration::from_secs(60)).await;
-    let (mut desk, _customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, _customer, claim) = in_service(|config| config.desk.lease = Duration::from_secs(60)).await;
     let before = stand.port.link_acts().len();
     stand.port.busy(5);
     desk.cut();
@@ -241,21 +221,13 @@ async fn links_are_told_in_order_while_the_router_is_busy() {
 
 #[tokio::test]
 async fn a_second_desk_replaces_the_first() {
-    let stand = stand().await;
-    let (mut first, _customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut first, _customer, claim) = in_service(|_| {}).await;
     let mut second = desk(&stand, 1).await;
     assert!(!second.session().resumed);
     let seat = snapshot(&mut second).await;
     assert_eq!((seat.presence.as_str(), seat.claims[0].claim.as_str()), ("ready", claim.claim.as_str()));
-    loop {
-        match first.next_event().await {
-            Ok(_) => {}
-            Err(error) => {
-                assert!(matches!(error, ClientError::Replaced), "{error}");
-                break;
-            }
-        }
-    }
+    let error = end_of(&mut first).await;
+    assert!(matches!(error, ClientError::Replaced), "{error}");
     // The first one's end does not touch the seat.
     drop(first);
     stand.wait_gauge("desk_connections", 1).await;
@@ -266,8 +238,7 @@ async fn a_second_desk_replaces_the_first() {
 
 #[tokio::test]
 async fn seats_left_by_a_restart_get_their_lease() {
-    let stand = stand().await;
-    let (desk, _customer, _claim) = in_service(&stand, 1).await;
+    let (stand, desk, _customer, _claim) = in_service(|_| {}).await;
     // Another seat, of which this node has no desk.
     stand.handle.adopt_seats(TENANT, &[SeatId(1), SeatId(2)]);
     let acts = stand.port.wait_link_acts(3).await;
@@ -278,12 +249,11 @@ async fn seats_left_by_a_restart_get_their_lease() {
 /// Notices that do not fit are replaced by a snapshot; what it told is not told again.
 #[tokio::test]
 async fn lost_notices_end_in_a_snapshot() {
-    let stand = stand_with(|config| {
+    let (stand, mut desk, customer, claim) = in_service(|config| {
         config.desk.notices = 4;
         config.desk.stall = Millis(60_000);
     })
     .await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
     // The desk stops reading under a flood of items, and the rim stands still in a write; notices pile up.
     stand.port.flood(customer.conversation(), 6_000, 4_096);
     let mut others = Vec::new();
@@ -349,8 +319,7 @@ async fn tokens_origins_and_unknown_seats() {
 
 #[tokio::test]
 async fn hostile_frames_are_answered_by_name() {
-    let stand = stand().await;
-    let (mut desk, customer, claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, claim) = in_service(|_| {}).await;
     let stranger = self::customer(&stand, 77).await;
     let stranger = stranger.conversation().to_owned();
     let long = "x".repeat(4_097);
@@ -378,12 +347,7 @@ async fn hostile_frames_are_answered_by_name() {
     ];
     for (frame, slug, field) in table {
         desk.send_raw(&frame).await.expect("written");
-        let answer = loop {
-            let answer = desk.next_raw().await.expect("a frame");
-            if answer["type"] == "error" {
-                break answer;
-            }
-        };
+        let answer = next_frame!(desk, "error");
         assert_eq!(answer["problem"]["type"], format!("/problems/{slug}"), "{frame}: {answer}");
         assert_eq!(answer["problem"]["field"].as_str().unwrap_or_default(), field, "{frame}: {answer}");
     }
@@ -393,37 +357,25 @@ async fn hostile_frames_are_answered_by_name() {
 /// A desk may ask for a transcript again, from where it says.
 #[tokio::test]
 async fn follow_goes_back_and_continues() {
-    let stand = stand_with(|config| config.desk.page = 2).await;
-    let (mut desk, customer, _claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, customer, _claim) = in_service(|config| config.desk.page = 2).await;
     stand.port.flood(customer.conversation(), 7, 10);
     for n in 1..=10 {
         assert_eq!(item(&mut desk).await.0, n);
     }
     desk.send_raw(&json!({"type": "follow", "conversation": customer.conversation(), "after": 4})).await.expect("written");
     for n in 5..=10 {
-        loop {
-            let frame = desk.next_raw().await.expect("a frame");
-            if frame["type"] == "item" {
-                assert_eq!(frame["n"], n);
-                break;
-            }
-        }
+        let frame = next_frame!(desk, "item");
+        assert_eq!(frame["n"], n);
     }
 }
 
 #[tokio::test]
 async fn a_drain_says_bye_and_ends() {
-    let stand = stand().await;
-    let (mut desk, _customer, _claim) = in_service(&stand, 1).await;
+    let (stand, mut desk, _customer, _claim) = in_service(|_| {}).await;
     let handle = stand.handle.clone();
     let drained = tokio::spawn(async move { handle.drain(Millis(900)).await });
-    until(&mut desk, |event| (event == DeskEvent::Bye(Duration::from_millis(900))).then_some(())).await;
-    let end = loop {
-        match desk.next_event().await {
-            Ok(_) => {}
-            Err(error) => break error,
-        }
-    };
+    next!(desk, DeskEvent::Bye(pause) if pause == Duration::from_millis(900));
+    let end = end_of(&mut desk).await;
     assert!(matches!(end, ClientError::Closed { code: 1012, .. }), "{end}");
     drained.await.expect("drained");
     assert!(desk.resume().await.is_err(), "nobody is let in any more");
@@ -453,8 +405,7 @@ async fn auto_answer_serves_everybody_across_cuts() {
     for seat in 1..=4_u64 {
         let (stand, done) = (std::sync::Arc::clone(&stand), done.clone());
         agents.spawn(async move {
-            let mut desk = desk(&stand, seat).await;
-            desk.ready().await.expect("ready");
+            let mut desk = stand.ready_desk(seat).await;
             let mut agent = Quick { released: 0 };
             // Everybody but the last is cut each time another twenty customers are through.
             let stretch = if seat == 4 { customers } else { 20 };

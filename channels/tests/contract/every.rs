@@ -7,10 +7,11 @@
 use crate::contract::kit::Signed;
 use crate::contract::providers::{WeChat, WeCom};
 use crate::contract::random::Random;
-use crate::contract::support::{Reference, Stand, scaled, stand_at};
+use crate::contract::support::{Reference, Stand, next_frame, scaled, stand_at};
+use parking_lot::Mutex;
 use serde_json::json;
 use std::fmt::Write;
-use std::sync::{Mutex, Once, PoisonError};
+use std::sync::Once;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, ClientError, DeskClient, DeskEvent, WebClient};
 use tidegate_channels::gauges::Gauge;
@@ -66,7 +67,7 @@ impl tracing::Subscriber for Log {
         }
         // What other crates say at the level of their own debugging is not ours.
         if event.metadata().target().starts_with("tidegate") {
-            event.record(&mut Fields(&mut LOGGED.lock().unwrap_or_else(PoisonError::into_inner)));
+            event.record(&mut Fields(&mut LOGGED.lock()));
         }
     }
     fn enter(&self, _: &tracing::span::Id) {}
@@ -85,7 +86,7 @@ pub async fn contract<C: Channel>(seed: u64) {
     the_same_input_gives_the_same_events::<C>().await;
     strangers_harm_nobody::<C>(seed).await;
     overload_is_told::<C>().await;
-    let logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    let logged = LOGGED.lock();
     for canary in [SECRET, "canary-word"] {
         assert!(!logged.contains(canary), "{canary} stands in a log");
     }
@@ -178,8 +179,7 @@ impl Channel for Web {
         let stand = stand_at(port.clone()).await;
         let mut clients = Vec::new();
         for who in 0..3 {
-            let session = stand.session(&format!("visitor-{who:010}")).await;
-            clients.push(WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome"));
+            clients.push(stand.page(&format!("visitor-{who:010}")).await);
         }
         Self { stand, clients }
     }
@@ -190,11 +190,8 @@ impl Channel for Web {
 
     async fn is_prompt(&mut self) -> bool {
         self.clients[0].send_raw(&json!({"type": "ping"})).await.expect("sent");
-        loop {
-            if self.clients[0].next_raw().await.expect("a frame")["type"] == "pong" {
-                return true;
-            }
-        }
+        next_frame!(self.clients[0], "pong");
+        true
     }
 
     fn heard(&self, port: &Reference, who: usize) -> Vec<String> {
@@ -220,12 +217,10 @@ struct Desk {
 impl Channel for Desk {
     async fn open(port: &Reference) -> Self {
         let stand = stand_at(port.clone()).await;
-        let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(1)).await.expect("signed in");
-        desk.ready().await.expect("ready");
+        let mut desk = stand.ready_desk(1).await;
         let mut claims = Vec::new();
         for who in 0..3 {
-            let session = stand.session(&format!("visitor-{who:010}")).await;
-            let mut customer = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
+            let mut customer = stand.page(&format!("visitor-{who:010}")).await;
             // After a restart the contact is open, and the claim is the seat's.
             let _open = customer.begin(&Begin::default()).await;
             while !claims.iter().any(|(_, conversation)| conversation == customer.conversation()) {
@@ -254,11 +249,8 @@ impl Channel for Desk {
 
     async fn is_prompt(&mut self) -> bool {
         self.desk.send_raw(&json!({"type": "ping"})).await.expect("sent");
-        loop {
-            if self.desk.next_raw().await.expect("a frame")["type"] == "pong" {
-                return true;
-            }
-        }
+        next_frame!(self.desk, "pong");
+        true
     }
 
     fn heard(&self, port: &Reference, who: usize) -> Vec<String> {
@@ -279,6 +271,15 @@ fn answer(result: Result<(), ClientError>) -> Answer {
         Ok(()) => Answer::Taken,
         Err(ClientError::Busy { .. }) => Answer::Busy,
         Err(error) => panic!("{error}"),
+    }
+}
+
+/// What the status of a callback's answer says.
+pub fn answer_of_status(status: u16) -> Answer {
+    match status {
+        200 => Answer::Taken,
+        503 => Answer::Busy,
+        status => panic!("{status}"),
     }
 }
 

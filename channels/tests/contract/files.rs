@@ -1,6 +1,6 @@
 //! Files over real sockets: what may be sent, by whom, who may read it, and every way in which an upload goes wrong.
 
-use crate::contract::support::{OTHER_TENANT, Stand, TENANT, stand_files};
+use crate::contract::support::{OTHER_TENANT, Stand, TENANT, next, next_frame, stand_files};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::MediaType;
@@ -20,20 +20,10 @@ fn png(length: usize) -> Vec<u8> {
     bytes
 }
 
-async fn page(stand: &Stand, visitor: &str) -> WebClient {
-    let session = stand.session(visitor).await;
-    WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome")
-}
-
 async fn file_item(page: &mut WebClient) -> FileSeen {
-    loop {
-        if let WebEvent::Item(item) = page.next_event().await.expect("an item")
-            && let Some(file) = item.file
-        {
-            assert_eq!(item.text, "", "a file has no text");
-            return *file;
-        }
-    }
+    let item = next!(page, WebEvent::Item(item) if item.file.is_some() => item);
+    assert_eq!(item.text, "", "a file has no text");
+    *item.file.expect("a file")
 }
 
 /// Accepts the next offer.
@@ -61,10 +51,9 @@ fn slug(answer: &(u16, Value)) -> (u16, String) {
 #[tokio::test]
 async fn a_file_goes_both_ways_and_comes_back_byte_for_byte() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let mut customer = page(&stand, VISITOR).await;
+    let mut customer = stand.page(VISITOR).await;
     customer.begin(&Begin::default()).await.expect("begun");
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(1)).await.expect("signed in");
-    desk.ready().await.expect("ready");
+    let mut desk = stand.ready_desk(1).await;
     let claim = take(&mut desk).await;
     let picture = png(150_000);
     let file = customer.upload("报价 单.png", "image/png", picture.clone()).await.expect("uploaded");
@@ -75,13 +64,7 @@ async fn a_file_goes_both_ways_and_comes_back_byte_for_byte() {
     let sent = customer.send_file(&file).await.expect("sent");
     assert!(sent.n > 0);
     assert_eq!(file_item(&mut customer).await, file);
-    let at_desk = loop {
-        if let DeskEvent::Item(item) = desk.next_event().await.expect("an event")
-            && item.kind == "customer"
-        {
-            break item;
-        }
-    };
+    let at_desk = next!(desk, DeskEvent::Item(item) if item.kind == "customer" => item);
     assert_eq!((at_desk.n, at_desk.file.as_deref()), (sent.n, Some(&file)));
     assert_eq!(desk.download(&file.file).await.expect("read"), picture);
     assert_eq!(customer.download(&file.file).await.expect("read"), picture);
@@ -99,7 +82,7 @@ async fn a_file_goes_both_ways_and_comes_back_byte_for_byte() {
 #[tokio::test]
 async fn what_is_given_out_cannot_run() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let mut customer = page(&stand, VISITOR).await;
+    let mut customer = stand.page(VISITOR).await;
     let session = stand.session(VISITOR).await;
     let bearer = format!("Bearer {}", session.token);
     let pdf = b"%PDF-1.7 and a script".to_vec();
@@ -128,7 +111,7 @@ async fn what_is_given_out_cannot_run() {
 #[tokio::test]
 async fn only_who_brought_a_file_for_a_conversation_may_name_it_there() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let (mut mine, mut other) = (page(&stand, VISITOR).await, page(&stand, "visitor-0000000002").await);
+    let (mut mine, mut other) = (stand.page(VISITOR).await, stand.page("visitor-0000000002").await);
     let file = mine.upload("a.png", "image/png", png(500)).await.expect("uploaded");
     assert_eq!(other.send_file(&file).await.expect_err("not his").slug(), "unknown-file");
     let never = FileSeen { file: "0".repeat(64), ..file.clone() };
@@ -143,8 +126,7 @@ async fn only_who_brought_a_file_for_a_conversation_may_name_it_there() {
     assert_eq!(at, (403, "foreign-token".to_owned()), "a tenant without inboxes here");
     // A customer cannot name what an agent brought, nor an agent what a customer did.
     mine.begin(&Begin::default()).await.expect("begun");
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(1)).await.expect("signed in");
-    desk.ready().await.expect("ready");
+    let mut desk = stand.ready_desk(1).await;
     let claim = take(&mut desk).await;
     assert_eq!(desk.send_file(&claim.claim, &file).await.expect_err("the customer's").slug(), "unknown-file");
     let theirs = desk.upload(&claim.claim, "b.png", "image/png", png(600)).await.expect("uploaded");
@@ -168,12 +150,7 @@ async fn only_who_brought_a_file_for_a_conversation_may_name_it_there() {
         let mut frame = fields.clone();
         (frame["type"], frame["client_msg_id"]) = (json!("message"), json!("m10"));
         mine.send_raw(&frame).await.expect("written");
-        let answer = loop {
-            let frame = mine.next_raw().await.expect("an answer");
-            if frame["type"] == "error" {
-                break frame;
-            }
-        };
+        let answer = next_frame!(mine, "error");
         assert_eq!(answer["problem"]["field"], field, "{fields}: {answer}");
     }
 }
@@ -181,7 +158,7 @@ async fn only_who_brought_a_file_for_a_conversation_may_name_it_there() {
 #[tokio::test]
 async fn the_right_to_read_a_file_moves_with_the_assignment() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let mut customer = page(&stand, VISITOR).await;
+    let mut customer = stand.page(VISITOR).await;
     customer.begin(&Begin::default()).await.expect("begun");
     let file = customer.upload("a.png", "image/png", png(500)).await.expect("uploaded");
     customer.send_file(&file).await.expect("sent");
@@ -324,7 +301,7 @@ async fn a_length_that_lies_and_an_upload_that_stalls_keep_nothing() {
 #[tokio::test]
 async fn an_upload_that_never_becomes_a_message_changes_nothing_and_a_repeated_one_is_the_same_file() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let mut customer = page(&stand, VISITOR).await;
+    let mut customer = stand.page(VISITOR).await;
     let first = customer.upload("a.png", "image/png", png(500)).await.expect("uploaded");
     let again = customer.upload("a.png", "image/png", png(500)).await.expect("uploaded again");
     assert_eq!((first.clone(), stand.blobs.size()), (again, (1, 1)));
@@ -348,7 +325,7 @@ async fn an_upload_that_never_becomes_a_message_changes_nothing_and_a_repeated_o
 #[tokio::test]
 async fn a_store_that_says_no_is_told_by_name() {
     let stand = stand_files(LARGEST as u64, |_| {}).await;
-    let mut customer = page(&stand, VISITOR).await;
+    let mut customer = stand.page(VISITOR).await;
     let token = stand.session(VISITOR).await.token;
     for (error, status, kind) in [
         (BlobError::DiskFull, 507, "no-room"),
@@ -373,7 +350,7 @@ async fn a_store_that_says_no_is_told_by_name() {
     let none = crate::contract::support::stand().await;
     let token = none.session(VISITOR).await.token;
     assert_eq!(slug(&post(&none, &token, "", "image/png", png(50)).await), (404, "no-files".to_owned()));
-    let mut page = page(&none, VISITOR).await;
+    let mut page = none.page(VISITOR).await;
     assert_eq!(page.send_file(&file).await.expect_err("no files").slug(), "unknown-file");
 }
 

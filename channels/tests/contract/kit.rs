@@ -4,8 +4,8 @@
 //! What a profile means is tested without any I/O, in `channels/tests/kit`; here stands what only an account at work can show.
 
 use crate::contract::blobs::Memory;
-use crate::contract::every::{Answer, Channel, SECRET, attack};
-use crate::contract::providers::{ACCOUNT, NOW_S, Rim, delivery, ports, rim};
+use crate::contract::every::{Answer, Channel, SECRET, answer_of_status, attack};
+use crate::contract::providers::{ACCOUNT, NOW_S, Rim, delivery, listen, ports, rim};
 use crate::contract::support::{Reference, TENANT};
 use crate::contract::wechat::soon;
 use axum::body::Bytes;
@@ -13,10 +13,11 @@ use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::gauges::Gauge;
 use tidegate_channels::kit::{self, KitAccount, KitConfig, Machine, Profile, Request, Spot, builtin};
@@ -105,11 +106,7 @@ impl Channel for Signed {
         let body = json!({"customer": format!("c{who}"), "text": text}).to_string();
         let headers = self.headers(id, &body);
         let headers = headers.each_ref().map(|(name, value)| (name.as_str(), value.as_str()));
-        match post(self.rim.address, &headers, body.as_bytes()).await {
-            200 => Answer::Taken,
-            503 => Answer::Busy,
-            status => panic!("{status}"),
-        }
+        answer_of_status(post(self.rim.address, &headers, body.as_bytes()).await)
     }
 
     async fn is_prompt(&mut self) -> bool {
@@ -130,7 +127,7 @@ impl Channel for Signed {
 }
 
 /// Texts of a customer, without what is for the way out alone.
-fn heard(port: &Reference, customer: &str) -> Vec<String> {
+pub fn heard(port: &Reference, customer: &str) -> Vec<String> {
     let conversation = event::conversation(ACCOUNT, customer);
     let bodies = port.bodies(&format!("{:032x}", conversation.0));
     bodies.into_iter().filter(|body| !body.starts_with("{\"customer\"")).collect()
@@ -199,12 +196,8 @@ struct Stand {
     api: String,
 }
 
-fn lock(world: &Mutex<World>) -> MutexGuard<'_, World> {
-    world.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn provider(world: &Mutex<World>, method: &Method, path: &str, headers: &HeaderMap, body: &[u8]) -> Response {
-    let mut world = lock(world);
+    let mut world = world.lock();
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
     match (method.as_str(), path) {
         ("POST", "/token") if body["app"] == SECRET => {
@@ -234,13 +227,11 @@ fn provider(world: &Mutex<World>, method: &Method, path: &str, headers: &HeaderM
 impl Stand {
     async fn new(profile: &str) -> Self {
         let world = Arc::new(Mutex::new(World::default()));
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-        let api = format!("http://{}", listener.local_addr().expect("an address"));
         let seen = Arc::clone(&world);
         let routes = axum::Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
             provider(&seen, &method, uri.path(), &headers, &body)
         });
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        let api = format!("http://{}", listen(routes).await);
         let port = Reference::new();
         let (account, rim) = Self::open(profile, &api, &port).await;
         Self { world, port, account, rim, api }
@@ -264,15 +255,15 @@ impl Stand {
     }
 
     fn taken(&self) -> Vec<Value> {
-        std::mem::take(&mut lock(&self.world).taken)
+        std::mem::take(&mut self.world.lock().taken)
     }
 
     fn tokens(&self) -> u32 {
-        lock(&self.world).tokens
+        self.world.lock().tokens
     }
 
     fn refuse(&self, refusals: impl IntoIterator<Item = u16>) {
-        lock(&self.world).refusals = refusals.into_iter().collect();
+        self.world.lock().refusals = refusals.into_iter().collect();
     }
 }
 
@@ -287,7 +278,7 @@ async fn a_burst_fetches_one_token_and_one_more_when_it_is_refused() {
     assert!(burst().await.iter().all(|answer| *answer == PushAnswer::Sent));
     assert_eq!((stand.tokens(), stand.taken().len()), (1, 20));
     // The provider gives another one to somebody else: ours is no good any more.
-    lock(&stand.world).tokens = 2;
+    stand.world.lock().tokens = 2;
     assert!(burst().await.iter().all(|answer| *answer == PushAnswer::Sent));
     assert_eq!((stand.tokens(), stand.taken().len()), (3, 20));
 }
@@ -338,18 +329,18 @@ async fn files_are_fetched_where_they_moved_to_without_our_secrets() {
     let stand = Stand::new(PROFILE).await;
     let files = |who: &str| stand.port.files(event::conversation(ACCOUNT, who));
     let store = format!("{}/store", stand.api);
-    lock(&stand.world).file_at = Some(store.clone());
+    stand.world.lock().file_at = Some(store.clone());
     stand.say("wang", json!({"file": "picture", "text": "看"})).await;
     assert_eq!(files("wang").iter().map(|file| &*file.name).collect::<Vec<_>>(), ["rooms.png"]);
     assert_eq!(heard(&stand.port, "wang").last().map(String::as_str), Some("看"), "its caption follows it");
     // A host that the profile does not name.
-    lock(&stand.world).file_at = Some(store.replace("127.0.0.1", "localhost"));
+    stand.world.lock().file_at = Some(store.replace("127.0.0.1", "localhost"));
     stand.say("li", json!({"file": "picture"})).await;
     assert_eq!((files("li").len(), heard(&stand.port, "li")), (0, vec!["[file]".to_owned()]));
     // A callback that overtook its file: words stand for it, and the file follows.
-    lock(&stand.world).file_at = None;
+    stand.world.lock().file_at = None;
     stand.say("zhao", json!({"file": "picture"})).await;
     assert_eq!((files("zhao").len(), heard(&stand.port, "zhao")), (0, vec!["[file]".to_owned()]));
-    lock(&stand.world).file_at = Some(store);
+    stand.world.lock().file_at = Some(store);
     soon("the file", stand.port.until(|| files("zhao").len() == 1)).await;
 }

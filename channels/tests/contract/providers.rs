@@ -3,12 +3,13 @@
 //!
 //! Pushes are made here and not by the stand-in: the contract wants to say the same thing twice, at the same second, to the byte.
 
-use crate::contract::every::{Answer, Channel, SECRET, attack};
+use crate::contract::every::{Answer, Channel, SECRET, answer_of_status, attack};
 use crate::contract::support::{Reference, TENANT};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::auth::Clock;
 use tidegate_channels::gauges::Gauge;
@@ -37,12 +38,12 @@ pub struct Kept(Mutex<HashMap<(TenantId, AccountId), Vec<u8>>>);
 
 impl Notes for Kept {
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
-        let note = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&(tenant, account)).cloned();
+        let note = self.0.lock().get(&(tenant, account)).cloned();
         Box::pin(async move { Ok(note) })
     }
 
     fn keep(&self, tenant: TenantId, account: AccountId, note: Vec<u8>) -> BoxFuture<Result<(), NoteError>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert((tenant, account), note);
+        self.0.lock().insert((tenant, account), note);
         Box::pin(async { Ok(()) })
     }
 }
@@ -74,11 +75,16 @@ pub async fn platform(kind: Kind, clock: Clock) -> (Arc<Standin>, String) {
         seed: 1,
     };
     let standin = Standin::new(config, clock);
+    let address = listen(http::routes(Arc::clone(&standin))).await;
+    (standin, format!("http://{address}"))
+}
+
+/// Serves routes on a free port of this machine.
+pub async fn listen(routes: axum::Router) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let base = format!("http://{}", listener.local_addr().expect("an address"));
-    let routes = http::routes(Arc::clone(&standin));
+    let address = listener.local_addr().expect("an address");
     tokio::spawn(async move { axum::serve(listener, routes).await });
-    (standin, base)
+    address
 }
 
 /// The served callbacks of one account.
@@ -97,10 +103,7 @@ impl Drop for Rim {
 
 pub async fn rim(provider: Arc<dyn Provider>, ports: Ports) -> Rim {
     let (routes, handle) = serve(vec![provider], ports);
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let address = listener.local_addr().expect("an address");
-    tokio::spawn(async move { axum::serve(listener, routes).await });
-    Rim { address, handle, caller: Caller::new(Duration::from_secs(5)) }
+    Rim { address: listen(routes).await, handle, caller: Caller::new(Duration::from_secs(5)) }
 }
 
 impl Rim {
@@ -201,11 +204,7 @@ impl Channel for WeChat {
             "<xml><FromUserName>o{who}</FromUserName><CreateTime>{NOW_S}</CreateTime><MsgType>text</MsgType>\
              <Content><![CDATA[{text}]]></Content><MsgId>{id}</MsgId></xml>"
         );
-        match self.0.push(&inner).await {
-            200 => Answer::Taken,
-            503 => Answer::Busy,
-            status => panic!("{status}"),
-        }
+        answer_of_status(self.0.push(&inner).await)
     }
 
     async fn is_prompt(&mut self) -> bool {

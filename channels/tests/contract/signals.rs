@@ -2,12 +2,13 @@
 //!
 //! A signal is told to who reads, is never numbered, and never piles up: at most the newest of each waits for a connection.
 
-use crate::contract::support::{Stand, TENANT, stand, stand_with};
-use futures_util::{SinkExt, StreamExt};
+use crate::contract::support::{Stand, TENANT, id_of, stand, stand_with, standing};
+use crate::contract::web::{Ended, receive};
+use futures_util::SinkExt;
 use serde_json::{Value, json};
-use tidegate_channels::client::{Begin, DeskClient, DeskEvent, WebClient};
-use tidegate_model::port::{Ingress, SeatPort, Standing, WaitInterval};
-use tidegate_model::{ConversationId, Millis, QueueName, SeatId, Timestamp};
+use tidegate_channels::client::Visitor;
+use tidegate_model::port::{Ingress, SeatPort};
+use tidegate_model::{Millis, SeatId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
@@ -15,59 +16,39 @@ use tokio_tungstenite::tungstenite::Message;
 const VISITOR: &str = "visitor-0000000088";
 const SEAT: SeatId = SeatId(5);
 
-fn standing(position: u32) -> Standing {
-    let wait = Some(WaitInterval { p50: Millis(95_000), p90: Millis(210_000) });
-    Standing { queue: QueueName::of("retail"), position, waiting: 17, wait, at: Timestamp(5) }
-}
-
-fn id_of(conversation: &str) -> ConversationId {
-    ConversationId(u128::from_str_radix(conversation, 16).expect("an id"))
-}
-
-/// A customer in service of the seat's desk.
-async fn in_service(stand: &Stand) -> (String, String, DeskClient) {
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(SEAT.0)).await.expect("signed in");
-    desk.ready().await.expect("ready");
-    let visitor = stand.session(VISITOR).await;
-    let mut page = WebClient::connect(&stand.base, &visitor.token, 0).await.expect("a welcome");
-    page.begin(&Begin::default()).await.expect("begun");
-    let offer = loop {
-        if let DeskEvent::Offered(offer) = desk.next_event().await.expect("an event") {
-            break offer;
-        }
-    };
-    desk.accept(&offer.offer).await.expect("accepted");
-    page.wait_assigned().await.expect("assigned");
-    (visitor.token, visitor.conversation, desk)
-}
-
 /// The event stream, read as text.
-struct Events {
+pub struct Events {
     socket: TcpStream,
-    text: String,
+    pub text: String,
 }
 
 impl Events {
-    async fn open(stand: &Stand, token: &str) -> Self {
+    /// `headers` are further lines of the request.
+    pub async fn open(stand: &Stand, token: &str, headers: &str) -> Self {
         let mut socket = TcpStream::connect(stand.address).await.expect("connected");
-        let head = format!("GET /v1/web/events HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {token}\r\n\r\n", stand.address);
+        let head =
+            format!("GET /v1/web/events HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {token}\r\n{headers}\r\n", stand.address);
         socket.write_all(head.as_bytes()).await.expect("written");
         Self { socket, text: String::new() }
     }
 
     /// Reads until a frame of this type has come; all events so far, as (number, event, data).
     async fn until(&mut self, kind: &str) -> Vec<(Option<u32>, String, Value)> {
-        let mut buffer = [0_u8; 4_096];
         loop {
             let events: Vec<_> = self.text.split("\n\n").filter_map(event).collect();
             if events.iter().any(|(_, _, data)| data["type"] == kind) {
                 self.text.clear();
                 return events;
             }
-            let read = self.socket.read(&mut buffer).await.expect("read");
-            assert!(read > 0, "the stream ended: {}", self.text);
-            self.text.push_str(&String::from_utf8_lossy(&buffer[..read]));
+            self.read().await;
         }
+    }
+
+    pub async fn read(&mut self) {
+        let mut buffer = [0_u8; 4_096];
+        let read = self.socket.read(&mut buffer).await.expect("read");
+        assert!(read > 0, "the stream ended: {}", self.text);
+        self.text.push_str(&String::from_utf8_lossy(&buffer[..read]));
     }
 }
 
@@ -80,9 +61,9 @@ fn event(block: &str) -> Option<(Option<u32>, String, Value)> {
 #[tokio::test]
 async fn the_event_stream_tells_standing_and_typing_without_numbers() {
     let stand = stand().await;
-    let (token, conversation, _desk) = in_service(&stand).await;
+    let (Visitor { token, conversation, .. }, _, _desk, _) = stand.in_service(SEAT.0, VISITOR).await;
     stand.port.stands(&conversation, Some(standing(3)));
-    let mut events = Events::open(&stand, &token).await;
+    let mut events = Events::open(&stand, &token, "").await;
     let told = events.until("standing").await;
     let (id, event, data) = told.iter().find(|(_, _, data)| data["type"] == "standing").expect("told");
     assert_eq!((id, event.as_str(), &data["position"]), (&None, "frame", &json!(3)));
@@ -100,9 +81,8 @@ async fn the_event_stream_tells_standing_and_typing_without_numbers() {
 #[tokio::test]
 async fn signals_never_pile_up_behind_a_slow_reader() {
     let stand = stand_with(|config| config.web.stall = Millis(600)).await;
-    let (token, conversation, mut desk) = in_service(&stand).await;
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+    let (Visitor { token, conversation, .. }, _, mut desk, _) = stand.in_service(SEAT.0, VISITOR).await;
+    let mut socket = stand.socket("/v1/web/ws").await;
     socket.send(Message::text(json!({"type": "hello", "token": token}).to_string())).await.expect("written");
     // More than the buffers of both ends hold: the connection stalls, and signals rain on it meanwhile.
     stand.port.flood(&conversation, 8_000, 4_096);
@@ -116,21 +96,14 @@ async fn signals_never_pile_up_behind_a_slow_reader() {
     stand.wait_count("closed_slow", 1).await;
     let (mut items, mut signals) = (0, 0);
     let code = loop {
-        match socket.next().await {
-            Some(Ok(Message::Text(text))) => {
-                let frame: Value = serde_json::from_str(&text).expect("JSON");
-                match frame["type"].as_str() {
-                    Some("item") => {
-                        items += 1;
-                        assert_eq!(frame["n"], items, "numbers have no gaps");
-                    }
-                    Some("standing" | "typing") => signals += 1,
-                    _ => {}
-                }
+        match receive(&mut socket).await {
+            Ended::Frame(frame) if frame["type"] == "item" => {
+                items += 1;
+                assert_eq!(frame["n"], items, "numbers have no gaps");
             }
-            Some(Ok(Message::Close(Some(frame)))) => break u16::from(frame.code),
-            Some(Ok(_)) => {}
-            other => panic!("after {items}: {other:?}"),
+            Ended::Frame(frame) if frame["type"] == "standing" || frame["type"] == "typing" => signals += 1,
+            Ended::Frame(_) => {}
+            Ended::Close(code) => break code,
         }
     };
     assert_eq!(code, 1013);
@@ -154,8 +127,7 @@ async fn a_half_open_connection_ends_though_signals_still_fit_into_its_buffers()
     let visitor = stand.session(VISITOR).await;
     stand.port.stands(&visitor.conversation, Some(standing(17)));
     let open = async |path: &str, hello: Value| {
-        let url = format!("{}{path}", stand.base.replace("http://", "ws://"));
-        let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+        let mut socket = stand.socket(path).await;
         socket.send(Message::text(hello.to_string())).await.expect("written");
         socket
     };

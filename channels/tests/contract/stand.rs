@@ -3,14 +3,45 @@
 use crate::contract::blobs::Memory;
 use crate::contract::support::{ACCOUNT, Reference, TENANT};
 use axum::serve::ListenerExt;
+use serde_json::Value;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::auth::{Key, KeyRing, TokenAuthority, system_clock};
+use tidegate_channels::client::{Begin, DeskClient, DeskEvent, NewVisitor, Visitor, WebClient, http, open_session};
 use tidegate_channels::config::{Config, Inbox};
 use tidegate_channels::{Handle, NameTable};
-use tidegate_model::port::AgentGrant;
-use tidegate_model::{AccountId, SeatId};
+use tidegate_model::port::{AgentGrant, Standing, WaitInterval};
+use tidegate_model::{AccountId, ConversationId, Millis, QueueName, SeatId, Timestamp};
+use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
+
+/// Waits for a client's next event that fits the pattern, and passes over the others.
+macro_rules! next {
+    ($client:expr, $pattern:pat $(if $guard:expr)? $(=> $value:expr)?) => {
+        loop {
+            let event = tokio::time::timeout(std::time::Duration::from_secs(30), $client.next_event()).await;
+            match event.expect("the event never came").expect("an event") {
+                $pattern $(if $guard)? => break $($value)?,
+                _ => {}
+            }
+        }
+    };
+}
+
+/// Waits for a client's next raw frame of a type, and passes over the others.
+macro_rules! next_frame {
+    ($client:expr, $kind:literal) => {
+        loop {
+            let frame = $client.next_raw().await.expect("a frame");
+            if frame["type"] == $kind {
+                break frame;
+            }
+        }
+    };
+}
+pub(crate) use {next, next_frame};
+
+pub type Raw = WebSocketStream<MaybeTlsStream<tokio::net::TcpStream>>;
 
 /// A served rim with its reference router.
 pub struct Stand {
@@ -88,13 +119,43 @@ async fn stand_on(port: Reference, blobs: Memory, change: impl FnOnce(&mut Confi
 }
 
 impl Stand {
-    pub async fn session(&self, visitor: &str) -> tidegate_channels::client::Visitor {
-        let new = tidegate_channels::client::NewVisitor {
-            inbox: "shop".to_owned(),
-            visitor: Some(visitor.to_owned()),
-            ..Default::default()
-        };
-        tidegate_channels::client::open_session(&self.base, &new).await.expect("a session")
+    pub async fn session(&self, visitor: &str) -> Visitor {
+        let new = NewVisitor { inbox: "shop".to_owned(), visitor: Some(visitor.to_owned()), ..Default::default() };
+        open_session(&self.base, &new).await.expect("a session")
+    }
+
+    /// A visitor's page, past its welcome.
+    pub async fn page(&self, visitor: &str) -> WebClient {
+        WebClient::connect(&self.base, &self.session(visitor).await.token, 0).await.expect("welcome")
+    }
+
+    /// A desk that has signed in and is ready.
+    pub async fn ready_desk(&self, seat: u64) -> DeskClient {
+        let mut desk = DeskClient::sign_in(&self.base, &self.agent_token(seat)).await.expect("signed in");
+        desk.ready().await.expect("ready");
+        desk
+    }
+
+    /// A customer in service of the seat's desk, and the claim.
+    pub async fn in_service(&self, seat: u64, visitor: &str) -> (Visitor, WebClient, DeskClient, String) {
+        let mut desk = self.ready_desk(seat).await;
+        let visitor = self.session(visitor).await;
+        let mut page = WebClient::connect(&self.base, &visitor.token, 0).await.expect("a welcome");
+        page.begin(&Begin::default()).await.expect("begun");
+        let offer = next!(desk, DeskEvent::Offered(offer) => offer);
+        desk.accept(&offer.offer).await.expect("accepted");
+        page.wait_assigned().await.expect("assigned");
+        (visitor, page, desk, offer.offer)
+    }
+
+    /// A WebSocket on which nothing was said yet.
+    pub async fn socket(&self, path: &str) -> Raw {
+        connect_async(format!("ws://{}{path}", self.address)).await.expect("connected").0
+    }
+
+    /// A request with a token: the status and the answer.
+    pub async fn call(&self, token: &str, method: &str, path: &str, body: Vec<u8>) -> (u16, Value) {
+        http::send(&self.base, method, path, &[("authorization", &format!("Bearer {token}"))], body).await.expect("an answer")
     }
 
     pub fn agent_token(&self, seat: u64) -> String {
@@ -125,4 +186,13 @@ impl Stand {
 /// Default count of a repeated test, or ten times it and more at night.
 pub fn scaled(by_day: usize, by_night: usize) -> usize {
     if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { by_night } else { by_day }
+}
+
+pub fn standing(position: u32) -> Standing {
+    let wait = Some(WaitInterval { p50: Millis(95_000), p90: Millis(210_000) });
+    Standing { queue: QueueName::of("retail"), position, waiting: 17, wait, at: Timestamp(5) }
+}
+
+pub fn id_of(conversation: &str) -> ConversationId {
+    ConversationId(u128::from_str_radix(conversation, 16).expect("an id"))
 }

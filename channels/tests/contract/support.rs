@@ -5,8 +5,9 @@
 //! bring about the states in which a rim must show its manners.
 
 pub use crate::contract::stand::*;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{FirstOwner, Inbound, InboundAct, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Outcome, Presence, Refusal, Rescind, SeatNotice};
@@ -27,6 +28,7 @@ pub const QUEUE: QueueName = QueueName::of("retail");
 
 /// Contacts a seat takes at once.
 const UNITS: usize = 3;
+const CLAIM_GONE: Outcome = Outcome::Refused(Refusal::ClaimGone);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Owner {
@@ -106,17 +108,21 @@ impl Reference {
         Self { state: Arc::default(), frozen, acts, beside: Arc::default() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn after_thaw(&self, result: Result<Outcome, PortError>) -> BoxFuture<Result<Outcome, PortError>> {
+        let mut frozen = self.frozen.subscribe();
+        Box::pin(async move {
+            let _ = frozen.wait_for(|frozen| !frozen).await;
+            result
+        })
     }
 
     /// The next `n` inputs are answered busy.
     pub fn busy(&self, n: u32) {
-        self.lock().busy = n;
+        self.state.lock().busy = n;
     }
 
     pub fn is_busy(&self) -> bool {
-        self.lock().busy > 0
+        self.state.lock().busy > 0
     }
 
     /// While frozen no answer is given: inputs are taken when it thaws.
@@ -126,8 +132,8 @@ impl Reference {
 
     /// Where a conversation stands from now on.
     pub fn stands(&self, conversation: &str, standing: Option<Standing>) {
-        let id = ConversationId(u128::from_str_radix(conversation, 16).expect("an id"));
-        let mut state = self.lock();
+        let id = id_of(conversation);
+        let mut state = self.state.lock();
         match standing {
             Some(standing) => drop(state.standings.insert(id, standing)),
             None => drop(state.standings.remove(&id)),
@@ -136,17 +142,17 @@ impl Reference {
 
     /// How often a standing was looked up.
     pub fn looked_up(&self) -> u64 {
-        self.lock().looked_up
+        self.state.lock().looked_up
     }
 
     /// Signs of typing that reached the port, both ways.
     pub fn typed(&self) -> u32 {
-        self.lock().typed
+        self.state.lock().typed
     }
 
     /// What desks show from now on; they are told that it changed.
     pub fn policy(&self, catalogue: Catalogue) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.catalogue = Some(catalogue);
         for (_, sink) in state.seats.values().filter_map(|seat| seat.sink.as_ref()) {
             sink.policy_changed();
@@ -155,7 +161,7 @@ impl Reference {
 
     /// Link acts of seats so far.
     pub fn link_acts(&self) -> Vec<(SeatId, &'static str)> {
-        self.lock().link_acts.clone()
+        self.state.lock().link_acts.clone()
     }
 
     /// Waits for `n` link acts.
@@ -168,7 +174,7 @@ impl Reference {
 
     /// Waits until something holds of the conversations; looked at again whenever one of them grows.
     pub async fn until(&self, done: impl Fn() -> bool) {
-        let mut grown = self.lock().grown.subscribe();
+        let mut grown = self.state.lock().grown.subscribe();
         while !done() {
             grown.changed().await.expect("the state outlives the wait");
         }
@@ -176,40 +182,40 @@ impl Reference {
 
     /// Bodies of a conversation's messages, in order.
     pub fn bodies(&self, conversation: &str) -> Vec<String> {
-        let id = ConversationId(u128::from_str_radix(conversation, 16).expect("an id"));
-        let state = self.lock();
+        let id = id_of(conversation);
+        let state = self.state.lock();
         let items = state.conversations.get(&id).map(|c| c.items.as_slice()).unwrap_or_default();
         items.iter().filter(|item| !item.body.is_empty()).map(|item| String::from_utf8_lossy(&item.body).into_owned()).collect()
     }
 
     /// Files of a conversation, oldest first.
     pub fn files(&self, id: ConversationId) -> Vec<FileFacts> {
-        let state = self.lock();
+        let state = self.state.lock();
         let items = state.conversations.get(&id).map(|c| c.items.as_slice()).unwrap_or_default();
         items.iter().filter_map(|item| item.file().map(|file| file.facts())).collect()
     }
 
     /// Every act that reached the ports so far.
     pub fn trace(&self) -> Vec<String> {
-        self.lock().trace.clone()
+        self.state.lock().trace.clone()
     }
 
     /// Whether the newest thing in a conversation is its contact's end.
     pub fn has_left(&self, id: ConversationId) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         let last = state.conversations.get(&id).and_then(|conversation| conversation.items.last());
         last.is_some_and(|item| matches!(item.item, Item::Ended { .. }))
     }
 
     /// How many distinct events were taken.
     pub fn accepted(&self) -> usize {
-        self.lock().accepted.len()
+        self.state.lock().accepted.len()
     }
 
     /// Writes `count` messages of `bytes` bytes into a conversation, as a seat would, and wakes.
     pub fn flood(&self, conversation: &str, count: u32, bytes: usize) {
-        let id = ConversationId(u128::from_str_radix(conversation, 16).expect("an id"));
-        let mut state = self.lock();
+        let id = id_of(conversation);
+        let mut state = self.state.lock();
         for i in 0..count {
             let body = format!("{i:08}{}", "x".repeat(bytes.saturating_sub(8)));
             state.item(id, Item::FromSeat { seat: SeatId(9) }, body.as_bytes());
@@ -483,38 +489,30 @@ impl State {
                 self.waiting.push_back(conversation);
             }
             SeatAct::Send { claim, body } => {
-                let Some((of, conversation, false)) = seat.claims.get(&claim).copied() else {
-                    return Outcome::Refused(Refusal::ClaimGone);
-                };
+                let Some(&(of, conversation, false)) = seat.claims.get(&claim) else { return CLAIM_GONE };
                 contact = of;
                 n = self.item(conversation, Item::FromSeat { seat: id }, body);
             }
             SeatAct::SendFile { claim, file } => {
-                let Some((of, conversation, false)) = seat.claims.get(&claim).copied() else {
-                    return Outcome::Refused(Refusal::ClaimGone);
-                };
+                let Some(&(of, conversation, false)) = seat.claims.get(&claim) else { return CLAIM_GONE };
                 contact = of;
                 let mut body = Vec::new();
                 file.encode(&mut body);
                 n = self.item(conversation, Item::FileFromSeat { seat: id }, &body);
             }
             SeatAct::End { claim } => {
-                let Some((of, conversation, false)) = seat.claims.get(&claim).copied() else {
-                    return Outcome::Refused(Refusal::ClaimGone);
-                };
+                let Some(&(of, conversation, false)) = seat.claims.get(&claim) else { return CLAIM_GONE };
                 contact = of;
                 self.end(conversation, Exit::Served);
             }
             SeatAct::WrapUp { claim, .. } => {
-                let Some((.., true)) = seat.claims.get(&claim).copied() else { return Outcome::Refused(Refusal::ClaimGone) };
+                let Some((.., true)) = seat.claims.get(&claim).copied() else { return CLAIM_GONE };
                 seat.claims.remove(&claim);
                 self.notify(id, SeatNotice::Released { claim });
                 self.distribute();
             }
             SeatAct::Transfer { claim, .. } => {
-                let Some((of, conversation, false)) = seat.claims.remove(&claim) else {
-                    return Outcome::Refused(Refusal::ClaimGone);
-                };
+                let Some((of, conversation, false)) = seat.claims.remove(&claim) else { return CLAIM_GONE };
                 contact = of;
                 self.item(conversation, Item::Transferred, b"");
                 self.notify(id, SeatNotice::Released { claim });
@@ -541,19 +539,15 @@ impl Ingress for Reference {
         }
         // Taken at once, in the order of the calls; the answer waits for the thaw.
         let result = {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             state.take_busy().map(|()| state.inbound(&inbound))
         };
-        let mut frozen = self.frozen.subscribe();
-        Box::pin(async move {
-            let _ = frozen.wait_for(|frozen| !frozen).await;
-            result
-        })
+        self.after_thaw(result)
     }
 
     /// Durable at once, whoever decides when.
     fn commit(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let result = if tenant == TENANT { state.take_busy() } else { Err(PortError::Unknown) };
         if result.is_ok() {
             // What was decided is nobody's answer.
@@ -569,7 +563,7 @@ impl Ingress for Reference {
         after: u32,
         max: usize,
     ) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>> {
-        let state = self.lock();
+        let state = self.state.lock();
         let items = match state.conversations.get(&conversation) {
             Some(found) => Ok(found.items.iter().skip(after as usize).take(max).cloned().collect()),
             None => Err(PortError::Unknown),
@@ -578,13 +572,13 @@ impl Ingress for Reference {
     }
 
     fn standing(&self, _: TenantId, conversation: ConversationId) -> Option<Standing> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.looked_up += 1;
         state.standings.get(&conversation).copied()
     }
 
     fn typing(&self, _: TenantId, conversation: ConversationId) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.typed += 1;
         if let Owner::Served(seat, _) = state.owner(conversation)
             && let Some((_, sink)) = state.seats.get(&seat).and_then(|seat| seat.sink.as_ref())
@@ -594,11 +588,11 @@ impl Ingress for Reference {
     }
 
     fn introduce(&self, _: TenantId, conversation: ConversationId, name: &str) {
-        self.lock().names.insert(conversation, Arc::from(name));
+        self.state.lock().names.insert(conversation, Arc::from(name));
     }
 
     fn watch(&self, _: TenantId, id: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.watches += 1;
         let key = state.watches;
         let empty = || Conversation { items: Vec::new(), contact: ContactId::NONE, owner: Owner::None, watchers: BTreeMap::new() };
@@ -606,7 +600,7 @@ impl Ingress for Reference {
         drop(state);
         let this = self.clone();
         Box::new(Registration(Box::new(move || {
-            if let Some(conversation) = this.lock().conversations.get_mut(&id) {
+            if let Some(conversation) = this.state.lock().conversations.get_mut(&id) {
                 conversation.watchers.remove(&key);
             }
         })))
@@ -615,7 +609,7 @@ impl Ingress for Reference {
 
 impl SeatPort for Reference {
     fn context(&self, _: TenantId, conversation: ConversationId) -> BoxFuture<Option<OfferContext>> {
-        let customer = self.lock().names.get(&conversation).cloned();
+        let customer = self.state.lock().names.get(&conversation).cloned();
         let skills = vec![(tidegate_model::SkillName::of("retail"), tidegate_model::Level(7))];
         let class = tidegate_model::ClassName::of("retail");
         let context = customer.map(|name| OfferContext {
@@ -630,12 +624,12 @@ impl SeatPort for Reference {
     }
 
     fn catalogue(&self, _: TenantId, _: SeatId) -> BoxFuture<Option<Catalogue>> {
-        let catalogue = self.lock().catalogue.clone();
+        let catalogue = self.state.lock().catalogue.clone();
         Box::pin(async move { catalogue })
     }
 
     fn typing(&self, _: TenantId, seat: SeatId, conversation: ConversationId) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.typed += 1;
         for watcher in state.conversations.get(&conversation).into_iter().flat_map(|found| found.watchers.values()) {
             watcher.typing(conversation, seat);
@@ -643,20 +637,16 @@ impl SeatPort for Reference {
     }
 
     fn command(&self, _: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let result = state.take_busy().map(|()| state.seat_act(&input));
         let count = state.link_acts.len();
         drop(state);
         self.acts.send_replace(count);
-        let mut frozen = self.frozen.subscribe();
-        Box::pin(async move {
-            let _ = frozen.wait_for(|frozen| !frozen).await;
-            result
-        })
+        self.after_thaw(result)
     }
 
     fn snapshot(&self, _: TenantId, id: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>> {
-        let state = self.lock();
+        let state = self.state.lock();
         let at = Timestamp(state.clock);
         let snapshot = state.seats.get(&id).map(|seat| SeatSnapshot {
             presence: seat.presence,
@@ -691,7 +681,7 @@ impl SeatPort for Reference {
     }
 
     fn watch(&self, _: TenantId, id: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.watches += 1;
         let key = state.watches;
         let before = state.seats.entry(id).or_default().sink.replace((key, sink));
@@ -701,7 +691,7 @@ impl SeatPort for Reference {
         }
         let this = self.clone();
         Box::new(Registration(Box::new(move || {
-            if let Some(seat) = this.lock().seats.get_mut(&id)
+            if let Some(seat) = this.state.lock().seats.get_mut(&id)
                 && seat.sink.as_ref().is_some_and(|(other, _)| *other == key)
             {
                 seat.sink = None;

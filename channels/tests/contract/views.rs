@@ -3,7 +3,7 @@
 //! Told when they change and never while they do not, at a pace that no change elsewhere can quicken; never numbered, never
 //! repeated, dropped without a word; and what is read over sockets is what the machine was told.
 
-use crate::contract::support::{TENANT, stand, stand_files};
+use crate::contract::support::{TENANT, next, next_frame, stand, stand_files, standing};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,15 +13,10 @@ use tidegate_channels::web::{Act, Admission, Machine};
 use tidegate_channels::{NameTable, WebLimits};
 use tidegate_model::output::Item;
 use tidegate_model::policy::{Code, Desk, DeskQueue, Target};
-use tidegate_model::port::{Catalogue, CatalogueQueue, CustomerGrant, Standing, TranscriptItem, WaitInterval};
+use tidegate_model::port::{Catalogue, CatalogueQueue, CustomerGrant, Standing, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, CustomerId, Millis, QueueName, SeatId, Timestamp};
 
 const VISITOR: &str = "visitor-0000000077";
-
-fn standing(position: u32) -> Standing {
-    let wait = Some(WaitInterval { p50: Millis(95_000), p90: Millis(210_000) });
-    Standing { queue: QueueName::of("retail"), position, waiting: 17, wait, at: Timestamp(5) }
-}
 
 /// A machine in the open phase whose look-ups are answered by `stands`, driven by time alone.
 struct Page {
@@ -155,8 +150,11 @@ async fn every_face_tells_the_standing() {
     stand.port.stands(&visitor.conversation, Some(standing(2)));
     assert_eq!(page.wait_standing().await.expect("it changed").position, 2);
 
-    let bearer = format!("Bearer {}", visitor.token);
-    let poll = |query: &str| send_get(&stand.base, format!("/v1/web/transcript?{query}"), bearer.clone());
+    let poll = async |query: &str| {
+        let (status, answer) = stand.call(&visitor.token, "GET", &format!("/v1/web/transcript?{query}"), Vec::new()).await;
+        assert_eq!(status, 200, "{answer}");
+        answer
+    };
     let answer = poll("after=0").await;
     assert_eq!((&answer["standing"]["position"], &answer["standing"]["type"]), (&json!(2), &Value::Null));
     // A poll that waits ends when the standing changed, long before its own end.
@@ -175,57 +173,23 @@ async fn every_face_tells_the_standing() {
     assert!(poll("after=0").await["standing"].is_null());
 }
 
-async fn send_get(base: &str, path: String, bearer: String) -> Value {
-    let (status, answer) = send(base, "GET", &path, &[("authorization", &bearer)], Vec::new()).await.expect("an answer");
-    assert_eq!(status, 200, "{answer}");
-    answer
-}
-
 #[tokio::test]
 async fn typing_reaches_the_other_side_and_nobody_else() {
     let stand = stand().await;
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(5)).await.expect("signed in");
-    desk.ready().await.expect("ready");
-    let visitor = stand.session(VISITOR).await;
-    let mut page = WebClient::connect(&stand.base, &visitor.token, 0).await.expect("a welcome");
-    page.begin(&Begin::default()).await.expect("begun");
-    let offer = loop {
-        if let DeskEvent::Offered(offer) = desk.next_event().await.expect("an event") {
-            break offer;
-        }
-    };
-    desk.accept(&offer.offer).await.expect("accepted");
-    page.wait_assigned().await.expect("assigned");
+    let (visitor, mut page, mut desk, claim) = stand.in_service(5, VISITOR).await;
     page.typing().await.expect("sent");
-    loop {
-        if let DeskEvent::Typing { conversation } = desk.next_event().await.expect("an event") {
-            assert_eq!(conversation, visitor.conversation);
-            break;
-        }
-    }
-    desk.typing(&offer.offer).await.expect("sent");
-    loop {
-        if let WebEvent::Typing { seat } = page.next_event().await.expect("an event") {
-            assert_eq!(seat, "5");
-            break;
-        }
-    }
+    next!(desk, DeskEvent::Typing { conversation } => assert_eq!(conversation, visitor.conversation));
+    desk.typing(&claim).await.expect("sent");
+    next!(page, WebEvent::Typing { seat } => assert_eq!(seat, "5"));
     // A claim that is not the seat's goes nowhere; what it may say is refused by field.
     desk.typing("dead").await.expect("sent");
     desk.send_raw(&json!({"type": "typing"})).await.expect("sent");
-    loop {
-        let frame = desk.next_raw().await.expect("a frame");
-        if frame["type"] == "error" {
-            assert_eq!(frame["problem"]["field"], "claim");
-            break;
-        }
-    }
-    let bearer = format!("Bearer {}", visitor.token);
-    let (status, _) =
-        send(&stand.base, "POST", "/v1/web/typing", &[("authorization", &bearer)], b"{}".to_vec()).await.expect("an answer");
+    let frame = next_frame!(desk, "error");
+    assert_eq!(frame["problem"]["field"], "claim");
+
+    let (status, _) = stand.call(&visitor.token, "POST", "/v1/web/typing", b"{}".to_vec()).await;
     assert_eq!((status, stand.port.typed()), (204, 3));
-    let (status, _) =
-        send(&stand.base, "POST", "/v1/web/typing", &[("authorization", &bearer)], br#"{"x":1}"#.to_vec()).await.expect("one");
+    let (status, _) = stand.call(&visitor.token, "POST", "/v1/web/typing", br#"{"x":1}"#.to_vec()).await;
     assert_eq!(status, 422);
 }
 
@@ -251,11 +215,7 @@ async fn a_desk_gets_its_catalogue_after_the_welcome_and_when_a_policy_changed()
     };
     stand.port.policy(catalogue("Li Wei"));
     let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(5)).await.expect("signed in");
-    let mut next = async || loop {
-        if let DeskEvent::Catalogue(frame) = desk.next_event().await.expect("an event") {
-            return frame;
-        }
-    };
+    let mut next = async || next!(desk, DeskEvent::Catalogue(frame) => frame);
     let frame = next().await;
     assert_eq!((&frame["agent"], &frame["warn_ms"], &frame["breach_ms"]), (&json!("Li Wei"), &json!(100_000), &json!(180_000)));
     let queue = json!({"name": "retail", "en": "Retail", "zh": "零售", "transfer": false, "offer_timeout_ms": 20_000,
@@ -271,35 +231,21 @@ async fn a_desk_gets_its_catalogue_after_the_welcome_and_when_a_policy_changed()
 #[tokio::test]
 async fn an_offer_and_a_snapshot_say_what_to_know_before_accepting() {
     let stand = stand().await;
-    let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(5)).await.expect("signed in");
-    desk.ready().await.expect("ready");
+    let mut desk = stand.ready_desk(5).await;
     let new = NewVisitor { inbox: "shop".into(), visitor: Some(VISITOR.into()), name: Some("王女士".into()), identity: None };
     let visitor = open_session(&stand.base, &new).await.expect("a session");
     let mut page = WebClient::connect(&stand.base, &visitor.token, 0).await.expect("a welcome");
     page.begin(&Begin::default()).await.expect("begun");
-    loop {
-        let frame = desk.next_raw().await.expect("a frame");
-        if frame["type"] == "offered" {
-            assert_eq!(
-                (&frame["channel"], &frame["class"], &frame["customer"]),
-                (&json!("shop"), &json!("retail"), &json!("王女士"))
-            );
-            assert_eq!((&frame["skills"], &frame["returned"]), (&json!({"retail": 7}), &json!(true)));
-            assert!(frame["waited_ms"].is_u64());
-            break;
-        }
-    }
+    let frame = next_frame!(desk, "offered");
+    assert_eq!((&frame["channel"], &frame["class"], &frame["customer"]), (&json!("shop"), &json!("retail"), &json!("王女士")));
+    assert_eq!((&frame["skills"], &frame["returned"]), (&json!({"retail": 7}), &json!(true)));
+    assert!(frame["waited_ms"].is_u64());
+
     desk.cut();
     desk.resume().await.expect("back");
-    loop {
-        // The snapshot of the first sign-in may still stand before it, without the offer.
-        if let DeskEvent::Snapshot(seat) = desk.next_event().await.expect("an event")
-            && !seat.offers.is_empty()
-        {
-            assert_eq!((seat.offers[0].channel.as_str(), seat.offers[0].customer.as_str()), ("shop", "王女士"));
-            break;
-        }
-    }
+    // The snapshot of the first sign-in may still stand before it, without the offer.
+    let seat = next!(desk, DeskEvent::Snapshot(seat) if !seat.offers.is_empty() => seat);
+    assert_eq!((seat.offers[0].channel.as_str(), seat.offers[0].customer.as_str()), ("shop", "王女士"));
     // Limits of the name: control characters never, 64 bytes at most.
     for (name, good) in [("x".repeat(64), true), ("x".repeat(65), false), ("x".repeat(640), false), ("a\u{7}b".into(), false)] {
         let new = NewVisitor { inbox: "shop".into(), name: Some(name.clone()), ..NewVisitor::default() };
@@ -339,12 +285,7 @@ async fn pages_and_desks_are_told_the_largest_file() {
     assert_eq!(face["file_bytes_max"], 4_321);
     stand.port.policy(Catalogue { agent: "Li Wei".to_owned(), desk: Arc::default(), queues: Arc::from([]), orders: Arc::from([]) });
     let mut desk = DeskClient::sign_in(&stand.base, &stand.agent_token(5)).await.expect("signed in");
-    loop {
-        if let DeskEvent::Catalogue(frame) = desk.next_event().await.expect("an event") {
-            assert_eq!(frame["file_bytes_max"], 4_321);
-            break;
-        }
-    }
+    next!(desk, DeskEvent::Catalogue(frame) => assert_eq!(frame["file_bytes_max"], 4_321));
 }
 
 #[tokio::test]

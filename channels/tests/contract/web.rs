@@ -3,23 +3,31 @@
 //! Exactly once under repetition and cuts; gap-free numbers on all three faces; limits at, one above and ten times above;
 //! hostile input answered by name or closed by code; slow readers cut off; overload and drain told in the channel's terms.
 
-use crate::contract::support::{ACCOUNT, OTHER_TENANT, TENANT, scaled, stand, stand_with};
+use crate::contract::signals::Events;
+use crate::contract::support::{ACCOUNT, OTHER_TENANT, Raw, Stand, TENANT, scaled, stand, stand_with};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_channels::auth::{self, KeyRing};
 use tidegate_channels::client::http::send;
-use tidegate_channels::client::{Begin, ClientError, NewVisitor, WebClient, WebEvent, open_session};
+use tidegate_channels::client::{Begin, ClientError, NewVisitor, Visitor, WebClient, WebEvent, open_session};
+use tidegate_channels::config::Config;
 use tidegate_model::identity::Evidence;
 use tidegate_model::port::CustomerGrant;
 use tidegate_model::{AccountId, ConversationId, CustomerId, Millis};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::Message;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::{Data, OpCode};
 use tokio_tungstenite::tungstenite::protocol::frame::{Frame, FrameHeader};
 
 const VISITOR: &str = "visitor-0000000001";
+
+/// A stand, and a visitor's session at it.
+async fn visited(change: impl FnOnce(&mut Config)) -> (Stand, Visitor) {
+    let stand = stand_with(change).await;
+    let session = stand.session(VISITOR).await;
+    (stand, session)
+}
 
 async fn event(client: &mut WebClient) -> (u32, String) {
     match client.next_event().await.expect("an event") {
@@ -30,8 +38,7 @@ async fn event(client: &mut WebClient) -> (u32, String) {
 
 #[tokio::test]
 async fn begin_write_leave() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     assert_eq!(client.conversation(), session.conversation);
     let begun = client.begin(&Begin { queue: Some("retail".into()), ..Begin::default() }).await.expect("begun");
@@ -50,8 +57,7 @@ async fn begin_write_leave() {
 
 #[tokio::test]
 async fn a_repeated_id_counts_once_and_another_body_is_a_conflict() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let first = client.submit(json!({"type": "message", "text": "a"}), "m1").await.expect("sent");
     let again = client.submit(json!({"type": "message", "text": "a"}), "m1").await.expect("sent");
@@ -60,12 +66,10 @@ async fn a_repeated_id_counts_once_and_another_body_is_a_conflict() {
     assert_eq!(other.slug(), "conflict");
     assert!(matches!(other, ClientError::Refused { status: 409, .. }));
     // The same id by HTTP is the same event.
-    let bearer = format!("Bearer {}", session.token);
     let post = |text: &str| json!({"client_msg_id": "m1", "text": text}).to_string().into_bytes();
-    let headers = [("authorization", bearer.as_str())];
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, post("a")).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", post("a")).await;
     assert_eq!((status, body["outcome"].as_str()), (200, Some("duplicate")));
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, post("b")).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", post("b")).await;
     assert_eq!((status, body["field"].as_str()), (409, Some("client_msg_id")));
     assert_eq!(stand.port.bodies(&session.conversation), ["a"]);
 }
@@ -74,8 +78,7 @@ async fn a_repeated_id_counts_once_and_another_body_is_a_conflict() {
 /// message once, every number once.
 #[tokio::test]
 async fn reconnects_lose_and_repeat_nothing() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let rounds = scaled(1_000, 10_000);
     let mut seen = 0;
@@ -117,34 +120,30 @@ async fn reconnects_lose_and_repeat_nothing() {
 /// A resume at every number gives exactly the rest, on the WebSocket, the event stream and the long poll alike.
 #[tokio::test]
 async fn every_face_has_the_same_numbers() {
-    let stand = stand_with(|config| config.web.page = 3).await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|config| config.web.page = 3).await;
     stand.port.flood(&session.conversation, 10, 20);
     for after in 0..10 {
         let mut client = WebClient::connect(&stand.base, &session.token, after).await.expect("welcome");
         for n in after + 1..=10 {
             assert_eq!(event(&mut client).await.0, n);
         }
-        let polled = poll_all(&stand.base, &session.token, after).await;
+        let polled = poll_all(&stand, &session.token, after).await;
         assert_eq!(polled, (after + 1..=10).collect::<Vec<_>>());
-        let streamed = stream_items(&stand.base, &session.token, after, 10 - after as usize).await;
+        let streamed = stream_items(&stand, &session.token, after, 10 - after as usize).await;
         assert_eq!(streamed, polled);
     }
     // Ahead of the transcript: told, and everything again.
     let client = WebClient::connect(&stand.base, &session.token, 11).await.expect("welcome");
     assert_eq!(client.newest(), 0);
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
-    let (status, body) = send(&stand.base, "GET", "/v1/web/transcript?after=11", &headers, Vec::new()).await.expect("answer");
+    let (status, body) = stand.call(&session.token, "GET", "/v1/web/transcript?after=11", Vec::new()).await;
     assert_eq!((status, body["type"].as_str()), (409, Some("/problems/resume-ahead")));
 }
 
-async fn poll_all(base: &str, token: &str, mut after: u32) -> Vec<u32> {
-    let bearer = format!("Bearer {token}");
+async fn poll_all(stand: &Stand, token: &str, mut after: u32) -> Vec<u32> {
     let mut out = Vec::new();
     loop {
         let path = format!("/v1/web/transcript?after={after}&wait_s=0");
-        let (status, body) = send(base, "GET", &path, &[("authorization", &bearer)], Vec::new()).await.expect("an answer");
+        let (status, body) = stand.call(token, "GET", &path, Vec::new()).await;
         assert_eq!(status, 200, "{body}");
         let items = body["items"].as_array().cloned().unwrap_or_default();
         if items.is_empty() {
@@ -156,46 +155,33 @@ async fn poll_all(base: &str, token: &str, mut after: u32) -> Vec<u32> {
     }
 }
 
-async fn stream_items(base: &str, token: &str, after: u32, count: usize) -> Vec<u32> {
-    let host = base.trim_start_matches("http://");
-    let mut socket = tokio::net::TcpStream::connect(host).await.expect("connected");
-    let head =
-        format!("GET /v1/web/events HTTP/1.1\r\nhost: {host}\r\nauthorization: Bearer {token}\r\nlast-event-id: {after}\r\n\r\n");
-    socket.write_all(head.as_bytes()).await.expect("written");
-    let (mut text, mut buffer) = (String::new(), [0_u8; 4_096]);
+async fn stream_items(stand: &Stand, token: &str, after: u32, count: usize) -> Vec<u32> {
+    let mut events = Events::open(stand, token, &format!("last-event-id: {after}\r\n")).await;
     loop {
-        let ids: Vec<u32> = text.lines().filter_map(|line| line.strip_prefix("id: ")?.parse().ok()).collect();
+        let ids: Vec<u32> = events.text.lines().filter_map(|line| line.strip_prefix("id: ")?.parse().ok()).collect();
         if ids.len() >= count {
             return ids;
         }
-        let read = socket.read(&mut buffer).await.expect("read");
-        assert!(read > 0, "the stream ended: {text}");
-        text.push_str(&String::from_utf8_lossy(&buffer[..read]));
+        events.read().await;
     }
 }
 
 #[tokio::test]
 async fn a_long_poll_waits_for_the_item() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
-    let poll = send(&stand.base, "GET", "/v1/web/transcript?after=0&wait_s=20", &headers, Vec::new());
+    let (stand, session) = visited(|_| {}).await;
+    let poll = stand.call(&session.token, "GET", "/v1/web/transcript?after=0&wait_s=20", Vec::new());
     let write = async {
         stand.wait_gauge("web_connections", 1).await;
         stand.port.flood(&session.conversation, 1, 10);
     };
-    let (answer, ()) = tokio::join!(poll, write);
-    let (status, body) = answer.expect("an answer");
+    let ((status, body), ()) = tokio::join!(poll, write);
     assert_eq!((status, body["n"].as_u64()), (200, Some(1)));
     assert_eq!(body["items"][0]["text"], "00000000xx");
 }
 
 #[tokio::test]
 async fn field_limits_at_one_above_and_ten_times_above() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
+    let (stand, session) = visited(|_| {}).await;
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let list = |prefix: &str, count: usize| (0..count).map(|i| format!("{prefix}{i}")).collect::<Vec<_>>();
     let skills = move |count: usize| list("s", count).into_iter().map(|name| (name, json!(3))).collect::<serde_json::Map<_, _>>();
@@ -221,9 +207,7 @@ async fn field_limits_at_one_above_and_ten_times_above() {
             body["client_msg_id"] = json!(id);
             body.as_object_mut().expect("an object").remove("type");
             let by_socket = client.submit(frame, &id).await;
-            let (status, by_http) = send(&stand.base, "POST", path, &[("authorization", &bearer)], body.to_string().into_bytes())
-                .await
-                .expect("answer");
+            let (status, by_http) = stand.call(&session.token, "POST", path, body.to_string().into_bytes()).await;
             let refused_field = |error: &ClientError| matches!(error, ClientError::Refused { status: 422, .. });
             let form_refused = by_socket.as_ref().is_err_and(refused_field);
             assert_eq!(!form_refused, fine, "{kind}.{field} of {size}: {by_socket:?}");
@@ -249,15 +233,13 @@ async fn field_limits_at_one_above_and_ten_times_above() {
 /// HTTP bodies and WebSocket messages: 16 KiB pass, a byte more does not, and ten times more is not even buffered.
 #[tokio::test]
 async fn giant_frames_close_1009_and_giant_bodies_are_413() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
+    let (stand, session) = visited(|_| {}).await;
     let padded = |size: usize| {
         let frame = r#"{"type":"ping"}"#;
         format!("{frame}{}", " ".repeat(size - frame.len()))
     };
     for (size, fine) in [(16_384, true), (16_385, false), (163_840, false), (10 << 20, false)] {
-        let mut socket = raw(&stand.base, &session.token).await;
+        let mut socket = raw(&stand, &session.token).await;
         // A giant may be refused before all of it is written.
         let written = socket.send(Message::text(padded(size))).await;
         assert!(written.is_ok() || !fine, "{size}");
@@ -265,16 +247,15 @@ async fn giant_frames_close_1009_and_giant_bodies_are_413() {
             Ended::Frame(frame) => assert!(fine && frame["type"] == "pong", "{size}: {frame}"),
             Ended::Close(code) => assert!(!fine && code == 1009, "{size}: {code}"),
         }
-        let headers = [("authorization", bearer.as_str())];
         if size <= 1 << 20 {
             let body = format!("{{\"client_msg_id\":\"x{size}\",\"text\":\"x\"}}{}", " ".repeat(size));
             let body = body.as_bytes()[..size].to_vec();
-            let (status, _) = send(&stand.base, "POST", "/v1/web/messages", &headers, body).await.expect("an answer");
+            let (status, _) = stand.call(&session.token, "POST", "/v1/web/messages", body).await;
             assert_eq!(status, if fine { 200 } else { 413 }, "{size}");
         }
     }
     // A message in many small fragments is one message.
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     for part in 0..20 {
         let opcode = OpCode::Data(if part == 0 { Data::Text } else { Data::Continue });
         let header = FrameHeader { is_final: false, opcode, ..FrameHeader::default() };
@@ -286,17 +267,14 @@ async fn giant_frames_close_1009_and_giant_bodies_are_413() {
     assert_eq!(stand.handle.count("closed_giant"), 4);
 }
 
-type Raw = tokio_tungstenite::WebSocketStream<tokio_tungstenite::MaybeTlsStream<tokio::net::TcpStream>>;
-
-enum Ended {
+pub enum Ended {
     Frame(Value),
     Close(u16),
 }
 
 /// A WebSocket past its welcome.
-async fn raw(base: &str, token: &str) -> Raw {
-    let url = format!("{}/v1/web/ws", base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+async fn raw(stand: &Stand, token: &str) -> Raw {
+    let mut socket = stand.socket("/v1/web/ws").await;
     socket.send(Message::text(json!({"type": "hello", "token": token}).to_string())).await.expect("written");
     match answer(&mut socket).await {
         Ended::Frame(frame) => assert_eq!(frame["type"], "welcome"),
@@ -305,15 +283,25 @@ async fn raw(base: &str, token: &str) -> Raw {
     socket
 }
 
-async fn answer(socket: &mut Raw) -> Ended {
+/// Types of the frames that come until the server closes, which it must do with `expected`.
+async fn kinds_until_close(socket: &mut Raw, expected: u16) -> Vec<String> {
+    let mut kinds = Vec::new();
+    loop {
+        match answer(socket).await {
+            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
+            Ended::Close(code) => {
+                assert_eq!(code, expected);
+                return kinds;
+            }
+        }
+    }
+}
+
+/// The next frame, or the close code.
+pub async fn receive(socket: &mut Raw) -> Ended {
     loop {
         match socket.next().await {
-            Some(Ok(Message::Text(text))) => {
-                let frame: Value = serde_json::from_str(&text).expect("JSON");
-                if frame["type"] != "item" {
-                    return Ended::Frame(frame);
-                }
-            }
+            Some(Ok(Message::Text(text))) => return Ended::Frame(serde_json::from_str(&text).expect("JSON")),
             Some(Ok(Message::Close(Some(frame)))) => return Ended::Close(frame.code.into()),
             Some(Ok(_)) => {}
             other => panic!("neither frame nor close: {other:?}"),
@@ -321,10 +309,18 @@ async fn answer(socket: &mut Raw) -> Ended {
     }
 }
 
+async fn answer(socket: &mut Raw) -> Ended {
+    loop {
+        match receive(socket).await {
+            Ended::Frame(frame) if frame["type"] == "item" => {}
+            ended => return ended,
+        }
+    }
+}
+
 #[tokio::test]
 async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let deep = format!(r#"{{"type":"ping","x":{}{}}}"#, "[".repeat(200), "]".repeat(200));
     let table = [
         ("{", "malformed", None),
@@ -347,7 +343,7 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
         (r#"{"type":"ack","n":-1}"#, "bad-field", Some("n")),
         (r#"{"type":"hello","token":"x"}"#, "out-of-order", None),
     ];
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     for (text, slug, field) in table {
         socket.send(Message::text(text)).await.expect("written");
         let Ended::Frame(frame) = answer(&mut socket).await else { panic!("{text} closed the connection") };
@@ -364,13 +360,12 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
     socket.send(Message::Frame(bad)).await.expect("written");
     assert!(matches!(answer(&mut socket).await, Ended::Close(1007)));
     // Binary.
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     socket.send(Message::binary(vec![1, 2, 3])).await.expect("written");
     assert!(matches!(answer(&mut socket).await, Ended::Close(1003)));
     // A first frame that is no hello.
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
     for first in [r#"{"type":"ping2"}"#, r#"{"type":"message","client_msg_id":"a","text":"x"}"#] {
-        let (mut socket, _) = tokio_tungstenite::connect_async(&url).await.expect("connected");
+        let mut socket = stand.socket("/v1/web/ws").await;
         socket.send(Message::text(first)).await.expect("written");
         assert!(matches!(answer(&mut socket).await, Ended::Frame(frame) if frame["type"] == "error"));
         assert!(matches!(answer(&mut socket).await, Ended::Close(1008)));
@@ -381,16 +376,14 @@ async fn hostile_frames_are_answered_by_name_or_closed_by_code() {
 #[tokio::test]
 async fn nobody_says_hello() {
     let stand = stand_with(|config| config.web.hello = Millis(30)).await;
-    let url = format!("{}/v1/web/ws", stand.base.replace("http://", "ws://"));
-    let (mut socket, _) = tokio_tungstenite::connect_async(url).await.expect("connected");
+    let mut socket = stand.socket("/v1/web/ws").await;
     assert!(matches!(answer(&mut socket).await, Ended::Close(1008)));
     stand.wait_gauge("web_connections", 0).await;
 }
 
 #[tokio::test]
 async fn tokens_bad_expired_foreign() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let grant = |tenant, account| CustomerGrant { tenant, account, conversation: ConversationId(5), customer: CustomerId::NONE };
     let past = auth::TokenAuthority::new(crate::contract::support::ring(1), std::sync::Arc::new(|| 1_000));
     let foreign_key = auth::TokenAuthority::new(crate::contract::support::ring(3), auth::system_clock());
@@ -492,8 +485,7 @@ async fn sessions_visitors_and_identities() {
 
 #[tokio::test]
 async fn foreign_origins_are_refused_on_every_face() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|_| {}).await;
     let bearer = format!("Bearer {}", session.token);
     for (origin, fine) in [
         ("https://shop.example", true),
@@ -517,10 +509,7 @@ async fn foreign_origins_are_refused_on_every_face() {
 
 #[tokio::test]
 async fn http_input_is_judged_as_strictly() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
+    let (stand, session) = visited(|_| {}).await;
     for (path, status, field) in [
         ("/v1/web/transcript?after=x", 400, "after"),
         ("/v1/web/transcript?after=4294967296", 400, "after"),
@@ -535,7 +524,7 @@ async fn http_input_is_judged_as_strictly() {
             // In its limit: it would wait, so something is there first.
             stand.port.flood(&session.conversation, 1, 10);
         }
-        let (found, body) = send(&stand.base, "GET", path, &headers, Vec::new()).await.expect("an answer");
+        let (found, body) = stand.call(&session.token, "GET", path, Vec::new()).await;
         assert_eq!(found, if status == 0 { 200 } else { status }, "{path}: {body}");
         if status != 0 {
             assert_eq!(body["field"], field, "{path}: {body}");
@@ -543,16 +532,13 @@ async fn http_input_is_judged_as_strictly() {
     }
     let (status, _) = send(&stand.base, "GET", "/v1/web/ws", &[], Vec::new()).await.expect("an answer");
     assert_eq!(status, 400, "not an upgrade");
-    let (status, body) = send(&stand.base, "POST", "/v1/web/messages", &headers, b"\xff\xfe".to_vec()).await.expect("an answer");
+    let (status, body) = stand.call(&session.token, "POST", "/v1/web/messages", b"\xff\xfe".to_vec()).await;
     assert_eq!((status, body["type"].as_str()), (400, Some("/problems/malformed")));
 }
 
 #[tokio::test]
 async fn refusals_and_pressure_are_told_in_the_channels_terms() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let bearer = format!("Bearer {}", session.token);
-    let headers = [("authorization", bearer.as_str())];
+    let (stand, session) = visited(|_| {}).await;
     let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let begin = Begin { queue: Some("nowhere".into()), ..Begin::default() };
     assert_eq!(client.begin(&begin).await.expect_err("refused").slug(), "unknown-queue");
@@ -565,7 +551,7 @@ async fn refusals_and_pressure_are_told_in_the_channels_terms() {
     assert!(!client.submit(json!({"type": "message", "text": "x"}), "b1").await.expect("taken").duplicate);
     stand.port.busy(1);
     let body = json!({"client_msg_id": "b2", "text": "y"}).to_string().into_bytes();
-    let (status, answer) = send(&stand.base, "POST", "/v1/web/messages", &headers, body).await.expect("an answer");
+    let (status, answer) = stand.call(&session.token, "POST", "/v1/web/messages", body).await;
     assert_eq!((status, answer["retry_after_ms"].as_u64()), (503, Some(20)));
 }
 
@@ -573,9 +559,8 @@ async fn refusals_and_pressure_are_told_in_the_channels_terms() {
 /// answered in order.
 #[tokio::test]
 async fn a_frozen_router_bounds_what_a_connection_holds() {
-    let stand = stand_with(|config| config.web.pending = 4).await;
-    let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let (stand, session) = visited(|config| config.web.pending = 4).await;
+    let mut socket = raw(&stand, &session.token).await;
     stand.port.freeze(true);
     for i in 0..50 {
         let frame = json!({"type": "message", "client_msg_id": format!("m{i}"), "text": format!("{i}")});
@@ -599,31 +584,21 @@ async fn too_fast_is_told_and_then_closed() {
     })
     .await;
     let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let mut socket = raw(&stand, &session.token).await;
     // The hello took one of five.
     for i in 0..15 {
         let frame = json!({"type": "message", "client_msg_id": format!("m{i}"), "text": "x"});
         socket.send(Message::text(frame.to_string())).await.expect("written");
     }
-    let mut kinds = Vec::new();
-    loop {
-        match answer(&mut socket).await {
-            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
-            Ended::Close(code) => {
-                assert_eq!(code, 1008);
-                break;
-            }
-        }
-    }
+    let kinds = kinds_until_close(&mut socket, 1008).await;
     assert_eq!(kinds.iter().filter(|kind| *kind == "ack").count(), 4);
     assert_eq!(kinds.iter().filter(|kind| *kind == "busy").count(), 10);
     // HTTP has the same rate, one bucket a conversation.
     let session = stand.session("visitor-0000000002").await;
-    let bearer = format!("Bearer {}", session.token);
     let mut statuses = Vec::new();
     for i in 0..8 {
         let body = json!({"client_msg_id": format!("m{i}"), "text": "x"}).to_string().into_bytes();
-        statuses.push(send(&stand.base, "POST", "/v1/web/messages", &[("authorization", &bearer)], body).await.expect("answer").0);
+        statuses.push(stand.call(&session.token, "POST", "/v1/web/messages", body).await.0);
     }
     assert_eq!(statuses[..5], [200; 5]);
     assert!(statuses[5..].contains(&429), "{statuses:?}");
@@ -631,8 +606,7 @@ async fn too_fast_is_told_and_then_closed() {
 
 #[tokio::test]
 async fn connections_end_at_their_limit() {
-    let stand = stand_with(|config| config.web.connections = 2).await;
-    let session = stand.session(VISITOR).await;
+    let (stand, session) = visited(|config| config.web.connections = 2).await;
     let first = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     let _second = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
     for _ in 0..20 {
@@ -647,9 +621,8 @@ async fn connections_end_at_their_limit() {
 /// A reader that stops reading is cut off with 1013 after a bounded stall, and holds one page at most meanwhile.
 #[tokio::test]
 async fn a_slow_reader_is_cut_off() {
-    let stand = stand_with(|config| config.web.stall = Millis(300)).await;
-    let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let (stand, session) = visited(|config| config.web.stall = Millis(300)).await;
+    let mut socket = raw(&stand, &session.token).await;
     // Far more than the socket buffers of both ends hold.
     stand.port.flood(&session.conversation, 8_000, 4_096);
     stand.wait_count("closed_slow", 1).await;
@@ -675,9 +648,8 @@ async fn a_slow_reader_is_cut_off() {
 
 #[tokio::test]
 async fn a_drain_answers_what_is_in_flight_and_says_bye() {
-    let stand = stand().await;
-    let session = stand.session(VISITOR).await;
-    let mut socket = raw(&stand.base, &session.token).await;
+    let (stand, session) = visited(|_| {}).await;
+    let mut socket = raw(&stand, &session.token).await;
     let mut idle = WebClient::connect(&stand.base, &stand.session("visitor-0000000002").await.token, 0).await.expect("welcome");
     stand.port.freeze(true);
     for i in 0..3 {
@@ -689,16 +661,7 @@ async fn a_drain_answers_what_is_in_flight_and_says_bye() {
     let drained = tokio::spawn(async move { handle.drain(Millis(700)).await });
     assert_eq!(idle.next_event().await.expect("bye"), WebEvent::Bye(Duration::from_millis(700)));
     stand.port.freeze(false);
-    let mut kinds = Vec::new();
-    loop {
-        match answer(&mut socket).await {
-            Ended::Frame(frame) => kinds.push(frame["type"].as_str().expect("a type").to_owned()),
-            Ended::Close(code) => {
-                assert_eq!(code, 1012);
-                break;
-            }
-        }
-    }
+    let kinds = kinds_until_close(&mut socket, 1012).await;
     // What waited behind was given back first; what was in flight is acknowledged.
     assert_eq!(kinds, ["busy", "busy", "ack", "bye"]);
     drained.await.expect("drained");
@@ -714,8 +677,7 @@ async fn many_connections_at_once() {
     for i in 0..count {
         let stand = std::sync::Arc::clone(&stand);
         all.spawn(async move {
-            let session = stand.session(&format!("visitor-{i:010}")).await;
-            let mut client = WebClient::connect(&stand.base, &session.token, 0).await.expect("welcome");
+            let mut client = stand.page(&format!("visitor-{i:010}")).await;
             client.begin(&Begin::default()).await.expect("begun");
             client.wait_for("queued").await.expect("queued");
             client.leave().await.expect("left");

@@ -33,6 +33,20 @@ impl Timestamp {
 }
 
 impl Millis {
+    /// The length of a unit: `ms`, `s`, `min`, `h` or `d`.
+    #[must_use]
+    pub fn of_unit(unit: &str) -> Option<Self> {
+        let units = [("ms", 1), ("s", 1_000), ("min", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
+        units.into_iter().find(|(name, _)| *name == unit).map(|(_, ms)| Self(ms))
+    }
+
+    /// Parses a whole number with a unit, such as `30s`; none for anything else, overflow included.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+        number.parse::<u64>().ok()?.checked_mul(Self::of_unit(unit.trim_start())?.0).map(Self)
+    }
+
     /// Whole seconds as a span.
     pub const fn from_secs(secs: u64) -> Self {
         Self(secs.saturating_mul(1_000))

@@ -1,6 +1,7 @@
 //! Keys and what is stored under them: durable before it is needed, gone when it is destroyed, whatever the disk does in between.
 
 use super::{Hand, TENANT, address, bytes, customer, get, limits, none, put, scaled, seed};
+use crate::support::disk::{Hooked, Hooks};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -165,68 +166,23 @@ fn a_disk_that_fails_takes_nobody_new_and_keeps_those_who_are_there() {
 }
 
 /// A disk whose next sync waits until it is let, and says when it is done.
-#[derive(Clone)]
-struct Slow {
-    disk: FaultyDisk,
-    gate: Arc<Gate>,
-}
-
 struct Gate {
     held: Mutex<Option<Receiver<()>>>,
     begun: SyncSender<()>,
     is_done: AtomicBool,
 }
 
-struct SlowFile(<FaultyDisk as Disk>::File, Slow);
-
-impl Disk for Slow {
-    type File = SlowFile;
-    fn create(&self, name: &str) -> io::Result<SlowFile> {
-        Ok(SlowFile(self.disk.create(name)?, self.clone()))
-    }
-    fn open(&self, name: &str) -> io::Result<SlowFile> {
-        Ok(SlowFile(self.disk.open(name)?, self.clone()))
-    }
-    fn list(&self) -> io::Result<Vec<String>> {
-        self.disk.list()
-    }
-    fn remove(&self, name: &str) -> io::Result<()> {
-        self.disk.remove(name)
-    }
-    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.disk.rename(from, to)
-    }
-    fn sync_dir(&self) -> io::Result<()> {
-        self.disk.sync_dir()
-    }
-}
-
-impl DiskFile for SlowFile {
-    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buffer, offset)
-    }
-    fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<usize> {
-        self.0.write_at(bytes, offset)
-    }
-    fn sync_data(&self) -> io::Result<()> {
-        let Gate { held, begun, is_done } = &*self.1.gate;
+impl Hooks for Arc<Gate> {
+    fn sync(&self, file: &impl DiskFile) -> io::Result<()> {
+        let Gate { held, begun, is_done } = &**self;
         let held = held.lock().unwrap().take();
         if let Some(let_go) = &held {
             begun.send(()).unwrap();
             let_go.recv().unwrap();
         }
-        self.0.sync_data()?;
+        file.sync_data()?;
         is_done.fetch_or(held.is_some(), Ordering::SeqCst);
         Ok(())
-    }
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
-    }
-    fn preallocate(&self, len: u64) -> io::Result<()> {
-        self.0.preallocate(len)
-    }
-    fn len(&self) -> io::Result<u64> {
-        self.0.len()
     }
 }
 
@@ -234,14 +190,11 @@ impl DiskFile for SlowFile {
 #[test]
 fn whoever_asks_while_a_key_is_written_waits_for_it() {
     let (begun, has_begun) = sync_channel(1);
-    let slow = Slow {
-        disk: FaultyDisk::new(seed()),
-        gate: Arc::new(Gate { held: Mutex::new(None), begun, is_done: AtomicBool::new(false) }),
-    };
-    let (keys, _) = Keys::open(slow.clone(), Hand::new().clock()).expect("the disk is well");
+    let gate = Arc::new(Gate { held: Mutex::new(None), begun, is_done: AtomicBool::new(false) });
+    let (keys, _) = Keys::open(Hooked(FaultyDisk::new(seed()), Arc::clone(&gate)), Hand::new().clock()).expect("the disk is well");
     says(&keys, 1, 0, 1);
     let (let_go, held) = sync_channel(1);
-    *slow.gate.held.lock().unwrap() = Some(held);
+    *gate.held.lock().unwrap() = Some(held);
     std::thread::scope(|scope| {
         scope.spawn(|| keys.settle().expect("durable"));
         has_begun.recv().unwrap();
@@ -252,7 +205,7 @@ fn whoever_asks_while_a_key_is_written_waits_for_it() {
         });
         asks.send(()).unwrap();
         keys.settle().expect("durable");
-        assert!(slow.gate.is_done.load(Ordering::SeqCst), "it was told before the key was on the disk");
+        assert!(gate.is_done.load(Ordering::SeqCst), "it was told before the key was on the disk");
     });
 }
 

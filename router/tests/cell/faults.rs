@@ -5,6 +5,7 @@
 //! it, a sink that forgets an effect of the start. Default 40 power cuts, 2,000 with `TIDEGATE_NIGHTLY=1`.
 
 use crate::cell::support::{Hand, TENANT, bootstrap, config, count, log_of, seed};
+use crate::support::disk::{Hooked, Hooks};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -163,55 +164,17 @@ fn power_cuts_lose_nothing_that_was_answered() {
 
 /// A disk whose syncs return at once and do nothing.
 #[derive(Clone)]
-struct NoSync(FaultyDisk);
-struct NoSyncFile(<FaultyDisk as Disk>::File);
+struct NoSync;
 
-impl Disk for NoSync {
-    type File = NoSyncFile;
-    fn create(&self, name: &str) -> io::Result<NoSyncFile> {
-        self.0.create(name).map(NoSyncFile)
-    }
-    fn open(&self, name: &str) -> io::Result<NoSyncFile> {
-        self.0.open(name).map(NoSyncFile)
-    }
-    fn list(&self) -> io::Result<Vec<String>> {
-        self.0.list()
-    }
-    fn remove(&self, name: &str) -> io::Result<()> {
-        self.0.remove(name)
-    }
-    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.0.rename(from, to)
-    }
-    fn sync_dir(&self) -> io::Result<()> {
-        self.0.sync_dir()
-    }
-}
-
-impl DiskFile for NoSyncFile {
-    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buffer, offset)
-    }
-    fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<usize> {
-        self.0.write_at(bytes, offset)
-    }
-    fn sync_data(&self) -> io::Result<()> {
+impl Hooks for NoSync {
+    fn sync(&self, _: &impl DiskFile) -> io::Result<()> {
         Ok(())
-    }
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
-    }
-    fn preallocate(&self, len: u64) -> io::Result<()> {
-        self.0.preallocate(len)
-    }
-    fn len(&self) -> io::Result<u64> {
-        self.0.len()
     }
 }
 
 #[test]
 fn a_node_without_fsync_is_caught() {
-    let verdict = power_cuts(40, seed(3), |disk| NoSync(disk.clone()), |log| Box::new(log));
+    let verdict = power_cuts(40, seed(3), |disk| Hooked(disk.clone(), NoSync), |log| Box::new(log));
     let why = verdict.expect_err("forty power cuts without a sync went unnoticed");
     println!("caught: {why}");
 }

@@ -95,15 +95,17 @@ fn strays(file: &str, text: &str) -> Vec<String> {
 
 #[test]
 fn no_queue_is_made_beside_the_registry() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut files = Vec::new();
-    sources(&root, &mut files);
-    assert!(files.len() > 20);
+    for name in ["cell", "store", "cluster", "node", "api"] {
+        sources(&root.join(name).join("src"), &mut files);
+    }
+    assert!(files.len() > 150);
     let found: Vec<String> = files
         .iter()
         .filter(|path| path.file_name().is_none_or(|n| n != "tests.rs"))
         .flat_map(|path| {
-            let file = path.strip_prefix(&root).unwrap().to_string_lossy().into_owned();
+            let file = path.strip_prefix(root).unwrap().iter().skip(2).collect::<PathBuf>().to_string_lossy().into_owned();
             strays(&file, &std::fs::read_to_string(path).unwrap())
         })
         .collect();
@@ -128,9 +130,10 @@ fn unseen(file: &str, text: &str) -> Vec<String> {
 
 #[test]
 fn the_cell_takes_its_locks_and_threads_from_one_place() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("cell/src");
     let mut files = vec![root.join("gauge.rs"), root.join("log_time.rs")];
     sources(&root.join("cell"), &mut files);
+    sources(&root.join("ports"), &mut files);
     sources(&root.join("transcript"), &mut files);
     let found: Vec<String> =
         files.iter().flat_map(|path| unseen(&path.display().to_string(), &std::fs::read_to_string(path).unwrap())).collect();

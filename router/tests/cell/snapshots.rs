@@ -5,12 +5,13 @@
 //! an input out.
 
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, log_of, push, replay, seed, settled};
+use crate::support::disk::{Hooked, Hooks};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use tidegate_core::Guard;
 use tidegate_core::rig::RigConfig;
-use tidegate_journal::{Disk, DiskFile, FaultyDisk};
+use tidegate_journal::{Disk, FaultyDisk};
 use tidegate_router::cell::{Cell, CellConfig, CellHandle, Machines, NoSink, Retain, Stage};
 
 fn on_keeper() -> bool {
@@ -30,31 +31,23 @@ enum Door {
 }
 
 #[derive(Clone)]
-struct Gated {
-    disk: FaultyDisk,
-    gate: Arc<(Mutex<(Door, u64)>, Condvar)>,
+struct Gate(Arc<(Mutex<(Door, u64)>, Condvar)>);
+
+fn gated() -> Hooked<Gate> {
+    Hooked(FaultyDisk::new(1), Gate(Arc::new((Mutex::new((Door::Open, 0)), Condvar::new()))))
 }
 
-struct GatedFile {
-    file: <FaultyDisk as Disk>::File,
-    disk: Gated,
-}
-
-impl Gated {
-    fn new() -> Self {
-        Self { disk: FaultyDisk::new(1), gate: Arc::new((Mutex::new((Door::Open, 0)), Condvar::new())) }
-    }
-
+impl Gate {
     fn set(&self, door: Door) {
-        self.gate.0.lock().unwrap().0 = door;
-        self.gate.1.notify_all();
+        self.0.0.lock().unwrap().0 = door;
+        self.0.1.notify_all();
     }
 
     /// Blocks until the keeper stands at the closed door.
     fn await_keeper(&self) {
-        let mut state = self.gate.0.lock().unwrap();
+        let mut state = self.0.0.lock().unwrap();
         while state.1 == 0 {
-            state = self.gate.1.wait(state).unwrap();
+            state = self.0.1.wait(state).unwrap();
         }
     }
 
@@ -62,11 +55,11 @@ impl Gated {
         if !on_keeper() {
             return Ok(());
         }
-        let mut state = self.gate.0.lock().unwrap();
+        let mut state = self.0.0.lock().unwrap();
         state.1 += 1;
-        self.gate.1.notify_all();
+        self.0.1.notify_all();
         while reading && state.0 == Door::Closed {
-            state = self.gate.1.wait(state).unwrap();
+            state = self.0.1.wait(state).unwrap();
         }
         state.1 -= 1;
         match state.0 {
@@ -77,48 +70,12 @@ impl Gated {
     }
 }
 
-impl Disk for Gated {
-    type File = GatedFile;
-    fn create(&self, name: &str) -> io::Result<GatedFile> {
-        self.pass(false)?;
-        Ok(GatedFile { file: self.disk.create(name)?, disk: self.clone() })
+impl Hooks for Gate {
+    fn before_create(&self) -> io::Result<()> {
+        self.pass(false)
     }
-    fn open(&self, name: &str) -> io::Result<GatedFile> {
-        Ok(GatedFile { file: self.disk.open(name)?, disk: self.clone() })
-    }
-    fn list(&self) -> io::Result<Vec<String>> {
-        self.disk.list()
-    }
-    fn remove(&self, name: &str) -> io::Result<()> {
-        self.disk.remove(name)
-    }
-    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.disk.rename(from, to)
-    }
-    fn sync_dir(&self) -> io::Result<()> {
-        self.disk.sync_dir()
-    }
-}
-
-impl DiskFile for GatedFile {
-    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.disk.pass(true)?;
-        self.file.read_at(buffer, offset)
-    }
-    fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<usize> {
-        self.file.write_at(bytes, offset)
-    }
-    fn sync_data(&self) -> io::Result<()> {
-        self.file.sync_data()
-    }
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file.set_len(len)
-    }
-    fn preallocate(&self, len: u64) -> io::Result<()> {
-        self.file.preallocate(len)
-    }
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
+    fn before_read(&self) -> io::Result<()> {
+        self.pass(true)
     }
 }
 
@@ -146,15 +103,15 @@ fn pauses(cell: &CellHandle) -> u64 {
 
 #[test]
 fn decisions_go_on_while_a_snapshot_is_made() {
-    let (disk, hand, kept) = (Gated::new(), Arc::new(Hand::default()), Kept::new(1));
+    let (disk, hand, kept) = (gated(), Arc::new(Hand::default()), Kept::new(1));
     let (cell, _) = Cell::start(asked_for(&hand), disk.clone(), Box::new(kept.clone())).unwrap();
     bootstrap(&cell, TENANT);
     let mut driver = Driver::new(RigConfig::small(seed(90)), 0, 0, &kept);
     driver.run(&cell, &hand, 500).unwrap();
-    disk.set(Door::Closed);
+    disk.1.set(Door::Closed);
     let wanted = cell.status().applied;
     cell.request_snapshot();
-    disk.await_keeper();
+    disk.1.await_keeper();
     // The keeper stands in the middle of it and will not move: everything is decided and answered all the same.
     let from = cell.status().applied;
     for _ in 0..1_500 {
@@ -162,7 +119,7 @@ fn decisions_go_on_while_a_snapshot_is_made() {
     }
     let status = cell.status();
     assert!(status.applied.0 >= from.0 + 1_500 && status.snapshot.0 == 0, "{status:?}");
-    disk.set(Door::Open);
+    disk.1.set(Door::Open);
     while cell.status().snapshot < wanted {
         std::thread::yield_now();
     }
@@ -238,19 +195,19 @@ fn a_replay_that_leaves_an_entry_out_is_caught_and_nothing_is_written() {
 
 #[test]
 fn a_disk_that_fails_the_keeper_is_told_and_harms_nothing_else() {
-    let (disk, hand, kept) = (Gated::new(), Arc::new(Hand::default()), Kept::new(1));
+    let (disk, hand, kept) = (gated(), Arc::new(Hand::default()), Kept::new(1));
     let (cell, _) = Cell::start(asked_for(&hand), disk.clone(), Box::new(kept.clone())).unwrap();
     bootstrap(&cell, TENANT);
     let mut driver = Driver::new(RigConfig::small(seed(93)), 0, 0, &kept);
     for (failures, door) in [(1, Door::NoRead), (2, Door::NoCreate)] {
         driver.run(&cell, &hand, 200).unwrap();
-        disk.set(door);
+        disk.1.set(door);
         assert!(!snapshot(&cell));
         let status = cell.status();
         assert_eq!((status.snapshot_failures, status.snapshot_differences), (failures, 0), "{status:?}");
         assert!(status.snapshot_failure.as_deref().is_some_and(|why| why.contains("the gate")), "{status:?}");
         driver.run(&cell, &hand, 200).unwrap();
-        disk.set(Door::Open);
+        disk.1.set(Door::Open);
         assert!(snapshot(&cell), "{:?}", cell.status());
     }
     cell.drain().unwrap();
@@ -258,14 +215,14 @@ fn a_disk_that_fails_the_keeper_is_told_and_harms_nothing_else() {
 
 #[test]
 fn a_drain_does_not_wait_for_a_snapshot_that_is_under_way() {
-    let (disk, hand, kept) = (Gated::new(), Arc::new(Hand::default()), Kept::new(1));
+    let (disk, hand, kept) = (gated(), Arc::new(Hand::default()), Kept::new(1));
     let (cell, _) = Cell::start(asked_for(&hand), disk.clone(), Box::new(kept.clone())).unwrap();
     bootstrap(&cell, TENANT);
     // More than the keeper replays between two looks at whether to go on.
     Driver::new(RigConfig::small(seed(94)), 0, 0, &kept).run(&cell, &hand, 4_000).unwrap();
-    disk.set(Door::Closed);
+    disk.1.set(Door::Closed);
     cell.request_snapshot();
-    disk.await_keeper();
+    disk.1.await_keeper();
     let draining = std::thread::spawn({
         let cell = cell.clone();
         move || cell.drain()
@@ -273,7 +230,7 @@ fn a_drain_does_not_wait_for_a_snapshot_that_is_under_way() {
     while cell.intake() != tidegate_router::cell::Intake::Closed {
         std::thread::yield_now();
     }
-    disk.set(Door::Open);
+    disk.1.set(Door::Open);
     let drained = draining.join().unwrap().unwrap();
     assert_eq!(drained.snapshot, drained.last);
     assert_eq!((pauses(&cell), cell.status().snapshot_failures), (1, 0));

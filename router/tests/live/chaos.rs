@@ -16,6 +16,7 @@ use tidegate_model::port::{BoxFuture, Ingress};
 use tidegate_model::time::Millis;
 use tidegate_router::cell::{Passage, PassageTap};
 use tidegate_router::live::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel, Victim};
+use tidegate_router::node::NodeHandle;
 use tokio::sync::Notify;
 
 const VICTIMS: [Victim; 7] = [
@@ -247,7 +248,7 @@ impl PushChannel for Way {
 }
 
 /// Serves one contact of a pushed account from end to end, so that its agent's words go through the outbox.
-async fn pushed_contact(node: &tidegate_router::node::NodeHandle, desk: &Desk, conversation: u128, words: u32) {
+async fn pushed_contact(node: &NodeHandle, desk: &Desk, conversation: u128, words: u32) {
     let customer = Customer::new(node, TENANT, PUSHED, conversation);
     customer.begin().await;
     let (offer, _) = within("an offer", desk.offer()).await;
@@ -272,7 +273,7 @@ impl PassageTap for Told {
     }
 }
 
-async fn all_closed(node: &tidegate_router::node::NodeHandle, told: &Told) {
+async fn all_closed(node: &NodeHandle, told: &Told) {
     within("every row is closed", async {
         while !node.query(TENANT, |machine| machine.open_effects().is_empty()).await.expect("known") {
             told.0.notified().await;
@@ -281,19 +282,24 @@ async fn all_closed(node: &tidegate_router::node::NodeHandle, told: &Told) {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killed_outboxes_deliver_every_row_once_and_in_order() {
-    let contacts = nightly(600) as u128;
-    let dice = Arc::new(Dice::seeded(0x6f75_7462_6f78));
-    let provider = Provider::new(Promise::AtLeastOnce, &dice, false);
+/// A node that delivers through `provider`, with one agent signed in.
+async fn pushing_to(provider: &Arc<Provider>) -> (NodeHandle, Desk, Arc<Told>) {
     let mut config = config(vec![tenant(1, 1, 1)]);
-    let key = OutboxKey { tenant: TENANT, account: PUSHED };
-    config.push.push((key, Arc::new(Way(Arc::clone(&provider)))));
+    config.push.push((OutboxKey { tenant: TENANT, account: PUSHED }, Arc::new(Way(Arc::clone(provider)))));
     let told = Arc::<Told>::default();
     config.cell.passages = Some(told.clone());
     let node = node_with(config).await;
     let desk = Desk::open(&node, TENANT, 1);
     desk.sign_in().await;
+    (node, desk, told)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn killed_outboxes_deliver_every_row_once_and_in_order() {
+    let contacts = nightly(600) as u128;
+    let dice = Arc::new(Dice::seeded(0x6f75_7462_6f78));
+    let provider = Provider::new(Promise::AtLeastOnce, &dice, false);
+    let (node, desk, told) = pushing_to(&provider).await;
     let closing = Arc::<AtomicBool>::default();
     let killer = tokio::spawn({
         let (node, dice, closing) = (node.clone(), Arc::clone(&dice), Arc::clone(&closing));
@@ -329,14 +335,7 @@ async fn an_unreliable_provider_is_tried_again_or_left_in_doubt_as_promised() {
     let dice = Arc::new(Dice::seeded(0x006d_6179_6265));
     for promise in [Promise::AtLeastOnce, Promise::AtMostOnce] {
         let provider = Provider::new(promise, &dice, true);
-        let mut config = config(vec![tenant(1, 1, 1)]);
-        let key = OutboxKey { tenant: TENANT, account: PUSHED };
-        config.push.push((key, Arc::new(Way(Arc::clone(&provider)))));
-        let told = Arc::<Told>::default();
-        config.cell.passages = Some(told.clone());
-        let node = node_with(config).await;
-        let desk = Desk::open(&node, TENANT, 1);
-        desk.sign_in().await;
+        let (node, desk, told) = pushing_to(&provider).await;
         for contact in 1..=6 {
             pushed_contact(&node, &desk, contact, 5).await;
         }

@@ -1,4 +1,5 @@
 //! Helpers shared by the tests of cells and of whole nodes.
 
 pub mod collector;
+pub mod disk;
 pub mod oracle;

@@ -8,12 +8,13 @@ use crate::problem::Problem;
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time, date};
 use jiff::fmt::temporal::Pieces;
-use jiff::tz::{AmbiguousOffset, Offset, TimeZone, TimeZoneDatabase};
+use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fmt;
 use std::str::FromStr;
 use thiserror::Error;
+pub(crate) use tidegate_sim::calendar::serial_date as serial;
 
 /// Years that are believed.
 pub(crate) const YEARS: std::ops::RangeInclusive<i16> = 1970..=2199;
@@ -85,23 +86,10 @@ impl FromStr for Zone {
     type Err = ZoneError;
 
     fn from_str(text: &str) -> Result<Self, ZoneError> {
-        let rules = fixed(text).or_else(|| TimeZoneDatabase::bundled().get(text).ok());
-        let rules = rules.ok_or_else(|| ZoneError { found: text.chars().take(40).collect() })?;
+        let rules = tidegate_sim::calendar::zone(text).ok_or_else(|| ZoneError { found: text.chars().take(40).collect() })?;
         let name = rules.iana_name().unwrap_or(text).to_owned();
         Ok(Self { name, rules })
     }
-}
-
-fn fixed(text: &str) -> Option<TimeZone> {
-    let (sign, rest) = match text.split_at_checked(1)? {
-        ("+", rest) => (1, rest),
-        ("-", rest) => (-1, rest),
-        _ => return None,
-    };
-    let (hours, minutes) = rest.split_once(':')?;
-    let two = |part: &str| (part.len() == 2).then(|| part.parse::<u8>().ok()).flatten().map(i32::from);
-    let minutes = two(hours).filter(|hours| *hours <= 14)? * 60 + two(minutes).filter(|minutes| *minutes < 60)?;
-    Some(TimeZone::fixed(Offset::from_seconds(sign * minutes * 60).ok()?))
 }
 
 impl fmt::Display for Zone {
@@ -283,16 +271,6 @@ pub(crate) fn american(text: &str) -> Option<Date> {
     let text = text.trim();
     let plain = text.len() == 8 && text.bytes().all(|byte| byte.is_ascii_digit());
     Date::strptime("%m%d%Y", text).ok().filter(|date| plain && YEARS.contains(&date.year()))
-}
-
-/// A spreadsheet's days since 1899-12-30, to the nearest second.
-pub(crate) fn serial(days: f64) -> Option<DateTime> {
-    // 1970 to 2199: smaller numbers are counts, larger ones something else.
-    if !(25_569.0..109_576.0).contains(&days) {
-        return None;
-    }
-    let seconds = (days * 86_400.0).round() as i64;
-    date(1899, 12, 30).at(0, 0, 0, 0).checked_add(jiff::SignedDuration::from_secs(seconds)).ok()
 }
 
 fn believed(local: &DateTime) -> bool {

@@ -63,16 +63,12 @@ impl Span {
 
     fn parse(text: &str) -> Option<Self> {
         let (number, unit) = number_and_rest(text)?;
-        let factor = match unit.trim_start() {
-            "ms" => 0.001,
-            "s" => 1.0,
-            "min" => 60.0,
-            "h" => 3_600.0,
-            "d" => 86_400.0,
-            _ => return None,
-        };
-        Self::from_seconds(number * factor)
+        Self::from_seconds(number * unit_seconds(unit.trim_start())?)
     }
+}
+
+fn unit_seconds(unit: &str) -> Option<f64> {
+    tidegate_model::Millis::of_unit(unit).map(|unit| unit.0 as f64 / 1_000.0)
 }
 
 impl Rate {
@@ -88,14 +84,7 @@ impl Rate {
 
     fn parse(text: &str) -> Option<Self> {
         let (number, rest) = number_and_rest(text)?;
-        let seconds = match rest.trim_start().strip_prefix('/')?.trim_start() {
-            "s" => 1.0,
-            "min" => 60.0,
-            "h" => 3_600.0,
-            "d" => 86_400.0,
-            _ => return None,
-        };
-        Self::per_second(number / seconds)
+        Self::per_second(number / unit_seconds(rest.trim_start().strip_prefix('/')?.trim_start()).filter(|unit| *unit >= 1.0)?)
     }
 }
 

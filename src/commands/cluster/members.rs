@@ -7,7 +7,6 @@
 use super::{cells_of, say, status_of};
 use crate::cli::{Listed, Waits};
 use crate::commands::print_json;
-use crate::config::{self, Environment};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow, bail};
@@ -16,6 +15,7 @@ use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use tidegate_server::config::{self, Environment};
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
 
 /// Nodes tell each other how they stand four times a second: one that was not heard for so long is not counted on.
@@ -172,7 +172,7 @@ fn drafts(
     let draft = |file: &PathBuf| {
         let before = std::fs::read_to_string(file).context("it cannot be read")?;
         let text = changed(&before, &change)?;
-        config::read_text(file, &text, environment).context("the result would be invalid")?;
+        config::read_text(file, &text, environment, &Default::default()).context("the result would be invalid")?;
         anyhow::Ok(Draft { file: file.clone(), text: (text != before).then_some(text) })
     };
     let all = files.config.iter().map(|file| draft(file).with_context(|| format!("{}: no file was changed", file.display())));

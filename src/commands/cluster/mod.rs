@@ -8,9 +8,7 @@ mod members;
 
 use super::{heard, print_json, runtime};
 use crate::cli::{Asked, Cluster};
-use crate::config::{EXAMPLE, EXAMPLE_POLICY, Environment};
 use crate::failure::Failure;
-use crate::floor::random_token;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::{Value, json};
@@ -21,6 +19,8 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::client::http::send;
 use tidegate_model::Timestamp;
+use tidegate_server::config::{EXAMPLE, EXAMPLE_POLICY, Environment};
+use tidegate_server::system::random_token;
 use tidegate_wire::KeyFiles;
 
 /// Days for which the certificates of `init` are good.

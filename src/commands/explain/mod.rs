@@ -5,7 +5,6 @@
 
 mod text;
 
-use super::log::Log;
 use super::{heard, print_json};
 use crate::cli::Explain;
 use crate::failure::Failure;
@@ -20,7 +19,7 @@ use tidegate_router::explain::ContactExplanation;
 
 pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
     let shown = args.dir.display();
-    let log = Log::of(&args.dir)?;
+    let log = super::open_log(&args.dir)?;
     let disk = RealDisk::open(&log)
         .with_context(|| {
             let (tenant, contact) = (args.tenant.unwrap_or(1), args.contact.0);

@@ -201,7 +201,7 @@ impl Readers {
         let input = |error: read::ReadError| Failure::Input(error.into());
         if log.format.map_or(path.is_dir(), |format| format == RecordFormat::Journal) {
             self.begins(path);
-            let read = read::read_journal_before(super::log::Log::of(path)?.as_ref(), &zone, sink, watch);
+            let read = read::read_journal_before(super::open_log(path)?.as_ref(), &zone, sink, watch);
             self.ended(path);
             return read.map_err(|error| match error {
                 // A cluster's log is read from a copy, which nobody knows.

@@ -10,13 +10,10 @@ mod stories;
 
 use super::directory;
 use super::summary::{FAILED, FAILED_ZH};
-use crate::ai::trust;
 use crate::cli::Demo;
 use crate::commands::outcomes;
 use crate::commands::review::reviewed;
-use crate::config;
 use crate::failure::Failure;
-use crate::floor::{Floor, FloorConfig, random};
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use customer::Visit;
@@ -31,6 +28,11 @@ use tidegate_core::ledger::exit_slugs;
 use tidegate_router::cell::{CellConfig, Retain};
 use tidegate_router::live::LiveConfig;
 use tidegate_router::node::NodeConfig;
+use tidegate_server::Server;
+use tidegate_server::ai::trust;
+use tidegate_server::config;
+use tidegate_server::server::Parts;
+use tidegate_server::system::random;
 use tidegate_sim::twin::{Keep, Parity, journal, parity};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -41,7 +43,7 @@ const RULES: &str = include_str!("../../../examples/review/rules.toml");
 /// Plays all stories at once and judges them.
 pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
     let (dir, _kept) = directory(args.dir.as_deref(), lang).map_err(Failure::Input)?;
-    let checked = config::demonstration(Some(None))?;
+    let checked = config::demonstration(Some(None), drop)?;
     let tenant = checked.tenants.first().context("the built-in example has no tenant")?.id;
     let names = trust::by_symbol(&checked.ai);
     let people: Vec<_> = checked.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, _)| *seat)).collect();
@@ -53,7 +55,7 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
             "客户用中英文咨询，由一个智能助手和两位人工坐席接待，全部通过真实连接。"
         )
     );
-    let floor = Floor::start(floor_config(checked)?, &dir).await?;
+    let floor = Server::assemble(floor_config(checked)?, &dir).await?;
     let (over, is_over) = watch::channel(false);
     let desks = Desks::default();
     let mut agents = JoinSet::new();
@@ -103,7 +105,7 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
     if faults.is_empty() { Ok(()) } else { Err(Failure::check(faults.join("; "))) }
 }
 
-fn floor_config(checked: config::Checked) -> anyhow::Result<FloorConfig> {
+fn floor_config(checked: config::Checked) -> anyhow::Result<Parts> {
     let cell = CellConfig { keep_decisions: true, retain: Retain::All, segment_bytes: 4 << 20, ..CellConfig::default() };
     let node = NodeConfig {
         name: "demo".into(),
@@ -117,23 +119,16 @@ fn floor_config(checked: config::Checked) -> anyhow::Result<FloorConfig> {
         traces: None,
         keys: None,
     };
-    Ok(FloorConfig {
-        sealed: false,
+    let config::Checked { accounts, ai, reviews, files, .. } = checked;
+    Ok(Parts {
         listen: "127.0.0.1:0".into(),
         cells: vec![node],
-        cluster: None,
-        inboxes: checked.inboxes,
-        providers: Vec::new(),
-        ai: checked.ai,
-        reviews: checked.reviews,
-        files: checked.files,
+        accounts,
+        ai,
+        reviews,
+        files,
         secret: random()?.to_vec(),
-        oidc: None,
-        admins: Vec::new(),
-        rates: Default::default(),
-        http: Default::default(),
-        file: None,
-        tune: |_| {},
+        ..Parts::default()
     })
 }
 

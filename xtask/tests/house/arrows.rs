@@ -20,14 +20,54 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-rig", &["tidegate-journal", "tidegate-model", "tidegate-replica"]),
     ("tidegate-wire", &["tidegate-model"]),
     ("tidegate-cipher", &[]),
+    ("tidegate-http", &["tidegate-model"]),
+    ("tidegate-cell", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model"]),
     (
-        "tidegate-router",
-        &["tidegate-cipher", "tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica"],
+        "tidegate-store",
+        &[
+            "tidegate-cell",
+            "tidegate-cipher",
+            "tidegate-core",
+            "tidegate-http",
+            "tidegate-journal",
+            "tidegate-matcher",
+            "tidegate-model",
+        ],
     ),
+    (
+        "tidegate-cluster",
+        &["tidegate-cell", "tidegate-core", "tidegate-journal", "tidegate-model", "tidegate-replica", "tidegate-store"],
+    ),
+    (
+        "tidegate-node",
+        &[
+            "tidegate-cell",
+            "tidegate-cluster",
+            "tidegate-core",
+            "tidegate-http",
+            "tidegate-journal",
+            "tidegate-model",
+            "tidegate-store",
+        ],
+    ),
+    (
+        "tidegate-api",
+        &[
+            "tidegate-cell",
+            "tidegate-cluster",
+            "tidegate-core",
+            "tidegate-http",
+            "tidegate-matcher",
+            "tidegate-model",
+            "tidegate-node",
+            "tidegate-store",
+        ],
+    ),
+    ("tidegate-router", &["tidegate-api", "tidegate-cell", "tidegate-cluster", "tidegate-node", "tidegate-store"]),
     ("tidegate-ai", &["tidegate-answers", "tidegate-model", "tidegate-model-client"]),
-    ("tidegate-answers", &[]),
-    ("tidegate-model-client", &[]),
-    ("tidegate-channels", &["tidegate-model"]),
+    ("tidegate-answers", &["tidegate-model"]),
+    ("tidegate-model-client", &["tidegate-http"]),
+    ("tidegate-channels", &["tidegate-http", "tidegate-model"]),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),
@@ -37,7 +77,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
 ];
 
 /// What a room's tests may see beside that: the router's tests replay its log in the twin.
-const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[("tidegate-router", &["tidegate-sim"])];
+const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[(
+    "tidegate-router",
+    &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
+)];
 
 /// Rooms whose whole tree, tests included, has no async runtime, socket stack or actor framework.
 const WITHOUT_RUNTIME: &[&str] = &[

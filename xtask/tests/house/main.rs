@@ -17,5 +17,6 @@ mod features;
 mod fuzzing;
 mod manifests;
 mod minimum_rust;
+mod modules;
 mod sources;
 mod text;

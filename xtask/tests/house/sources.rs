@@ -112,8 +112,16 @@ fn stubs(tree: &Tree) -> Vec<String> {
 /// What a room's library code may not reach. `std::env` belongs to src/ alone; the deciding rooms reach nothing at all.
 fn reaches(tree: &Tree) -> Vec<String> {
     let deciding = ["router/model/src/", "router/core/src/", "router/matcher/src/", "sim/src/", "channels/answers/src/"];
-    let libraries =
-        ["router/", "channels/src/", "channels/ai/src/", "channels/answers/src/", "channels/model-client/src/", "sim/src/"];
+    let libraries = [
+        "router/",
+        "http/",
+        "server/",
+        "channels/src/",
+        "channels/ai/src/",
+        "channels/answers/src/",
+        "channels/model-client/src/",
+        "sim/src/",
+    ];
     let for_deciding = [
         ("Instant::now", "`now` is an argument"),
         ("SystemTime::now", "`now` is an argument"),

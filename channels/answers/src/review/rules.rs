@@ -305,14 +305,6 @@ impl Compiler<'_> {
 
 /// A span as people write it: 90s, 2min, 1h, 3d.
 fn span_ms(text: &str) -> Result<u64, String> {
-    let digits = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
-    let unit_ms = match &text[digits.len()..] {
-        "s" => 1_000,
-        "min" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => 0,
-    };
-    let span = digits.trim().parse::<u32>().ok().map(|count| u64::from(count) * unit_ms).filter(|span| *span > 0);
+    let span = tidegate_model::Millis::parse(text.trim_start()).map(|span| span.0).filter(|span| (1..1 << 59).contains(span));
     span.ok_or_else(|| format!("\"{text}\" is not a duration; write 90s, 2min, 1h or 3d"))
 }

@@ -15,15 +15,15 @@ pub use setup::{Key, Phases, Provider, Setup, SetupError};
 use crate::answer::{End, Event, Limits, Reader, ToolUse, Usage};
 use crate::gate::{Gate, Pass, Shut, Went};
 use crate::prompt::Prompt;
-use crate::road::{Asker, Road, asker};
 use crate::tools::Toolbox;
 use fault::{fault_of, refusal};
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
+use parking_lot::Mutex;
 use request::{Body, Endpoint};
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tidegate_http::client as http;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
@@ -55,7 +55,7 @@ struct Peer {
 /// See the module head. Share it by `Arc`.
 pub struct Client {
     peers: Vec<Peer>,
-    asker: Asker,
+    http: http::Client,
     phases: Phases,
     limits: Limits,
     tries_max: u32,
@@ -84,15 +84,11 @@ struct Speaking<'a> {
     reader: Reader,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
         if let Some(pass) = self.pass.take() {
             let now = self.client.now();
-            lock(&self.client.peers[self.at].gate).leave(now, pass, self.went, self.tokens, self.has_spoken);
+            self.client.peers[self.at].gate.lock().leave(now, pass, self.went, self.tokens, self.has_spoken);
             self.client.changed.notify_waiters();
         }
     }
@@ -129,8 +125,8 @@ impl Client {
     /// # Errors
     /// [`SetupError`].
     pub fn new(setup: Setup) -> Result<Self, SetupError> {
-        let road = Road::net(setup.phases.connect);
-        Self::over(setup, road)
+        let http = http::Client::new(setup.phases.connect);
+        Self::over(setup, http)
     }
 
     /// A client whose every request goes to this stand-in, over connections in memory: time may be virtual.
@@ -139,10 +135,10 @@ impl Client {
     /// As [`Client::new`].
     #[cfg(feature = "standin")]
     pub fn in_memory(setup: Setup, standin: &crate::standin::Standin) -> Result<Self, SetupError> {
-        Self::over(setup, standin.road())
+        Self::over(setup, standin.client())
     }
 
-    fn over(setup: Setup, road: Road) -> Result<Self, SetupError> {
+    fn over(setup: Setup, http: http::Client) -> Result<Self, SetupError> {
         let Setup { providers, phases, limits, tries_max, seed } = setup;
         if providers.is_empty() {
             return Err(SetupError::NoProvider);
@@ -153,13 +149,13 @@ impl Client {
         };
         let peers = providers.into_iter().map(peer).collect::<Result<_, _>>()?;
         let (changed, counts) = (Notify::new(), Mutex::default());
-        Ok(Self { peers, asker: asker(road), phases, limits, tries_max, seed, began: Instant::now(), changed, counts })
+        Ok(Self { peers, http, phases, limits, tries_max, seed, began: Instant::now(), changed, counts })
     }
 
     /// Requests that would be let through now: how many conversations an AI seat may take. 0 while every breaker is open.
     pub fn free(&self) -> u32 {
         let now = self.now();
-        self.peers.iter().map(|peer| lock(&peer.gate).free(now)).fold(0, u32::saturating_add)
+        self.peers.iter().map(|peer| peer.gate.lock().free(now)).fold(0, u32::saturating_add)
     }
 
     /// Waits until [`Client::free`] is another number than `known`, and gives it.
@@ -173,7 +169,7 @@ impl Client {
                 return free;
             }
             let now = self.now();
-            match self.peers.iter().filter_map(|peer| lock(&peer.gate).wakes_at(now)).min() {
+            match self.peers.iter().filter_map(|peer| peer.gate.lock().wakes_at(now)).min() {
                 Some(at) => tokio::select! { () = changed => {}, () = sleep_until(self.began + at) => {} },
                 None => changed.await,
             }
@@ -187,11 +183,11 @@ impl Client {
 
     /// What has happened, by name.
     pub fn counts(&self) -> Vec<(&'static str, u64)> {
-        lock(&self.counts).iter().map(|(name, count)| (*name, *count)).collect()
+        self.counts.lock().iter().map(|(name, count)| (*name, *count)).collect()
     }
 
     pub(crate) fn count(&self, name: &'static str) {
-        *lock(&self.counts).entry(name).or_default() += 1;
+        *self.counts.lock().entry(name).or_default() += 1;
     }
 
     fn now(&self) -> Duration {
@@ -286,7 +282,7 @@ impl Client {
     }
 
     fn entered(&self, at: usize, asked: &Body) -> Result<Attempt<'_>, Shut> {
-        let pass = lock(&self.peers[at].gate).enter(self.now(), asked.tokens)?;
+        let pass = self.peers[at].gate.lock().enter(self.now(), asked.tokens)?;
         self.changed.notify_waiters();
         Ok(Attempt {
             client: self,
@@ -301,7 +297,7 @@ impl Client {
 
     /// The first of one provider, and of a second one if the first is late, that speaks.
     async fn raced<'a>(&'a self, first: Attempt<'a>, asked: &[Body], useless: &[bool]) -> Result<Speaking<'a>, (usize, Fault)> {
-        let (at, after) = (first.at, lock(&self.peers[first.at].gate).hedge_after());
+        let (at, after) = (first.at, self.peers[first.at].gate.lock().hedge_after());
         let first = self.opened(first);
         tokio::pin!(first);
         let Some(after) = after else { return first.await };
@@ -331,7 +327,7 @@ impl Client {
             Ok((body, reader)) => {
                 attempt.has_spoken = true;
                 if let Some(pass) = &attempt.pass {
-                    lock(&self.peers[at].gate).spoke(self.now(), pass);
+                    self.peers[at].gate.lock().spoke(self.now(), pass);
                 }
                 Ok(Speaking { attempt, body, reader })
             }
@@ -340,9 +336,10 @@ impl Client {
     }
 
     async fn first_word(&self, attempt: &Attempt<'_>) -> Result<(Incoming, Reader), Fault> {
-        let answered = self.asker.request(attempt.endpoint().request(&attempt.body)).await;
-        let (head, mut body) =
-            answered.map_err(|error| if error.is_connect() { Fault::NotReached } else { Fault::Cut })?.into_parts();
+        let answered = self.http.open(attempt.endpoint().request(&attempt.body)).await;
+        let (head, mut body) = answered
+            .map_err(|error| if matches!(error, http::Error::NotSent(_)) { Fault::NotReached } else { Fault::Cut })?
+            .into_parts();
         if !head.status.is_success() {
             let (fault, reason) = refusal(head.status, &head.headers, body).await;
             attempt.endpoint().refused(&attempt.body, Some(head.status.as_u16()), &reason);

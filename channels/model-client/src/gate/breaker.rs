@@ -3,6 +3,7 @@
 //! [`FAILURES_MAX`] failures in a row open it. After a pause it is half open: one trial goes through, whose success closes it and whose failure
 //! opens it for twice as long. A request that began before it opened says nothing afterwards. It refuses to know what a failure is.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Failures in a row that open it.
@@ -59,14 +60,26 @@ impl Breaker {
 
     /// It went well (`Some(true)`), it failed (`Some(false)`), or it was given up.
     pub fn leave(&mut self, now: Duration, was_trial: bool, went_well: Option<bool>) {
+        self.leave_with(FAILURES_MAX, PAUSE_MIN..=PAUSE_MAX, now, was_trial, went_well);
+    }
+
+    /// As [`Self::leave`], for a breaker that opens after `failures_max` failures, with pauses in this range.
+    pub fn leave_with(
+        &mut self,
+        failures_max: u32,
+        pauses: RangeInclusive<Duration>,
+        now: Duration,
+        was_trial: bool,
+        went_well: Option<bool>,
+    ) {
         let open = |pause: Duration| Self::Open { until: now + pause, pause };
         *self = match (*self, went_well) {
             // A trial that was given up says nothing: the next request is one.
             (Self::Trying { pause }, None) if was_trial => Self::Open { until: now, pause },
             (Self::Trying { .. }, Some(true)) if was_trial => Self::default(),
-            (Self::Trying { pause }, Some(false)) if was_trial => open((pause * 2).min(PAUSE_MAX)),
+            (Self::Trying { pause }, Some(false)) if was_trial => open((pause * 2).min(*pauses.end())),
             (Self::Closed { .. }, Some(true)) => Self::default(),
-            (Self::Closed { failures }, Some(false)) if failures + 1 >= FAILURES_MAX => open(PAUSE_MIN),
+            (Self::Closed { failures }, Some(false)) if failures + 1 >= failures_max => open(*pauses.start()),
             (Self::Closed { failures }, Some(false)) => Self::Closed { failures: failures + 1 },
             (same, _) => same,
         };

@@ -8,18 +8,19 @@ mod play;
 
 pub use play::{Play, TRANSCRIPTS, Transcript};
 
-use crate::road::Road;
 use axum::Json;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tidegate_http::client::Client;
 use tokio::io::DuplexStream;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -41,10 +42,6 @@ struct Stage {
     script: Mutex<VecDeque<Play>>,
     seen: Mutex<Vec<Value>>,
     connections: AtomicU64,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Connections in memory as a listener.
@@ -71,7 +68,7 @@ impl axum::serve::Listener for Memory {
 }
 
 async fn answered(State(stage): State<Arc<Stage>>, Json(request): Json<Value>) -> Response {
-    let play = lock(&stage.script).pop_front();
+    let play = stage.script.lock().pop_front();
     let play = play.unwrap_or_else(|| Play::named(request["model"].as_str().unwrap_or_default()));
     let answer = play.answer(&request);
     stage.saw(request);
@@ -80,7 +77,7 @@ async fn answered(State(stage): State<Arc<Stage>>, Json(request): Json<Value>) -
 
 impl Stage {
     fn saw(&self, request: Value) {
-        let mut seen = lock(&self.seen);
+        let mut seen = self.seen.lock();
         if seen.len() < SEEN_MAX {
             seen.push(request);
         }
@@ -121,17 +118,17 @@ impl Standin {
 
     /// Adds to the script.
     pub fn play(&self, plays: impl IntoIterator<Item = Play>) {
-        lock(&self.stage.script).extend(plays);
+        self.stage.script.lock().extend(plays);
     }
 
     /// Forgets what is left of the script.
     pub fn forget(&self) {
-        lock(&self.stage.script).clear();
+        self.stage.script.lock().clear();
     }
 
     /// The requests so far, in the order in which they came.
     pub fn seen(&self) -> Vec<Value> {
-        lock(&self.stage.seen).clone()
+        self.stage.seen.lock().clone()
     }
 
     /// Connections in memory that were made.
@@ -139,8 +136,8 @@ impl Standin {
         self.stage.connections.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn road(&self) -> Road {
-        Road::Memory(self.door.clone())
+    pub(crate) fn client(&self) -> Client {
+        Client::in_memory(self.door.clone())
     }
 }
 

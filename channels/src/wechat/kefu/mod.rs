@@ -17,7 +17,7 @@ use super::api::{Api, ApiError, Credentials};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::{BAD_DOORBELL, Meaning, meaning};
-use super::official::{answer_of, copy, sent, texts, union_id_of, upload};
+use super::official::{answer_of, copy, provider_methods, sent, texts, union_id_of, upload};
 use crate::provider::event::{conversation, id};
 use crate::provider::health::Operation;
 use crate::provider::label::RECALLED;
@@ -27,13 +27,13 @@ use crate::provider::{
     Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Health, Intake, NoUnionId, Outbound, Peers, Ports, Provider,
     Rate, Received, Said, Secret,
 };
-use crate::service::lock;
 use page::{Item, Page, What};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use session::State;
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId};
@@ -152,7 +152,7 @@ impl Bell {
         let Account { tenant, account, name } = &self.account;
         let note = self.note(ports).await;
         let kept = {
-            let mut note = lock(note);
+            let mut note = note.lock();
             change(&mut note);
             // Asked for under the lock: the newest one stays.
             ports.notes.keep(*tenant, *account, serde_json::to_vec(&*note).unwrap_or_default())
@@ -189,7 +189,7 @@ impl Kefu {
         let credentials = Credentials::WeCom { corp_id: config.corp_id.clone(), secret: config.secret.clone() };
         let (account, corp_id, open_kfid) = (config.account.clone(), config.corp_id.clone(), config.open_kfid.clone());
         let bell = Arc::new(Bell { account, corp_id, open_kfid, note: OnceCell::new(), rung: Notify::new() });
-        let mut all = lock(&bells.0);
+        let mut all = bells.0.lock();
         all.retain(|other| (&other.corp_id, &other.open_kfid) != (&bell.corp_id, &bell.open_kfid));
         all.push(Arc::clone(&bell));
         drop(all);
@@ -210,17 +210,7 @@ impl Kefu {
 }
 
 impl Provider for Kefu {
-    fn account(&self) -> &Account {
-        &self.inner.config.account
-    }
-
-    fn peers(&self) -> &Peers {
-        &self.inner.peers
-    }
-
-    fn health(&self) -> Option<&Health> {
-        Some(&self.inner.health)
-    }
+    provider_methods!("wecom");
 
     fn receive(&self, call: &Callback<'_>) -> Received {
         let fields = match self.inner.door.open(call) {
@@ -239,7 +229,7 @@ impl Provider for Kefu {
         // Older versions of the platform do not say whose bell it is: then every account of the company looks.
         let named = fields.filled("OpenKfId");
         let is_meant = |bell: &&Arc<Bell>| bell.corp_id == self.inner.config.corp_id && named.is_none_or(|id| id == bell.open_kfid);
-        let bells: Vec<_> = lock(&self.inner.bells.0).iter().filter(is_meant).cloned().collect();
+        let bells: Vec<_> = self.inner.bells.0.lock().iter().filter(is_meant).cloned().collect();
         let ports = self.inner.ports.clone();
         let kept = Box::pin(async move {
             for bell in bells {
@@ -257,15 +247,6 @@ impl Provider for Kefu {
         Received::Taken { events: Vec::new(), kept: Some(kept), answer }
     }
 
-    fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
-        let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
-        Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, "wecom").await })
-    }
-
-    fn tells_union_ids(&self) -> bool {
-        self.inner.config.union_ids
-    }
-
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {
         let inner = Arc::clone(&self.inner);
         Box::pin(async move {
@@ -273,19 +254,6 @@ impl Provider for Kefu {
             let answer = inner.api.post("/cgi-bin/kf/customer/batchget", &asked).await;
             union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["customer_list"][0]["unionid"].as_str())
         })
-    }
-
-    fn promise(&self) -> Promise {
-        Promise::AtMostOnce
-    }
-
-    fn rate(&self) -> Rate {
-        self.inner.config.rate
-    }
-
-    fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        let inner = Arc::clone(&self.inner);
-        Box::pin(async move { inner.send(&delivery).await })
     }
 
     fn run(&self, intake: Intake) -> BoxFuture<()> {
@@ -307,7 +275,7 @@ struct Puller {
 impl Puller {
     async fn run(mut self) {
         let Inner { ports, bell, .. } = &*self.kefu;
-        let note = lock(bell.note(ports).await).clone();
+        let note = bell.note(ports).await.lock().clone();
         if note.cursor.is_empty() && note.first_start_s.is_none() {
             // Saved before the first pull, so that messages that arrive while pulls fail are not taken for history. If this
             // write fails, the next one saves it.
@@ -334,7 +302,7 @@ impl Puller {
     /// Pulls a page and hands it over; whether there is more.
     async fn page(&mut self) -> Result<bool, String> {
         let Inner { config, api, health, ports, bell, .. } = &*self.kefu;
-        let note = lock(bell.note(ports).await).clone();
+        let note = bell.note(ports).await.lock().clone();
         let now_s = (ports.clock)();
         let mut asked = json!({"cursor": note.cursor, "limit": PAGE_ITEMS, "voice_format": 0, "open_kfid": config.open_kfid});
         if !note.token.is_empty() && now_s.saturating_sub(note.rang_s) < TOKEN_S {
@@ -350,7 +318,7 @@ impl Puller {
         let answer = match api.post("/cgi-bin/kf/sync_msg", &asked).await {
             Ok(answer) => answer,
             Err(ApiError::Refused { code: BAD_DOORBELL, .. }) => {
-                let mut known = lock(bell.note(ports).await);
+                let mut known = bell.note(ports).await.lock();
                 // Another bell may have rung since.
                 if known.token == note.token {
                     known.token.clear();
@@ -527,7 +495,7 @@ const SESSIONS_MAX: usize = 65_536;
 
 impl Sessions {
     fn set(&self, customer: &str, state: State, at_s: u64) {
-        let mut known = lock(&self.0);
+        let mut known = self.0.lock();
         if known.len() >= SESSIONS_MAX {
             known.clear();
         }
@@ -535,7 +503,7 @@ impl Sessions {
     }
 
     fn get(&self, customer: &str, at_s: u64) -> Option<State> {
-        let (state, known_s) = lock(&self.0).get(customer).copied()?;
+        let (state, known_s) = self.0.lock().get(customer).copied()?;
         (at_s.abs_diff(known_s) < SESSION_BELIEVED_S).then_some(state)
     }
 }

@@ -13,11 +13,11 @@ pub mod world;
 use super::crypto::Key;
 use crate::auth::Clock;
 use crate::provider::http::Caller;
-use crate::service::lock;
+use parking_lot::Mutex;
 use pusher::Record;
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 use world::World;
@@ -105,7 +105,7 @@ pub struct Standin {
     config: Config,
     clock: Clock,
     caller: Caller,
-    world: Mutex<World>,
+    world: std::sync::Mutex<World>,
     chance: Mutex<Chance>,
     report: Mutex<Report>,
     callback: Mutex<String>,
@@ -119,7 +119,7 @@ impl Standin {
     /// A platform that has just been opened.
     pub fn new(config: Config, clock: Clock) -> Arc<Self> {
         Arc::new(Self {
-            world: Mutex::new(World::new(&config.secret)),
+            world: std::sync::Mutex::new(World::new(&config.secret)),
             chance: Mutex::new(Chance(config.seed)),
             report: Mutex::default(),
             callback: Mutex::new(config.callback.clone()),
@@ -139,7 +139,7 @@ impl Standin {
 
     /// The platform's state.
     pub fn world(&self) -> MutexGuard<'_, World> {
-        lock(&self.world)
+        self.world.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until something holds of the platform; looked at again after each call of the account.
@@ -149,14 +149,10 @@ impl Standin {
         while !done(&self.world()) && calls.changed().await.is_ok() {}
     }
 
-    fn chance(&self) -> MutexGuard<'_, Chance> {
-        lock(&self.chance)
-    }
-
     fn random(&self) -> [u8; 16] {
         let mut bytes = [0; 16];
-        bytes[..8].copy_from_slice(&self.chance().next().to_le_bytes());
-        bytes[8..].copy_from_slice(&self.chance().next().to_le_bytes());
+        bytes[..8].copy_from_slice(&self.chance.lock().next().to_le_bytes());
+        bytes[8..].copy_from_slice(&self.chance.lock().next().to_le_bytes());
         bytes
     }
 
@@ -176,11 +172,11 @@ impl Standin {
 
     /// Where pushes go from now on.
     pub fn call_back_at(&self, url: String) {
-        *lock(&self.callback) = url;
+        *self.callback.lock() = url;
     }
 
     fn callback(&self) -> String {
-        lock(&self.callback).clone()
+        self.callback.lock().clone()
     }
 
     fn is_out(&self) -> bool {
@@ -188,7 +184,7 @@ impl Standin {
     }
 
     fn told(&self, told: Told) {
-        let mut report = lock(&self.report);
+        let mut report = self.report.lock();
         match told {
             Told::Acknowledged { after, .. } => {
                 report.acknowledged += 1;
@@ -207,7 +203,7 @@ impl Standin {
     /// What happened so far: pushes, and how long they waited for their acknowledgement.
     pub fn report(&self) -> Value {
         let tokens = self.world().tokens;
-        let mut report = lock(&self.report);
+        let mut report = self.report.lock();
         report.after_us.sort_unstable();
         let after = &report.after_us;
         let at =

@@ -72,7 +72,7 @@ impl Standin {
     /// Pushes a record until it is acknowledged, with the mischief of this run; true when it was.
     pub async fn push(self: &Arc<Self>, from: &str, record: Record) -> bool {
         let (repeated, overtaken) = {
-            let mut chance = self.chance();
+            let mut chance = self.chance.lock();
             (chance.percent(self.config.duplicates), chance.percent(self.config.reorder))
         };
         if overtaken {

@@ -4,18 +4,7 @@ use tidegate_model::Millis;
 
 /// Parses a span; `None` for anything else, overflow included.
 pub(crate) fn parse(text: &str) -> Option<Millis> {
-    let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
-    let (number, unit) = text.split_at(digits);
-    let number: u64 = number.parse().ok()?;
-    let factor = match unit.trim_start() {
-        "ms" => 1,
-        "s" => 1_000,
-        "min" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    number.checked_mul(factor).map(Millis)
+    Millis::parse(text)
 }
 
 /// Parses a slope such as `1`, `0.5` or `10.25` to Q16 by decimal arithmetic: no float is involved, so every machine agrees.

@@ -7,7 +7,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -41,8 +41,9 @@ pub struct RealDisk {
 struct Inner {
     directory: PathBuf,
     handle: File,
-    /// None for whoever only reads.
-    lock: Option<File>,
+    _lock: Option<File>,
+    /// Permissions of new files; none for whoever only reads.
+    mode: Option<u32>,
 }
 
 impl RealDisk {
@@ -65,7 +66,7 @@ impl RealDisk {
             Err(fs::TryLockError::Error(error)) => return Err(error),
         }
         let handle = File::open(&directory)?;
-        Ok(Self { inner: Arc::new(Inner { directory, handle, lock: Some(lock) }) })
+        Ok(Self { inner: Arc::new(Inner { directory, handle, _lock: Some(lock), mode: Some(0o666) }) })
     }
 
     /// Opens a directory for reading alone, whoever works on it: nothing is locked, made or changed, and what would change something
@@ -74,9 +75,20 @@ impl RealDisk {
     /// # Errors
     /// What the file system says.
     pub fn beside(directory: impl AsRef<Path>) -> io::Result<Self> {
-        let directory = directory.as_ref().to_path_buf();
-        let handle = File::open(&directory)?;
-        Ok(Self { inner: Arc::new(Inner { directory, handle, lock: None }) })
+        Self::without_lock(directory.as_ref(), None)
+    }
+
+    /// Opens a directory for writing without locking it, for files beside a log that is locked. New files get these permissions.
+    ///
+    /// # Errors
+    /// What the file system says.
+    pub fn unlocked(directory: impl AsRef<Path>, mode: u32) -> io::Result<Self> {
+        Self::without_lock(directory.as_ref(), Some(mode))
+    }
+
+    fn without_lock(directory: &Path, mode: Option<u32>) -> io::Result<Self> {
+        let handle = with_spares(|| File::open(directory))?;
+        Ok(Self { inner: Arc::new(Inner { directory: directory.to_owned(), handle, _lock: None, mode }) })
     }
 
     /// Holds up to `count` file descriptors for all disks of this process, so that a new segment or key file can be created when
@@ -97,9 +109,9 @@ impl RealDisk {
         self.inner.directory.join(name)
     }
 
-    /// Whoever holds the lock may change files.
-    fn changes(&self) -> io::Result<()> {
-        if self.inner.lock.is_some() { Ok(()) } else { Err(io::ErrorKind::ReadOnlyFilesystem.into()) }
+    /// The permissions of new files, if this handle may change any.
+    fn changes(&self) -> io::Result<u32> {
+        self.inner.mode.ok_or_else(|| io::ErrorKind::ReadOnlyFilesystem.into())
     }
 }
 
@@ -107,12 +119,12 @@ impl Disk for RealDisk {
     type File = File;
 
     fn create(&self, name: &str) -> io::Result<File> {
-        self.changes()?;
-        with_spares(|| OpenOptions::new().read(true).write(true).create_new(true).open(self.path(name)))
+        let mode = self.changes()?;
+        with_spares(|| OpenOptions::new().read(true).write(true).create_new(true).mode(mode).open(self.path(name)))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        with_spares(|| OpenOptions::new().read(true).write(self.inner.lock.is_some()).open(self.path(name)))
+        with_spares(|| OpenOptions::new().read(true).write(self.inner.mode.is_some()).open(self.path(name)))
     }
 
     fn list(&self) -> io::Result<Vec<String>> {

@@ -7,10 +7,11 @@
 //! comes first.
 
 use super::super::contact::At;
+use crate::calendar;
 use jiff::Timestamp;
 use jiff::civil::{DateTime, date};
 use jiff::fmt::temporal::Pieces;
-use jiff::tz::{AmbiguousOffset, Offset, TimeZone, TimeZoneDatabase};
+use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use std::str::FromStr;
 use thiserror::Error;
 
@@ -45,23 +46,9 @@ impl FromStr for Zone {
     type Err = ZoneError;
 
     fn from_str(text: &str) -> Result<Self, ZoneError> {
-        let rules = fixed(text).or_else(|| TimeZoneDatabase::bundled().get(text).ok());
-        let rules = rules.ok_or_else(|| ZoneError { found: text.chars().take(40).collect() })?;
+        let rules = calendar::zone(text).ok_or_else(|| ZoneError { found: text.chars().take(40).collect() })?;
         Ok(Self { rules: Some(rules), hour: Hour::Refuse })
     }
-}
-
-fn fixed(text: &str) -> Option<TimeZone> {
-    let (sign, rest) = match text.split_at_checked(1)? {
-        ("+", rest) => (1, rest),
-        ("-", rest) => (-1, rest),
-        _ => return None,
-    };
-    let (hours, minutes) = rest.split_once(':')?;
-    let two = |part: &str| (part.len() == 2).then(|| part.parse::<u8>().ok()).flatten();
-    let minutes = i32::from(two(hours)?) * 60 + i32::from(two(minutes).filter(|minutes| *minutes < 60)?);
-    let offset = Offset::from_seconds(sign * minutes * 60).ok().filter(|_| minutes <= 14 * 60)?;
-    Some(TimeZone::fixed(offset))
 }
 
 /// Why a moment is none on the centre's clock.
@@ -141,7 +128,7 @@ const SLASHED: [&str; 3] = ["%Y/%m/%d %H:%M:%S%.f", "%Y/%m/%d %H:%M:%S", "%Y/%m/
 /// Reads a moment as milliseconds of universal time; one that the zone does not know is taken as the clock's. Years from 1900 to 2199.
 pub(super) fn parse(text: &str, zone: &Zone) -> Result<i64, NoMoment> {
     let text = text.trim();
-    if let Some(local) = serial(text) {
+    if let Some(local) = text.parse().ok().and_then(calendar::serial_date) {
         return believed(zone.universal(local)?);
     }
     if let Some(seconds) = number(text) {
@@ -160,13 +147,6 @@ pub(super) fn parse(text: &str, zone: &Zone) -> Result<i64, NoMoment> {
         Some(offset) => Zone::default().universal(local)? - i64::from(offset.seconds()) * 1_000,
         None => zone.universal(local)?,
     })
-}
-
-/// A spreadsheet's days since 1899-12-30, from 1970 to 2199, to the nearest second.
-fn serial(text: &str) -> Option<DateTime> {
-    let days = text.parse::<f64>().ok().filter(|days| (25_569.0..109_576.0).contains(days))?;
-    let since = jiff::SignedDuration::from_secs(libm::round(days * 86_400.0) as i64);
-    date(1899, 12, 30).at(0, 0, 0, 0).checked_add(since).ok()
 }
 
 /// Seconds since 1970, plain digits with at most one point; short numbers are no moment.

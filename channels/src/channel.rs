@@ -1,0 +1,220 @@
+//! The [`Channel`] trait: what a way of reaching customers implements to be part of a server.
+//!
+//! A channel owns one section of the configuration, `[[tenant.SECTION]]`, with a table for each account. It checks those tables,
+//! and starts with a [`Host`]. The server then talks to it through [`Running`].
+
+use crate::TokenAuthority;
+use crate::gauges::Gauge;
+use crate::ids::derive;
+use crate::provider::{Account, HealthReport, Ports};
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use std::collections::BTreeSet;
+use std::fmt::Display;
+use std::future::ready;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::policy::{self, AccountProfile, Policy};
+use tidegate_model::port::{BoxFuture, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
+use tidegate_model::survey::Questions;
+use tidegate_model::{ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
+
+/// A running channel, or why it did not start.
+pub type Started = Result<Box<dyn Running>, Box<dyn std::error::Error + Send + Sync>>;
+
+/// Where a channel runs in a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RunsOn {
+    /// On every node, from start to drain: for listeners.
+    EveryNode,
+    /// On the leader of its accounts' cell, started afresh in each term: for whatever polls or holds a provider's token.
+    Leader,
+}
+
+/// A kind of channel.
+pub trait Channel: Send + Sync + 'static {
+    /// Its key in a tenant's configuration.
+    const SECTION: &'static str;
+    /// Where it runs.
+    const RUNS_ON: RunsOn = RunsOn::EveryNode;
+    /// Whether replies go out through [`Running::send`], or customers read their transcript.
+    const DELIVERY: policy::Delivery = policy::Delivery::Push;
+
+    /// One table of its section. The server reads `name`, `account`, `weight` and `queue` itself; declare them too if this type
+    /// denies unknown fields.
+    type Settings: serde::de::DeserializeOwned + serde::Serialize + schemars::JsonSchema;
+    /// The checked settings of one account, with its secrets read.
+    type Config: Clone + PartialEq + Send + Sync + 'static;
+
+    /// Checks one table, and reports every fault to `check`. It must not start anything.
+    fn check(&self, settings: &Self::Settings, check: &mut Check<'_>) -> Option<Self::Config>;
+
+    /// What the server must know of an account on nodes where it does not run.
+    fn terms(&self, _config: &Self::Config, _host: &Host) -> Terms {
+        Terms::default()
+    }
+
+    /// What differs between two configurations that a reload cannot apply.
+    fn needs_restart(&self, old: &[(Account, Self::Config)], new: &[(Account, Self::Config)]) -> Option<&'static str> {
+        (old != new).then_some("a provider account, or a file that it names,")
+    }
+
+    /// Starts its accounts, and opens any listeners of its own.
+    fn start(&self, accounts: Vec<(Account, Self::Config)>, host: Host) -> impl Future<Output = Started> + Send;
+}
+
+/// A channel that has started.
+pub trait Running: Send + Sync + 'static {
+    /// Routes for the server's HTTP listener. Only for channels on every node.
+    fn routes(&self) -> axum::Router {
+        axum::Router::new()
+    }
+
+    /// Answers a request to `/v1/callbacks/NAME`. Other nodes forward it to where the account runs.
+    fn callback(&self, _account: &Account, _request: Request) -> BoxFuture<Response> {
+        Box::pin(ready(StatusCode::NOT_FOUND.into_response()))
+    }
+
+    /// Tries once to send a reply. The outbox calls it in order, one message of a conversation at a time.
+    fn send(&self, _account: &Account, _delivery: Delivery) -> BoxFuture<PushAnswer> {
+        Box::pin(ready(PushAnswer::Refused(Undelivered::Refused)))
+    }
+
+    /// Asks a customer to rate a contact that has ended.
+    fn survey(&self, _account: &Account, _of: (ConversationId, ContactId), _questions: Questions) -> BoxFuture<()> {
+        Box::pin(ready(()))
+    }
+
+    /// An account's health and counts, for status and metrics.
+    fn health(&self, _account: &Account) -> Option<Status> {
+        None
+    }
+
+    /// Its queues with their limits, for metrics.
+    fn gauges(&self) -> Vec<Gauge> {
+        Vec::new()
+    }
+
+    /// Stops taking work at once, and closes its listeners.
+    fn stop(&self);
+
+    /// Stops, and resolves when the work under way is done.
+    fn drain(&self) -> BoxFuture<()> {
+        self.stop();
+        Box::pin(ready(()))
+    }
+}
+
+/// See [`Channel::terms`].
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Terms {
+    /// What happens to a reply whose fate is unknown.
+    pub promise: Promise,
+    /// How long a callback's sender waits for the response.
+    pub callback_timeout: Duration,
+    /// The largest body of a callback.
+    pub callback_bytes_max: usize,
+}
+
+impl Default for Terms {
+    fn default() -> Self {
+        Self { promise: Promise::AtMostOnce, callback_timeout: Duration::from_secs(5), callback_bytes_max: 64 << 10 }
+    }
+}
+
+/// See [`Running::health`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Status {
+    /// Whether it fails, and its last error.
+    pub health: HealthReport,
+    /// Counts of what came in, by name.
+    pub inbound: Vec<(&'static str, u64)>,
+    /// Counts of attempts to send, by result.
+    pub replies: Vec<(&'static str, u64)>,
+}
+
+/// What the server gives a channel.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Host {
+    /// Customers' events, files, notes and the clock. In a cluster, only a channel on the leader can keep notes.
+    pub ports: Ports,
+    /// Agents' commands.
+    pub seats: Arc<dyn SeatPort>,
+    /// Signs and checks the tokens of customers and agents.
+    pub authority: Arc<TokenAuthority>,
+    /// The seats of AI agents.
+    pub ai_seats: BTreeSet<(TenantId, SeatId)>,
+}
+
+impl Host {
+    /// A host without AI agents.
+    pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>) -> Self {
+        Self { ports, seats, authority, ai_seats: BTreeSet::new() }
+    }
+
+    /// The conversation of a customer, by the channel's own address for them.
+    pub fn conversation(account: &Account, customer: &str) -> ConversationId {
+        ConversationId(derive("tidegate/channel/conversation/1", &[&account.account.0.to_le_bytes(), customer.as_bytes()]))
+    }
+
+    /// Stores a customer's message, which starts a contact if none is open. A repeated `id` counts once.
+    ///
+    /// # Errors
+    /// The message is not durable, and may be given again.
+    pub async fn message(&self, account: &Account, conversation: ConversationId, id: &[u8], body: &[u8]) -> Result<(), PortError> {
+        let event = EventId(derive("tidegate/channel/event/1", &[&conversation.0.to_le_bytes(), id]));
+        let (customer, act) = (CustomerId(0), InboundAct::Message { body });
+        let inbound = Inbound { account: account.account, conversation, event, customer, known_n: 0, act };
+        self.ports.ingress.commit(account.tenant, inbound).await
+    }
+}
+
+/// The surroundings of one table while it is checked.
+#[non_exhaustive]
+pub struct Check<'a> {
+    /// The account that the table describes.
+    pub account: Account,
+    /// What routing knows of it. A channel may set its reply window and allowance.
+    pub profile: AccountProfile,
+    /// The directory that relative paths start from.
+    pub base: &'a Path,
+    /// The tenant's policy, if it is valid.
+    pub policy: Option<&'a Policy>,
+    /// Faults, each with its key, such as `face.title` or `origins[2]`.
+    pub errors: Vec<(String, String)>,
+    /// The same for settings that are valid but probably not meant.
+    pub warnings: Vec<(String, String)>,
+}
+
+impl<'a> Check<'a> {
+    /// A check that has found nothing yet.
+    pub fn new(account: Account, profile: AccountProfile, base: &'a Path, policy: Option<&'a Policy>) -> Self {
+        Self { account, profile, base, policy, errors: Vec::new(), warnings: Vec::new() }
+    }
+
+    /// Reports a fault. Never quote a secret.
+    pub fn error(&mut self, key: &str, problem: impl Display) {
+        self.errors.push((key.to_owned(), problem.to_string()));
+    }
+
+    /// The lines of a file of secrets, without empty ones. `holds` says what the file should contain.
+    pub fn secret_lines(&mut self, key: &str, file: &Path, holds: &str) -> Vec<String> {
+        let file = self.base.join(file);
+        let text = std::fs::read_to_string(&file);
+        let lines = text.iter().flat_map(|text| text.trim_start_matches('\u{feff}').lines());
+        let lines: Vec<_> = lines.map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect();
+        match text {
+            Err(error) => self.error(key, format!("{}: {error}; create the file with {holds}", file.display())),
+            Ok(_) if lines.is_empty() => self.error(key, format!("{}: is empty; write {holds} there", file.display())),
+            Ok(_) => {}
+        }
+        lines
+    }
+}

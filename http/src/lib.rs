@@ -1,0 +1,14 @@
+//! HTTP parts that the router and the channels share: the outbound [`client`], the strict [`json`] reader, [`Problem`], and the
+//! description of an API [`operation`] with its [`schema`].
+//!
+//! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
+
+#![forbid(unsafe_code)]
+
+pub mod client;
+pub mod json;
+pub mod operation;
+mod problem;
+pub mod schema;
+
+pub use problem::Problem;

@@ -1,0 +1,119 @@
+//! Disabling and removing agents, for the API and for whoever applies a configuration.
+//!
+//! The tenant's log decides who may use a seat. Desk tokens carry the seat's generation, and every node closes its own desks when it
+//! sees the change. API tokens for the seat are revoked here.
+
+use super::request::Asked;
+use super::{Api, checks};
+use axum::Json;
+use axum::extract::Path;
+use serde_json::{Value, json};
+use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
+use tidegate_http::Problem;
+use tidegate_model::ids::{SeatId, TenantId};
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::output::{Outcome, Refusal};
+use tidegate_model::port::PortError;
+
+/// Why an agent was not enabled, disabled or removed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum AccessError {
+    /// The cluster still runs an earlier version of the routing logic.
+    #[error(
+        "disabling and removing agents needs routing logic version {ACCESS_SINCE}; upgrade every node, and remove or raise \
+         cluster.decide_by"
+    )]
+    OldVersion,
+    /// The agent is not on the roster, or another one has the seat by now.
+    #[error("the roster has no agent with this id")]
+    UnknownAgent,
+    /// The log did not take the change.
+    #[error("the change could not be logged: {0:?}")]
+    Port(PortError),
+    /// The tenant refused the change.
+    #[error("the change was refused: {0:?}")]
+    Refused(Outcome),
+}
+
+impl From<AccessError> for Problem {
+    fn from(error: AccessError) -> Self {
+        match &error {
+            AccessError::OldVersion => Self::of("contradictory", error.to_string()),
+            AccessError::UnknownAgent => Self::not_found("unknown-agent", error.to_string()),
+            AccessError::Port(error) => Self::of_port(error),
+            AccessError::Refused(outcome) => Self::of_outcome(*outcome).unwrap_or_else(|| Self::internal("unexpected outcome")),
+        }
+    }
+}
+
+impl Api {
+    /// Enables, disables or removes the agent who has the seat after `removals` earlier ones ([`SeatAccess::removals`]).
+    ///
+    /// # Errors
+    /// [`AccessError`]. A removal that fails may leave the agent disabled.
+    pub async fn change_access(
+        &self,
+        tenant: TenantId,
+        seat: SeatId,
+        removals: u32,
+        change: AccessChange,
+    ) -> Result<(), AccessError> {
+        if self.node(tenant).query(tenant, |machine| machine.version()).await.map_err(AccessError::Port)? < ACCESS_SINCE {
+            return Err(AccessError::OldVersion);
+        }
+        let log = async |change: AccessChange| {
+            let payload = change.payload(removals);
+            let submitted = self.node(tenant).submit(tenant, &Input::Admin(Admin::Agent { seat, profile: &payload }));
+            match submitted.await.map_err(AccessError::Port)? {
+                Outcome::Done { .. } => Ok(()),
+                Outcome::Refused(Refusal::UnknownSeat) => Err(AccessError::UnknownAgent),
+                outcome => Err(AccessError::Refused(outcome)),
+            }
+        };
+        if change == AccessChange::Enable {
+            return log(change).await;
+        }
+        log(AccessChange::Disable).await?;
+        self.revoke_seat_tokens(tenant, seat).await;
+        if change == AccessChange::Disable {
+            return Ok(());
+        }
+        match log(change).await {
+            // A cluster repeats an input whose answer was lost.
+            Err(AccessError::UnknownAgent) => Ok(()),
+            removed => removed,
+        }
+    }
+
+    async fn revoke_seat_tokens(&self, tenant: TenantId, seat: SeatId) {
+        let Some(security) = self.security() else { return };
+        let owner = (Some(tenant.0), Some(seat.to_string()));
+        for token in security.tokens.list() {
+            if token.revoked_ms.is_some() || (token.tenant, token.seat) != owner {
+                continue;
+            }
+            let (tokens, id) = (security.tokens.clone(), token.id.clone());
+            if matches!(tokio::task::spawn_blocking(move || tokens.revoke(&id)).await, Ok(Ok(_))) {
+                self.tell_of_token(&token.id).await;
+            } else {
+                tracing::error!(token = token.id, "the API token of a disabled agent could not be revoked");
+            }
+        }
+    }
+
+    /// Who may use a seat, and whether the roster has it.
+    pub(super) async fn seat_access(&self, tenant: TenantId, seat: SeatId) -> Result<(SeatAccess, bool), Problem> {
+        let found = self.node(tenant).query(tenant, move |machine| (machine.seat_access(seat), machine.agent_name(seat).is_some()));
+        found.await.map_err(|error| Problem::of_port(&error))
+    }
+}
+
+/// DELETE an agent.
+pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Value>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let seat = SeatId(checks::id("agent", &agent)?);
+    let (access, _) = asked.api.seat_access(tenant, seat).await?;
+    asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;
+    Ok(Json(json!({ "seat": seat.0.to_string() })))
+}

@@ -1,0 +1,95 @@
+//! Erasing somebody over HTTP: what he said, and what was said to him, is nobody's to read any more.
+//!
+//! ```text
+//! POST /v1/tenants/{tenant}/customers/{customer}/erase          every conversation of a customer
+//! POST /v1/tenants/{tenant}/conversations/{conversation}/erase  whoever speaks there, known or not
+//! ```
+//!
+//! The audit has the act before it is done; it names the conversations and nothing that was said. It refuses to know keys and files: that
+//! is the node's matter.
+
+use super::audit::Details;
+use super::checks;
+use super::idempotency::Answer;
+use super::json::Fields;
+use super::request::Sent;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Serialize;
+use tidegate_http::Problem;
+use tidegate_model::Millis;
+use tidegate_model::ids::{ConversationId, CustomerId};
+use tidegate_store::keys::{EraseError, Whom};
+use utoipa::ToSchema;
+
+/// Largest body here, in bytes.
+const BODY_BYTES_MAX: usize = 1_024;
+/// When to ask again while nobody leads the cluster.
+const AGAIN: Millis = Millis(1_000);
+/// Conversations that the audit's record names.
+const NAMED: usize = 16;
+
+/// What was erased.
+#[derive(Serialize, ToSchema)]
+pub(super) struct Erasure {
+    /// The erased conversations, each 32 hexadecimal digits. Their transcripts keep their items, without text.
+    conversations: Vec<String>,
+    /// Conversations linked by a verified identity that were not erased; empty if `linked` was set.
+    linked: Vec<String>,
+}
+
+/// POST the end of a customer.
+pub(super) async fn customer(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let whom = customer_of(&customer).map(Whom::Customer);
+    erase(sent, &tenant, whom, &format!("customers/{customer}")).await
+}
+
+/// POST the end of whoever speaks in a conversation.
+pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let whom = checks::conversation(&conversation).map(Whom::Conversation);
+    erase(sent, &tenant, whom, &format!("conversations/{conversation}")).await
+}
+
+fn customer_of(text: &str) -> Result<CustomerId, Problem> {
+    let is_hex = (1..=16).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let id = if is_hex { u64::from_str_radix(text, 16).ok().filter(|id| *id != 0) } else { None };
+    id.map(CustomerId).ok_or_else(|| Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits"))
+}
+
+async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str) -> Result<Response, Problem> {
+    let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
+    let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
+    let with_linked = fields.flag("linked")?.unwrap_or(false);
+    fields.end()?;
+    let whom = whom?;
+    let node = ready.api.node(id);
+    if node.keys().is_none() {
+        return Err(Problem::of(
+            "no-keys",
+            "this node stores messages unencrypted; they are deleted only when old log segments expire",
+        ));
+    }
+    let mut named = Vec::new();
+    let act = async {
+        let erased = node.erase(id, whom, with_linked).await.map_err(|error| match error {
+            EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
+            EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
+            cause => {
+                tracing::error!(
+                    cause = tidegate_cell::cell::chain(&cause),
+                    "keys or files of a customer being erased cannot be removed"
+                );
+                Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
+            }
+        })?;
+        let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
+        let (conversations, linked) = (named_all(&erased.conversations), named_all(&erased.left));
+        named = vec![("count", conversations.len().to_string())];
+        named.push(("conversations", conversations.iter().take(NAMED).cloned().collect::<Vec<_>>().join(" ")));
+        Ok(Answer::of(StatusCode::OK, &Erasure { conversations, linked }))
+    };
+    let mut response = ready.once(&format!("{tenant}/{path}/erase"), act).await?;
+    response.extensions_mut().insert(Details(named));
+    Ok(response)
+}

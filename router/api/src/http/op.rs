@@ -1,0 +1,95 @@
+//! How a route of this API is declared: once, with its handler, permission, audit action and description.
+
+use super::{Api, shape};
+use axum::handler::Handler;
+use axum::routing::{MethodFilter, MethodRouter, on};
+use tidegate_http::operation::Operation;
+use tidegate_store::auth::Permission;
+use utoipa::openapi::path::{HttpMethod, ParameterIn};
+use utoipa::openapi::{RefOr, Schema};
+
+/// Name of the security scheme of administration tokens.
+pub(super) const TOKEN_SCHEME: &str = "platform_token";
+
+pub(super) type Op = Operation<Route>;
+
+/// What the router needs of an operation.
+pub(super) struct Route {
+    pub(super) method: &'static str,
+    pub(super) serve: MethodRouter<Api>,
+    /// The handler gets this with the request.
+    pub(super) need: Option<Permission>,
+    /// Its name in the audit log.
+    pub(super) action: Option<&'static str>,
+    /// Why a route that changes something is not audited.
+    pub(super) exemption: Option<&'static str>,
+}
+
+macro_rules! methods {
+    ($($name:ident $method:ident $filter:ident),+) => {$(
+        pub(super) fn $name<H: Handler<T, Api>, T: 'static>(path: &'static str, handler: H) -> Op {
+            new(HttpMethod::$method, stringify!($filter), path, on(MethodFilter::$filter, handler))
+        }
+    )+};
+}
+
+methods!(get Get GET, put Put PUT, post Post POST, patch Patch PATCH, delete Delete DELETE);
+
+fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: MethodRouter<Api>) -> Op {
+    let route = Route { method: name, serve, need: None, action: None, exemption: None };
+    Op::new(method, path, route, shape::path_parameter)
+        .problems(&["rate-limited", "timeout"])
+        .problems(if path.contains("{tenant}") { &["unknown-tenant"] } else { &[] })
+        .problems(if path.matches('{').count() > 1 { &["bad-parameter"] } else { &[] })
+}
+
+/// What only this API's operations declare.
+pub(super) trait Declare: Sized {
+    fn needs(self, need: Permission) -> Self;
+    /// Each call is in the audit log before it is carried out.
+    fn audited(self, action: &'static str) -> Self;
+    fn unaudited(self, reason: &'static str) -> Self;
+    /// It takes an Idempotency-Key; a POST that creates or acts requires one.
+    fn keyed(self, required: bool) -> Self;
+    /// It reads one JSON object of a named shape.
+    fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
+    /// It reads text of these types, which may be empty.
+    fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self;
+}
+
+impl Declare for Op {
+    fn needs(mut self, need: Permission) -> Self {
+        self.route.need = Some(need);
+        let roles: Vec<_> = need.roles().iter().map(|role| format!("`{role}`")).collect();
+        let who = format!("Needs the permission `{need}`: {}.", roles.join(", "));
+        self.secured(TOKEN_SCHEME, who).problems(&["unauthorised", "forbidden", "internal"])
+    }
+
+    fn audited(mut self, action: &'static str) -> Self {
+        self.route.action = Some(action);
+        self.problems(&["audit-failed"])
+    }
+
+    fn unaudited(mut self, reason: &'static str) -> Self {
+        self.route.exemption = Some(reason);
+        self
+    }
+
+    fn keyed(self, required: bool) -> Self {
+        let says = "Identifies this write. A retry with the same key on the same path is applied once and gets the original response. \
+             Use a fresh random value for each new write.";
+        self.parameter("Idempotency-Key", ParameterIn::Header, required, shape::key(), says)
+            .problems(&["bad-parameter", "unknown-parameter", "idempotency-conflict", "idempotency-under-way"])
+            .problems(&["busy", "closed", "log-failed", "poisoned"])
+            .problems(if required { &["idempotency-key-required"] } else { &[] })
+    }
+
+    fn reads(self, name: &str, shape: RefOr<Schema>) -> Self {
+        self.json_body(name, shape).problems(&["too-deep", "too-many-values", "media-type"])
+    }
+
+    fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self {
+        let op = kinds.iter().fold(self, |op, kind| op.body(kind, schema.clone()));
+        op.optional_body().problems(&["malformed", "too-large", "media-type"])
+    }
+}

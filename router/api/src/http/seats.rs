@@ -1,0 +1,427 @@
+//! Seats over HTTP: how they stand, and the acts of a desk for embedders that keep no WebSocket.
+//!
+//! A command is the same input that the desk's protocol sends; its id is derived from the Idempotency-Key, and the tenant machine
+//! keeps the outcomes of a seat's last sixteen commands, over restarts too. What a seat is offered is read here or heard from
+//! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
+//! restart it has one lease to sign in again. It refuses to know who is offered what.
+
+use super::checks;
+use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
+use super::idempotency::{self, Answer};
+use super::json::Fields;
+use super::names::Names;
+use super::request::{Asked, Sent};
+use super::shape;
+use axum::Json;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Serialize;
+use std::collections::HashMap;
+use tidegate_http::Problem;
+use tidegate_model::Timestamp;
+use tidegate_model::ids::{ClaimId, OfferId, SeatId};
+use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
+use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
+use tidegate_model::name::{QueueName, ReasonName};
+use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Refusal, Role};
+use tidegate_model::port::SeatPort as _;
+use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
+
+/// A seat's presence.
+#[derive(Serialize, ToSchema, Clone, Copy)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum PresenceWord {
+    /// Not signed in.
+    SignedOut,
+    /// Receives contacts while it has spare capacity.
+    Ready,
+    /// Receives no contacts.
+    Paused,
+    /// Missed an offer; receives no contacts until it is set to ready.
+    NotResponding,
+}
+
+impl From<Presence> for PresenceWord {
+    fn from(presence: Presence) -> Self {
+        match presence {
+            Presence::SignedOut => Self::SignedOut,
+            Presence::Ready => Self::Ready,
+            Presence::Paused { .. } => Self::Paused,
+            Presence::NotResponding => Self::NotResponding,
+        }
+    }
+}
+
+/// A seat in a list.
+#[derive(Serialize, ToSchema)]
+pub(super) struct SeatRow {
+    /// Decimal string.
+    seat: String,
+    /// The agent's name.
+    name: String,
+    presence: PresenceWord,
+    /// Whether its desk counts as connected.
+    linked: bool,
+    used_units: u16,
+    units: u16,
+    /// Whether its desk is connected to this node.
+    desk_here: bool,
+}
+
+/// A page of seats, by id.
+#[derive(Serialize, ToSchema)]
+pub(super) struct SeatPage {
+    tenant: u32,
+    /// Total number of seats.
+    of: usize,
+    seats: Vec<SeatRow>,
+    /// Pass as `after` to get the next page; null at the end.
+    next: Option<String>,
+}
+
+/// An open offer. Times are log time in milliseconds since the Unix epoch.
+#[derive(Serialize, ToSchema)]
+pub(super) struct Offer {
+    /// Decimal string.
+    offer: String,
+    /// Decimal string.
+    contact: String,
+    /// 32 hexadecimal digits.
+    conversation: String,
+    queue: Option<String>,
+    waiting_since_ms: u64,
+    deadline_ms: u64,
+}
+
+/// A contact assigned to a seat.
+#[derive(Serialize, ToSchema)]
+pub(super) struct SeatClaim {
+    /// Decimal string; the id of the offer that was accepted.
+    claim: String,
+    /// Decimal string.
+    contact: String,
+    /// 32 hexadecimal digits.
+    conversation: String,
+    /// When wrap-up ends; null while the contact is served.
+    wrap_up_until_ms: Option<u64>,
+    /// `interrupted` by a contact that takes priority, or `quiet` because the customer is inactive. Null while active.
+    parked: Option<&'static str>,
+    /// The seat's role when another seat owns the contact: `consult`, `conference`, `monitor`, `whisper` or `barge`.
+    role: Option<&'static str>,
+    /// Newest item of the conversation.
+    n: u32,
+}
+
+/// The current state of a seat.
+#[derive(Serialize, ToSchema)]
+pub(super) struct SeatDetail {
+    /// Decimal string.
+    seat: String,
+    /// The agent's name.
+    name: String,
+    presence: PresenceWord,
+    linked: bool,
+    used_units: u16,
+    units: u16,
+    desk_here: bool,
+    /// Log time of this view: count down from `deadline_ms` − `at_ms`.
+    at_ms: u64,
+    offers: Vec<Offer>,
+    claims: Vec<SeatClaim>,
+}
+
+/// An accepted command.
+#[derive(Serialize, ToSchema)]
+pub(super) struct Commanded {
+    /// Decimal string.
+    seat: String,
+    /// The affected contact, as a decimal string.
+    contact: Option<String>,
+    /// Number of the transcript item that it created.
+    n: Option<u32>,
+}
+
+/// GET the seats, by id, a page at a time.
+pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<SeatPage>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
+    let api = &asked.api;
+    let after = query.after()?;
+    let max = query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize;
+    let views = api.node(tenant).query(tenant, move |machine| {
+        let mut views = machine.seats();
+        views.sort_by_key(|view| view.seat);
+        let of = views.len();
+        let page: Vec<_> = views.into_iter().filter(|view| view.seat.0 > after).take(max).collect();
+        let names: HashMap<_, _> = page.iter().filter_map(|view| Some((view.seat, machine.agent(view.seat)?.name))).collect();
+        (of, page, names)
+    });
+    let (of, page, mut names) = views.await.map_err(|error| Problem::of_port(&error))?;
+    let live = api.node(tenant).live();
+    let next = if page.len() == max { page.last().map(|view| view.seat.0.to_string()) } else { None };
+    let rows = page.iter().map(|view| SeatRow {
+        seat: view.seat.0.to_string(),
+        name: names.remove(&view.seat).unwrap_or_default(),
+        presence: view.presence.into(),
+        linked: view.linked,
+        used_units: view.used,
+        units: view.units,
+        desk_here: live.has_desk(tenant, view.seat),
+    });
+    Ok(Json(SeatPage { tenant: tenant.0, of, seats: rows.collect(), next }))
+}
+
+/// GET one seat with its offers and claims.
+pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Asked) -> Result<Json<SeatDetail>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (api, id) = (&asked.api, SeatId(checks::id("seat", &seat)?));
+    let question = api.node(tenant).query(tenant, move |machine| {
+        let view = machine.seats().into_iter().find(|view| view.seat == id)?;
+        Some((view, machine.agent(id)?, machine.seat_snapshot(id)?))
+    });
+    let found = question.await.map_err(|error| Problem::of_port(&error))?;
+    let Some((view, agent, snapshot)) = found else {
+        return Err(Problem::not_found("unknown-seat", "the roster has no agent with this id"));
+    };
+    let names = Names::read(api, tenant).await?;
+    let offers = snapshot.offers.iter().map(|offer| Offer {
+        offer: offer.offer.0.to_string(),
+        contact: offer.contact.0.to_string(),
+        conversation: format!("{:032x}", offer.conversation.0),
+        queue: names.text(offer.queue.0),
+        waiting_since_ms: offer.waiting_since.0,
+        deadline_ms: offer.deadline.0,
+    });
+    let claims = snapshot.claims.iter().map(|claim| SeatClaim {
+        claim: claim.claim.0.to_string(),
+        contact: claim.contact.0.to_string(),
+        conversation: format!("{:032x}", claim.conversation.0),
+        wrap_up_until_ms: claim.wrap_up_until.map(|at| at.0),
+        parked: claim.parked.map(Parked::slug),
+        role: claim.role.map(Role::slug),
+        n: claim.n,
+    });
+    Ok(Json(SeatDetail {
+        seat: id.0.to_string(),
+        name: agent.name,
+        presence: snapshot.presence.into(),
+        linked: view.linked,
+        used_units: view.used,
+        units: view.units,
+        desk_here: api.node(tenant).live().has_desk(tenant, id),
+        at_ms: snapshot.at.0,
+        offers: offers.collect(),
+        claims: claims.collect(),
+    }))
+}
+
+/// Latest time of a shift's end, in milliseconds since 1970: the year 5138.
+const TIME_MAX_MS: i64 = 100_000_000_000_000;
+
+/// An act, owned.
+enum Act {
+    Plain(SeatAct<'static>),
+    Send { claim: ClaimId, text: String },
+    Whisper { claim: ClaimId, text: String },
+    Order { claim: ClaimId, kind: ReasonName, urgent: bool, text: String },
+}
+
+/// What a command may be.
+#[derive(Clone, Copy)]
+enum Word {
+    SignIn,
+    SignOut,
+    Ready,
+    Pause,
+    Accept,
+    Decline,
+    Send,
+    End,
+    WrapUp,
+    Transfer,
+    Pick,
+    Assign,
+    CallbackMissed,
+    CallbackDeclined,
+    Invite,
+    Join,
+    Whisper,
+    Order,
+    LeavesAt,
+    HandOver,
+    TimeOut,
+}
+
+/// The acts, as they are written.
+const WORDS: [(&str, Word); 21] = [
+    ("sign_in", Word::SignIn),
+    ("sign_out", Word::SignOut),
+    ("ready", Word::Ready),
+    ("pause", Word::Pause),
+    ("accept", Word::Accept),
+    ("decline", Word::Decline),
+    ("send", Word::Send),
+    ("end", Word::End),
+    ("wrap_up", Word::WrapUp),
+    ("transfer", Word::Transfer),
+    ("pick", Word::Pick),
+    ("assign", Word::Assign),
+    ("callback_missed", Word::CallbackMissed),
+    ("callback_declined", Word::CallbackDeclined),
+    ("invite", Word::Invite),
+    ("join", Word::Join),
+    ("whisper", Word::Whisper),
+    ("order", Word::Order),
+    ("leaves_at", Word::LeavesAt),
+    ("hand_over", Word::HandOver),
+    ("time_out", Word::TimeOut),
+];
+
+fn read(fields: &Fields) -> Result<Act, Problem> {
+    let reason = |field| fields.text(field, 1..=NAME_BYTES_MAX).map(|text| ReasonName::of(&text));
+    let claim = || fields.id("claim").map(ClaimId);
+    let offer = || fields.id("offer").map(OfferId);
+    let conversation = || checks::conversation(&fields.text("conversation", 1..=32)?);
+    let act = match fields.word("act", &WORDS, None)? {
+        Word::SignIn => SeatAct::SignIn,
+        Word::SignOut => SeatAct::SignOut,
+        Word::Ready => SeatAct::Ready,
+        Word::Pause => SeatAct::Pause { reason: reason("reason")? },
+        Word::Accept => SeatAct::Accept { offer: offer()? },
+        Word::Decline => SeatAct::Decline { offer: offer()?, reason: reason("reason")? },
+        Word::Send => {
+            let act = Act::Send { claim: claim()?, text: fields.prose("text", 1..=BODY_BYTES_MAX)? };
+            return fields.end().map(|()| act);
+        }
+        Word::Whisper => {
+            let act = Act::Whisper { claim: claim()?, text: fields.prose("text", 1..=BODY_BYTES_MAX)? };
+            return fields.end().map(|()| act);
+        }
+        Word::Order => {
+            let urgent = fields.word("urgency", &[("normal", false), ("urgent", true)], Some(false))?;
+            let text = if fields.has("text") { fields.prose("text", 1..=BODY_BYTES_MAX)? } else { String::new() };
+            let act = Act::Order { claim: claim()?, kind: reason("kind")?, urgent, text };
+            return fields.end().map(|()| act);
+        }
+        Word::Invite => {
+            let role = fields.word("role", &[("consult", Role::Consult), ("conference", Role::Conference)], None)?;
+            SeatAct::Invite { claim: claim()?, seat: SeatId(fields.id("seat")?), role }
+        }
+        Word::Join => {
+            let roles = [("monitor", Role::Monitor), ("whisper", Role::Whisper), ("barge", Role::Barge)];
+            SeatAct::Join { conversation: conversation()?, role: fields.word("role", &roles, None)? }
+        }
+        Word::End => SeatAct::End { claim: claim()? },
+        Word::WrapUp => SeatAct::WrapUp { claim: claim()?, code: reason("code")? },
+        Word::Transfer => {
+            let (claim, to) = (claim()?, fields.object("to")?);
+            let to = if to.has("seat") {
+                let seat = TransferTo::Seat(SeatId(to.id("seat")?));
+                to.end().map(|()| seat)?
+            } else {
+                let queue = TransferTo::Queue(QueueName::of(&to.text("queue", 1..=NAME_BYTES_MAX)?));
+                to.end().map(|()| queue)?
+            };
+            SeatAct::Transfer { claim, to }
+        }
+        Word::HandOver => {
+            let queue = QueueName::of(&fields.text("queue", 1..=NAME_BYTES_MAX)?);
+            let why = fields.word("why", &HandOver::ALL.map(|why| (why.slug(), why)), None)?;
+            SeatAct::HandOver { claim: claim()?, queue, why }
+        }
+        Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
+        Word::Pick => SeatAct::Pick { conversation: conversation()? },
+        Word::Assign => SeatAct::Assign { conversation: conversation()? },
+        Word::CallbackMissed => SeatAct::CallbackMissed { claim: claim()? },
+        Word::CallbackDeclined => SeatAct::CallbackDeclined { claim: claim()? },
+        Word::LeavesAt => SeatAct::LeavesAt {
+            at: match fields.integer("at_ms", 0..=TIME_MAX_MS, None)? {
+                0 => Timestamp::NEVER,
+                at => Timestamp(at.unsigned_abs()),
+            },
+        },
+    };
+    fields.end().map(|()| Act::Plain(act))
+}
+
+/// The shapes that [`read`] reads: one an act.
+pub(super) fn command_shape() -> RefOr<Schema> {
+    let id = || shape::pattern(shape::decimal(u64::MAX));
+    let name = || shape::line(1, NAME_BYTES_MAX);
+    let act = |words: &[&str], mut fields: Vec<(&str, bool, RefOr<Schema>)>| {
+        fields.insert(0, ("act", true, shape::words(words)));
+        shape::object(&fields)
+    };
+    let to = vec![shape::object(&[("queue", true, name())]), shape::object(&[("seat", true, id())])];
+    shape::one_of(vec![
+        act(&["sign_in", "sign_out", "ready"], Vec::new()),
+        act(&["pause"], vec![("reason", true, name())]),
+        act(&["accept"], vec![("offer", true, id())]),
+        act(&["decline"], vec![("offer", true, id()), ("reason", true, name())]),
+        act(
+            &["invite"],
+            vec![("claim", true, id()), ("seat", true, id()), ("role", true, shape::words(&["consult", "conference"]))],
+        ),
+        act(
+            &["join"],
+            vec![
+                ("conversation", true, shape::path_parameter("conversation").0),
+                ("role", true, shape::words(&["monitor", "whisper", "barge"])),
+            ],
+        ),
+        act(&["send", "whisper"], vec![("claim", true, id()), ("text", true, shape::prose(1, BODY_BYTES_MAX))]),
+        act(
+            &["order"],
+            vec![
+                ("claim", true, id()),
+                ("kind", true, name()),
+                ("urgency", false, shape::words(&["normal", "urgent"])),
+                ("text", false, shape::prose(1, BODY_BYTES_MAX)),
+            ],
+        ),
+        act(&["end", "time_out", "callback_missed", "callback_declined"], vec![("claim", true, id())]),
+        act(
+            &["hand_over"],
+            vec![("claim", true, id()), ("queue", true, name()), ("why", true, shape::words(&HandOver::ALL.map(HandOver::slug)))],
+        ),
+        act(&["wrap_up"], vec![("claim", true, id()), ("code", true, name())]),
+        act(&["transfer"], vec![("claim", true, id()), ("to", true, shape::one_of(to))]),
+        act(&["pick", "assign"], vec![("conversation", true, shape::path_parameter("conversation").0)]),
+        act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
+    ])
+}
+
+/// POST a command of a seat.
+pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let path = format!("seats/{seat}/commands");
+    let (tenant, key, ready) = sent.keyed_at(&tenant, &path, ACT_BYTES_MAX).await?;
+    let seat = SeatId(checks::id("seat", &seat)?);
+    let act = async {
+        let act = read(&Fields::read(&ready.body)?)?;
+        let act = match &act {
+            Act::Plain(act) => *act,
+            Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },
+            Act::Whisper { claim, text } => SeatAct::Whisper { claim: *claim, body: text.as_bytes() },
+            Act::Order { claim, kind, urgent, text } => {
+                SeatAct::Order { claim: *claim, kind: *kind, urgent: *urgent, note: text.as_bytes() }
+            }
+        };
+        let input = SeatInput { seat, command: key.command(), act };
+        let outcome = ready.api.node(tenant).command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
+        if let (SeatAct::SignIn, Outcome::Done { .. }, Some(cluster)) = (act, outcome, ready.api.node(tenant).cluster()) {
+            cluster.hold_without_desk(tenant, seat);
+        }
+        let (contact, n) = match outcome {
+            Outcome::Refused(Refusal::UnknownSeat) if ready.api.seat_access(tenant, seat).await?.0.disabled => {
+                return Err(super::tokens::disabled());
+            }
+            Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
+            Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),
+            Outcome::Conflict => return Err(idempotency::conflict()),
+            other => return Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
+        };
+        Ok(Answer::of(StatusCode::OK, &Commanded { seat: seat.0.to_string(), contact, n }))
+    };
+    ready.once_by(key, act).await
+}

@@ -1,0 +1,349 @@
+//! Transcripts over HTTP: what was said and what happened in a conversation, item by item.
+//!
+//! A row has the fields that its kind needs and no others. It refuses to know where transcripts are kept, and who may read them.
+
+use super::checks;
+use super::conversations::{PAGE_MAX, id_text};
+use super::names::Names;
+use super::request::Asked;
+use axum::Json;
+use axum::extract::Path;
+use serde::Serialize;
+use tidegate_http::Problem;
+use tidegate_model::ids::SeatId;
+use tidegate_model::output::Item;
+use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
+use tidegate_model::survey::Question;
+use tidegate_model::{Millis, Timestamp};
+use utoipa::ToSchema;
+
+/// What was overtaken by no more than this goes to its place, for whoever asks so.
+const WINDOW: Millis = Millis(2_000);
+
+/// An item of a transcript.
+#[derive(Serialize, ToSchema)]
+pub(super) struct TranscriptRow {
+    /// Number, gap-free from 1.
+    n: u32,
+    /// Log time, in milliseconds since the Unix epoch.
+    at_ms: u64,
+    item: RowKind,
+    /// With `began`: decimal string.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    contact: Option<String>,
+    /// With `queued`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    queue: Option<String>,
+    /// With `from_customer` and `from_seat`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    /// With `from_seat` and `assigned`: decimal string.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat: Option<String>,
+    /// With `from_customer` and `from_seat`, in place of `text`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<FileRow>,
+    /// True in place of `text` and `file` when the customer was erased.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    erased: bool,
+    /// With `ended`: how the contact ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exit: Option<String>,
+    /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With tickets: the deadline.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    due_ms: Option<u64>,
+    /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    role: Option<&'static str>,
+    /// With `undelivered` and `in_doubt`: the number of the message. With `explained`: of the question.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    of: Option<u32>,
+    /// With `undelivered`: `refused`, `reply_budget_spent`, `reply_window_closed`, `recipient`, `content` or `account`. With `handed_over`: `asked`, `marked`, `topic`, `faq`, `approval`, `returned`,
+    /// `mood`, `misses`, `long`, `failure` or `budget`. With `explained`: `machine`, `wait`, `hand_over` or `answer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    why: Option<&'static str>,
+    /// With `surveyed`: `solved`, `satisfied`, `recommends`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    asks: Option<Vec<&'static str>>,
+    /// With `answered`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    question: Option<&'static str>,
+    /// With `answered`: yes is 1 and no is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<u8>,
+    /// With `order_made`: the ticket's conversation. With `order`: the customer's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    conversation: Option<String>,
+    /// With `order`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<String>,
+    /// With `identity_proved` and `identity_taken_back`: `token`, `union_id` or `phone`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by: Option<&'static str>,
+    /// With `late`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    late_ms: Option<u64>,
+    /// With `flagged`: the rule that was broken.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rule: Option<String>,
+    /// With `flagged`: `notice`, `minor`, `major` or `critical`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    severity: Option<&'static str>,
+    /// With `flagged`: numbers of the messages that are the evidence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    messages: Option<Vec<u32>>,
+}
+
+/// A file of a transcript.
+#[derive(Serialize, ToSchema)]
+pub(super) struct FileRow {
+    /// The content hash, used to download the file.
+    file: String,
+    name: String,
+    media_type: String,
+    bytes: u64,
+}
+
+/// The type of a transcript item.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum RowKind {
+    /// A contact began.
+    Began,
+    /// The contact entered a queue.
+    Queued,
+    /// The customer wrote.
+    FromCustomer,
+    /// An agent wrote.
+    FromSeat,
+    /// An agent accepted the contact.
+    Assigned,
+    /// The contact was transferred.
+    Transferred,
+    /// Why an AI agent handed over. A `transferred` item follows; the preceding `whispered` item is its note for the next agent.
+    HandedOver,
+    /// An automatic reply to a customer's question about their own contact; `of` is the question.
+    Explained,
+    /// A quality review finding: `rule`, `severity` and the `messages` that are the evidence.
+    Flagged,
+    /// The contact ended.
+    Ended,
+    /// The customer wants to be called back.
+    CallbackAsked,
+    /// The customer was not reached, and is called again.
+    CallbackMissed,
+    /// Another agent or a supervisor joined.
+    Joined,
+    /// That participant left.
+    Left,
+    /// An internal message, which the customer never sees.
+    Whispered,
+    /// A message to the customer will never arrive.
+    Undelivered,
+    /// It is unknown whether a message reached the customer.
+    InDoubt,
+    /// The customer was sent a survey about an ended contact.
+    Surveyed,
+    /// The customer answered a survey question.
+    Answered,
+    /// A ticket was created; it has its own conversation.
+    OrderMade,
+    /// The first item of a ticket's own conversation.
+    Order,
+    /// A ticket is close to its deadline.
+    OrderWarned,
+    /// A ticket is past its deadline.
+    OrderLate,
+    /// The next message was written `late_ms` before the preceding item.
+    Late,
+    /// An identity was verified, which links the customer's other conversations.
+    IdentityProved,
+    /// A verified identity was revoked.
+    IdentityTakenBack,
+    /// An item type from a later release.
+    Other,
+}
+
+/// A page of a transcript.
+#[derive(Serialize, ToSchema)]
+pub(super) struct TranscriptPage {
+    /// 32 hexadecimal digits.
+    conversation: String,
+    items: Vec<TranscriptRow>,
+    /// Pass as `after` to get the next page; null at the end.
+    next: Option<u32>,
+}
+
+/// GET a page of a conversation's transcript.
+pub(super) async fn messages(
+    Path((tenant, conversation)): Path<(String, String)>,
+    asked: Asked,
+) -> Result<Json<TranscriptPage>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max", "as_written"])?;
+    let api = &asked.api;
+    let after = query.integer("after", 0..=u64::from(u32::MAX), 0)? as u32;
+    let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
+    let is_as_written = query.switch("as_written")?;
+    let id = checks::conversation(&conversation)?;
+    let names = Names::read(api, tenant).await.unwrap_or_default();
+    let items = match api.node(tenant).transcript(tenant, id, after, max).await {
+        Ok(items) => items,
+        Err(PortError::Unknown) => return Err(Problem::unknown_conversation()),
+        Err(error) => return Err(Problem::of_port(&error)),
+    };
+    let next = if items.len() == max { items.last().map(|item| item.n) } else { None };
+    let items = if is_as_written { as_written(&items) } else { items.iter().collect() };
+    let items = items.into_iter().map(|item| transcript_row(item, &names)).collect();
+    Ok(Json(TranscriptPage { conversation: id_text(id), items, next }))
+}
+
+/// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark; as `desk-order.js` does it.
+fn as_written(items: &[TranscriptItem]) -> Vec<&TranscriptItem> {
+    let is_customers = |item: &TranscriptItem| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer);
+    let (mut shown, mut behind, mut newest) = (Vec::with_capacity(items.len()), Millis(0), Timestamp(0));
+    for (at, item) in items.iter().enumerate() {
+        let mut place = shown.len();
+        if let Item::Late { by } = item.item {
+            behind = by;
+            // At a page's end it is all that says so.
+            if by <= WINDOW && at + 1 < items.len() {
+                continue;
+            }
+        } else if is_customers(item) {
+            match std::mem::take(&mut behind) {
+                Millis(0) => newest = item.at,
+                behind if behind <= WINDOW => {
+                    let is_younger = |other: &&&TranscriptItem| {
+                        matches!(other.item, Item::Late { .. }) || is_customers(other) && newest.since(other.at) < behind
+                    };
+                    place -= shown.iter().rev().take_while(is_younger).count();
+                }
+                _ => {}
+            }
+        }
+        shown.insert(place, item);
+    }
+    shown
+}
+
+fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
+    let text = || Some(String::from_utf8_lossy(&item.body).into_owned()).filter(|_| !item.is_erased());
+    let seat = |seat: SeatId| Some(seat.0.to_string());
+    let row = |kind| TranscriptRow {
+        n: item.n,
+        at_ms: item.at.0,
+        item: kind,
+        contact: None,
+        queue: None,
+        text: None,
+        seat: None,
+        file: None,
+        erased: item.is_erased(),
+        exit: None,
+        due_ms: None,
+        role: None,
+        of: None,
+        why: None,
+        asks: None,
+        question: None,
+        value: None,
+        conversation: None,
+        kind: None,
+        by: None,
+        late_ms: None,
+        rule: None,
+        severity: None,
+        messages: None,
+    };
+    let file = || {
+        let row = |f: tidegate_model::file::FileRef<'_>| FileRow {
+            file: f.hash.to_string(),
+            name: f.name.to_string(),
+            media_type: f.media_type.to_string(),
+            bytes: f.bytes,
+        };
+        item.file().map(row)
+    };
+    match item.item {
+        Item::Began { contact } => TranscriptRow { contact: Some(contact.0.to_string()), ..row(RowKind::Began) },
+        Item::Queued { queue } => TranscriptRow { queue: names.text(queue.0), ..row(RowKind::Queued) },
+        Item::FromCustomer => TranscriptRow { text: text(), ..row(RowKind::FromCustomer) },
+        Item::FromSeat { seat: by } => TranscriptRow { seat: seat(by), text: text(), ..row(RowKind::FromSeat) },
+        Item::FileFromCustomer => TranscriptRow { file: file(), ..row(RowKind::FromCustomer) },
+        Item::FileFromSeat { seat: by } => TranscriptRow { seat: seat(by), file: file(), ..row(RowKind::FromSeat) },
+        Item::Assigned { seat: to } => TranscriptRow { seat: seat(to), ..row(RowKind::Assigned) },
+        Item::Transferred => row(RowKind::Transferred),
+        Item::Ended { exit } => TranscriptRow { exit: Some(exit.slug().to_owned()), ..row(RowKind::Ended) },
+        Item::CallbackAsked { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::CallbackAsked) },
+        Item::CallbackMissed { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::CallbackMissed) },
+        Item::Joined { seat: who, role } => TranscriptRow { seat: seat(who), role: Some(role.slug()), ..row(RowKind::Joined) },
+        Item::Left { seat: who, role } => TranscriptRow { seat: seat(who), role: Some(role.slug()), ..row(RowKind::Left) },
+        Item::Whispered { seat: by } => TranscriptRow { seat: seat(by), text: text(), ..row(RowKind::Whispered) },
+        Item::Undelivered { n, why } => TranscriptRow { of: Some(n), why: Some(why.slug()), ..row(RowKind::Undelivered) },
+        Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },
+        Item::Surveyed { contact, questions } => {
+            let asks = Some(questions.iter().map(Question::slug).collect());
+            TranscriptRow { contact: Some(contact.0.to_string()), asks, ..row(RowKind::Surveyed) }
+        }
+        Item::Answered { contact, word } => TranscriptRow {
+            contact: Some(contact.0.to_string()),
+            question: Some(word.question().slug()),
+            value: Some(word.value()),
+            ..row(RowKind::Answered)
+        },
+        Item::OrderMade { order, due } => {
+            TranscriptRow { conversation: Some(id_text(order)), due_ms: Some(due.0), ..row(RowKind::OrderMade) }
+        }
+        Item::Order { from, kind, due } => {
+            let kind = names.text(kind.0);
+            TranscriptRow { conversation: Some(id_text(from)), kind, due_ms: Some(due.0), ..row(RowKind::Order) }
+        }
+        Item::OrderWarned { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::OrderWarned) },
+        Item::OrderLate { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::OrderLate) },
+        Item::HandedOver { why } => TranscriptRow { why: Some(why.slug()), ..row(RowKind::HandedOver) },
+        Item::Flagged { rule, gravity, shows } => TranscriptRow {
+            rule: names.text(rule.0),
+            severity: Some(gravity.slug()),
+            messages: Some(tidegate_store::events::shown(shows)),
+            ..row(RowKind::Flagged)
+        },
+        Item::Explained { of, about } => {
+            TranscriptRow { of: Some(of), why: Some(about.slug()), text: text(), ..row(RowKind::Explained) }
+        }
+        Item::Late { by } => TranscriptRow { late_ms: Some(by.0), ..row(RowKind::Late) },
+        Item::Identity { by, stands } => {
+            let kind = if stands { RowKind::IdentityProved } else { RowKind::IdentityTakenBack };
+            TranscriptRow { by: Some(by.slug()), ..row(kind) }
+        }
+        _ => row(RowKind::Other),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The items and the order of the desk's own test.
+    #[test]
+    fn what_was_overtaken_within_two_seconds_goes_to_its_place() {
+        let (text, late) = (Item::FromCustomer, |ms| Item::Late { by: Millis(ms) });
+        let came = [
+            (1_000, text),
+            (2_000, Item::FromSeat { seat: SeatId(1) }),
+            (9_000, text),
+            (10_500, text),
+            (10_900, late(1_000)),
+            (10_900, Item::FileFromCustomer),
+            (11_000, text),
+            (11_100, late(3_000)),
+            (11_100, text),
+            (11_200, late(2_000)),
+            (11_200, text),
+        ];
+        let item = |(n, (at, item))| TranscriptItem { n, at: Timestamp(at), item, body: [].as_slice().into() };
+        let items: Vec<_> = (1..).zip(came).map(item).collect();
+        let numbers = |items| as_written(items).iter().map(|item| item.n).collect::<Vec<_>>();
+        assert_eq!(numbers(&items), [1, 2, 3, 11, 6, 4, 7, 8, 9]);
+        assert_eq!(numbers(&items[..5]), [1, 2, 3, 4, 5]);
+    }
+}

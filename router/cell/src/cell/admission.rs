@@ -1,0 +1,64 @@
+//! What the threads of a cell share of one tenant: its share of the front, its next deadline, and whether it is decided here.
+//!
+//! The deciding thread writes it behind each batch, before it says how far it has come. It refuses to know what other cells have.
+
+use crate::primitive::atomic::{AtomicU64, Ordering};
+use crate::primitive::{Mutex, PoisonError};
+use tidegate_core::{Abode, Move, Tenant};
+use tidegate_matcher::ring::Credits;
+
+/// What one cell knows of a tenant's moves.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[doc(hidden)]
+pub struct Stay {
+    pub abode: Abode,
+    pub moves: Vec<Move>,
+}
+
+/// See the module head.
+pub(crate) struct Door {
+    pub credits: [Credits; 3],
+    /// Log time at which it wants a `Tick`; `u64::MAX` for never.
+    pub deadline: AtomicU64,
+    /// `stay` in short, for whoever must not wait: see [`stamp`].
+    stamp: AtomicU64,
+    stay: Mutex<Stay>,
+}
+
+/// The abode in the two lowest bits, none of them for here; above them the count of moves.
+fn stamp(abode: Abode, moves: &[Move]) -> u64 {
+    (moves.len() as u64) << 2 | abode as u64
+}
+
+impl Door {
+    pub fn new(share: usize, abode: Abode) -> Self {
+        Self {
+            credits: std::array::from_fn(|_| Credits::new(share)),
+            deadline: AtomicU64::new(u64::MAX),
+            stamp: AtomicU64::new(stamp(abode, &[])),
+            stay: Mutex::new(Stay { abode, moves: Vec::new() }),
+        }
+    }
+
+    /// Behind how many moves it is decided here; none when it is not.
+    pub fn here_after(&self) -> Option<usize> {
+        let stamp = self.stamp.load(Ordering::Acquire);
+        (stamp & 3 == 0).then_some((stamp >> 2) as usize)
+    }
+
+    pub fn stay(&self) -> Stay {
+        self.stay.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Notes where a machine is decided; true when that is news.
+    pub fn follow(&self, machine: &Tenant) -> bool {
+        let now = stamp(machine.abode(), machine.moves());
+        let is_news = self.stamp.load(Ordering::Relaxed) != now;
+        if is_news {
+            *self.stay.lock().unwrap_or_else(PoisonError::into_inner) =
+                Stay { abode: machine.abode(), moves: machine.moves().to_vec() };
+            self.stamp.store(now, Ordering::Release);
+        }
+        is_news
+    }
+}

@@ -1,0 +1,50 @@
+//! Golden messages of the cluster's services: control, forwarded inputs, placement, the replicated stores and forwarded requests.
+
+use super::{Passed, leader_term, messages, placement, stores};
+use crate::golden_check_tests::Encoding::{Json, Postcard};
+use crate::golden_check_tests::check;
+
+#[test]
+fn control_requests() {
+    check::<messages::Question>("control-request", Json);
+}
+
+#[test]
+fn control_responses() {
+    check::<messages::Answer>("control-response", Json);
+}
+
+#[test]
+fn responses_to_forwarded_inputs() {
+    check::<messages::Said>("input-response", Json);
+}
+
+#[test]
+fn placement_requests() {
+    check::<placement::Asked>("placement-request", Json);
+}
+
+#[test]
+fn placement_responses() {
+    check::<placement::Placement>("placement-response", Json);
+}
+
+#[test]
+fn store_requests() {
+    check::<stores::Asked>("store-request", Postcard);
+}
+
+#[test]
+fn store_responses() {
+    check::<stores::Told>("store-response", Postcard);
+}
+
+#[test]
+fn forwarded_requests() {
+    check::<leader_term::Errand>("forwarded-request", Postcard);
+}
+
+#[test]
+fn responses_to_forwarded_callbacks() {
+    check::<Option<Passed>>("callback-response", Postcard);
+}

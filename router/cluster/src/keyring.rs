@@ -1,0 +1,61 @@
+//! The keys of all cells of a node behind one cell's seam: what a tenant says is sealed under the keys of its home, wherever it is decided.
+//!
+//! So a move copies no key, an erasure has one place, and what is repeated behind a move has the same bytes as before it. It refuses to know
+//! how a key gets here (`settle`).
+
+use super::place_of;
+use super::routing_table::Atlas;
+use std::sync::Arc;
+use tidegate_cell::cell::{LogError, Sealer};
+use tidegate_model::input::Input;
+use tidegate_model::output::{Item, Output};
+use tidegate_model::port::PortError;
+use tidegate_model::{ClaimId, ConversationId, TenantId};
+use tidegate_store::keys::Keys;
+
+/// See the module head.
+#[doc(hidden)]
+pub struct Keyring {
+    pub own: Keys,
+    /// Cell 1 first.
+    pub all: Arc<[Keys]>,
+    pub atlas: Arc<Atlas>,
+}
+
+impl Keyring {
+    fn of(&self, tenant: TenantId) -> &Keys {
+        self.atlas.home(tenant).and_then(|home| self.all.get(place_of(home)?)).unwrap_or(&self.own)
+    }
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl Sealer for Keyring {
+    fn seal(&self, tenant: TenantId, input: &Input<'_>, entry: &mut Vec<u8>) -> Result<(), PortError> {
+        self.of(tenant).seal(tenant, input, entry)
+    }
+
+    /// Another cell's key is on a majority before it is used here.
+    fn make_durable(&self) -> Result<(), LogError> {
+        self.own.make_durable()
+    }
+
+    fn lacks(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: &[u8]) -> bool {
+        self.of(tenant).lacks(tenant, conversation, item, body)
+    }
+
+    fn open(&self, tenant: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
+        self.of(tenant).open(tenant, item, body)
+    }
+
+    fn hear(&self, tenant: TenantId, output: &Output) {
+        if matches!(output, Output::Seat { .. } | Output::Moved(_)) {
+            self.of(tenant).hear(tenant, output);
+        }
+    }
+
+    fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], is_known: &dyn Fn(TenantId, ConversationId) -> bool) {
+        for claims in claims.chunk_by(|one, next| one.0 == next.0) {
+            self.of(claims[0].0).begin(claims, is_known);
+        }
+    }
+}

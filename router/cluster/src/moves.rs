@@ -1,0 +1,256 @@
+//! A tenant moves from one cell to another while both serve: by entries of their two logs, and nothing beside them.
+//!
+//! ```text
+//! whoever was asked      Export, in the one ── from here on the move cannot be taken back, and needs nobody in particular
+//! who leads the next     sees that in his own replica ── Import, …, Arrive, in the next
+//! every node             has told both ── its atlas is redrawn
+//! who leads the one      sees the arrival in his own replica ── Release
+//! ```
+//!
+//! Each looks at what is and does what is missing, so a move is finished by whoever leads after any death. Only the machine's state is
+//! copied: texts stay in the log that took them, keys and files at the tenant's home. It refuses to know who is connected.
+
+use super::routing_table::{self, Atlas};
+use super::{Cluster, place_of};
+use futures_util::future::{join_all, select_all};
+use futures_util::{StreamExt, stream};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_cell::cell::{CellHandle, Stay};
+use tidegate_core::tenant::{MOVES_MAX, MOVES_SINCE};
+use tidegate_core::{Abode, Tenant};
+use tidegate_model::input::{Input, MoveAct};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::PortError;
+use tidegate_model::{CellId, TenantId};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+/// Bytes of a snapshot in one entry, and such entries under way: the cell's other tenants take turns with them.
+const PART_BYTES: usize = 256 << 10;
+const PARTS_AT_ONCE: usize = 4;
+/// Between two looks while a move is not over.
+const AGAIN: Duration = Duration::from_millis(20);
+/// How long whoever asks for a move waits for its end.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Why a tenant has not moved, or not yet.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum MoveError {
+    /// No such cell.
+    #[error("this node has cells 1 to {cells}")]
+    NoCell {
+        /// So many there are.
+        cells: usize,
+    },
+    /// No such tenant.
+    #[error("no cell of this node has this tenant")]
+    NoTenant,
+    /// Some node could not read the entries.
+    #[error(
+        "the tenant uses routing logic version {version}, and moves need version {MOVES_SINCE}: upgrade every node and remove \
+         any `decide_by` setting"
+    )]
+    Held {
+        /// Its version of the deciding code.
+        version: u32,
+    },
+    /// Its route is as long as one can be.
+    #[error("the tenant has reached the limit of {MOVES_MAX} moves: move its cell's leader or the other tenants instead")]
+    TooOften,
+    /// Somebody else was first.
+    #[error("the tenant was moved to another cell at the same time: check where it is and try again")]
+    Crossed,
+    /// Nobody leads, or the tenant has had work waiting all the time.
+    #[error("the move has not finished: if it has begun, it completes once both cells have a leader; try again")]
+    NotOver,
+}
+
+/// What a node's replicas know of the tenants that have ever been exported.
+fn survey(all: &[Cluster]) -> BTreeMap<TenantId, BTreeMap<CellId, Stay>> {
+    let mut found = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for cluster in all {
+        for (tenant, stay) in cluster.inner.cell.get().map(CellHandle::stays).unwrap_or_default() {
+            found.entry(tenant).or_default().insert(cluster.cell(), stay);
+        }
+    }
+    found
+}
+
+/// Resolves when a tenant comes or goes in any cell after this call: false when one of them has ended.
+fn next_move(all: &[Cluster]) -> impl Future<Output = bool> + use<> {
+    let next = select_all(all.iter().filter_map(|cluster| cluster.inner.cell.get()).map(|cell| Box::pin(cell.next_move())));
+    async move { next.await.0 }
+}
+
+fn cell_of(all: &[Cluster], cell: CellId) -> Option<&CellHandle> {
+    all.get(place_of(cell)?)?.inner.cell.get()
+}
+
+/// Draws the atlas as the cells stand, which all run; and from then on follows them, and does this node's part of every move.
+pub async fn look_after_moves(all: Vec<Cluster>) {
+    let Some(first) = all.first().cloned() else { return };
+    let mut next = next_move(&all);
+    redraw(&all, first.atlas()).await;
+    first.inner.runtime.spawn(keep_moving(all.clone()));
+    first.inner.runtime.clone().spawn(async move {
+        while next.await {
+            next = next_move(&all);
+            redraw(&all, first.atlas()).await;
+        }
+    });
+}
+
+async fn redraw(all: &[Cluster], atlas: &Atlas) {
+    for (tenant, stays) in survey(all) {
+        let route = routing_table::route(&stays);
+        // A replica that is given another one's state goes back for a while, and the atlas does not.
+        if route.len() <= atlas.place(tenant).map_or(0, |(_, moves)| moves) {
+            continue;
+        }
+        let legs = routing_table::legs(&route);
+        for (cell, leg) in legs.iter().filter_map(|leg| Some((cell_of(all, leg.cell)?, leg))) {
+            cell.told_up_to(leg.until.unwrap_or(leg.after)).await;
+        }
+        let visited: BTreeSet<CellId> = legs.iter().map(|leg| leg.cell).collect();
+        let indices: Vec<_> = visited.into_iter().filter_map(|cell| cell_of(all, cell)).map(CellHandle::transcripts).collect();
+        for index in &indices {
+            index.share_with(tenant, indices.iter().filter(|other| !Arc::ptr_eq(index, other)).map(Arc::downgrade).collect());
+        }
+        tracing::info!(%tenant, cell = route.last().map(|last| last.to.0), moves = route.len(), "a tenant has moved to another cell");
+        atlas.draw(tenant, route);
+    }
+}
+
+async fn keep_moving(all: Vec<Cluster>) {
+    loop {
+        let (next, known) = (next_move(&all), survey(&all));
+        let mut open = Vec::new();
+        for (tenant, stays) in &known {
+            let exported = stays.values().filter(|stay| stay.abode == Abode::Exported);
+            open.extend(exported.map(|stay| carry_on(&all, *tenant, stay, stays)));
+        }
+        let is_over = open.is_empty();
+        join_all(open).await;
+        // Who leads may change without any word of a move.
+        let goes_on = if is_over { next.await } else { timeout(AGAIN, next).await.unwrap_or(true) };
+        if !goes_on {
+            return;
+        }
+    }
+}
+
+/// The next step of a tenant that stands exported, if it is this node's. One that fails is found missing at the next look.
+async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BTreeMap<CellId, Stay>) -> Option<()> {
+    let (made, number) = (exported.moves.last()?, exported.moves.len());
+    let (from, to) = (cell_of(all, made.from)?, cell_of(all, made.to)?);
+    let has_come = stays.get(&made.to).is_some_and(|there| there.moves.len() >= number);
+    let number = u32::try_from(number).ok()?;
+    if has_come {
+        return from.submit(tenant, &Input::Move(MoveAct::Release { number })).await.ok().map(drop);
+    }
+    // A state that is not the others' would become everybody's.
+    if !super::peers::leads(to) || from.odd_one_out().is_some() || from.why_void().is_some() {
+        return None;
+    }
+    let began = Instant::now();
+    let export = move |machine: &Tenant| {
+        (machine.abode() == Abode::Exported && machine.moves().len() == number as usize).then(|| {
+            let mut bytes = Vec::new();
+            machine.snapshot(&mut bytes);
+            bytes
+        })
+    };
+    let bytes = from.query(tenant, export).await.ok()??;
+    let submit = |act| to.submit(tenant, &Input::Move(act));
+    let part = |offset: usize| {
+        submit(MoveAct::Import { number, offset: offset as u64, part: &bytes[offset..bytes.len().min(offset + PART_BYTES)] })
+    };
+    let mut parts = stream::iter((0..bytes.len()).step_by(PART_BYTES)).map(part).buffered(PARTS_AT_ONCE);
+    while let Some(taken) = parts.next().await {
+        taken.ok().filter(|outcome| matches!(outcome, Outcome::Done { .. }))?;
+    }
+    match submit(MoveAct::Arrive { number }).await.ok()? {
+        Outcome::Refused(why) => {
+            tracing::error!(%tenant, cell = made.to.0, ?why, "a tenant's state could not be imported; will retry")
+        }
+        _ => tracing::info!(%tenant, cell = made.to.0, bytes = bytes.len(), took = ?began.elapsed(), "a tenant was imported"),
+    }
+    Some(())
+}
+
+impl Cluster {
+    #[doc(hidden)]
+    pub fn atlas(&self) -> &Arc<Atlas> {
+        &self.inner.site.atlas
+    }
+
+    /// This node's part in another cell; in this one when there is no such.
+    pub(super) fn beside(&self, cell: Option<CellId>) -> Self {
+        cell.filter(|cell| *cell != self.cell()).and_then(|cell| self.inner.site.cell(cell)).unwrap_or_else(|| self.clone())
+    }
+
+    /// The cell that has a tenant's keys and files.
+    #[doc(hidden)]
+    pub fn home(&self, tenant: TenantId) -> Self {
+        self.beside(self.atlas().home(tenant))
+    }
+
+    /// The cell that decides for a tenant.
+    pub(super) fn place(&self, tenant: TenantId) -> Self {
+        self.beside(self.atlas().place(tenant).map(|(cell, _)| cell))
+    }
+
+    /// Whether this cell decides for a tenant, and this node has all that came before. O(1).
+    pub(super) fn has(&self, tenant: TenantId) -> bool {
+        let moves = self.atlas().place(tenant).map_or(0, |(_, moves)| moves);
+        self.inner.cell.get().is_none_or(|cell| cell.has_after(tenant, moves))
+    }
+
+    /// Has another cell decide for a tenant, with all that is open; returns once this node sends its inputs there, with how often it has
+    /// moved. They wait meanwhile, as for an election, for as long as its state takes through the log. Nothing is done when it is there already.
+    ///
+    /// # Errors
+    /// [`MoveError`], by cause.
+    pub async fn move_tenant(&self, tenant: TenantId, to: CellId) -> Result<usize, MoveError> {
+        match self.move_once(tenant, to).await {
+            // The other move may have been over before this one was asked for, and this node had not seen it. Now it has.
+            Err(MoveError::Crossed) => self.move_once(tenant, to).await,
+            moved => moved,
+        }
+    }
+
+    /// From where this node takes the tenant to be. When another move was first, returns once this node has seen that one.
+    async fn move_once(&self, tenant: TenantId, to: CellId) -> Result<usize, MoveError> {
+        self.inner.site.cell(to).ok_or(MoveError::NoCell { cells: self.inner.site.lookouts.len() })?;
+        let (until, mut redrawn) = (Instant::now() + PATIENCE, self.atlas().watch());
+        let (from, before) = self.atlas().place(tenant).ok_or(MoveError::NoTenant)?;
+        if from == to {
+            return Ok(before);
+        }
+        if before >= MOVES_MAX {
+            return Err(MoveError::TooOften);
+        }
+        let (left, export) = (self.beside(Some(from)), Input::Move(MoveAct::Export { number: before as u32 + 1, from, to }));
+        let cell = left.inner.cell.get().ok_or(MoveError::NotOver)?;
+        match cell.query(tenant, Tenant::version).await {
+            Ok(version) if version < MOVES_SINCE => return Err(MoveError::Held { version }),
+            Err(PortError::Unknown) => return Err(MoveError::NoTenant),
+            _ => {}
+        }
+        let moved = async {
+            let outcome = loop {
+                match left.submit(tenant, &export).await {
+                    Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => break Ok(before + 1),
+                    Ok(Outcome::Conflict) => break Err(MoveError::Crossed),
+                    // Between two pieces of waiting work there is a moment for it.
+                    _ => sleep(AGAIN).await,
+                }
+            };
+            let has_moved = |(): &()| self.atlas().place(tenant).is_some_and(|(_, moves)| moves > before);
+            redrawn.wait_for(has_moved).await.map_or(Err(MoveError::NotOver), |_| outcome)
+        };
+        timeout_at(until, moved).await.unwrap_or(Err(MoveError::NotOver))
+    }
+}

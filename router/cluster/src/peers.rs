@@ -1,0 +1,323 @@
+//! The other nodes, as this one hears them: who is there, whose clock is off, whose state differs, where seats have their desks.
+//!
+//! Every node tells every other how it stands, a few times a second, and is told in turn. Log time comes with it, so that the next leader
+//! goes on from the last one's, and digests, so that a replica that decides differently is found. Nothing here moves a leadership or
+//! loses anything when it is late. It refuses to know what an input says.
+
+use super::messages::{Answer, News, Question, Written, read, write};
+use super::stores::webhooks;
+use super::{Cluster, members};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tidegate_cell::cell::{CellHandle, Digested, Intake};
+use tidegate_model::port::{BoxFuture, TranscriptItem};
+use tidegate_model::wire::{Refused, Request, Service, ServiceId};
+use tidegate_model::{Millis, NodeId, SeatId, TenantId, Timestamp};
+use tidegate_replica::Role;
+use tokio::time::Instant;
+
+/// How often a node tells how it stands.
+const EVERY: Duration = Duration::from_millis(250);
+/// How long an answer may take.
+const PATIENCE: Millis = Millis(1_000);
+/// A node that was not heard for so long is gone, as far as its seats are concerned.
+pub(super) const SILENCE: Duration = Duration::from_secs(2);
+/// Digests that wait to be told to one peer; whoever is further behind hears later ones.
+const DIGESTS_MAX: usize = 4_096;
+
+/// One of the others.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Peer {
+    heard: Option<Instant>,
+    /// How often it has answered this node's news.
+    pub answers: u64,
+    pub news: News,
+    /// How far its wall clock is ahead of this node's.
+    skew_ms: i64,
+    untold: Vec<Digested>,
+}
+
+/// A node of the cluster, as seen from here.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Standing {
+    /// Which.
+    pub node: NodeId,
+    /// What it is to the group.
+    pub role: String,
+    /// Whether it takes people's inputs, and does not drain.
+    pub ready: bool,
+    /// The release that it runs, when it has said so.
+    pub release: Option<String>,
+    /// The newest version of the deciding code that it knows; 0 until it was heard.
+    pub decides: u32,
+    /// Its newest decided entry.
+    pub applied: u64,
+    /// Since when it has not been heard; `None` when it never was. 0 for this node itself.
+    pub silent: Option<Duration>,
+    /// How far its wall clock is ahead of this node's, in milliseconds.
+    pub skew_ms: i64,
+}
+
+impl Peer {
+    #[cfg(test)]
+    pub fn heard_now(news: News) -> Self {
+        Self { heard: Some(Instant::now()), news, ..Self::default() }
+    }
+
+    /// Whether it has ever said how it stands.
+    pub fn was_heard(&self) -> bool {
+        self.heard.is_some()
+    }
+
+    /// Whether it was heard lately.
+    pub fn is_there(&self) -> bool {
+        self.heard.is_some_and(|at| at.elapsed() <= SILENCE)
+    }
+}
+
+impl Cluster {
+    /// Every node, this one included, in the order of the configuration.
+    #[must_use]
+    pub fn standings(&self) -> Vec<Standing> {
+        let peers = self.inner.peers.lock().clone();
+        let of = |node: &NodeId| {
+            let (news, silent, skew_ms) = match peers.get(node) {
+                _ if *node == self.inner.me => (self.news(Vec::new()), Some(Duration::ZERO), 0),
+                Some(peer) => (peer.news.clone(), peer.heard.map(|at| at.elapsed()), peer.skew_ms),
+                None => Default::default(),
+            };
+            let News { role, ready, leaves, release, decides, applied, .. } = news;
+            Standing { node: *node, role, ready: ready && !leaves, release, decides, applied, silent, skew_ms }
+        };
+        self.inner.nodes.load().iter().map(of).collect()
+    }
+
+    /// Whether this node has a vote and has once decided everything that a leader had when the two first spoke since this start. Whatever was
+    /// acknowledged before the start is among it.
+    pub(super) fn has_caught_up(&self, cell: &CellHandle) -> bool {
+        // Whoever lost his vote is no member any more, or is given everything anew.
+        if !matches!(self.inner.group.status().role, Role::Leader | Role::Follower) {
+            return false;
+        }
+        if self.inner.caught_up.load(Ordering::Acquire) {
+            return true;
+        }
+        let is_bootstrapped = leads(cell) && self.inner.bootstrapped.load(Ordering::Acquire);
+        let done = is_bootstrapped || self.inner.goal.get().is_some_and(|goal| cell.applied().0 >= *goal);
+        if done {
+            self.inner.caught_up.store(true, Ordering::Release);
+        }
+        done
+    }
+
+    /// Nodes that were not heard lately.
+    #[doc(hidden)]
+    pub fn silent(&self) -> BTreeSet<NodeId> {
+        let peers = self.inner.peers.lock();
+        let is_silent = |node: &&NodeId| !peers.get(node).is_some_and(Peer::is_there);
+        self.others().iter().filter(is_silent).copied().collect()
+    }
+
+    pub(super) fn news(&self, digests: Vec<Digested>) -> News {
+        let status = self.inner.group.status();
+        let role = match status.role {
+            Role::Leader => "leader",
+            Role::Follower => "follower",
+            Role::Learner => "learner",
+            Role::Waiting => "waiting",
+            _ => "failed",
+        };
+        let cell = self.inner.cell.get();
+        let leads = cell.is_some_and(leads);
+        News {
+            role: role.to_owned(),
+            ready: self.is_ready(),
+            // Before `applied` is read, which then includes all of it.
+            bootstraps: leads && !self.inner.bootstrapped.load(Ordering::Acquire),
+            applied: cell.map_or(0, |cell| cell.applied().0),
+            committed: cell.filter(|_| leads).map(|cell| cell.status().committed.0),
+            log_time: cell.filter(|_| leads).map(|cell| cell.log_time().0),
+            wall_ms: tidegate_store::wall_ms(),
+            list: members::number_of(&self.inner.nodes.load()),
+            current: self.inner.depot.is_current(),
+            compared: self.inner.depot.compared(),
+            decides: self.inner.decides,
+            release: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            leaves: self.is_leaving(),
+            vitals: self.inner.lookout.vitals(),
+            digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),
+        }
+    }
+
+    fn note(&self, from: NodeId, news: News) {
+        // Log time is told by whoever leads; one that does not know yet that it was replaced is not this node's leader.
+        if news.log_time.is_some() && !news.bootstraps && self.inner.group.status().leader == Some(from) {
+            self.inner.goal.get_or_init(|| news.applied);
+        }
+        if let Some(cell) = self.inner.cell.get() {
+            if let Some(at) = news.log_time {
+                cell.hear_log_time(Timestamp(at));
+            }
+            let said: Vec<Digested> = news
+                .digests
+                .iter()
+                .map(|(tenant, seq, state, outputs)| Digested { tenant: *tenant, seq: *seq, state: *state, outputs: *outputs })
+                .collect();
+            if !said.is_empty() {
+                cell.hear_digests(from, &said);
+            }
+        }
+        let skew_ms =
+            i64::try_from(news.wall_ms).unwrap_or(i64::MAX).saturating_sub(i64::try_from(tidegate_store::wall_ms()).unwrap_or(0));
+        let mut peers = self.inner.peers.lock();
+        let peer = peers.entry(from).or_default();
+        (peer.heard, peer.skew_ms) = (Some(Instant::now()), skew_ms);
+        peer.news = News { digests: Vec::new(), ..news };
+    }
+
+    /// Asks another node something small.
+    pub(super) async fn ask(&self, peer: NodeId, question: &Question) -> Option<Answer> {
+        let request = Request { service: ServiceId::Control, cell: self.cell(), body: write(question) };
+        let answer = self.inner.transport.request(peer, request, PATIENCE).await.ok()?;
+        read(&answer).ok()
+    }
+
+    /// Tells a peer how this node stands, again and again, for as long as it is listed.
+    pub(super) async fn keep_telling(self, peer: NodeId) {
+        let mut has_missed = false;
+        while !self.inner.ended.load(Ordering::Acquire) && self.inner.nodes.load().contains(&peer) {
+            let untold = std::mem::take(&mut self.inner.peers.lock().entry(peer).or_default().untold);
+            match self.ask(peer, &Question::News(self.news(untold.clone()))).await {
+                Some(Answer::News(news)) => {
+                    self.note(peer, news);
+                    self.inner.peers.lock().entry(peer).or_default().answers += 1;
+                    has_missed = has_missed && !self.learn_desks(peer).await;
+                }
+                _ => {
+                    has_missed = true;
+                    let mut peers = self.inner.peers.lock();
+                    let waiting = &mut peers.entry(peer).or_default().untold;
+                    waiting.splice(0..0, untold);
+                    let surplus = waiting.len().saturating_sub(DIGESTS_MAX);
+                    waiting.drain(..surplus);
+                }
+            }
+            self.inner.site.beat(EVERY).await;
+        }
+    }
+
+    /// Desks that went to a peer while it was out of reach were announced in vain, and this node must not end their leases. False when it
+    /// did not answer.
+    async fn learn_desks(&self, peer: NodeId) -> bool {
+        let Some(Answer::Desks(theirs)) = self.ask(peer, &Question::Desks).await else { return false };
+        let own: BTreeSet<_> = self.inner.desks.get().map(|desks| desks.connected()).unwrap_or_default().into_iter().collect();
+        self.inner.site.moved.lock().extend(theirs.into_iter().filter(|seat| !own.contains(seat)));
+        true
+    }
+
+    /// Spreads this replica's digests, and has another one lead when this one is found to differ or has no state.
+    pub(super) async fn keep_comparing(self) {
+        let mut decides = true;
+        while !self.inner.ended.load(Ordering::Acquire) {
+            if let Some(cell) = self.inner.cell.get() {
+                let said = cell.take_digests();
+                self.spread(&said);
+                if cell.why_void().is_none() != decides {
+                    decides = !decides;
+                    self.inner.group.set_eligible(decides);
+                }
+                if let Some(odd) = cell.odd_one_out()
+                    && leads(cell)
+                {
+                    tracing::error!("this node is the leader, but its state differs from the other nodes': {odd}");
+                    self.hand_over(None).await;
+                }
+            }
+            self.inner.site.beat(EVERY).await;
+        }
+    }
+
+    fn spread(&self, said: &[Digested]) {
+        let mut peers = self.inner.peers.lock();
+        for peer in self.others() {
+            peers.entry(peer).or_default().untold.extend_from_slice(said);
+        }
+    }
+
+    /// Seats that have a desk at a node that answers.
+    #[doc(hidden)]
+    pub async fn desks_elsewhere(&self) -> BTreeSet<(TenantId, SeatId)> {
+        let mut held = BTreeSet::new();
+        for peer in self.others() {
+            if let Some(Answer::Desks(desks)) = self.ask(peer, &Question::Desks).await {
+                held.extend(desks);
+            }
+        }
+        held
+    }
+
+    fn answer(&self, from: NodeId, question: Question) -> Answer {
+        match question {
+            Question::News(news) => {
+                self.note(from, news);
+                Answer::News(self.news(Vec::new()))
+            }
+            Question::Member => Answer::Member(!self.inner.group.status().voters.is_empty()),
+            Question::Yield => {
+                let cluster = self.clone();
+                self.inner.runtime.spawn(async move { cluster.hand_over(Some(from)).await });
+                Answer::Noted
+            }
+            Question::Desks => Answer::Desks(self.seats_held_here()),
+            Question::Moved(tenant, seat) => {
+                self.inner.site.moved.lock().insert((tenant, seat));
+                Answer::Noted
+            }
+            Question::Transcript(tenant, conversation, after, max) => {
+                // Before this node has seen a move it has a part only.
+                let read = self
+                    .inner
+                    .cell
+                    .get()
+                    .filter(|_| self.has(tenant))
+                    .and_then(|cell| cell.transcript(tenant, conversation, after, max).ok());
+                let said = |item: TranscriptItem| Written { n: item.n, at: item.at, item: item.item, body: item.body.to_vec() };
+                Answer::Transcript(read.map(|items| items.into_iter().map(said).collect()))
+            }
+            Question::Events(tenant, after, upto) => match self.inner.events.get() {
+                Some(events) => Answer::Events(webhooks::between(events, tenant, after, upto)),
+                // It has only just started.
+                None => Answer::Noted,
+            },
+            Question::Policy(hash) => Answer::Policy(self.inner.texts.get().and_then(|texts| texts.find(&hash))),
+            Question::Text(text) if self.inner.texts.get().is_some_and(|texts| texts.keep(&text)) => Answer::Noted,
+            Question::Text(_) => Answer::Policy(None),
+        }
+    }
+}
+
+/// Whether the cell takes inputs here, as the leader's.
+pub(super) fn leads(cell: &CellHandle) -> bool {
+    matches!(cell.intake(), Intake::Open | Intake::NoNewContacts)
+}
+
+/// What the others ask this node.
+pub(super) struct Desk(pub Cluster);
+
+impl Service for Desk {
+    fn serve(&self, from: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        let cluster = self.0.clone();
+        Box::pin(async move {
+            let question = read(&request.body)?;
+            if matches!(question, Question::News(_)) {
+                return Ok(write(&cluster.answer(from, question)));
+            }
+            // The text of a policy may have to come from the disk.
+            let answer = tokio::task::spawn_blocking(move || cluster.answer(from, question)).await;
+            answer.map(|answer| write(&answer)).map_err(|_| Refused::Closing)
+        })
+    }
+}
+
+pub(super) type Peers = BTreeMap<NodeId, Peer>;

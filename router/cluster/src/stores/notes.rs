@@ -1,0 +1,208 @@
+//! What accounts at providers remember, kept by all nodes: a page's cursor outlives the node that pulled the page.
+//!
+//! Each note is an object of the depot, written under the term of the leader whose account it is: one who leads no more moves no cursor. On
+//! a node they are small files, as a lone node's (`tidegate_store::notes`), with their version. Behind a tenant's move they are written in its next
+//! cell, in a generation of their own; until then the last one of the cells before holds. It refuses to know what a note says.
+
+use super::Kind;
+use crate::{Cluster, Reign};
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tidegate_model::ids::{AccountId, TenantId};
+use tidegate_model::port::BoxFuture;
+use tidegate_model::provider::{NOTE_BYTES_MAX, NoteError, Notes};
+use tidegate_store::files::{self, Directory};
+use tidegate_store::notes;
+use tidegate_store::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
+use tokio::time::sleep;
+
+/// Between two looks for a majority.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// Why notes cannot be kept in common.
+#[derive(Debug, thiserror::Error)]
+#[error("the directory of replicated data cannot be used")]
+pub struct NotesError(#[from] io::Error);
+
+/// One node's notes, or what else is small and in common.
+pub(crate) struct Drawer {
+    dir: Arc<dyn Directory>,
+    inner: Mutex<Inner>,
+}
+
+#[derive(Default)]
+struct Inner {
+    held: BTreeMap<Name, Object>,
+    digests: Digests,
+}
+
+impl Inner {
+    fn put(&mut self, object: Object) {
+        self.digests.turn(&object.name, &object.version);
+        if let Some(old) = self.held.insert(object.name, object) {
+            self.digests.turn(&old.name, &old.version);
+        }
+    }
+}
+
+impl Drawer {
+    pub fn open(path: &Path) -> io::Result<Self> {
+        let (dir, mut inner) = (files::open(path)?, Inner::default());
+        for name in dir.names()?.iter().filter(|name| name.ends_with(".note")) {
+            match notes::read(&*dir, name)?.map(|bytes| postcard::from_bytes(&bytes)) {
+                Some(Ok(object)) => inner.put(object),
+                // A lone node's: it begins anew, which costs a pull.
+                _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
+            }
+        }
+        Ok(Self { dir, inner: Mutex::new(inner) })
+    }
+}
+
+impl Shelf for Drawer {
+    fn read(&self, names: &[Name]) -> Vec<Object> {
+        let inner = self.inner.lock();
+        names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
+    }
+
+    fn owned(&self, _: TenantId, _: u64) -> Vec<Object> {
+        Vec::new()
+    }
+
+    fn keep(&self, objects: &[Object]) -> io::Result<()> {
+        // Held while it is written: nobody is told of a note that is not durable.
+        let mut inner = self.inner.lock();
+        for object in objects {
+            if inner.held.get(&object.name).is_some_and(|held| held.version >= object.version) {
+                continue;
+            }
+            let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
+            notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
+            inner.put(object.clone());
+        }
+        Ok(())
+    }
+
+    fn digests(&self) -> Vec<u64> {
+        self.inner.lock().digests.all()
+    }
+
+    fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
+        let inner = self.inner.lock();
+        inner.held.values().filter(|object| wanted.binary_search(&bucket_of(&object.name)).is_ok()).cloned().collect()
+    }
+}
+
+impl Cluster {
+    /// Keeps notes in a directory from now on, for all nodes; once.
+    ///
+    /// # Errors
+    /// [`NotesError`].
+    pub fn open_notes(&self, dir: &Path) -> Result<(), NotesError> {
+        self.keep_notes(Arc::new(Drawer::open(dir)?));
+        Ok(())
+    }
+
+    /// Notes for accounts that work while this node leads in a reign, and no longer; without one they are neither read nor kept.
+    #[must_use]
+    pub fn notes(&self, reign: Option<Reign>) -> Arc<dyn Notes> {
+        Arc::new(Shared { cluster: self.clone(), reign })
+    }
+}
+
+struct Shared {
+    cluster: Cluster,
+    reign: Option<Reign>,
+}
+
+fn over() -> NoteError {
+    NoteError::Disk { what: "the account runs on the leader, which is another node".to_owned() }
+}
+
+fn name(tenant: TenantId, account: AccountId) -> Name {
+    Name { tenant, of: account.0.into() }
+}
+
+impl Cluster {
+    /// The generation of the notes that this cell writes of a tenant; none when it is not here.
+    fn generation(&self, tenant: TenantId) -> Option<u32> {
+        let (cell, moves) = self.atlas().place(tenant).unwrap_or((self.cell(), 0));
+        (cell == self.cell()).then_some(moves as u32 + 1)
+    }
+
+    /// The newest note of all cells in which its tenant has been; nothing without a majority.
+    async fn newest_note(&self, name: Name, reign: Reign) -> Option<Option<Object>> {
+        let mut newest = self.gather(Kind::Notes, reign.0, vec![name]).await?.remove(&name);
+        if newest.as_ref().map(|note| note.version.generation) != self.generation(name.tenant) {
+            let visited: BTreeSet<_> = self.atlas().legs(name.tenant).iter().map(|leg| leg.cell).collect();
+            for cell in visited.into_iter().filter(|cell| *cell != self.cell()) {
+                let there = self.beside(Some(cell)).look_up(Kind::Notes, name).await?;
+                newest = newest.into_iter().chain(there).max_by_key(|note| note.version);
+            }
+        }
+        Some(newest)
+    }
+}
+
+impl Notes for Shared {
+    fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
+        let cluster = self.cluster.clone();
+        let Some(reign) = self.reign else { return Box::pin(std::future::ready(Err(over()))) };
+        Box::pin(async move {
+            let name = name(tenant, account);
+            // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
+            while cluster.reign() == Some(reign) {
+                if let Some(found) = cluster.newest_note(name, reign).await {
+                    return Ok(found.map(|object| object.body));
+                }
+                sleep(PAUSE).await;
+            }
+            Err(over())
+        })
+    }
+
+    fn keep(&self, tenant: TenantId, account: AccountId, note: Vec<u8>) -> BoxFuture<Result<(), NoteError>> {
+        if note.len() > NOTE_BYTES_MAX {
+            return Box::pin(std::future::ready(Err(NoteError::TooLong)));
+        }
+        let Some((reign, generation)) = self.reign.zip(self.cluster.generation(tenant)) else {
+            return Box::pin(std::future::ready(Err(over())));
+        };
+        // Counted as it is asked for: the last one stays, whichever arrives last.
+        let revision = self.cluster.inner.depot.noted.fetch_add(1, Ordering::Relaxed);
+        let version = Version { generation, is_grave: false, term: reign.0, revision };
+        let object = Object { name: name(tenant, account), owner: 0, version, body: note };
+        let cluster = self.cluster.clone();
+        Box::pin(async move { cluster.write_all(Kind::Notes, reign.0, vec![object], false).await.ok_or_else(over) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_newest_note_stays_and_is_there_after_a_restart() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let note = |term, revision, body: &[u8]| Object {
+            name: name(TenantId(1), AccountId(2)),
+            owner: 0,
+            version: Version { generation: 1, is_grave: false, term, revision },
+            body: body.to_vec(),
+        };
+        let drawer = Drawer::open(dir.path()).expect("opened");
+        drawer.keep(&[note(2, 0, b"second")]).expect("kept");
+        drawer.keep(&[note(1, 900, b"of an old leader")]).expect("passed over");
+        let digests = drawer.digests();
+        drop(drawer);
+        let drawer = Drawer::open(dir.path()).expect("opened again");
+        assert_eq!(drawer.read(&[name(TenantId(1), AccountId(2))]), [note(2, 0, b"second")]);
+        assert_eq!(drawer.digests(), digests);
+        assert!(drawer.read(&[name(TenantId(1), AccountId(3))]).is_empty());
+    }
+}

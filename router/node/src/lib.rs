@@ -1,0 +1,14 @@
+//! A running node: its cells, the actors around them, queue positions, statistics, attachments, webhooks and traces.
+//!
+//! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
+
+#![forbid(unsafe_code)]
+
+pub mod actors;
+pub mod blobs;
+mod gauges;
+pub mod node;
+pub mod queue_position;
+pub mod statistics;
+pub mod traces;
+pub mod webhook;

@@ -1,0 +1,151 @@
+//! All cells of a node behind one pair of ports: each tenant's inputs, reads and watchers go to the cell that decides for it.
+//!
+//! Cells share nothing that decides. Each has its own threads, live halves, events and keys, and a leader of its own; a [`NodeHandle`] is
+//! the node's part in one. The first also has what belongs to no tenant, and answers for tenants that nobody knows. It refuses to know
+//! which node leads.
+
+use super::NodeHandle;
+use super::watchers::Watchers;
+use crate::actors::{DeskMemory, SeatKey};
+use futures_util::future::join_all;
+use std::sync::Arc;
+use tidegate_cell::cell::DrainError;
+use tidegate_cluster::{Atlas, place_of};
+use tidegate_model::hours::Closure;
+use tidegate_model::ids::{AccountId, CellId, ConversationId, SeatId, TenantId};
+use tidegate_model::input::{Inbound, SeatInput};
+use tidegate_model::name::QueueName;
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{
+    BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
+    SeatSnapshot, SeatStatus, Standing, TranscriptItem, Watch,
+};
+
+/// See the module head. Cheap to clone.
+#[derive(Clone)]
+pub struct Cells {
+    /// Cell 1 first; never empty.
+    parts: Arc<[NodeHandle]>,
+    watchers: Arc<Watchers>,
+}
+
+impl From<NodeHandle> for Cells {
+    fn from(node: NodeHandle) -> Self {
+        Self::new(vec![node], std::iter::empty())
+    }
+}
+
+impl Cells {
+    /// Connections follow `tenants` when these move.
+    pub(super) fn new(parts: Vec<NodeHandle>, tenants: impl Iterator<Item = TenantId>) -> Self {
+        let are_several = parts.len() > 1;
+        let watchers = Arc::new(Watchers::new(tenants.filter(|_| are_several)));
+        if are_several {
+            let siblings: Arc<[_]> = parts.iter().map(NodeHandle::downgrade).collect();
+            parts.iter().for_each(|part| drop(part.inner.siblings.set(Arc::clone(&siblings))));
+            parts[0].inner.runtime.spawn(Arc::clone(&watchers).follow(parts[0].downgrade()));
+        }
+        Self { parts: parts.into(), watchers }
+    }
+
+    /// All of them, cell 1 first.
+    pub fn all(&self) -> &[NodeHandle] {
+        &self.parts
+    }
+
+    /// Cell 1.
+    pub fn first(&self) -> &NodeHandle {
+        &self.parts[0]
+    }
+
+    /// A cell by its number.
+    pub fn get(&self, cell: CellId) -> Option<&NodeHandle> {
+        self.parts.get(place_of(cell)?)
+    }
+
+    fn index(&self, cell: impl FnOnce(&Atlas) -> Option<CellId>) -> usize {
+        let atlas = self.first().atlas().filter(|_| self.parts.len() > 1);
+        atlas.and_then(|atlas| place_of(cell(atlas)?)).filter(|place| *place < self.parts.len()).unwrap_or(0)
+    }
+
+    /// Where the cell that decides for a tenant stands in [`Self::all`]. O(1).
+    pub fn place_of(&self, tenant: TenantId) -> usize {
+        self.index(|atlas| Some(atlas.place(tenant)?.0))
+    }
+
+    /// The same of the cell that created it: its keys, files and webhooks stay there when it moves. O(1).
+    pub fn home_of(&self, tenant: TenantId) -> usize {
+        self.index(|atlas| atlas.home(tenant))
+    }
+
+    /// The cell that decides for a tenant. O(1).
+    pub fn of(&self, tenant: TenantId) -> &NodeHandle {
+        &self.parts[self.place_of(tenant)]
+    }
+
+    /// Whether the node takes inputs for all of them.
+    pub fn is_ready(&self) -> bool {
+        self.parts.iter().all(NodeHandle::is_ready)
+    }
+
+    /// As [`NodeHandle::begin_drain`], for all.
+    pub fn begin_drain(&self) -> bool {
+        self.parts.iter().filter(|part| part.begin_drain()).count() > 0
+    }
+
+    /// As [`NodeHandle::drain`], all at once.
+    ///
+    /// # Errors
+    /// That of the first cell that has one; the others are drained all the same.
+    pub async fn drain(&self) -> Result<(), DrainError> {
+        self.begin_drain();
+        join_all(self.parts.iter().map(NodeHandle::drain)).await.into_iter().try_for_each(|drained| drained.map(drop))
+    }
+}
+
+/// Every method of a port, handed to the tenant's cell; behind them those that are written out.
+macro_rules! by_tenant {
+    ($port:ident { $($method:ident($($argument:ident: $kind:ty),*) $(-> $answer:ty)?;)+ } $own:item) => {
+        // A method that the port gains must come here, also where it has a default.
+        #[deny(clippy::missing_trait_methods)]
+        impl $port for Cells {
+            $(fn $method(&self, tenant: TenantId, $($argument: $kind),*) $(-> $answer)? {
+                $port::$method(self.of(tenant), tenant, $($argument),*)
+            })+
+
+            $own
+        }
+    };
+}
+
+by_tenant!(Ingress {
+    accept(inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>>;
+    commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
+    transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
+    catch_up() -> BoxFuture<Result<(), PortError>>;
+    standing(conversation: ConversationId) -> Option<Standing>;
+    closure(account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>>;
+    typing(conversation: ConversationId);
+    introduce(conversation: ConversationId, name: &str);
+    replies(conversation: ConversationId, replies: Replies);
+}
+    fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
+        self.watchers.watch(self.first(), tenant, move |live| live.watch(tenant, conversation, Arc::clone(&egress)))
+    }
+);
+
+by_tenant!(SeatPort {
+    command(input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>>;
+    snapshot(seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>>;
+    status(seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>>;
+    context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;
+    history(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<Vec<OtherConversation>, PortError>>;
+    history_page(seat: SeatId, conversation: ConversationId, page: HistoryPage) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
+    catalogue(seat: SeatId) -> BoxFuture<Option<Catalogue>>;
+    typing(seat: SeatId, conversation: ConversationId);
+}
+    fn watch(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
+        let (key, memory) = (SeatKey { tenant, seat }, DeskMemory::default());
+        self.watchers.watch(self.first(), tenant, move |live| live.watch_seat_on(key, Arc::clone(&sink), memory.clone()))
+    }
+);

@@ -1,0 +1,111 @@
+//! Erasing somebody on a running node: his files go, then the keys under which he was written down.
+//!
+//! In this order, so that an act that was cut short can be asked for again: once the keys are gone nobody knows which conversations were
+//! his. Transcripts keep their numbers and say that an item was erased. It refuses to know who may ask.
+
+use super::{ForgetFiles, NodeHandle};
+use std::collections::BTreeSet;
+use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::port::PortError;
+use tidegate_store::keys::{EraseError, Keys, Whom};
+
+/// Who was erased.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Erased {
+    /// His conversations.
+    pub conversations: Vec<ConversationId>,
+    /// Conversations that proofs link to these, and that were left as they are.
+    pub left: Vec<ConversationId>,
+}
+
+impl NodeHandle {
+    /// The node's keys, if it seals what people say.
+    #[must_use]
+    pub fn keys(&self) -> Option<&Keys> {
+        self.inner.keys.as_ref()
+    }
+
+    /// Names who removes files; once.
+    pub(crate) fn forget_files_with(&self, forget: ForgetFiles) {
+        let _already = self.inner.forget_files.set(forget);
+    }
+
+    /// Erases somebody: returns once nobody can read any more what was said in his conversations. `with_linked` also in those that are his by
+    /// proofs, over any number of steps.
+    ///
+    /// # Errors
+    /// [`EraseError`]; [`EraseError::Unknown`] on a node without keys, too.
+    pub async fn erase(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
+        self.beside(self.atlas().and_then(|atlas| atlas.home(tenant))).erase_at_home(tenant, whom, with_linked).await
+    }
+
+    async fn erase_at_home(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
+        let keys = self.keys().ok_or(EraseError::Unknown)?;
+        let linked = self.linked_to(tenant, whom, keys).await?;
+        let mut erased = Erased { conversations: Vec::new(), left: Vec::new() };
+        if with_linked {
+            for other in linked {
+                match self.erase_one(tenant, Whom::Conversation(other), keys).await {
+                    Ok(gone) => erased.conversations.extend(gone),
+                    // With another one of the same customer.
+                    Err(EraseError::Unknown) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        } else {
+            erased.left = linked;
+        }
+        // They come last: by them the others are found when this is asked for again.
+        match self.erase_one(tenant, whom, keys).await {
+            Ok(gone) => erased.conversations.extend(gone),
+            Err(EraseError::Unknown) if !erased.conversations.is_empty() => {}
+            Err(error) => return Err(error),
+        }
+        Ok(erased)
+    }
+
+    async fn erase_one(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
+        if let Some(cluster) = self.cluster() {
+            return cluster.erase(tenant, whom).await;
+        }
+        let threads = keys.threads_of(tenant, whom);
+        if threads.is_empty() {
+            return Err(EraseError::Unknown);
+        }
+        if let Some(forget) = self.inner.forget_files.get() {
+            forget(tenant, threads).await.map_err(EraseError::Disk)?;
+        }
+        let keys = keys.clone();
+        let erased = self.inner.runtime.spawn_blocking(move || keys.erase(tenant, whom)).await;
+        erased.unwrap_or_else(|_| Err(going_down()))
+    }
+
+    /// Conversations that proofs link to somebody's own and that have a key. A customer who is known links all of his.
+    async fn linked_to(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
+        let own: BTreeSet<ConversationId> = match whom {
+            Whom::Customer(_) => keys.threads_of(tenant, whom).into_iter().collect(),
+            Whom::Conversation(conversation) => keys.threads_of(tenant, whom).into_iter().chain([conversation]).collect(),
+        };
+        let mut seen = own.clone();
+        let mut fresh: Vec<ConversationId> = own.iter().copied().collect();
+        while !fresh.is_empty() {
+            let linked = self.query(tenant, move |machine| {
+                let of = |id: ConversationId| machine.linked(id).into_iter().map(|other| other.conversation);
+                fresh.into_iter().flat_map(of).collect::<BTreeSet<_>>()
+            });
+            let linked = match linked.await {
+                Ok(linked) => linked,
+                Err(PortError::Unknown) => return Err(EraseError::Unknown),
+                Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
+                Err(_) => return Err(going_down()),
+            };
+            let with_his_others = linked.iter().flat_map(|id| keys.threads_of(tenant, Whom::Conversation(*id)));
+            fresh = with_his_others.filter(|id| seen.insert(*id)).collect();
+        }
+        Ok(seen.difference(&own).copied().collect())
+    }
+}
+
+fn going_down() -> EraseError {
+    EraseError::Disk(std::io::Error::other("the node is shutting down"))
+}

@@ -1,0 +1,210 @@
+//! A node's table as its part of the cluster's: a token is good at every node, and ended at every node, wherever that was done.
+//!
+//! Any node may change a token and none waits for a leader, so two changes may cross. Rows are joined, not replaced: whatever order they
+//! come in, every node ends with the same one. A revoked token stays revoked, of two secrets the later counts, and the last use is the last
+//! one anywhere. A version here is a digest of the row: it tells that two differ, not which is newer.
+
+use super::{DEAD_KEPT_MS, Row, TOKENS_MAX, Tokens};
+use crate::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tidegate_model::ids::TenantId;
+
+/// What a token is called among the cluster's objects; nothing for what is no token's id.
+pub fn name_of(id: &str) -> Option<Name> {
+    Some(Name { tenant: TenantId(0), of: u128::from_str_radix(id, 16).ok()? })
+}
+
+impl Row {
+    /// What both together say. Whichever joins whichever, and however often, the result is one.
+    fn joined(&self, other: &Self) -> Self {
+        let (later, earlier) =
+            if (self.changed_ms, &self.hash) >= (other.changed_ms, &other.hash) { (self, other) } else { (other, self) };
+        let used = |row: &Self| row.last_used_ms.load(Ordering::Relaxed);
+        let revoked_ms = [later.revoked_ms, earlier.revoked_ms].into_iter().flatten().min();
+        let before = later.before.clone().filter(|_| revoked_ms.is_none());
+        Self { revoked_ms, before, last_used_ms: AtomicU64::new(used(later).max(used(earlier))), ..later.copy() }
+    }
+
+    fn object(&self) -> Option<Object> {
+        let body = serde_json::to_vec(self).ok()?;
+        let digest = blake3::hash(&body);
+        let (term, rest) = digest.as_bytes().split_first_chunk()?;
+        let version = Version {
+            generation: 1,
+            is_grave: false,
+            term: u64::from_le_bytes(*term),
+            revision: u32::from_le_bytes(*rest.first_chunk()?),
+        };
+        Some(Object { name: name_of(&self.id)?, owner: 0, version, body })
+    }
+
+    /// Ended for so long that no list has it any more.
+    fn is_forgotten(&self, now: u64) -> bool {
+        now >= self.ended_ms().saturating_add(DEAD_KEPT_MS)
+    }
+}
+
+impl Tokens {
+    fn objects(&self) -> Vec<Object> {
+        let now = (self.now)();
+        self.rows.load().values().filter(|row| !row.is_forgotten(now)).filter_map(|row| row.object()).collect()
+    }
+
+    /// The rows that others' rows change here, or add. A table that is full takes no more of the dead.
+    fn news(&self, rows: &BTreeMap<String, Arc<Row>>, theirs: &[Row], now: u64) -> Vec<Row> {
+        let mut news = Vec::new();
+        for row in theirs {
+            let next = match rows.get(&row.id) {
+                Some(own) => own.joined(row),
+                None if row.is_forgotten(now) || rows.len() >= TOKENS_MAX && !row.is_alive(now) => continue,
+                None => row.copy(),
+            };
+            if rows.get(&row.id).is_none_or(|own| own.object() != next.object()) {
+                news.push(next);
+            }
+        }
+        news
+    }
+}
+
+impl Shelf for Tokens {
+    fn read(&self, names: &[Name]) -> Vec<Object> {
+        self.objects().into_iter().filter(|object| names.contains(&object.name)).collect()
+    }
+
+    fn owned(&self, _: TenantId, _: u64) -> Vec<Object> {
+        Vec::new()
+    }
+
+    fn keep(&self, objects: &[Object]) -> io::Result<()> {
+        let sound = |object: &Object| {
+            serde_json::from_slice::<Row>(&object.body).ok().filter(|row| row.is_sound() && name_of(&row.id) == Some(object.name))
+        };
+        let theirs: Vec<Row> = objects.iter().filter_map(sound).collect();
+        if self.news(&self.rows.load(), &theirs, (self.now)()).is_empty() {
+            return Ok(());
+        }
+        let taken = self.change(|rows, now| {
+            for row in self.news(rows, &theirs, now) {
+                rows.insert(row.id.clone(), Arc::new(row));
+            }
+            Ok(())
+        });
+        taken.map_err(io::Error::other)
+    }
+
+    fn digests(&self) -> Vec<u64> {
+        let mut digests = Digests::default();
+        self.objects().iter().for_each(|object| digests.turn(&object.name, &object.version));
+        digests.all()
+    }
+
+    fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
+        self.objects().into_iter().filter(|object| wanted.binary_search(&bucket_of(&object.name)).is_ok()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::auth::{NewToken, Role};
+    use proptest::prelude::*;
+
+    fn now() -> u64 {
+        1_800_000_000_000
+    }
+
+    struct Node {
+        table: Tokens,
+        _dir: tempfile::TempDir,
+    }
+
+    impl Node {
+        fn new() -> Self {
+            let dir = tempfile::tempdir().expect("a directory");
+            Self { table: Tokens::open(&dir.path().join("tokens.json"), b"the cluster's secret", now).expect("opened"), _dir: dir }
+        }
+
+        /// Takes over what another one has that differs, as nodes do every two seconds.
+        fn hears(&self, other: &Self) {
+            let (ours, theirs) = (self.table.digests(), other.table.digests());
+            let differ: Vec<usize> = (0..ours.len()).filter(|bucket| ours[*bucket] != theirs[*bucket]).collect();
+            self.table.keep(&other.table.buckets(&differ)).expect("kept");
+        }
+    }
+
+    fn new(name: &str) -> NewToken {
+        NewToken { name: name.to_owned(), role: Role::Operator, tenant: None, seat: None, life_s: 3_600 }
+    }
+
+    #[test]
+    fn what_one_node_made_the_other_one_honours_and_may_end() {
+        let (one, other) = (Node::new(), Node::new());
+        let made = one.table.create(&new("shop")).expect("made");
+        assert!(other.table.check(&made.text).is_none());
+        other.hears(&one);
+        assert_eq!(other.table.check(&made.text), one.table.check(&made.text));
+        let rotated = other.table.rotate(&made.view.id, 60).expect("rotated");
+        one.hears(&other);
+        assert!(one.table.check(&rotated.text).is_some() && one.table.check(&made.text).is_some(), "both for a while");
+        one.table.revoke(&made.view.id).expect("revoked");
+        // Its last word is an old one.
+        one.hears(&other);
+        other.hears(&one);
+        assert!(
+            [&one, &other]
+                .iter()
+                .all(|node| node.table.check(&rotated.text).is_none() && node.table.list()[0].revoked_ms.is_some())
+        );
+        assert_eq!(one.table.digests(), other.table.digests());
+    }
+
+    #[test]
+    fn what_is_no_row_is_passed_over() {
+        let (one, other) = (Node::new(), Node::new());
+        one.table.create(&new("shop")).expect("made");
+        let [sound] = one.table.objects().try_into().expect("one");
+        let elsewhere = Object { name: name_of("ff").expect("a name"), ..sound.clone() };
+        let torn = Object { body: sound.body[..sound.body.len() / 2].to_vec(), ..sound };
+        other.table.keep(&[elsewhere, torn]).expect("passed over");
+        assert!(other.table.list().is_empty());
+    }
+
+    proptest! {
+        /// Nodes change tokens, use them and hear each other in any order: in the end all have the same, and nobody has lost a revocation.
+        #[test]
+        fn however_changes_cross_all_come_to_the_same(acts in proptest::collection::vec((0_usize..3, 0_usize..3, 0_u8..6), 0..40)) {
+            let nodes = [Node::new(), Node::new(), Node::new()];
+            let (mut texts, mut revoked) = (Vec::new(), Vec::new());
+            for (at, from, act) in acts {
+                let node = &nodes[at].table;
+                let id = node.list().get(from).map(|row| row.id.clone());
+                match (act, id) {
+                    (0, _) => texts.push(node.create(&new("t")).expect("made").text),
+                    (1, Some(id)) => texts.extend(node.rotate(&id, 9).ok().map(|minted| minted.text)),
+                    (2, Some(id)) => {
+                        node.revoke(&id).expect("revoked");
+                        revoked.push(id);
+                    }
+                    (3, _) => drop(texts.iter().map(|text| node.check(text)).collect::<Vec<_>>()),
+                    _ => nodes[at].hears(&nodes[from]),
+                }
+            }
+            for _ in 0..2 {
+                for (at, from) in [(0, 1), (0, 2), (1, 0), (2, 0)] {
+                    nodes[at].hears(&nodes[from]);
+                }
+            }
+            let lists = nodes.each_ref().map(|node| node.table.list());
+            prop_assert!(lists[0] == lists[1] && lists[1] == lists[2], "{lists:?}");
+            prop_assert!(revoked.iter().all(|id| lists[0].iter().any(|row| row.id == *id && row.revoked_ms.is_some())));
+            for text in &texts {
+                let good = nodes.each_ref().map(|node| node.table.check(text).is_some());
+                prop_assert!(good == [good[0]; 3]);
+            }
+        }
+    }
+}

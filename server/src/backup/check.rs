@@ -1,0 +1,90 @@
+//! Whether the logs and snapshots of a copied directory can be read, record by record.
+//!
+//! Nothing is changed, and what is damaged is named. It refuses to know what an entry says but for its number.
+
+use super::manifest::Span;
+use super::{EVENTS, log_of, of_each_cell};
+use crate::data_dir;
+use anyhow::{Context, bail, ensure};
+use std::path::Path;
+use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Recovery, SnapshotError, SnapshotStore, Verify};
+use tidegate_model::codec;
+use tidegate_replica::Stopped;
+use tidegate_sim::twin::journal::GROUP;
+
+/// A directory whose every record was read.
+pub(super) struct Checked {
+    /// The node's number among others.
+    pub node: Option<u64>,
+    /// Entries of the first cell.
+    pub entries: Option<Span>,
+    /// Whether the log holds what is behind the newest snapshot.
+    pub goes_on: bool,
+}
+
+/// Reads every record of the logs in a copied directory, and every snapshot.
+pub(super) fn check(data: &Path) -> anyhow::Result<Checked> {
+    let (_, log) = log_of(data);
+    for events in of_each_cell(data, EVENTS).iter().map(|events| data.join(events)).filter(|events| events.is_dir()) {
+        whole(&events, "the event journal")?;
+    }
+    let recovery = whole(&log, "the log")?;
+    if log != data {
+        return among_others(data, &log);
+    }
+    let newest = newest_snapshot(&log)?;
+    let span = recovery.groups.get(&GROUP);
+    let entries = span.map(|span| Span { first: span.first_index, last: span.last_index });
+    Ok(Checked { node: None, entries, goes_on: recovery.first.segment <= 1 || newest >= recovery.first })
+}
+
+fn whole(dir: &Path, what: &str) -> anyhow::Result<Recovery> {
+    let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Everything, ..Options::default() };
+    let disk = RealDisk::beside(dir).with_context(|| format!("{} cannot be read", dir.display()))?;
+    let (_, recovery) = Journal::open(disk, options).with_context(|| format!("{what} cannot be read"))?;
+    ensure!(recovery.is_whole(), "{what} is damaged:\n{recovery}");
+    Ok(recovery)
+}
+
+/// Where the log goes on behind the newest sound snapshot: a node passes over one that was damaged before it was copied, too.
+fn newest_snapshot(log: &Path) -> anyhow::Result<Position> {
+    let store = SnapshotStore::new(RealDisk::beside(log)?);
+    let mut newest = Position::START;
+    for id in store.list().context("snapshots")? {
+        let read = || {
+            let mut reader = store.read(&id)?;
+            while reader.next_block()?.is_some() {}
+            Ok::<_, SnapshotError>(reader.info().position)
+        };
+        match read() {
+            Ok(position) => newest = newest.max(position),
+            Err(SnapshotError::Damaged(_)) => {}
+            Err(error) => return Err(error).with_context(|| format!("the snapshot {} cannot be read", id.file())),
+        }
+    }
+    Ok(newest)
+}
+
+/// As [`check`], for the log of a node among others: its snapshots name places in the log that they have in common.
+fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
+    let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a cluster node")?;
+    let Some(stopped) = stopped else { bail!("{} is not the log of a cluster node", log.display()) };
+    let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
+    for cell in stopped.cells() {
+        let told = stopped.read(cell, |record| {
+            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == data_dir::FIRST) {
+                checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
+            }
+            Ok(())
+        });
+        let Some(told) = told.context("the log")? else { continue };
+        if let Some(what) = told.hurt {
+            bail!("this node lost data ({what}) and is being repaired: back up another node");
+        }
+        // A cell without a snapshot has nothing to be copied there.
+        let snapshots = log_of(&data_dir::of(data, cell)).1;
+        let newest = if snapshots.is_dir() { newest_snapshot(&snapshots)?.to_bits() } else { 0 };
+        checked.goes_on &= told.behind.0 <= newest;
+    }
+    Ok(checked)
+}

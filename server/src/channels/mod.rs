@@ -1,0 +1,186 @@
+//! The registry of channels, and the built-in ones.
+//!
+//! [`Registry::default`] is the one place that names them. `leader` runs them where they belong.
+
+mod leader;
+pub mod providers;
+pub mod web;
+
+pub(crate) use leader::{Channels, Senders, open_notes};
+
+use crate::suggest::unknown;
+use futures_util::future::BoxFuture;
+use serde::Deserialize;
+use serde_json::Value;
+use std::any::Any;
+use std::path::Path;
+use std::sync::Arc;
+use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms};
+use tidegate_channels::provider::Account;
+use tidegate_model::limits::NAME_BYTES_MAX;
+use tidegate_model::policy::{AccountProfile, Delivery, Policy};
+use tidegate_model::{AccountId, TenantId};
+use toml::de::ValueDeserializer;
+
+/// The kinds of channel that a server knows.
+#[derive(Clone)]
+pub struct Registry(pub(crate) Vec<Arc<dyn Kind>>);
+
+impl Default for Registry {
+    fn default() -> Self {
+        Self(Vec::new()).with(web::Web::default()).with(providers::WeChat).with(providers::WeCom).with(providers::Profiles)
+    }
+}
+
+impl Registry {
+    /// Adds a channel, or replaces the one with the same section.
+    pub fn with<C: Channel>(mut self, channel: C) -> Self {
+        match self.0.iter_mut().find(|kind| kind.section() == C::SECTION) {
+            Some(kind) => *kind = Arc::new(channel),
+            None => self.0.push(Arc::new(channel)),
+        }
+        self
+    }
+}
+
+type AnyConfig = Arc<dyn Any + Send + Sync>;
+
+/// The configured accounts of all channels.
+#[derive(Clone, Debug, Default)]
+pub struct Accounts(pub(crate) Vec<Configured>);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Configured {
+    pub section: &'static str,
+    pub delivery: Delivery,
+    pub account: Account,
+    config: AnyConfig,
+}
+
+impl Accounts {
+    /// The accounts of one channel.
+    pub fn of<C: Channel>(&self) -> Vec<(Account, C::Config)> {
+        let own = self.0.iter().filter(|one| one.section == C::SECTION);
+        own.filter_map(|one| Some((one.account.clone(), one.config.downcast_ref::<C::Config>()?.clone()))).collect()
+    }
+
+    /// Adds an account, or replaces the one with the same number.
+    pub fn put<C: Channel>(&mut self, account: Account, config: C::Config) {
+        self.0.retain(|one| (one.account.tenant, one.account.account) != (account.tenant, account.account));
+        self.0.push(Configured { section: C::SECTION, delivery: C::DELIVERY, account, config: Arc::new(config) });
+    }
+
+    /// Checks one table and adds its account.
+    pub(crate) fn check<'a>(&mut self, tenant: TenantId, table: &Table, base: &'a Path, policy: Option<&'a Policy>) -> Check<'a> {
+        let (Common { name, account, weight, queue }, kind) = (&table.common, &table.kind);
+        let (account, delivery) = (Account { tenant, account: AccountId(*account), name: name.clone() }, kind.delivery());
+        let profile =
+            AccountProfile { weight: *weight, queue: queue.clone().unwrap_or_default(), ..AccountProfile::new(name, delivery) };
+        let mut check = Check::new(account.clone(), profile, base, policy);
+        let is_taken = self.0.iter().any(|one| one.delivery == delivery && one.account.name == *name);
+        let is_bad = name.is_empty() || name.len() > NAME_BYTES_MAX || is_taken;
+        if delivery == Delivery::View && is_bad {
+            check.error("name", format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes"));
+        } else if delivery != Delivery::View && (is_bad || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))) {
+            let problem = format!(
+                "1 to {NAME_BYTES_MAX} letters, digits, -, _ or . that no other account uses; the name is part of an address"
+            );
+            check.error("name", problem);
+        }
+        if account.account.0 == 0 || self.0.iter().any(|one| (one.account.tenant, one.account.account) == (tenant, account.account))
+        {
+            check.error("account", "must be at least 1 and unique within the tenant");
+        }
+        let most = tidegate_router::http::UNITS_MAX;
+        match *weight {
+            0 => check.error("weight", "must be at least 1"),
+            weight if i64::from(weight) > most => check.error("weight", format!("must be 1 to {most}, found {weight}")),
+            _ => {}
+        }
+        let queues: Option<Vec<&str>> = policy.map(|policy| policy.queues.iter().map(|queue| queue.name.as_str()).collect());
+        if let Some((queue, queues)) = queue.as_deref().zip(queues).filter(|(queue, queues)| !queues.contains(queue)) {
+            check.error("queue", unknown(queue, &queues));
+        }
+        // A faulty account stays in the list, so that its name and number count as taken.
+        let config = kind.check(&table.settings, &mut check).unwrap_or_else(|| Arc::new(()));
+        self.0.push(Configured { section: kind.section(), delivery, account, config });
+        check
+    }
+}
+
+/// One `[[tenant.SECTION]]` table of the right form.
+pub struct Table {
+    pub(crate) kind: Arc<dyn Kind>,
+    /// Its position in its section.
+    pub(crate) index: usize,
+    pub(crate) common: Common,
+    pub(crate) settings: Value,
+}
+
+/// The keys that every account has.
+#[derive(Deserialize)]
+pub(crate) struct Common {
+    name: String,
+    account: u32,
+    #[serde(default = "one")]
+    weight: u16,
+    queue: Option<String>,
+}
+
+pub(crate) const fn one() -> u16 {
+    1
+}
+
+/// A [`Channel`] without its types.
+pub(crate) trait Kind: Send + Sync {
+    fn section(&self) -> &'static str;
+    fn runs_on(&self) -> RunsOn;
+    fn delivery(&self) -> Delivery;
+    fn schema(&self, generator: &mut schemars::SchemaGenerator) -> schemars::Schema;
+    /// The tables of a section, with their defaults.
+    fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error>;
+    fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig>;
+    fn terms(&self, account: &Configured, host: &Host) -> Terms;
+    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Option<&'static str>;
+    fn start(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Started>;
+}
+
+impl<C: Channel> Kind for C {
+    fn section(&self) -> &'static str {
+        C::SECTION
+    }
+
+    fn runs_on(&self) -> RunsOn {
+        C::RUNS_ON
+    }
+
+    fn delivery(&self) -> Delivery {
+        C::DELIVERY
+    }
+
+    fn schema(&self, generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        generator.subschema_for::<Vec<C::Settings>>()
+    }
+
+    fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error> {
+        let tables = Vec::<C::Settings>::deserialize(section)?;
+        tables.iter().map(|table| serde_json::to_value(table).map_err(serde::de::Error::custom)).collect()
+    }
+
+    fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig> {
+        let settings = C::Settings::deserialize(settings).map_err(|error| check.error("name", error)).ok()?;
+        Some(Arc::new(Channel::check(self, &settings, check)?))
+    }
+
+    fn terms(&self, account: &Configured, host: &Host) -> Terms {
+        account.config.downcast_ref().map(|config| Channel::terms(self, config, host)).unwrap_or_default()
+    }
+
+    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Option<&'static str> {
+        Channel::needs_restart(self, &old.of::<C>(), &new.of::<C>())
+    }
+
+    fn start(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Started> {
+        Box::pin(Channel::start(self, accounts.of::<C>(), host))
+    }
+}

@@ -1,0 +1,254 @@
+//! The web channel: chat inboxes, and the agents' desks that share its sockets.
+
+pub mod settings;
+
+use crate::suggest::unknown;
+use settings::{Allow, DeskSettings, WebSettings};
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tidegate_channels::allow::{AllowList, Names};
+use tidegate_channels::auth::system_clock;
+use tidegate_channels::channel::{Channel, Check, Host, Running, Started};
+use tidegate_channels::config::{Both, Face};
+use tidegate_channels::gauges::Gauge;
+use tidegate_channels::provider::Account;
+use tidegate_channels::{Config, Handle, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
+use tidegate_model::policy::Delivery;
+use tidegate_model::port::BoxFuture;
+use tidegate_model::{AccountId, Millis, TenantId};
+
+/// Longest text of an inbox's welcome screen, in each language.
+const FACE_BYTES_MAX: usize = 512;
+/// How long clients are asked to stay away when the node goes down.
+const RETRY_AFTER: Millis = Millis(1_000);
+
+#[derive(Default)]
+pub struct Web {
+    /// Sets what the desks need from the rest of the server.
+    pub(crate) adjust: Option<Box<Adjust>>,
+    /// Set when it has started.
+    pub(crate) handle: Arc<OnceLock<Arc<Handle>>>,
+}
+
+type Adjust = dyn Fn(&mut Config) + Send + Sync;
+
+/// A checked inbox.
+#[derive(Clone, Debug, PartialEq)]
+pub struct WebInbox {
+    pub origins: Vec<String>,
+    pub allow: Option<AllowList>,
+    pub face: Face,
+    verified_only: bool,
+    /// Secrets by key id.
+    identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
+    media_types: Option<Vec<MediaType>>,
+}
+
+impl WebInbox {
+    /// An inbox with default settings.
+    pub fn named(name: &str) -> Self {
+        let (origins, identity_keys) = (Vec::new(), Vec::new());
+        Self { origins, allow: None, face: Face::named(name), verified_only: false, identity_keys, media_types: None }
+    }
+
+    fn key_ring(&self) -> Option<Result<KeyRing, impl std::error::Error + use<>>> {
+        let keys: Vec<_> = self.identity_keys.iter().map(|(id, secret)| Key::new(id, secret.expose())).collect();
+        (!keys.is_empty()).then(|| KeyRing::new(keys))
+    }
+
+    fn inbox(&self, account: &Account) -> Inbox {
+        let Account { tenant, account, name } = account.clone();
+        let (origins, site_keys) = (self.origins.clone(), self.key_ring().and_then(Result::ok));
+        Inbox { name, tenant, account, origins, verified_only: self.verified_only, site_keys, face: self.face.clone() }
+    }
+}
+
+/// The allow-lists of the inboxes that have one.
+pub fn allow_lists(inboxes: &[(Account, WebInbox)]) -> BTreeMap<(TenantId, AccountId), AllowList> {
+    inboxes.iter().filter_map(|(id, inbox)| Some(((id.tenant, id.account), inbox.allow.clone()?))).collect()
+}
+
+impl Channel for Web {
+    const SECTION: &'static str = "inbox";
+    const DELIVERY: Delivery = Delivery::View;
+    type Settings = settings::Inbox;
+    type Config = WebInbox;
+
+    fn check(&self, inbox: &settings::Inbox, check: &mut Check<'_>) -> Option<WebInbox> {
+        for (index, origin) in inbox.origins.iter().enumerate() {
+            check_origin(origin).unwrap_or_else(|problem| check.error(&format!("origins[{index}]"), problem));
+        }
+        if inbox.verified_only && inbox.identity_key_files.is_empty() {
+            check.error("verified_only", "needs identity_key_files, or nobody can open a session");
+        }
+        let mut identity_keys = Vec::new();
+        for (id, file) in &inbox.identity_key_files {
+            let lines = check.secret_lines(&format!("identity_key_files.{id}"), file, "the secret on its first line");
+            identity_keys.extend(lines.first().map(|secret| (id.clone(), tidegate_channels::provider::Secret::new(secret))));
+        }
+        check_names(inbox, check);
+        let (origins, verified_only, media_types) = (inbox.origins.clone(), inbox.verified_only, media_types(inbox, check));
+        let checked =
+            WebInbox { origins, allow: allow_list(inbox), face: face(inbox, check), verified_only, identity_keys, media_types };
+        if let Some(Err(error)) = checked.key_ring() {
+            check.error("identity_key_files", error);
+        }
+        Some(checked)
+    }
+
+    fn needs_restart(&self, old: &[(Account, WebInbox)], new: &[(Account, WebInbox)]) -> Option<&'static str> {
+        let differ = |part: fn(&WebInbox, &WebInbox) -> bool| old.iter().zip(new).any(|(old, new)| part(&old.1, &new.1));
+        if !old.iter().map(|(id, inbox)| (id, &inbox.origins)).eq(new.iter().map(|(id, inbox)| (id, &inbox.origins))) {
+            Some("an inbox's name, account or origins, or the list of inboxes,")
+        } else if differ(|old, new| old.face != new.face) {
+            Some("an inbox's face")
+        } else if differ(|old, new| old.media_types != new.media_types) {
+            Some("an inbox's media_types")
+        } else {
+            differ(|old, new| (old.verified_only, &old.identity_keys) != (new.verified_only, &new.identity_keys))
+                .then_some("an inbox's verified_only or identity keys")
+        }
+    }
+
+    async fn start(&self, accounts: Vec<(Account, WebInbox)>, host: Host) -> Started {
+        let inboxes = accounts.iter().map(|(id, inbox)| inbox.inbox(id)).collect();
+        let mut config = Config::new(inboxes, host.authority.clone(), NameTable::new(Vec::<String>::new()));
+        config.files.by_inbox =
+            accounts.iter().filter_map(|(id, inbox)| Some((id.name.clone(), inbox.media_types.clone()?))).collect();
+        config.blobs = host.ports.blobs;
+        self.adjust.iter().for_each(|adjust| adjust(&mut config));
+        let (routes, handle) = tidegate_channels::router(config, host.ports.ingress, host.seats, host.authority)?;
+        handle.allow(allow_lists(&accounts));
+        Ok(Box::new(Sockets { routes, handle: Arc::clone(self.handle.get_or_init(|| Arc::new(handle))) }))
+    }
+}
+
+struct Sockets {
+    routes: axum::Router,
+    handle: Arc<Handle>,
+}
+
+impl Running for Sockets {
+    fn routes(&self) -> axum::Router {
+        self.routes.clone()
+    }
+
+    fn gauges(&self) -> Vec<Gauge> {
+        self.handle.gauges()
+    }
+
+    fn stop(&self) {
+        self.handle.shed(Some(RETRY_AFTER));
+    }
+
+    fn drain(&self) -> BoxFuture<()> {
+        let handle = Arc::clone(&self.handle);
+        Box::pin(async move { handle.drain(RETRY_AFTER).await })
+    }
+}
+
+impl WebSettings {
+    /// Sets the limits of customers' connections.
+    pub fn apply(&self, config: &mut Config) {
+        let web = &mut config.web;
+        (web.frames_per_second, web.frames_burst) = (self.frames_per_second, self.frames_burst);
+        web.sessions_per_second = self.sessions_per_second;
+        web.token = Duration::from_secs(self.session_life_s.into());
+        web.connections = self.connections as usize;
+    }
+}
+
+impl DeskSettings {
+    /// Sets the limits of desks.
+    pub fn apply(&self, config: &mut Config) {
+        let desk = &mut config.desk;
+        (desk.frames_per_second, desk.frames_burst) = (self.frames_per_second, self.frames_burst);
+        desk.lease = Duration::from_secs(self.lease_s.into());
+        desk.connections = self.connections as usize;
+        desk.seats = desk.seats.max(desk.connections);
+        config.desk_origins.clone_from(&self.origins);
+    }
+}
+
+/// An inbox's allow-list, which always has the inbox's own queue and its class for elder mode.
+fn allow_list(inbox: &settings::Inbox) -> Option<AllowList> {
+    let Allow { queues, classes, skills, preferred_agent } = inbox.allow.as_ref()?;
+    let elder_class = inbox.face.elder_class.as_ref().filter(|_| inbox.face.elder_mode != Some(false));
+    let mut list = AllowList::default();
+    list.queues = Names::new(queues.iter().chain(&inbox.queue).map(String::as_str));
+    list.classes = Names::new(classes.iter().chain(elder_class).map(String::as_str));
+    list.skills = Names::new(skills.iter().map(String::as_str));
+    list.preferred_agent = *preferred_agent;
+    Some(list)
+}
+
+/// Checks an inbox's names against the policy. An unknown one in the allow-list is only a warning: a later policy may have it.
+fn check_names(inbox: &settings::Inbox, check: &mut Check<'_>) {
+    let Some(policy) = check.policy else { return };
+    let classes: Vec<&str> = policy.classes.iter().map(|class| class.name.as_str()).collect();
+    if let Some(class) = inbox.face.elder_class.as_deref().filter(|class| !classes.contains(class)) {
+        check.error("face.elder_class", unknown(class, &classes));
+    }
+    let Some(allow) = &inbox.allow else { return };
+    let lists: [(_, _, Vec<&str>); 3] = [
+        ("queues", &allow.queues, policy.queues.iter().map(|queue| queue.name.as_str()).collect()),
+        ("classes", &allow.classes, classes),
+        ("skills", &allow.skills, policy.skills.iter().map(String::as_str).collect()),
+    ];
+    for (key, names, known) in lists {
+        for (index, name) in names.iter().enumerate().filter(|(_, name)| *name != Names::ANY && !known.contains(&name.as_str())) {
+            check.warnings.push((format!("allow.{key}[{index}]"), unknown(name, &known)));
+        }
+    }
+}
+
+fn media_types(inbox: &settings::Inbox, check: &mut Check<'_>) -> Option<Vec<MediaType>> {
+    let kind = |(index, name): (usize, &String)| {
+        let kind = MediaType::ALL.into_iter().find(|kind| kind.as_str() == name);
+        if kind.is_none() {
+            check.error(&format!("media_types[{index}]"), unknown(name, &MediaType::ALL.map(|kind| kind.as_str())));
+        }
+        kind
+    };
+    Some(inbox.media_types.as_ref()?.iter().enumerate().filter_map(kind).collect())
+}
+
+/// What the inbox's page shows; defaults where the file says nothing.
+fn face(inbox: &settings::Inbox, check: &mut Check<'_>) -> Face {
+    let mut face = Face::named(&inbox.name);
+    let said = [("display", &inbox.face.display), ("title", &inbox.face.title), ("greeting", &inbox.face.greeting)];
+    let places = [&mut face.name, &mut face.title, &mut face.greeting];
+    for ((part, words), place) in said.into_iter().zip(places) {
+        let Some(words) = words else { continue };
+        let longest = words.en.len().max(words.zh.as_deref().map_or(0, str::len));
+        if words.en.is_empty() || longest > FACE_BYTES_MAX {
+            check.error(&format!("face.{part}"), format!("must have 1 to {FACE_BYTES_MAX} bytes per language; en is required"));
+        }
+        *place = Both::new(&words.en, words.zh.as_deref());
+    }
+    if let Some(languages) = &inbox.face.languages {
+        let known = ["en", "zh"];
+        for (i, language) in languages.iter().enumerate().filter(|(_, language)| !known.contains(&language.as_str())) {
+            check.error(&format!("face.languages[{i}]"), unknown(language, &known));
+        }
+        if languages.is_empty() {
+            check.error("face.languages", "must not be empty; list en, zh or both");
+        }
+        face.languages.clone_from(languages);
+    }
+    face.elder_mode = inbox.face.elder_mode.unwrap_or(face.elder_mode);
+    face.human_first = inbox.face.human_first.unwrap_or(face.human_first);
+    face.elder_class.clone_from(&inbox.face.elder_class);
+    face
+}
+
+/// The channel's own rule, asked with an inbox that has this origin and nothing else.
+pub(crate) fn check_origin(origin: &str) -> Result<(), String> {
+    let ring = KeyRing::new(vec![Key::new("check", vec![0; 32])]).map_err(|error| error.to_string())?;
+    let account = Account { tenant: TenantId(1), account: AccountId(1), name: "check".into() };
+    let inbox = WebInbox { origins: vec![origin.to_owned()], ..WebInbox::named("check") }.inbox(&account);
+    let config =
+        Config::new(vec![inbox], Arc::new(TokenAuthority::new(ring, system_clock())), NameTable::new(Vec::<String>::new()));
+    config.check().map_err(|error| error.to_string())
+}

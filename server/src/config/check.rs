@@ -1,0 +1,435 @@
+//! Checks a configuration and every file that it names, and turns it into what the node and its channels take.
+//!
+//! All faults that can be named at once are, each as `place: field: what; remedy`, where the place is `file:line:column` or
+//! the variable that gave the value. A fault of the TOML itself, or of a policy, ends the reading of that file only. Nothing
+//! is started here, and no token is ever part of a message.
+
+use super::cluster::Membership;
+use super::file::{
+    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Tenant, WebSettings, WebhookSettings,
+};
+use super::layers::{Environment, Path as Field, Places, layers};
+use crate::ai::AiConfig;
+use crate::channels::web::Web;
+use crate::channels::{Accounts, Registry, Table};
+use crate::suggest::unknown;
+use anyhow::{Context, anyhow};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+use tidegate_answers::review::Reviewer;
+use tidegate_channels::channel::Check;
+use tidegate_core::policy;
+use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
+use tidegate_model::policy::{AgentProfile, Policy, Requirement};
+use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
+use tidegate_router::auth::{self, AdminGrant, Admins};
+use tidegate_router::blobs::BlobLimits;
+use tidegate_router::cell::Retain;
+use tidegate_router::node::{PolicyText, TenantConfig};
+use tidegate_router::traces::TracesConfig;
+use tracing_subscriber::EnvFilter;
+
+/// A configuration, read and checked.
+#[derive(Debug)]
+pub struct Checked {
+    /// Address to listen on.
+    pub listen: String,
+    /// Where the node keeps its log.
+    pub data_dir: PathBuf,
+    /// Size of the log's files, in bytes.
+    pub segment_bytes: u32,
+    /// How much of the old log stays.
+    pub retain: Retain,
+    /// Memory written ahead at the start, in bytes.
+    pub prefault_bytes: u64,
+    /// Connection limits and timeouts.
+    pub http: super::HttpSettings,
+    /// The journal of events.
+    pub events: EventSettings,
+    /// Webhooks.
+    pub webhooks: WebhookSettings,
+    /// What goes to standard error: directives, empty for the default; and the form.
+    pub log: (String, LogFormat),
+    /// Tenants as the node takes them.
+    pub tenants: Vec<TenantConfig>,
+    /// The cell of each.
+    pub homes: BTreeMap<TenantId, CellId>,
+    /// The accounts of all channels.
+    pub accounts: Accounts,
+    /// Warnings about single settings, each with its place.
+    pub unknown_names: Vec<String>,
+    /// Limits of customers on the web.
+    pub web: WebSettings,
+    /// Limits of desks.
+    pub desk: DeskSettings,
+    /// Human agents as the file has them.
+    pub people: BTreeMap<(TenantId, SeatId), Agent>,
+    /// Which of two conflicting changes counts.
+    pub on_conflict: OnConflict,
+    /// Limits of attachments.
+    pub files: BlobLimits,
+    /// Administration tokens with whose they are and what they permit.
+    pub tokens: Vec<(String, auth::Role, String)>,
+    /// Sign-in of people.
+    pub oidc: Option<super::SingleSignOn>,
+    /// Traces of contacts.
+    pub traces: Option<TracesConfig>,
+    /// AI agents.
+    pub ai: Vec<AiConfig>,
+    /// Rules by which conversations are reviewed while they run, by tenant.
+    pub reviews: BTreeMap<TenantId, String>,
+    /// The node's place among others.
+    pub cluster: Option<Membership>,
+}
+
+/// Reads and checks a configuration, the environment over it, and every file that it names.
+///
+/// # Errors
+/// Every fault that can be named at once, with file, line, column and field, or the variable.
+pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Checked> {
+    read_for(path, environment, &Registry::default())
+}
+
+/// The same for a server with other channels.
+pub fn read_for(path: &Path, environment: &Environment, registry: &Registry) -> anyhow::Result<Checked> {
+    let text = std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; check the path", path.display()))?;
+    read_text(path, &text, environment, registry)
+}
+
+/// The same of a text that is to stand in the file.
+///
+/// # Errors
+/// As [`read_with`].
+pub fn read_text(path: &Path, text: &str, environment: &Environment, registry: &Registry) -> anyhow::Result<Checked> {
+    let layers = layers(&path.display().to_string(), text, environment, registry).map_err(|fault| anyhow!(fault))?;
+    let mut faults = Faults { places: &layers.places, found: Vec::new(), warnings: Vec::new() };
+    let base = path.parent().unwrap_or(Path::new("."));
+    let checked = check(base, layers.file, &layers.tables, &mut faults);
+    if faults.found.is_empty() {
+        return Ok(checked);
+    }
+    faults.found.sort();
+    let lines: Vec<String> = faults.found.into_iter().map(|(_, line)| line).collect();
+    Err(anyhow!(lines.join("\n")))
+}
+
+/// Checks an address to listen on.
+///
+/// # Errors
+/// What was expected.
+pub fn address(text: &str) -> Result<String, String> {
+    let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse::<u16>().ok()?)));
+    match parts {
+        Some((host, _)) if !host.is_empty() => Ok(text.to_owned()),
+        _ => Err(format!("\"{text}\" is not an address; write HOST:PORT, such as 127.0.0.1:8080 (port 0 picks a free port)")),
+    }
+}
+
+fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>) -> Checked {
+    if let Err(problem) = address(&file.listen) {
+        faults.add(&Field::key("listen"), "listen", problem);
+    }
+    if file.data_dir.as_os_str().is_empty() {
+        faults.add(&Field::key("data_dir"), "data_dir", "must not be empty; give a directory");
+    }
+    if !(1..=1_024).contains(&file.segment_mib) {
+        faults.add(&Field::key("segment_mib"), "segment_mib", format!("must be 1 to 1024 (MiB), found {}", file.segment_mib));
+    }
+    if file.retain_gib > 65_536 {
+        let problem = format!("must be 0 (keep all) to 65536 (GiB), found {}", file.retain_gib);
+        faults.add(&Field::key("retain_gib"), "retain_gib", problem);
+    }
+    let ranges = [
+        (Field::key("prefault_mib"), file.prefault_mib, 0, 1 << 20, "MiB"),
+        (Field::key("events").then("retain_mib"), file.events.retain_mib, 64, 1 << 20, "MiB"),
+        (Field::key("events").then("retain_days"), file.events.retain_days, 1, 3_650, "days"),
+    ];
+    for (at, found, low, high, unit) in ranges {
+        if !(low..=high).contains(&found) {
+            faults.add(&at, &at.to_string(), format!("must be {low} to {high} ({unit}), found {found}"));
+        }
+    }
+    if let Err(error) = EnvFilter::try_new(&file.log.level) {
+        let problem = format!("{error}; write a level such as warn, or directives such as warn,tidegate_router=info");
+        faults.add(&Field::key("log").then("level"), "log.level", problem);
+    }
+    let files = file_limits(&file.files, faults);
+    let tokens = read_tokens(base, &file.admin, faults);
+    let mut tenants = Vec::new();
+    let mut accounts = Accounts::default();
+    let mut ai = Vec::new();
+    let mut reviews = BTreeMap::new();
+    let mut ids = BTreeSet::new();
+    let mut people = BTreeMap::new();
+    super::web::check_limits(&file.web, &file.desk, faults);
+    for (index, (tenant, tables)) in file.tenant.iter().zip(tables).enumerate() {
+        let at = Field::key("tenant").at(index);
+        if tenant.id == 0 || !ids.insert(tenant.id) {
+            faults.add(&at.then("id"), "tenant.id", "must be at least 1 and unique among tenants");
+        }
+        let id = TenantId(tenant.id);
+        people.extend(tenant.agent.iter().map(|agent| ((id, SeatId(agent.seat)), agent.clone())));
+        reviews.extend(read_review(base, tenant, &at, faults).map(|rules| (TenantId(tenant.id), rules)));
+        tenants.extend(read_tenant(base, tenant, &at, tables, &mut accounts, &mut ai, faults));
+    }
+    let oidc = super::people::read_oidc(base, &file, faults);
+    let traces = super::traces::read_traces(base, file.traces.as_ref(), faults);
+    let cluster = super::cluster::read_cluster(base, file.cluster.as_ref(), faults);
+    let homes = super::cluster::read_homes(&file, faults);
+    if file.tenant.is_empty() {
+        let problem = "at least one [[tenant]] is needed; see `tidegate config example`";
+        faults.add(&Field::key("tenant"), "tenant", problem);
+    }
+    Checked {
+        listen: file.listen,
+        data_dir: base.join(file.data_dir),
+        segment_bytes: file.segment_mib.saturating_mul(1 << 20),
+        retain: if file.retain_gib == 0 { Retain::All } else { Retain::Bytes(file.retain_gib.saturating_mul(1 << 30)) },
+        prefault_bytes: file.prefault_mib.saturating_mul(1 << 20),
+        http: super::http::read_http(file.http, faults),
+        events: file.events,
+        webhooks: file.webhooks,
+        log: (file.log.level, file.log.format),
+        tenants,
+        homes,
+        accounts,
+        unknown_names: std::mem::take(&mut faults.warnings),
+        web: file.web,
+        desk: file.desk,
+        people,
+        on_conflict: file.on_conflict,
+        files,
+        tokens,
+        oidc,
+        traces,
+        ai,
+        reviews,
+        cluster,
+    }
+}
+
+/// Faults of one configuration.
+pub(super) struct Faults<'a> {
+    places: &'a Places,
+    /// Each with where it stands, in bytes.
+    found: Vec<(usize, String)>,
+    warnings: Vec<String>,
+}
+
+impl Faults<'_> {
+    /// Adds what a channel found in one table. A key such as `origins[2]` points at the element, and is shown without its index.
+    fn add_table(&mut self, tenant_at: &Field, table: &Table, check: &Check<'_>) {
+        let (section, name) = (table.kind.section(), &check.account.name);
+        let locate = |key: &str| {
+            let (key, index) =
+                key.split_once('[').map_or((key, None), |(key, index)| (key, index.trim_end_matches(']').parse().ok()));
+            let at = key.split('.').fold(tenant_at.then(section).at(table.index), |at, key| at.then(key));
+            (index.into_iter().fold(at, |at, index| at.at(index)), format!("{section} \"{name}\".{key}"))
+        };
+        for ((at, field), problem) in check.errors.iter().map(|(key, problem)| (locate(key), problem)) {
+            self.add(&at, &field, problem);
+        }
+        for ((at, field), problem) in check.warnings.iter().map(|(key, problem)| (locate(key), problem)) {
+            self.warnings.push(format!("{}: {field}: {problem}", self.places.place(&at)));
+        }
+    }
+
+    pub(super) fn add(&mut self, at: &Field, field: &str, problem: impl Display) {
+        let line = format!("{}: {field}: {problem}", self.places.place(at));
+        self.found.push((self.places.order(at), line));
+    }
+}
+
+fn read_tokens(base: &Path, admins: &[Admin], faults: &mut Faults<'_>) -> Vec<(String, auth::Role, String)> {
+    let mut tokens = Vec::new();
+    // Filled as at the start, so that what would fail there fails here.
+    let mut table = Admins::new([0; 32]);
+    for (index, admin) in admins.iter().enumerate() {
+        let at = Field::key("admin").at(index);
+        let field = format!("admin \"{}\".token_file", admin.name);
+        let file = base.join(&admin.token_file);
+        let role = role(admin.scope);
+        if admin.name.is_empty() || admin.name.len() > NAME_BYTES_MAX {
+            faults.add(
+                &at.then("name"),
+                "admin.name",
+                format!("must have 1 to {NAME_BYTES_MAX} bytes; it identifies the holder in the audit log"),
+            );
+        }
+        if role == auth::Role::Agent {
+            let problem = "an agent token needs a seat: use single sign-on, or create one with POST \
+                 /v1/tenants/{tenant}/seats/{seat}/token";
+            faults.add(&at.then("scope"), "admin.scope", problem);
+        }
+        match std::fs::read_to_string(&file) {
+            Ok(text) => {
+                let token = text.lines().next().unwrap_or("").trim().to_owned();
+                if let Err(error) = table.add(&token, AdminGrant::of_node(admin.name.clone(), role)) {
+                    let remedy = "generate one with `openssl rand -hex 32`";
+                    faults.add(&at.then("token_file"), &field, format!("{}: {error}; {remedy}", file.display()));
+                }
+                tokens.push((admin.name.clone(), role, token));
+            }
+            Err(error) => {
+                let problem = format!("{}: {error}; create the file with the token as its first line", file.display());
+                faults.add(&at.then("token_file"), &field, problem);
+            }
+        }
+    }
+    tokens
+}
+
+pub(super) const fn role(role: Role) -> auth::Role {
+    match role {
+        Role::Viewer => auth::Role::Viewer,
+        Role::Agent => auth::Role::Agent,
+        Role::Supervisor => auth::Role::Supervisor,
+        Role::Operator => auth::Role::Operator,
+        Role::Planner => auth::Role::Planner,
+        Role::Admin => auth::Role::Admin,
+    }
+}
+
+fn read_review(base: &Path, tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -> Option<String> {
+    let path = base.join(tenant.review.as_ref()?);
+    let read = std::fs::read_to_string(&path).map_err(|error| error.to_string());
+    match read.and_then(|text| Reviewer::read(&text).map(|_| text).map_err(|error| error.to_string())) {
+        Ok(text) => Some(text),
+        Err(problem) => {
+            faults.add(&at.then("review"), "tenant.review", format!("{}: {problem}", path.display()));
+            None
+        }
+    }
+}
+
+fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
+    let mut range = |name: &'static str, found: u64, least: u64, most: u64, unit: &str| {
+        if !(least..=most).contains(&found) {
+            let problem = format!("must be {least} to {most} ({unit}), found {found}");
+            faults.add(&Field::key("files").then(name), &format!("files.{name}"), problem);
+        }
+        found.clamp(1, most)
+    };
+    let largest = range("largest_mib", files.largest_mib, 1, 1_024, "MiB");
+    // One file of the largest size is charged a little more than its bytes.
+    let tenant = range("tenant_mib", files.tenant_mib, largest + 1, 1 << 30, "MiB");
+    let hour = range("conversation_mib_per_hour", files.conversation_mib_per_hour, largest + 1, 1 << 30, "MiB");
+    let grace = range("grace_hours", files.grace_hours, 1, 8_760, "hours");
+    BlobLimits {
+        file_bytes: largest << 20,
+        tenant_bytes: tenant << 20,
+        conversation_bytes_per_hour: hour << 20,
+        grace: Millis(grace * 3_600_000),
+    }
+}
+
+fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Faults<'_>) -> Option<(Policy, PolicyText)> {
+    let at = base.join(&tenant.policy);
+    let shown = at.display().to_string();
+    let policy_at = tenant_at.then("policy");
+    let text = match std::fs::read_to_string(&at) {
+        Ok(text) => text,
+        Err(error) => {
+            faults.add(&policy_at, "tenant.policy", format!("{shown}: {error}; check the path of the policy file"));
+            return None;
+        }
+    };
+    let policy =
+        policy::parse(&shown, &text).map_err(|errors| faults.found.push((faults.places.order(&policy_at), errors.to_string())));
+    Some((policy.ok()?, PolicyText { file: shown, text }))
+}
+
+fn read_tenant(
+    base: &Path,
+    tenant: &Tenant,
+    tenant_at: &Field,
+    tables: &[Table],
+    accounts: &mut Accounts,
+    ai: &mut Vec<AiConfig>,
+    faults: &mut Faults<'_>,
+) -> Option<TenantConfig> {
+    let (id, policy) = (TenantId(tenant.id), read_policy(base, tenant, tenant_at, faults));
+    let mut profiles = Vec::new();
+    for table in tables {
+        let check = accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy));
+        faults.add_table(tenant_at, table, &check);
+        profiles.push((check.account.account, check.profile));
+    }
+    let (policy, text) = policy?;
+    let mut seats = BTreeSet::new();
+    for (index, agent) in tenant.agent.iter().enumerate() {
+        let at = tenant_at.then("agent").at(index);
+        if agent.seat == 0 || !seats.insert(agent.seat) {
+            let problem = "must be at least 1 and unique among the tenant's seats";
+            faults.add(&at.then("seat"), &field_of(agent, "seat"), problem);
+        }
+        check_agent(agent, &at, &policy, faults);
+    }
+    let inboxes = accounts.of::<Web>().into_iter().filter(|(account, _)| account.tenant == id);
+    let elder_classes: Vec<_> = inboxes.filter_map(|(_, inbox)| inbox.face.elder_class).collect();
+    let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, &elder_classes, faults);
+    let config = TenantConfig {
+        id,
+        limits: Limits::LARGE,
+        accounts: profiles,
+        policy: Some(text),
+        agents: tenant.agent.iter().map(profile).chain(machines.iter().map(AiConfig::profile)).collect(),
+    };
+    ai.extend(machines);
+    Some(config)
+}
+
+fn field_of(agent: &Agent, part: &str) -> String {
+    format!("agent \"{}\".{part}", agent.name)
+}
+
+pub(super) fn check_skills(
+    skills: &BTreeMap<String, u8>,
+    policy: &Policy,
+    at: &Field,
+    field: impl Fn(&str) -> String,
+    faults: &mut Faults<'_>,
+) {
+    let known: Vec<&str> = policy.skills.iter().map(String::as_str).collect();
+    for (skill, level) in skills {
+        let (field, at) = (field(&format!("skills.{skill}")), at.then("skills").then(skill));
+        if !known.contains(&skill.as_str()) {
+            faults.add(&at, &field, unknown(skill, &known));
+        }
+        if !(1..=Level::MAX.0).contains(level) {
+            faults.add(&at, &field, format!("the level must be 1 to {}, found {level}", Level::MAX.0));
+        }
+    }
+}
+
+pub(super) fn check_cost(cost_ms: i64, at: &Field, field: &str, faults: &mut Faults<'_>) {
+    let most = tidegate_matcher::market::COST_MAX_MS;
+    if !(-most..=most).contains(&cost_ms) {
+        faults.add(&at.then("cost_ms"), field, format!("must be -{most} to {most}, found {cost_ms}"));
+    }
+}
+
+fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
+    if agent.name.is_empty() || agent.name.len() > NAME_BYTES_MAX {
+        faults.add(&at.then("name"), &field_of(agent, "name"), format!("must have 1 to {NAME_BYTES_MAX} bytes"));
+    }
+    let units_max = tidegate_router::http::UNITS_MAX;
+    if agent.units == 0 || i64::from(agent.units) > units_max {
+        let problem = format!("must be 1 to {units_max}, found {}", agent.units);
+        faults.add(&at.then("units"), &field_of(agent, "units"), problem);
+    }
+    check_cost(agent.cost_ms, at, &field_of(agent, "cost_ms"), faults);
+    check_skills(&agent.skills, policy, at, |part| field_of(agent, part), faults);
+}
+
+fn profile(agent: &Agent) -> (SeatId, AgentProfile) {
+    let skill = |(skill, level): (&String, &u8)| Requirement { skill: skill.clone(), level: Level(*level) };
+    let profile = AgentProfile {
+        name: agent.name.clone(),
+        skills: agent.skills.iter().map(skill).collect(),
+        units: agent.units,
+        cost_ms: agent.cost_ms,
+    };
+    (SeatId(agent.seat), profile)
+}

@@ -1,0 +1,408 @@
+//! What may be written in a configuration file: its types, defaults and the words that the schema gives to editors.
+//!
+//! The doc comments here are read by people who configure a node: they become descriptions in the schema and in
+//! `config explain`. Unknown keys are refused. Ranges are checked in `check`, where a remedy can be named.
+
+mod ai;
+
+pub use crate::channels::web::settings::{DeskSettings, WebSettings};
+pub use ai::*;
+
+use crate::channels::one;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// A configuration file of `tidegate serve`.
+#[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(title = "tidegate.toml")]
+pub struct File {
+    /// Address to listen on, as HOST:PORT; port 0 picks a free port.
+    #[serde(default = "listen")]
+    pub listen: String,
+    /// The node's data directory; relative to this file.
+    pub data_dir: PathBuf,
+    /// Size of each log segment, in MiB: 1 to 1024.
+    #[serde(default = "segment_mib")]
+    #[schemars(range(min = 1, max = 1024))]
+    pub segment_mib: u32,
+    /// Old log to retain beyond what a restart needs, in GiB; 0 keeps all. Transcripts read message bodies from it.
+    #[serde(default = "retain_gib")]
+    #[schemars(range(min = 0, max = 65536))]
+    pub retain_gib: u64,
+    /// Table memory to touch at startup, in MiB, so that inputs do not wait for page faults; 0 for none.
+    #[serde(default)]
+    #[schemars(range(min = 0, max = 1048576))]
+    pub prefault_mib: u64,
+    /// Connection limits and timeouts.
+    #[serde(default)]
+    pub http: super::HttpSettings,
+    /// Limits of customers on the web.
+    #[serde(default)]
+    pub web: WebSettings,
+    /// Limits of agents' desks.
+    #[serde(default)]
+    pub desk: DeskSettings,
+    /// What happens to a policy, account or agent that was changed both in a file and over the API.
+    #[serde(default)]
+    pub on_conflict: OnConflict,
+    /// The journal of platform events, which streams and webhooks read.
+    #[serde(default)]
+    pub events: EventSettings,
+    /// Webhooks.
+    #[serde(default)]
+    pub webhooks: WebhookSettings,
+    /// Logging to standard error.
+    #[serde(default)]
+    pub log: Log,
+    /// Files that customers and agents send.
+    #[serde(default)]
+    pub files: Files,
+    /// Administration tokens.
+    #[serde(default)]
+    pub admin: Vec<Admin>,
+    /// Single sign-on through an OpenID Connect provider.
+    #[serde(default)]
+    pub oidc: Option<Oidc>,
+    /// Contact traces, sent to an OpenTelemetry collector; off by default.
+    #[serde(default)]
+    pub traces: Option<Traces>,
+    /// The cluster that this node belongs to; omit it for a standalone node.
+    #[serde(default)]
+    pub cluster: Option<Cluster>,
+    /// Tenants: at least one.
+    #[serde(default)]
+    pub tenant: Vec<Tenant>,
+}
+
+/// Which of two conflicting changes counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum OnConflict {
+    /// What is in force stays, and the conflict is reported at every start and reload.
+    #[default]
+    Keep,
+    /// The file is applied, with a warning.
+    File,
+}
+
+fn listen() -> String {
+    "127.0.0.1:8080".into()
+}
+
+const fn segment_mib() -> u32 {
+    64
+}
+
+const fn one_cell() -> u32 {
+    1
+}
+
+const fn retain_gib() -> u64 {
+    8
+}
+
+/// Cluster settings. Everything except the node's own key is the same on every node.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Cluster {
+    /// Cluster name. Nodes with a different name are rejected, even if their keys are known.
+    pub name: String,
+    /// The certificate of this node's key, from `tidegate cluster keys`; relative to this file.
+    pub certificate: PathBuf,
+    /// The private key; relative to this file.
+    pub private_key: PathBuf,
+    /// A file whose first line is the secret that signs customer and agent tokens: 32 bytes or more. It must be the same on every
+    /// node, so that clients can use any of them.
+    pub secret_file: PathBuf,
+    /// UDP address to listen on, as HOST:PORT; defaults to this node's address in the node list.
+    #[serde(default)]
+    pub listen: Option<String>,
+    /// Highest routing logic version to use; defaults to the newest in this release. A lower value holds back all nodes, so that
+    /// you can roll back to the previous release.
+    #[serde(default)]
+    pub decide_by: Option<u32>,
+    /// Number of cells: 1 to 64. Each routes its own tenants on its own threads, and cell leaders are spread over the nodes. It can
+    /// never be lowered; raising it requires restarting all nodes together.
+    #[serde(default = "one_cell")]
+    #[schemars(range(min = 1, max = 64))]
+    pub cells: u32,
+    /// Every node, this one included.
+    #[serde(default)]
+    pub node: Vec<ClusterNode>,
+}
+
+/// A node of a cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ClusterNode {
+    /// Display name.
+    pub name: String,
+    /// UDP address at which the other nodes reach it, as HOST:PORT.
+    pub address: String,
+    /// Key fingerprints, as printed by `tidegate cluster keys`. The first is the node's permanent identity. To replace a key, first
+    /// add the new one on every node.
+    pub keys: Vec<String>,
+}
+
+/// The journal of platform events.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct EventSettings {
+    /// Size to retain, in MiB: 64 to 1048576.
+    #[schemars(range(min = 64, max = 1048576))]
+    pub retain_mib: u64,
+    /// Days to retain: 1 to 3650. Old events expire when either limit is reached.
+    #[schemars(range(min = 1, max = 3650))]
+    pub retain_days: u64,
+    /// Whether to emit an event for every assignment decision.
+    pub decisions: bool,
+}
+
+impl Default for EventSettings {
+    fn default() -> Self {
+        Self { retain_mib: 1_024, retain_days: 7, decisions: false }
+    }
+}
+
+/// Webhooks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct WebhookSettings {
+    /// Whether receivers may have loopback, private or link-local addresses. Anyone who can create a webhook could then make this
+    /// node send requests into its own network.
+    pub allow_inside: bool,
+}
+
+/// Logging to standard error.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Log {
+    /// A level (`error`, `warn`, `info`, `debug`, `trace`) or directives such as `warn,tidegate_router=info`. Empty means `warn`.
+    /// The variable TIDEGATE_LOG overrides it.
+    pub level: String,
+    /// Output format.
+    pub format: LogFormat,
+}
+
+/// Format of the log on standard error.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum LogFormat {
+    /// Human-readable text.
+    #[default]
+    Text,
+    /// One JSON object a line, for collectors.
+    Json,
+}
+
+/// Files that customers and agents send; stored in `blobs` under the data directory.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Files {
+    /// Largest file, in MiB: 1 to 1024.
+    #[schemars(range(min = 1, max = 1024))]
+    pub largest_mib: u64,
+    /// Storage quota of each tenant, in MiB.
+    #[schemars(range(min = 2, max = 1_073_741_824))]
+    pub tenant_mib: u64,
+    /// Upload quota of each conversation, in MiB per hour.
+    #[schemars(range(min = 2, max = 1_073_741_824))]
+    pub conversation_mib_per_hour: u64,
+    /// How long to keep an upload that no transcript refers to, in hours: 1 to 8760.
+    #[schemars(range(min = 1, max = 8760))]
+    pub grace_hours: u64,
+}
+
+impl Default for Files {
+    fn default() -> Self {
+        Self { largest_mib: 10, tenant_mib: 10_240, conversation_mib_per_hour: 100, grace_hours: 24 }
+    }
+}
+
+/// An administration token.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Admin {
+    /// The holder's name, shown in the audit log.
+    pub name: String,
+    /// The holder's role; see docs/operating/roles.md.
+    pub scope: Role,
+    /// A file whose first line is the token, 32 bytes or more; relative to this file.
+    pub token_file: PathBuf,
+}
+
+/// A user's role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Views metrics.
+    Viewer,
+    /// Serves customers at a seat. Available only through sign-in, not for configured tokens.
+    Agent,
+    /// Monitors and assists agents.
+    Supervisor,
+    /// Operates the contact centre and its integrations.
+    Operator,
+    /// Reads metrics and validates policies.
+    Planner,
+    /// Everything except working at a seat.
+    Admin,
+}
+
+/// Single sign-on through an OpenID Connect provider.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Oidc {
+    /// The provider's issuer URL, as https://HOST[/PATH]; its discovery document is fetched from there.
+    pub issuer: String,
+    /// The OAuth client id.
+    pub client_id: String,
+    /// A file whose first line is the client secret; relative to this file. Omit it for a public client.
+    pub client_secret_file: Option<PathBuf>,
+    /// This node's public URL, as `https://HOST:PORT`. Register it with the provider, followed by /v1/auth/oidc/callback.
+    pub redirect: String,
+    /// Scopes to request in addition to `openid`.
+    #[serde(default = "scopes")]
+    pub scopes: Vec<String>,
+    /// The claim that holds the user's role: a string or a list of strings.
+    #[serde(default = "role_claim")]
+    pub role_claim: String,
+    /// A claim that holds an agent's seat number; the tenant then comes from `map`.
+    pub seat_claim: Option<String>,
+    /// Otherwise, the claim to match against an agent's `login`. An `email` counts only if the provider has verified it.
+    #[serde(default = "login_claim")]
+    pub login_claim: String,
+    /// Accept the `email` claim without `email_verified`. Set it only if users cannot choose their own address at this issuer.
+    #[serde(default)]
+    pub trust_unverified_email: bool,
+    /// Maps values of the role claim to roles. At least one is needed; the first match wins.
+    #[serde(default)]
+    pub map: Vec<OidcMap>,
+}
+
+/// Maps one value of the role claim to a role.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OidcMap {
+    /// The value.
+    pub value: String,
+    /// The role.
+    pub role: Role,
+    /// Restricts the role to one tenant; all tenants by default.
+    #[schemars(range(min = 1))]
+    pub tenant: Option<u32>,
+}
+
+fn scopes() -> Vec<String> {
+    vec!["email".into(), "profile".into()]
+}
+
+fn role_claim() -> String {
+    "roles".into()
+}
+
+fn login_claim() -> String {
+    "email".into()
+}
+
+/// Traces of contacts, sent to an OpenTelemetry collector.
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Traces {
+    /// The collector's base URL, such as <http://HOST:4318>; /v1/traces is appended.
+    pub endpoint: String,
+    /// Export protocol.
+    #[serde(default)]
+    pub protocol: TraceProtocol,
+    /// A file of headers for every request, one NAME: VALUE per line; relative to this file. Its content is treated as a secret.
+    pub headers_file: Option<PathBuf>,
+    /// Fraction of contacts to trace: 0 to 1, sampled by trace id.
+    #[serde(default = "sample_ratio")]
+    #[schemars(range(min = 0, max = 1))]
+    pub sample_ratio: f64,
+    /// Maximum number of spans waiting for export: 1 to 1048576. Further spans are dropped and counted.
+    #[serde(default = "queue_limit")]
+    #[schemars(range(min = 1, max = 1_048_576))]
+    pub queue_limit: usize,
+    /// The service.name reported to the collector.
+    #[serde(default = "service_name")]
+    pub service_name: String,
+}
+
+/// How traces are sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+pub enum TraceProtocol {
+    /// OTLP over HTTP, as protobuf.
+    #[default]
+    #[serde(rename = "http/protobuf")]
+    HttpProtobuf,
+}
+
+const fn sample_ratio() -> f64 {
+    1.0
+}
+
+const fn queue_limit() -> usize {
+    16_384
+}
+
+fn service_name() -> String {
+    "tidegate".into()
+}
+
+/// A tenant.
+#[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Tenant {
+    /// Its number, from 1.
+    #[schemars(range(min = 1))]
+    pub id: u32,
+    /// The cell that the tenant is in: 1 to `cells` of `[cluster]`. Change it with `tidegate cluster move`.
+    #[serde(default = "one_cell")]
+    #[schemars(range(min = 1, max = 64))]
+    pub cell: u32,
+    /// Its policy file; relative to this file.
+    pub policy: PathBuf,
+    /// Rules for the live quality review, in the format of `tidegate review`; relative to this file.
+    #[serde(default)]
+    pub review: Option<PathBuf>,
+    /// The sections of channels. `layers` reads them, and refuses any other key.
+    #[serde(flatten)]
+    #[schemars(skip)]
+    pub channels: BTreeMap<String, serde_json::Value>,
+    /// Agents.
+    #[serde(default)]
+    pub agent: Vec<Agent>,
+    /// AI agents.
+    #[serde(default)]
+    pub ai: Vec<Ai>,
+}
+
+/// An agent.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Agent {
+    /// Seat number, from 1.
+    #[schemars(range(min = 1))]
+    pub seat: u64,
+    /// Name.
+    pub name: String,
+    /// Skills with levels from 1 to 10.
+    #[serde(default)]
+    pub skills: BTreeMap<String, u8>,
+    /// Units of capacity.
+    #[serde(default = "one")]
+    #[schemars(range(min = 1))]
+    pub units: u16,
+    /// Cost of a contact, in milliseconds of virtual wait.
+    #[serde(default)]
+    pub cost_ms: i64,
+    /// The agent's single sign-on login, such as lin@shop.example; see `oidc.login_claim`.
+    pub login: Option<String>,
+    /// Signs the agent out, requeues their contacts and ends their tokens. They stay on the roster but cannot sign in.
+    #[serde(default)]
+    pub disabled: bool,
+}

@@ -1,0 +1,158 @@
+//! The keys of `[[tenant.ai]]`.
+
+pub use crate::ai::trust::AiMode;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the
+/// policy decides which contacts it gets.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Ai {
+    /// Seat number, from 1; must differ from every agent's.
+    #[schemars(range(min = 1))]
+    pub seat: u64,
+    /// Name.
+    pub name: String,
+    /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need.
+    pub faq: Vec<PathBuf>,
+    /// A language model for questions that the FAQs cannot answer confidently. Its replies must be grounded in the nearest FAQ
+    /// entries.
+    pub model: Option<AiModel>,
+    /// The queue for hand-overs to human agents.
+    pub people: String,
+    /// Specialist hand-over queues, by topic (`account_security`, `regulator`, …) or intent.
+    #[serde(default)]
+    pub queues: BTreeMap<String, String>,
+    /// Default answer mode, for anything not listed in `modes`.
+    #[serde(default)]
+    pub mode: AiMode,
+    /// Answer mode by intent or entry name. Entries that a FAQ reserves for human agents stay reserved.
+    #[serde(default)]
+    pub modes: BTreeMap<String, AiMode>,
+    /// A trust file, which `tidegate outcomes --learn` writes from outcomes; relative to this file. It can only restrict the modes
+    /// set here. Changes apply on reload.
+    pub trust: Option<PathBuf>,
+    /// Whether the node updates the trust file itself, once a day, from its own log.
+    #[serde(default)]
+    pub learns: bool,
+    /// Skills in addition to `ai`, with levels from 1 to 10.
+    #[serde(default)]
+    pub skills: BTreeMap<String, u8>,
+    /// Concurrent contacts: 1 to 64.
+    #[serde(default = "slots")]
+    #[schemars(range(min = 1, max = 64))]
+    pub slots: u16,
+    /// Minutes of customer inactivity after which the contact ends: 1 to 1440.
+    #[serde(default = "silence_minutes")]
+    #[schemars(range(min = 1, max = 1440))]
+    pub silence_minutes: u32,
+    /// Questions per minute; 0 for no limit. A customer who would wait more than ten seconds is handed over to a human agent.
+    #[serde(default)]
+    pub questions_per_minute: u32,
+    /// Cost of a contact, in milliseconds of virtual wait.
+    #[serde(default)]
+    pub cost_ms: i64,
+}
+
+/// A language model at any endpoint compatible with OpenAI chat completions (docs/guides/models.md).
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AiModel {
+    /// Base URL before /chat/completions, such as <http://127.0.0.1:8080/v1>.
+    pub address: String,
+    /// Model name.
+    pub model: String,
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
+    pub key_file: Option<PathBuf>,
+    /// Answer mode for model-written replies, unless `modes` or the FAQ entries used are stricter.
+    #[serde(default = "assisted")]
+    pub mode: AiMode,
+    /// The provider's limit of requests per minute, from 1.
+    #[serde(default = "model_requests")]
+    #[schemars(range(min = 1))]
+    pub requests_per_minute: u32,
+    /// The provider's limit of tokens per minute, from 1000. A request that could exceed it is never sent.
+    #[serde(default = "model_tokens")]
+    #[schemars(range(min = 1_000))]
+    pub tokens_per_minute: u32,
+    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
+    #[serde(default = "model_max_tokens")]
+    #[schemars(range(min = 1))]
+    pub max_tokens: u32,
+    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
+    #[serde(default)]
+    pub extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out, such as `stream_options` for an old server.
+    #[serde(default)]
+    pub omit: Vec<String>,
+    /// A fallback model. It is called when the first takes longer than its 95th percentile to start replying, fails or is
+    /// rate-limited.
+    pub second: Option<SecondModel>,
+    /// Seconds to wait for a whole answer, retries and the fallback included: 1 to 300.
+    #[serde(default = "model_timeout_s")]
+    #[schemars(range(min = 1, max = 300))]
+    pub timeout_s: u32,
+    /// Seconds to wait for the first token of one request. The default is two thirds of `timeout_s`.
+    pub first_token_timeout_s: Option<u32>,
+}
+
+/// A fallback language model.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SecondModel {
+    /// Base URL before /chat/completions.
+    pub address: String,
+    /// Model name.
+    pub model: String,
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
+    pub key_file: Option<PathBuf>,
+    /// The provider's limit of requests per minute, from 1.
+    #[serde(default = "model_requests")]
+    #[schemars(range(min = 1))]
+    pub requests_per_minute: u32,
+    /// The provider's limit of tokens per minute, from 1000.
+    #[serde(default = "model_tokens")]
+    #[schemars(range(min = 1_000))]
+    pub tokens_per_minute: u32,
+    /// Longest answer, in tokens. A model that turns out to reason first gets up to 8192 more for its reasoning.
+    #[serde(default = "model_max_tokens")]
+    #[schemars(range(min = 1))]
+    pub max_tokens: u32,
+    /// Further fields of each request, such as `temperature` or `reasoning_effort`.
+    #[serde(default)]
+    pub extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out, such as `stream_options` for an old server.
+    #[serde(default)]
+    pub omit: Vec<String>,
+}
+
+const fn model_max_tokens() -> u32 {
+    500
+}
+
+const fn model_timeout_s() -> u32 {
+    15
+}
+
+const fn model_requests() -> u32 {
+    60
+}
+
+const fn model_tokens() -> u32 {
+    200_000
+}
+
+const fn assisted() -> AiMode {
+    AiMode::Assisted
+}
+
+const fn silence_minutes() -> u32 {
+    15
+}
+
+const fn slots() -> u16 {
+    50
+}

@@ -1,0 +1,50 @@
+//! The configuration of `serve`: defaults, then one TOML file, then the environment, then flags.
+//!
+//! It names tenants with their policy files, accounts and agents, administration tokens (as files, never inline), the
+//! listener and the data directory. [`mod@file`] says what may be written and is the source of the published schema; `layers`
+//! reads the file strictly and lays the environment over it; `check` looks at every value and every file that is named,
+//! and reports all faults at once, each with file, line, column, field and remedy; `explain` tells where each value comes
+//! from; `change` says what a reload would do. Policies, accounts and agents are compared with what is in force by
+//! `crate::server`, so that a restart never undoes a change made over the API. Relative paths are relative to the file.
+
+mod ai;
+mod change;
+mod check;
+mod cluster;
+mod demonstration;
+mod explain;
+pub mod file;
+mod http;
+mod layers;
+mod model;
+mod people;
+mod traces;
+mod warnings;
+mod web;
+
+pub(crate) use change::{Change, change};
+pub use check::{Checked, address, read_for, read_text, read_with};
+pub use cluster::Membership;
+pub use demonstration::demonstration;
+pub use explain::{Origin, explain};
+pub use http::HttpSettings;
+pub use layers::{ENVIRONMENT, Environment};
+pub use people::SingleSignOn;
+
+/// A commented example, which `config check` accepts beside its policy.
+pub const EXAMPLE: &str = include_str!("../../../examples/serve/tidegate.toml");
+
+/// The policy that [`EXAMPLE`] names.
+pub const EXAMPLE_POLICY: &str = include_str!("../../../examples/serve/policy.toml");
+
+/// The JSON Schema of a configuration file, for editors and for reviews. The committed copy is `docs/config.schema.json`.
+pub fn schema() -> serde_json::Value {
+    let (mut generator, registry) = (schemars::SchemaGenerator::default(), crate::channels::Registry::default());
+    let sections: Vec<_> = registry.0.iter().map(|kind| (kind.section(), kind.schema(&mut generator))).collect();
+    let mut schema = generator.into_root_schema_for::<file::File>().to_value();
+    for (key, mut section) in sections {
+        section.insert("default".into(), serde_json::json!([]));
+        schema["$defs"]["Tenant"]["properties"][key] = section.to_value();
+    }
+    schema
+}

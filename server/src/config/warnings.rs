@@ -1,0 +1,17 @@
+//! Settings that are valid but probably not what the operator wants.
+
+use super::Checked;
+use crate::channels::web::Web;
+
+impl Checked {
+    /// One line for each.
+    pub fn warnings(&self) -> Vec<String> {
+        let open = self.accounts.of::<Web>().into_iter().filter(|(_, inbox)| inbox.allow.is_none()).map(|(id, _)| id.name);
+        let open = open.map(|name| {
+            format!("inbox \"{name}\" has no allow-list, so any visitor can ask for any class, skills, queue or agent; add [tenant.inbox.allow]")
+        });
+        let idle = self.ai.iter().filter(|ai| ai.learns && ai.trust.is_none()).map(|ai| ai.seat.0);
+        let idle = idle.map(|seat| format!("AI agent at seat {seat}: `learns` has no effect without a `trust` file"));
+        open.chain(idle).chain(self.unknown_names.iter().cloned()).collect()
+    }
+}

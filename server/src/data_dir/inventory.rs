@@ -1,0 +1,237 @@
+//! Notices files that have gone from a data directory.
+//!
+//! A store cannot tell a deleted file from one that it never wrote, so the node keeps a list of them in `inventory`. It does not
+//! start without its log, its keys or its [secret](crate::data_dir::secret), and logs any other file that is missing. An operator who cannot
+//! restore such a file creates [`ACCEPT_LOSS`], which holds for one start.
+
+use super::keys;
+use crate::data_dir;
+use anyhow::{Context, bail, ensure};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tidegate_router::files;
+use tokio::sync::oneshot;
+use tokio::task::{JoinHandle, spawn_blocking};
+
+/// The list, in the data directory.
+pub const FILE: &str = "inventory";
+/// The operator's permission to start without what is missing.
+pub const ACCEPT_LOSS: &str = "accept-loss";
+/// How often a running node checks and rewrites the list.
+const REFRESH: Duration = Duration::from_secs(10);
+
+/// What is listed in each cell's directory (a final slash means every file in it), and what its loss means.
+const WATCHED: [(&str, &str); 11] = [
+    ("tokens.json", "API tokens are no longer accepted"),
+    ("configuration.json", "edits to the configuration file count as conflicts"),
+    ("placement", "a change of a tenant's cell may go unnoticed"),
+    ("audit/", "the audit log is incomplete"),
+    ("accounts/", "the channel account has lost its position at the provider"),
+    ("drafts/", "agents' verdicts on drafts are lost"),
+    ("policies/", "the text of this policy may not be shown"),
+    ("webhooks/", "the webhook has lost its settings, its position or its dead letters"),
+    ("webhooks", "all webhooks are lost"),
+    ("events", "old events are lost"),
+    ("blobs", "all attachments are lost"),
+];
+
+/// What a data directory held when its node last looked.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Inventory {
+    /// The fingerprint of `token.key`; a cluster node has none.
+    pub token_key: Option<String>,
+    /// Paths, each with the length that the file must have at least.
+    files: BTreeMap<String, u64>,
+}
+
+impl Inventory {
+    /// Reads the list; none if the directory has no intact one.
+    pub fn read(dir: &Path) -> Option<Self> {
+        let text = fs::read_to_string(dir.join(FILE)).ok()?;
+        let (sum, json) = text.split_once('\n')?;
+        serde_json::from_str(json).ok().filter(|_| blake3::hash(json.as_bytes()).to_hex().as_str() == sum)
+    }
+
+    fn write(&self, dir: &Path) -> io::Result<()> {
+        let json = serde_json::to_string_pretty(self)?;
+        let text = format!("{}\n{json}", blake3::hash(json.as_bytes()));
+        files::replace(&dir.join(FILE), files::PRIVATE, text.as_bytes())
+    }
+
+    fn scan(dir: &Path, token_key: Option<String>) -> io::Result<Self> {
+        let mut files = BTreeMap::new();
+        for prefix in data_dir::all(dir).into_iter().map(data_dir::prefix) {
+            for (name, _) in WATCHED {
+                let path = format!("{prefix}{name}");
+                if !dir.join(&path).try_exists()? {
+                    continue;
+                }
+                if !name.ends_with('/') {
+                    files.insert(path, 0);
+                    continue;
+                }
+                for entry in fs::read_dir(dir.join(&path))? {
+                    let entry = entry?;
+                    let file = entry.file_name().to_string_lossy().into_owned();
+                    if file != "lock" && !file.ends_with(".new") {
+                        // The audit's chain cannot see its own end cut off.
+                        let length = if file.ends_with(".ndjson") { entry.metadata()?.len() } else { 0 };
+                        files.insert(format!("{path}{file}"), length);
+                    }
+                }
+            }
+        }
+        Ok(Self { token_key, files })
+    }
+
+    /// Logs what is listed here and missing or shorter in `now`.
+    fn report_losses(&self, now: &Self, dir: &Path) {
+        for (path, length) in &self.files {
+            let problem = match now.files.get(path) {
+                Some(found) if found >= length => continue,
+                Some(_) => "was cut short",
+                None if now.lacks_webhook(path) => continue,
+                None => "is missing",
+            };
+            let meaning =
+                WATCHED.iter().find(|(name, _)| data_dir::within(path).starts_with(name)).map_or("", |(_, meaning)| *meaning);
+            tracing::error!("{} {problem}: {meaning}; restore it from a backup", dir.join(path).display());
+        }
+    }
+
+    /// Whether `path` belongs to a webhook of which no file is left: that is how the node deletes one.
+    fn lacks_webhook(&self, path: &str) -> bool {
+        let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
+        data_dir::within(path).starts_with("webhooks/") && !self.files.keys().any(|other| other.starts_with(stem))
+    }
+}
+
+/// Whether the operator lets this start go on without what is missing.
+pub fn accepts_loss(dir: &Path) -> bool {
+    dir.join(ACCEPT_LOSS).exists()
+}
+
+/// What to do about a file without which the node does not start.
+pub fn remedy(dir: &Path) -> String {
+    format!("restore it from a backup; to start without it, create the file {}", dir.join(ACCEPT_LOSS).display())
+}
+
+/// Refuses a directory that has lost its log or its keys, unless that is accepted. Call it before anything is created there.
+pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
+    for cell in data_dir::all(dir) {
+        if accepts_loss(dir) {
+            keys::give_up_missing(&data_dir::of(dir, cell), is_member)?;
+        } else if let Some(missing) = keys::lost(dir, cell) {
+            bail!("{} is missing: no message can be decrypted without it; {}", missing.display(), remedy(dir));
+        }
+    }
+    // As long as it has a segment or its watermark, a standalone log names what it lacks.
+    let log = if is_member { dir.join("cluster") } else { dir.to_owned() };
+    let has_segment = has_file(&log, "wal-");
+    if is_member {
+        // Snapshots refer to messages by their place in the log, and a refilled log has other places.
+        let has_snapshot = |cell| has_file(&data_dir::of(dir, cell).join("cluster"), "snap-");
+        ensure!(
+            has_segment || !data_dir::all(dir).into_iter().any(has_snapshot),
+            "the log (wal-*.seg) in {} is missing; empty the data directory, and the other nodes refill it",
+            log.display()
+        );
+    } else if !accepts_loss(dir) && dir.join(FILE).exists() {
+        ensure!(
+            has_segment || log.join("watermark").exists(),
+            "the log (wal-*.seg) in {} is missing; {}",
+            log.display(),
+            remedy(dir)
+        );
+    }
+    Ok(())
+}
+
+/// Whether a directory has a file whose name starts with `prefix`.
+fn has_file(dir: &Path, prefix: &str) -> bool {
+    fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(prefix))
+}
+
+/// Logs the files that have gone since the node last ran, and the policy texts that no longer match their names.
+pub fn report(dir: &Path) -> anyhow::Result<()> {
+    let now = Inventory::scan(dir, None).with_context(|| format!("{} cannot be read", dir.display()))?;
+    match Inventory::read(dir) {
+        Some(before) => before.report_losses(&now, dir),
+        None if dir.join(FILE).exists() => tracing::warn!("{} is damaged and will be rebuilt", dir.join(FILE).display()),
+        None => {}
+    }
+    for path in now.files.keys() {
+        let Some(hash) = data_dir::within(path).strip_prefix("policies/").and_then(|name| name.strip_suffix(".toml")) else {
+            continue;
+        };
+        if !fs::read(dir.join(path)).is_ok_and(|text| blake3::hash(&text).to_hex().as_str() == hash) {
+            tracing::error!("{} is damaged: activate this policy again, or restore it from a backup", dir.join(path).display());
+        }
+    }
+    Ok(())
+}
+
+/// Keeps the list of a running node current.
+pub struct Tracker {
+    stop: oneshot::Sender<()>,
+    task: JoinHandle<()>,
+}
+
+impl Tracker {
+    /// Lists the directory of a node that has started, which uses up [`ACCEPT_LOSS`].
+    pub fn start(dir: &Path, token_key: Option<String>) -> anyhow::Result<Self> {
+        let mut list = Listed { dir: dir.to_owned(), inventory: Inventory { token_key, ..Inventory::default() } };
+        list.refresh();
+        if accepts_loss(dir) {
+            let marker = dir.join(ACCEPT_LOSS);
+            let removed = fs::remove_file(&marker).and_then(|()| File::open(dir)?.sync_all());
+            removed.with_context(|| format!("{} cannot be removed", marker.display()))?;
+        }
+        let (stop, mut stopped) = oneshot::channel();
+        let task = tokio::spawn(async move {
+            let mut is_last = false;
+            while !is_last {
+                is_last = tokio::time::timeout(REFRESH, &mut stopped).await.is_ok();
+                let refresh = move || {
+                    list.refresh();
+                    list
+                };
+                let Ok(refreshed) = spawn_blocking(refresh).await else { return };
+                list = refreshed;
+            }
+        });
+        Ok(Self { stop, task })
+    }
+
+    /// Lists the directory a last time.
+    pub async fn stop(self) {
+        drop(self.stop);
+        let _ended = self.task.await;
+    }
+}
+
+struct Listed {
+    dir: PathBuf,
+    inventory: Inventory,
+}
+
+impl Listed {
+    fn refresh(&mut self) {
+        let refreshed = Inventory::scan(&self.dir, self.inventory.token_key.clone()).and_then(|now| {
+            if now != self.inventory {
+                self.inventory.report_losses(&now, &self.dir);
+                now.write(&self.dir)?;
+                self.inventory = now;
+            }
+            Ok(())
+        });
+        if let Err(error) = refreshed {
+            tracing::warn!(%error, "{} cannot be updated", self.dir.join(FILE).display());
+        }
+    }
+}

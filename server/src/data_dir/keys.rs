@@ -1,0 +1,74 @@
+//! The keys of a data directory: where they lie, and who may read that place.
+//!
+//! They lie in `keys/` beside the log, for their owner's eyes alone. A copy of the log without that directory is of no use to whoever finds
+//! it; a copy with it can be read until the copy is gone, too.
+
+use super::{inventory, secret};
+use crate::data_dir;
+use anyhow::{Context, bail};
+use std::fs::{DirBuilder, File};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use tidegate_journal::RealDisk;
+use tidegate_model::CellId;
+use tidegate_router::blobs::wall_clock;
+use tidegate_router::keys::{Keys, KeysError};
+
+fn directory(dir: &Path) -> PathBuf {
+    dir.join("keys")
+}
+
+fn open_at(place: &Path, is_member: bool) -> anyhow::Result<Result<Keys, KeysError>> {
+    let disk = RealDisk::open(place).with_context(|| format!("{} cannot be used", place.display()))?;
+    let opened = if is_member { Keys::open_shared(disk, wall_clock()) } else { Keys::open(disk, wall_clock()) };
+    Ok(opened.map(|(keys, _)| keys))
+}
+
+/// Opens the keys of a node that starts, and makes them where there are none. One among others has them in common with those.
+pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
+    let place = directory(dir);
+    if !place.exists() {
+        let made = DirBuilder::new().mode(0o700).create(&place).and_then(|()| File::open(dir)?.sync_all());
+        made.with_context(|| format!("{} cannot be created", place.display()))?;
+    }
+    let keys = match open_at(&place, is_member)? {
+        Err(KeysError::Missing { file }) => {
+            let remedy = inventory::remedy(&data_dir::meant(dir).0);
+            bail!("{} is missing: its customers' messages cannot be decrypted; {remedy}", place.join(file).display())
+        }
+        opened => opened.with_context(|| place.display().to_string())?,
+    };
+    for (file, slots) in keys.damaged_files() {
+        let file = place.join(file);
+        tracing::error!(slots, "{} is damaged: messages encrypted with its lost keys cannot be read; restore it", file.display());
+    }
+    Ok(keys)
+}
+
+/// The key directory of a cell of the data directory `dir`, if the cell had one and it is gone or empty.
+pub fn lost(dir: &Path, cell: CellId) -> Option<PathBuf> {
+    // `demo` writes directories with neither a secret nor keys. A cell's events are created after its keys.
+    let home = data_dir::of(dir, cell);
+    let had_keys = (dir.join("cluster").exists() || dir.join(secret::FILE).exists()) && home.join("events").exists();
+    let mut names = std::fs::read_dir(directory(&home)).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let has_keys = names.any(|name| name == "wrap.key" || name.to_string_lossy().starts_with("keys-"));
+    (had_keys && !has_keys).then(|| directory(&home))
+}
+
+/// Puts an empty file in the place of each missing key file. Its slots are never used again, so the real one can still be put back.
+pub fn give_up_missing(dir: &Path, is_member: bool) -> anyhow::Result<()> {
+    let place = directory(dir);
+    while place.is_dir()
+        && let Err(KeysError::Missing { file }) = open_at(&place, is_member)?
+    {
+        let file = place.join(file);
+        let made = File::create_new(&file).and_then(|_| File::open(&place)?.sync_all());
+        made.with_context(|| format!("{} cannot be created", file.display()))?;
+    }
+    Ok(())
+}
+
+/// The keys beside a stopped node's log; nothing when it has none, and nothing is made by looking.
+pub fn beside(dir: &Path) -> anyhow::Result<Option<Keys>> {
+    directory(dir).is_dir().then(|| open(dir, dir.join("cluster").is_dir())).transpose()
+}

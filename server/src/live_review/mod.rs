@@ -1,0 +1,276 @@
+//! What a running node hears in its conversations: a customer who asks about his own contact is answered, and what a review finds wrong is an
+//! alert ([`alerts`]).
+//!
+//! It reads the node's events at its own pace, behind everything that decides, and brings what it has to say back as an input, so that the log holds
+//! question and answer and a replay gives both again. After a restart the newest entries are heard once more; what was answered stands in the
+//! transcript. Among several nodes whoever leads the cell hears. What is said is `tidegate_ai::explain`'s.
+
+mod alerts;
+mod closed;
+mod surveys;
+
+use crate::channels::Senders;
+use alerts::Alerts;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_ai::explain::{Contact, Has, LOOK_BACK, asked};
+use tidegate_core::tenant::{ConversationView, OwnerRole};
+use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
+use tidegate_model::{ConversationId, EventId, Millis, SeatId, Seq, TenantId, Timestamp};
+use tidegate_router::events::{Cursor, EventNo, Events, Fact, Page};
+use tidegate_router::node::NodeHandle;
+use tokio::sync::watch;
+use tokio::task::{JoinHandle, JoinSet};
+use tokio::time::{Instant, sleep, sleep_until};
+
+/// Entries of the log that are heard again after a restart.
+const AGAIN_ENTRIES: u64 = 10_000;
+/// A question that is older, in log time, has been overtaken.
+const OLD: Millis = Millis(10 * 60_000);
+/// Before something that was refused for now is tried again, and how often.
+const PAUSE: Duration = Duration::from_millis(200);
+const TRIES: u32 = 25;
+/// How often is looked for what is overdue in conversations under review.
+const LOOK: Duration = Duration::from_secs(1);
+/// After news, before they are read: what follows within a moment costs no read of its own.
+const MOMENT: Duration = Duration::from_millis(50);
+/// Events of one read.
+const PAGE_EVENTS: usize = 256;
+const PAGE_BYTES: usize = 256 << 10;
+
+/// Rules of the tenants whose conversations are reviewed.
+type Reviews = BTreeMap<TenantId, String>;
+
+/// Everybody who listens on a node.
+#[derive(Debug)]
+pub struct LiveReview {
+    stop: watch::Sender<bool>,
+    reviews: watch::Sender<Reviews>,
+    listening: JoinHandle<()>,
+}
+
+/// One tenant's.
+#[derive(Clone)]
+struct Ear {
+    node: NodeHandle,
+    events: Events,
+    tenant: TenantId,
+    /// AI agents of this node: they leave to it what is asked about the contact itself.
+    machines: Arc<BTreeSet<(TenantId, SeatId)>>,
+    /// Rules of the tenant's review, if it has one.
+    rules: Option<Arc<str>>,
+    senders: Senders,
+}
+
+impl LiveReview {
+    /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any.
+    pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>, senders: Senders) -> Option<Self> {
+        let events = node.events()?.clone();
+        let machines = Arc::new(machines);
+        let own = node.clone();
+        let ear = move |tenant, rules| Ear {
+            node: own.clone(),
+            events: events.clone(),
+            tenant,
+            machines: Arc::clone(&machines),
+            rules,
+            senders: senders.clone(),
+        };
+        let (stop, stopped) = watch::channel(false);
+        let (reviews, rules) = watch::channel(reviews);
+        Some(Self { stop, reviews, listening: tokio::spawn(follow(node.clone(), ear, rules, stopped)) })
+    }
+
+    /// Other rules from now on. What was said lately is read again by them, as after a restart; nothing is told twice.
+    pub fn review(&self, reviews: Reviews) {
+        self.reviews.send_replace(reviews);
+    }
+
+    /// Listens no more.
+    pub async fn stop(self) {
+        let _ = self.stop.send(true);
+        if let Err(error) = self.listening.await {
+            tracing::error!(%error, "the live quality review panicked");
+        }
+    }
+}
+
+/// Listens for as long as this node leads, or alone to its end.
+async fn follow(
+    node: NodeHandle,
+    ear: impl Fn(TenantId, Option<Arc<str>>) -> Ear,
+    mut reviews: watch::Receiver<Reviews>,
+    mut stopped: watch::Receiver<bool>,
+) {
+    let mut reign = None;
+    let over = async move {
+        let _ = stopped.wait_for(|stopped| *stopped).await;
+    };
+    let mut over = std::pin::pin!(over);
+    loop {
+        let mut listening = JoinSet::new();
+        let (rules, tenants) = (reviews.borrow_and_update().clone(), node.residents());
+        if node.cluster().is_none() || reign.is_some() {
+            for tenant in &tenants {
+                listening.spawn(ear(*tenant, rules.get(tenant).map(|rules| Arc::from(rules.as_str()))).listen());
+            }
+        }
+        let next = async {
+            match node.cluster() {
+                Some(cluster) => cluster.reign_after(reign).await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            next = next => reign = next,
+            Ok(()) = reviews.changed() => {}
+            _ = node.residents_after(&tenants) => {}
+            Some(ended) = listening.join_next() => {
+                tracing::error!(?ended, "the live quality review is restarting");
+                sleep(PAUSE).await;
+            }
+            () = &mut over => return,
+        }
+    }
+}
+
+impl Ear {
+    async fn listen(self) {
+        let mut news = self.events.watch();
+        let newest = self.events.newest().seq.0;
+        let from = EventNo::after_entry(Seq(newest.saturating_sub(AGAIN_ENTRIES)));
+        let mut cursor = Cursor::after(from.max(self.events.floor()));
+        let mut alerts = Alerts::of(&self);
+        let mut notices = closed::Notices::default();
+        let mut look_at = Instant::now() + LOOK;
+        loop {
+            // Seen before the read, so that what comes during it wakes us.
+            news.mark_unchanged();
+            let page = match self.page(cursor).await {
+                Some((next, page)) => {
+                    cursor = next;
+                    page
+                }
+                None => return,
+            };
+            for event in &page.events {
+                notices.on_event(&self, event).await;
+                match event.fact {
+                    Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
+                    // Not for entries that are read again: nothing records that a survey was sent.
+                    Fact::ContactEnded(record) if event.no.seq.0 > newest => {
+                        surveys::ask(&self.node, &self.senders, self.tenant, record);
+                    }
+                    _ => {}
+                }
+            }
+            if let Some(alerts) = &mut alerts {
+                alerts.heard(&self, &page.events).await;
+                if Instant::now() >= look_at {
+                    alerts.look(&self).await;
+                    look_at = Instant::now() + LOOK;
+                }
+            }
+            if page.more {
+                continue;
+            }
+            tokio::select! {
+                changed = news.changed() => if changed.is_err() {
+                    return;
+                },
+                () = sleep_until(look_at), if alerts.is_some() => {}
+            }
+            sleep(MOMENT).await;
+        }
+    }
+
+    async fn page(&self, mut cursor: Cursor) -> Option<(Cursor, Page)> {
+        loop {
+            let (events, tenant) = (self.events.clone(), self.tenant);
+            let read = tokio::task::spawn_blocking(move || {
+                let page = events.read(&mut cursor, tenant, PAGE_EVENTS, PAGE_BYTES);
+                (cursor, page)
+            });
+            match read.await.ok()? {
+                (next, Ok(page)) => return Some((next, page)),
+                (next, Err(error)) => {
+                    tracing::error!(tenant = self.tenant.0, %error, "events cannot be read, so the live quality review is not running");
+                    cursor = next;
+                    sleep(PAUSE * TRIES).await;
+                }
+            }
+        }
+    }
+
+    /// A customer wrote.
+    async fn said(&self, conversation: ConversationId, n: u32, at: Timestamp) {
+        // A person answers for himself. Most messages are to one, and nobody reads them a second time.
+        let seat = self.node.live().served_by(self.tenant, conversation).await;
+        if seat.is_some_and(|seat| !self.machines.contains(&(self.tenant, seat))) {
+            return;
+        }
+        // Most of the others ask for nothing of this kind, and cost the deciding thread nothing.
+        let question = self.transcript(conversation, n - 1, 1).await;
+        let Some(text) = question.first().filter(|item| item.at == at).and_then(|item| std::str::from_utf8(&item.body).ok()) else {
+            return;
+        };
+        if asked(text, Has::Nobody).is_none() {
+            return;
+        }
+        let Some((view, now)) = self.view(conversation).await else { return };
+        let Some(has) = self.has(&view).filter(|_| now.since(at) < OLD) else { return };
+        let items = self.transcript(conversation, n.saturating_sub(LOOK_BACK + 1), 2 * LOOK_BACK).await;
+        let standing = self.node.standing(self.tenant, conversation);
+        let is_machine = |seat| self.machines.contains(&(self.tenant, seat));
+        let Some((about, text)) = (Contact { has, standing, items: &items }).explain(n, is_machine) else { return };
+        let act = InboundAct::Explain { of: n, about, body: text.as_bytes() };
+        self.note(&view, u128::from(at.0) << 64 ^ u128::from(n) << 8 ^ EXPLAINED, act).await;
+    }
+
+    /// Brings something to the log. The same thing has the same id, whoever brings it and how often.
+    async fn note(&self, view: &ConversationView, id: u128, act: InboundAct<'_>) {
+        let (conversation, event) = (view.conversation, EventId(view.conversation.0 ^ id));
+        let inbound = Inbound { account: view.account, conversation, event, customer: view.customer, known_n: 0, act };
+        for _ in 0..TRIES {
+            match self.node.accept(self.tenant, inbound).await {
+                Ok(Outcome::Done { .. } | Outcome::Duplicate { .. } | Outcome::Conflict) | Err(PortError::Closed) => return,
+                Err(PortError::Busy { .. } | PortError::AskAgain { .. }) => sleep(PAUSE).await,
+                other => {
+                    return tracing::warn!(tenant = self.tenant.0, ?other, "a live quality review result could not be recorded");
+                }
+            }
+        }
+    }
+
+    async fn view(&self, conversation: ConversationId) -> Option<(ConversationView, Timestamp)> {
+        let asked = self.node.query(self.tenant, move |machine| Some((machine.conversation(conversation)?, machine.now())));
+        asked.await.ok()?
+    }
+
+    /// Who has the contact; nothing where a person does, or there is none.
+    fn has(&self, view: &ConversationView) -> Option<Has> {
+        let contact = view.contact.as_ref()?;
+        match contact.role {
+            OwnerRole::Waiting | OwnerRole::Offered | OwnerRole::Unanswerable => Some(Has::Nobody),
+            OwnerRole::Callback => Some(Has::Later),
+            OwnerRole::InService if self.machines.contains(&(self.tenant, contact.seat)) => Some(Has::Machine),
+            _ => None,
+        }
+    }
+
+    async fn transcript(&self, conversation: ConversationId, after: u32, max: u32) -> Vec<TranscriptItem> {
+        for _ in 0..TRIES {
+            match self.node.transcript(self.tenant, conversation, after, max as usize).await {
+                Err(PortError::Busy { .. } | PortError::AskAgain { .. }) => sleep(PAUSE).await,
+                read => return read.unwrap_or_default(),
+            }
+        }
+        Vec::new()
+    }
+}
+
+/// Tells these ids from those of channels.
+const EXPLAINED: u128 = 0x7469_6465_6761_7465_2065_7870_6c61_696e;

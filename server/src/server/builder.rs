@@ -1,0 +1,167 @@
+//! From a configuration to a running [`Server`].
+
+use super::apply::FromFile;
+use super::reload::{Reloader, SetLogLevel};
+use super::{Error, Parts, Server};
+use crate::channels::Registry;
+use crate::config::{self, Checked, Environment};
+use crate::data_dir::{self, inventory, secret};
+use crate::{backup, cluster};
+use anyhow::Context;
+use std::path::{Path, PathBuf};
+use tidegate_channels::channel::Channel;
+use tidegate_model::{CellId, Millis};
+use tidegate_router::actors::LiveConfig;
+use tidegate_router::auth::Role;
+use tidegate_router::cell::CellConfig;
+use tidegate_router::events::EventsConfig;
+use tidegate_router::http::RateLimits;
+use tidegate_router::node::NodeConfig;
+use tidegate_router::webhook::WebhooksConfig;
+
+/// Builds a [`Server`]. Only [`Self::config_file`] is required.
+#[derive(Default)]
+#[must_use]
+pub struct Builder {
+    registry: Registry,
+    file: Option<PathBuf>,
+    checked: Option<Checked>,
+    environment: Environment,
+    data_dir: Option<PathBuf>,
+    listen: Option<String>,
+    rates: RateLimits,
+    tokens: Vec<(String, Role, String)>,
+    set_log_level: Option<SetLogLevel>,
+}
+
+impl Builder {
+    /// The configuration file, which [`Server::reload`] reads again.
+    pub fn config_file(self, path: impl Into<PathBuf>) -> Self {
+        Self { file: Some(path.into()), ..self }
+    }
+
+    /// A configuration that was read already.
+    #[doc(hidden)]
+    pub fn checked(self, checked: Checked) -> Self {
+        Self { checked: Some(checked), ..self }
+    }
+
+    /// Variables that override the file, such as `TIDEGATE__LISTEN`. The server never reads the process's own.
+    pub fn environment(self, environment: Environment) -> Self {
+        Self { environment, ..self }
+    }
+
+    /// Adds a channel, and with it a section of the configuration.
+    pub fn channel(self, channel: impl Channel) -> Self {
+        Self { registry: self.registry.with(channel), ..self }
+    }
+
+    /// Overrides `data_dir`.
+    pub fn data_dir(self, path: impl Into<PathBuf>) -> Self {
+        Self { data_dir: Some(path.into()), ..self }
+    }
+
+    /// Overrides `listen`.
+    pub fn listen(self, address: impl Into<String>) -> Self {
+        Self { listen: Some(address.into()), ..self }
+    }
+
+    /// Other rate limits for the API.
+    pub fn rates(self, rates: RateLimits) -> Self {
+        Self { rates, ..self }
+    }
+
+    /// Adds an administration token that the file does not name.
+    pub fn admin_token(mut self, holder: impl Into<String>, role: Role, token: impl Into<String>) -> Self {
+        self.tokens.push((holder.into(), role, token.into()));
+        self
+    }
+
+    /// Called when a reload changes `log.level`. The server logs through `tracing` and installs no subscriber.
+    pub fn on_log_level(self, set: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self { set_log_level: Some(Box::new(set)), ..self }
+    }
+
+    /// Starts the server on the current multi-threaded runtime; returns once it serves.
+    ///
+    /// # Errors
+    /// Every fault of the configuration with its line, or what else failed.
+    pub async fn start(self) -> Result<Server, Error> {
+        let Self { registry, file, environment, tokens, set_log_level, .. } = self;
+        let checked = match self.checked {
+            Some(checked) => checked,
+            None => config::read_for(file.as_deref().context("no configuration file was given")?, &environment, &registry)?,
+        };
+        let dir = &self.data_dir.unwrap_or_else(|| checked.data_dir.clone());
+        std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
+        backup::refuse_unfinished(dir)?;
+        if checked.cluster.is_none() {
+            // Says so if this is a cluster node's directory, which has other files.
+            cluster::log_directory(dir, false)?;
+        }
+        inventory::check(dir, checked.cluster.is_some())?;
+        // Nodes of a cluster believe the same tokens.
+        let secret = checked.cluster.as_ref().map_or_else(|| secret::open(dir), |membership| Ok(membership.secret.clone()))?;
+        let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
+        inventory::report(dir)?;
+        let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
+        let parts = Parts {
+            listen: self.listen.unwrap_or_else(|| checked.listen.clone()),
+            cells: (1..=count).map(|cell| cell_of(&checked, dir, CellId(cell))).collect(),
+            cluster: checked.cluster.clone(),
+            sealed: true,
+            registry: registry.clone(),
+            accounts: checked.accounts.clone(),
+            sockets: (checked.web, checked.desk.clone()),
+            ai: checked.ai.clone(),
+            reviews: checked.reviews.clone(),
+            files: checked.files,
+            secret,
+            oidc: checked.oidc.clone(),
+            admins: checked.tokens.iter().chain(&tokens).cloned().collect(),
+            rates: self.rates,
+            http: checked.http,
+            file: file.is_some().then(|| FromFile::of(&checked)),
+        };
+        let mut server = Server::assemble(parts, dir).await?;
+        server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
+        let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();
+        server.reloader = file.map(reloader);
+        Ok(server)
+    }
+}
+
+/// What one cell is started with.
+fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
+    let dir = data_dir::of(dir, cell);
+    let tenants: Vec<_> = checked.tenants.iter().filter(|tenant| checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect();
+    let events = EventsConfig {
+        retain_bytes: checked.events.retain_mib << 20,
+        retain_for: Millis(checked.events.retain_days * 86_400_000),
+        decisions: checked.events.decisions,
+        ..EventsConfig::new(dir.join("events"))
+    };
+    NodeConfig {
+        name: name_of(checked),
+        cell: CellConfig {
+            segment_bytes: checked.segment_bytes,
+            retain: checked.retain,
+            prefault_bytes: checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64,
+            ..CellConfig::default()
+        },
+        live: LiveConfig::default(),
+        tenants,
+        push: Vec::new(),
+        policy_texts: Some(dir.join("policies")),
+        events: Some(events),
+        webhooks: Some(WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) }),
+        traces: checked.traces.clone(),
+        keys: None,
+    }
+}
+
+/// The node's name in status and metrics.
+fn name_of(checked: &Checked) -> String {
+    let own = checked.cluster.as_ref().and_then(|cluster| cluster.nodes.iter().find(|node| node.id == cluster.me));
+    own.map_or_else(|| "tidegate".to_owned(), |node| node.name.clone())
+}

@@ -1,0 +1,345 @@
+//! A node with its channels on one listener: starts the parts in order, and drains them.
+//!
+//! One axum server carries customers and desks (`channels`) and administration, health and metrics (`router`). Tokens of
+//! customers and agents come from one authority; administration has tokens of its own.
+
+mod apply;
+mod builder;
+mod record;
+mod reload;
+
+pub use builder::Builder;
+pub use reload::ReloadError;
+
+use crate::ai::learning::{self, Pupil};
+use crate::ai::{self, AiConfig, AiSeats, Beside};
+use crate::channels::web::Web;
+use crate::channels::{self, Accounts, Channels, Registry};
+use crate::cluster;
+use crate::config::file::{DeskSettings, WebSettings};
+use crate::config::{HttpSettings, Membership};
+use crate::data_dir::{self, inventory::Tracker, keys};
+use crate::listener::{self, Admission};
+use crate::live_review::LiveReview;
+use crate::system::{random, wall_ms};
+use anyhow::Context;
+use apply::FromFile;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use tidegate_channels::auth::system_clock;
+use tidegate_channels::channel::Host;
+use tidegate_channels::provider::Ports;
+use tidegate_channels::{Config, Key, KeyRing, NameTable, TokenAuthority};
+use tidegate_journal::RealDisk;
+use tidegate_model::policy::Delivery;
+use tidegate_model::port::{AgentGrant, Blobs};
+use tidegate_model::{CellId, Millis, SeatId, TenantId};
+use tidegate_router::audit::{Audit, AuditError};
+use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
+use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
+use tidegate_router::http::{self, Security, SignIn};
+use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
+use tidegate_wire::NodeWire;
+use tokio::net::TcpListener;
+use tokio::sync::{Notify, oneshot};
+use tokio::task::JoinHandle;
+
+/// How long clients are asked to stay away when other nodes are there for them.
+const MOVE_AFTER: Millis = Millis(100);
+
+/// Why a server did not start or stop cleanly. Its chain of causes says what to do.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub struct Error(#[from] anyhow::Error);
+
+/// What a server is assembled from. [`Builder`] fills it from a configuration.
+#[derive(Default)]
+pub struct Parts {
+    /// Address to listen on.
+    pub listen: String,
+    /// The node's cells, the first one first; one without a cluster.
+    pub cells: Vec<NodeConfig>,
+    /// Its place among others, if it has one.
+    pub cluster: Option<Membership>,
+    /// Whether what people say is stored under keys, which lie beside the log.
+    pub sealed: bool,
+    /// The kinds of channel.
+    pub registry: Registry,
+    /// Their accounts.
+    pub accounts: Accounts,
+    /// Limits of customers and desks.
+    pub sockets: (WebSettings, DeskSettings),
+    /// AI agents.
+    pub ai: Vec<AiConfig>,
+    /// Rules by which conversations are reviewed while they run, by tenant.
+    pub reviews: BTreeMap<TenantId, String>,
+    /// Files.
+    pub files: BlobLimits,
+    /// The node's secret, behind the tokens of customers and agents, API tokens and the audit's chain; the same after a
+    /// restart keeps them valid.
+    pub secret: Vec<u8>,
+    /// Sign-in of people.
+    pub oidc: Option<crate::config::SingleSignOn>,
+    /// Administration tokens.
+    pub admins: Vec<(String, Role, String)>,
+    /// How fast the API may be used.
+    pub rates: http::RateLimits,
+    /// Connection limits and timeouts.
+    pub http: HttpSettings,
+    /// What comes from a configuration file; none for a built-in demonstration.
+    pub file: Option<FromFile>,
+}
+
+/// A running server.
+pub struct Server {
+    /// The node's cells.
+    pub cells: Cells,
+    /// Signs and checks the tokens of customers and agents.
+    pub authority: Arc<TokenAuthority>,
+    address: SocketAddr,
+    drain_wanted: Arc<Notify>,
+    audit: Audit,
+    reloader: Option<tokio::sync::Mutex<reload::Reloader>>,
+    tracker: Option<Tracker>,
+    api: http::Api,
+    applier: Option<Arc<apply::Applier>>,
+    sockets: Arc<tidegate_channels::Handle>,
+    channels: Channels,
+    ai: AiSeats,
+    reviews: Vec<LiveReview>,
+    learning: Option<JoinHandle<()>>,
+    /// The way to the other nodes; the last to go.
+    wire: Option<NodeWire>,
+    stop: oneshot::Sender<()>,
+    server: JoinHandle<std::io::Result<()>>,
+}
+
+impl Server {
+    /// A builder with the built-in channels.
+    pub fn builder() -> Builder {
+        Builder::default()
+    }
+
+    /// Starts node, channels and listener; returns once it serves.
+    #[doc(hidden)]
+    pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
+        let Parts { listen, cells, cluster, mut ai, reviews, secret, file, .. } = parts;
+        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
+        // First: the log holds a descriptor for each of its segments.
+        listener::raise_open_file_limit();
+        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
+        let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
+        let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
+        let names = NameTable::new(names_of(&configured));
+        ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
+        let learnt = ai::learn(ai).await?;
+        let guard = security(dir, &secret)?;
+        let key = Key::new("k1", secret.clone());
+        let log_dir = cluster::log_directory(dir, cluster.is_some())?;
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir).await?;
+        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
+        let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
+        let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone());
+        host.ai_seats.clone_from(&machines);
+        let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
+        let adjust = move |config: &mut Config| {
+            let others = accounts.0.iter().filter(|one| one.delivery == Delivery::Push).map(|one| &one.account);
+            config.channels = others.map(|one| ((one.tenant, one.account), one.name.clone())).collect();
+            (config.names, config.assistant) = (names.clone(), assistant.clone());
+            web.apply(config);
+            desk.apply(config);
+        };
+        let web = Web { adjust: Some(Box::new(adjust)), handle: Arc::default() };
+        let sockets = Arc::clone(&web.handle);
+        let (routes, channels) = Channels::start(parts.registry.with(web), parts.accounts, &cells, host).await?;
+        let sockets = Arc::clone(sockets.get().context("the web channel did not start")?);
+        for cell in cells.all() {
+            let desks = Arc::downgrade(&sockets);
+            cell.adopt_seats_with(move |tenant, seats| {
+                if let Some(desks) = desks.upgrade() {
+                    desks.adopt_seats(tenant, seats);
+                }
+            });
+        }
+        if let Some(cluster) = cells.first().cluster() {
+            let doors = Arc::downgrade(&sockets);
+            cluster.shed_with(move |sheds| {
+                if let Some(doors) = doors.upgrade() {
+                    doors.shed(sheds.then_some(MOVE_AFTER));
+                }
+            });
+        }
+        // In a cluster whoever leads does it, for the desks of all nodes.
+        for tenant in cells.first().residents().into_iter().filter(|_| cluster.is_none()) {
+            // Seats that were signed in before a restart: their leases run from now. AI agents keep theirs without one.
+            let mut seats = cells.of(tenant).query(tenant, signed_in).await.unwrap_or_default();
+            seats.retain(|seat| !machines.contains(&(tenant, *seat)));
+            sockets.adopt_seats(tenant, &seats);
+        }
+        let hear = |cell| LiveReview::start(cell, reviews.clone(), machines.clone(), channels.senders());
+        let reviews = cells.all().iter().filter_map(hear).collect();
+        let drain_wanted = Arc::new(Notify::new());
+        let (tokens, audit) = guard;
+        let mut guard = Security::new(tokens, audit.clone(), authority.clone());
+        if let Some(oidc) = parts.oidc {
+            let is_https = oidc.config.redirect.starts_with("https:");
+            let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
+            guard.oidc = Some(SignIn::new(provider, &secret, is_https));
+        }
+        let others = Some(tidegate_channels::openapi());
+        let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
+        let applier = match file {
+            Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
+            None => None,
+        };
+        let ai = AiSeats::start(learnt, &cells);
+        let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
+        let listener = TcpListener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
+        let address = listener.local_addr().context("the listener has no address")?;
+        let (stop, stopped) = oneshot::channel();
+        // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
+        let routes = routes.merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
+        let admission = Admission::start(parts.http)?;
+        admission.export(cells.first().gauges());
+        let shutdown = async {
+            let _ = stopped.await;
+        };
+        let server = tokio::spawn(listener::serve(listener, admission, routes, shutdown));
+        Ok(Self {
+            cells,
+            authority,
+            address,
+            drain_wanted,
+            audit,
+            api,
+            applier,
+            reloader: None,
+            tracker: None,
+            sockets,
+            channels,
+            ai,
+            reviews,
+            learning,
+            wire,
+            stop,
+            server,
+        })
+    }
+
+    /// Resolves when an operator asks for a drain over the API.
+    pub async fn drain_requested(&self) {
+        self.drain_wanted.notified().await;
+    }
+
+    /// Base address for clients.
+    pub fn base(&self) -> String {
+        format!("http://{}", self.address)
+    }
+
+    /// An agent's token, good for a day.
+    pub fn agent_token(&self, tenant: TenantId, seat: SeatId) -> Result<String, Error> {
+        let token = self.authority.mint_agent(&AgentGrant { tenant, seat }, 86_400);
+        token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}").into())
+    }
+
+    /// Goes down gracefully: clients are told, what was taken is decided and answered, a snapshot is written.
+    pub async fn drain(self) -> Result<(), Error> {
+        if let Some(learning) = &self.learning {
+            learning.abort();
+        }
+        self.ai.stop().await;
+        for review in self.reviews {
+            review.stop().await;
+        }
+        self.cells.begin_drain();
+        self.channels.drain().await;
+        let _ = self.stop.send(());
+        let drained = self.cells.drain().await;
+        if let Some(wire) = self.wire {
+            wire.leave().await;
+        }
+        let served = self.server.await;
+        if let Some(tracker) = self.tracker {
+            tracker.stop().await;
+        }
+        served.context("the server panicked")?.context("the listener failed")?;
+        drained.context("the node could not drain")?;
+        Ok(())
+    }
+}
+
+/// Starts the cells, each in its directory; with the way to the other nodes, where there are any.
+async fn start_cells(
+    configs: Vec<NodeConfig>,
+    membership: Option<&Membership>,
+    sealed: bool,
+    dir: &Path,
+) -> anyhow::Result<(Cells, Option<NodeWire>)> {
+    let mut cells = Vec::new();
+    for (cell, mut config) in (1..).map(CellId).zip(configs) {
+        let home = data_dir::of(dir, cell);
+        std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
+        let log = cluster::log_directory(&home, membership.is_some())?;
+        let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
+        config.keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
+        cells.push((config, disk));
+    }
+    if let Some(membership) = membership {
+        return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
+    }
+    let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
+    let node = Node::start(config, disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
+    Ok((node.into(), None))
+}
+
+async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Arc<dyn Blobs>> {
+    let mut files = Vec::new();
+    for (cell, node) in (1..).map(CellId).zip(cells.all()) {
+        let tree = Tree::open(data_dir::of(dir, cell).join("blobs")).context("the attachment directory")?;
+        files.push(Files::start(tree, limits, blobs::wall_clock(), node).await.context("files")?);
+    }
+    Ok(Arc::new(FilesByCell::new(cells.clone(), files)))
+}
+
+/// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.
+fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
+    let tokens = Tokens::open(&dir.join("tokens.json"), secret, wall_ms).context("API tokens")?;
+    let audit = Audit::open(&dir.join("audit"), tidegate_router::audit::key(secret), wall_ms).map_err(|error| {
+        // When even the first record does not verify, the secret is the likelier cause.
+        let is_first = matches!(&error, AuditError::Broken { broken, .. } if broken.what.starts_with("record 1 was modified"));
+        let other_secret = "token.key (in a cluster, secret_file) may not be the one that wrote the audit log";
+        anyhow::Error::new(error).context(if is_first { other_secret } else { "the audit log" })
+    })?;
+    Ok((tokens, audit))
+}
+
+/// The table of administrators' tokens, under a key of its own.
+fn table(admins: &[(String, Role, String)]) -> anyhow::Result<Admins> {
+    let mut table = Admins::new(random()?);
+    for (name, role, token) in admins {
+        table.add(token, AdminGrant::of_node(name.clone(), *role))?;
+    }
+    Ok(table)
+}
+
+fn signed_in(machine: &tidegate_core::Tenant) -> Vec<SeatId> {
+    let seats = machine.seats().into_iter().filter(|seat| seat.presence != tidegate_model::output::Presence::SignedOut);
+    seats.map(|seat| seat.seat).collect()
+}
+
+/// Names that people read in transcripts and offers.
+fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for text in tenants.iter().filter_map(|tenant| tenant.policy.as_ref()) {
+        if let Ok(policy) = tidegate_core::policy::parse(&text.file, &text.text) {
+            names.extend(policy.queues.iter().map(|q| q.name.clone()));
+            names.extend(policy.classes.iter().map(|c| c.name.clone()));
+            names.extend(policy.refusals.iter().map(|r| r.reason.clone()));
+            names.extend(policy.skills);
+        }
+    }
+    names
+}

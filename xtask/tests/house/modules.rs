@@ -1,0 +1,54 @@
+//! The top-level modules of the server's crates import each other without cycles, and the router's crates stay small.
+
+use crate::lexer::{code_only, without_tests};
+use crate::tree::{Tree, assert_caught, assert_clean};
+use std::collections::{BTreeMap, BTreeSet};
+
+const CRATES: [&str; 7] = ["router/cell", "router/store", "router/cluster", "router/node", "router/api", "http", "server"];
+const LINES_MAX: usize = 13_000;
+
+/// The first name of each path that follows `prefix`, inside braces too.
+fn imported<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
+    let first_name = |path: &'a str| path.trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next();
+    let paths = code.split(prefix).skip(1).flat_map(|rest| match rest.strip_prefix('{') {
+        Some(list) => list.split(';').next().unwrap_or_default().split(',').collect(),
+        None => vec![rest],
+    });
+    paths.filter_map(first_name).collect()
+}
+
+/// `files` are paths below `src/` with their code. Modules that remain when all without imports are peeled off are in a cycle.
+fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
+    let mut imports = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for (path, code) in files.iter().filter(|(path, _)| *path != "lib.rs" && !path.ends_with("tests.rs")) {
+        let module = path.split(['/', '.']).next().unwrap_or_default();
+        let is_top = !path.trim_end_matches("/mod.rs").contains('/');
+        let siblings = if is_top { imported(code, "super::") } else { imported(code, "super::super::") };
+        imports.entry(module).or_default().extend(imported(code, "crate::").into_iter().chain(siblings).filter(|to| *to != module));
+    }
+    while let Some(leaf) = imports.iter().find(|(_, to)| !to.iter().any(|to| imports.contains_key(to))).map(|(from, _)| *from) {
+        imports.remove(leaf);
+    }
+    imports.keys().map(|module| format!("{name}: `{module}` is in an import cycle, or imports one")).collect()
+}
+
+#[test]
+fn modules_have_no_cycles_and_crates_stay_small() {
+    let (tree, mut violations) = (Tree::load(), Vec::new());
+    for name in CRATES {
+        let prefix = format!("{name}/src/");
+        let own: Vec<_> = tree.ending(".rs").filter_map(|file| Some((file.path.strip_prefix(&prefix)?, &file.text))).collect();
+        let lines: usize = own.iter().map(|(_, text)| text.lines().count()).sum();
+        assert!((500..=LINES_MAX).contains(&lines), "{name} has {lines} lines");
+        let code: Vec<_> = own.iter().map(|(path, text)| (*path, code_only(&without_tests(text)))).collect();
+        violations.extend(cycles(name, &code));
+    }
+    assert_clean("import cycles", &violations);
+}
+
+#[test]
+fn a_planted_cycle_is_caught() {
+    let files = |b: &str| [("a/x.rs", "use crate::{c, b::B};".to_owned()), ("b.rs", b.to_owned()), ("c.rs", String::new())];
+    assert_caught(&cycles("demo", &files("use super::a::A;")), "`a` is in an import cycle");
+    assert_eq!(cycles("demo", &files("use super::c::C;")), Vec::<String>::new());
+}
