@@ -59,8 +59,8 @@ pub trait Channel: Send + Sync + 'static {
     }
 
     /// What differs between two configurations that a reload cannot apply.
-    fn needs_restart(&self, old: &[(Account, Self::Config)], new: &[(Account, Self::Config)]) -> Option<&'static str> {
-        (old != new).then_some("a provider account, or a file that it names,")
+    fn needs_restart(&self, old: &[(Account, Self::Config)], new: &[(Account, Self::Config)]) -> Vec<&'static str> {
+        Vec::from_iter((old != new).then_some("a provider account, or a file that it names,"))
     }
 
     /// Starts its accounts, and opens any listeners of its own.

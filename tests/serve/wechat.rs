@@ -115,6 +115,14 @@ fn node(dir: &Path, listen: &str) -> Node {
     Serve::at(&dir.join("data"), listen).arg("--config").arg(dir.join("tidegate.toml")).start()
 }
 
+async fn started() -> (tempfile::TempDir, Platform, Node) {
+    let (dir, platform) = (tempfile::tempdir().expect("a temporary directory"), Platform::start(&[]));
+    configured(dir.path(), &platform);
+    let node = node(dir.path(), "127.0.0.1:0");
+    introduced(&platform, &node).await;
+    (dir, platform, node)
+}
+
 pub async fn introduced(platform: &Platform, node: &Node) {
     let url = format!("{}/v1/callbacks/service", node.base());
     assert_eq!(platform.ask("/sim/callback", &json!({"url": url})).await, 204, "the address is asked and answers");
@@ -149,11 +157,7 @@ async fn one_command_and_a_customer_in_wechat_is_answered() {
 /// The desk is told what is left to say; and neither words, nor a picture, nor who he is at WeChat lie on the disk as they came.
 #[tokio::test]
 async fn an_offer_names_the_answers_left_and_no_file_names_the_customer() {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let platform = Platform::start(&[]);
-    configured(dir.path(), &platform);
-    let node = node(dir.path(), "127.0.0.1:0");
-    introduced(&platform, &node).await;
+    let (dir, platform, node) = started().await;
     let who = SAID[2].trim_end_matches(".txt");
     assert!(platform.say(who, SAID[0]).await);
     assert!(platform.sends(who, [b"\x89PNG\r\n\x1a\n", SAID[3].as_bytes()].concat()).await);
@@ -177,11 +181,7 @@ async fn an_offer_names_the_answers_left_and_no_file_names_the_customer() {
 /// The customer was acknowledged and nobody has answered yet: the next life of the node knows him, and by what he is reached.
 #[tokio::test]
 async fn a_kill_between_the_commit_and_the_answer_loses_nothing() {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let platform = Platform::start(&[]);
-    configured(dir.path(), &platform);
-    let first = node(dir.path(), "127.0.0.1:0");
-    introduced(&platform, &first).await;
+    let (dir, platform, first) = started().await;
     let address = first.address();
     assert!(platform.say("wang", "在吗").await);
     first.kill();
@@ -208,11 +208,7 @@ async fn a_kill_between_the_commit_and_the_answer_loses_nothing() {
 /// The platform carried the message out, and the node died before it heard so: nobody may say "sent" or "failed".
 #[tokio::test]
 async fn a_kill_between_the_send_and_its_record_is_shown_as_in_doubt() {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let platform = Platform::start(&[]);
-    configured(dir.path(), &platform);
-    let first = node(dir.path(), "127.0.0.1:0");
-    introduced(&platform, &first).await;
+    let (dir, platform, first) = started().await;
     let address = first.address();
     let mut desk = first.desk("Lin").await;
     assert!(platform.say("wang", "在吗").await);
@@ -296,11 +292,7 @@ async fn pushes_are_acknowledged_while_nothing_is_decided() {
     let nightly = std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1");
     let (stands, a_second) = if nightly { (Duration::from_secs(30), 200) } else { (Duration::from_secs(7), 50) };
     let customers = a_second * 5;
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let platform = Platform::start(&[]);
-    configured(dir.path(), &platform);
-    let node = node(dir.path(), "127.0.0.1:0");
-    introduced(&platform, &node).await;
+    let (dir, platform, node) = started().await;
     assert!(platform.say("c0", "before").await);
 
     let threads = std::fs::read_dir(format!("/proc/{}/task", node.pid())).expect("its threads").flatten();

@@ -63,3 +63,10 @@ pub use snapshot::{
 };
 pub use standing::{Piece, Standing};
 pub use writer::{AppendError, Durable, Record, SyncError, Writer};
+
+/// An error and its causes in one line.
+#[doc(hidden)]
+pub fn chain(error: &dyn std::error::Error) -> String {
+    let causes: Vec<_> = std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string).collect();
+    causes.join(": ")
+}

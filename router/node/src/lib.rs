@@ -4,6 +4,8 @@
 
 #![forbid(unsafe_code)]
 
+mod retry;
+
 pub mod actors;
 pub mod blobs;
 mod gauges;

@@ -95,14 +95,12 @@ fn gated(config: CellConfig) -> Rigged {
 }
 
 fn message(tenant: u64, i: u64) -> Inbound<'static> {
-    Inbound {
-        account: AccountId(1),
-        conversation: ConversationId(u128::from(i % 1_000 + 1) << 64),
-        event: EventId(u128::from(tenant) << 100 | u128::from(i + 1)),
-        customer: CustomerId(0),
-        known_n: 0,
-        act: InboundAct::Message { body: b"text" },
-    }
+    crate::support::inbound(
+        AccountId(1),
+        ConversationId(u128::from(i % 1_000 + 1) << 64),
+        u128::from(tenant) << 100 | u128::from(i + 1),
+        InboundAct::Message { body: b"text" },
+    )
 }
 
 fn busy(result: &Result<(), PortError>) -> bool {

@@ -17,14 +17,12 @@ use tidegate_model::{AccountId, ConversationId, CustomerId, EventId};
 use tidegate_router::cell::{Cell, CellConfig, CellHandle, NoSink, Retain, TenantSeed};
 
 fn said(conversation: u64, i: u64, act: InboundAct<'_>) -> Inbound<'_> {
-    Inbound {
-        account: AccountId(1),
-        conversation: ConversationId(u128::from(tidegate_model::name::mix(conversation)) << 64 | u128::from(conversation)),
-        event: EventId(u128::from(conversation) << 64 | u128::from(i + 1)),
-        customer: CustomerId(0),
-        known_n: 0,
+    crate::support::inbound(
+        AccountId(1),
+        ConversationId(u128::from(tidegate_model::name::mix(conversation)) << 64 | u128::from(conversation)),
+        u128::from(conversation) << 64 | u128::from(i + 1),
         act,
-    }
+    )
 }
 
 fn say(cell: &CellHandle, conversation: u64, i: u64, text: &str) -> u32 {

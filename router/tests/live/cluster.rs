@@ -362,14 +362,7 @@ async fn a_leader_that_is_cut_off_acknowledges_nothing_and_the_others_go_on() {
     hub.cut(NODES[lost].0);
     let word = InboundAct::Message { body: b"does anybody hear me?" };
     let event = fresh();
-    let inbound = |event| Inbound {
-        account: WEB,
-        conversation: there.conversation,
-        event: EventId(event),
-        customer: CustomerId::NONE,
-        known_n: 0,
-        act: word,
-    };
+    let inbound = |event| crate::support::inbound(WEB, there.conversation, event, word);
     let (refused, _) =
         within("both sides", async { tokio::join!(nodes[lost].accept(TENANT, inbound(event)), here.says("we do")) }).await;
     assert!(matches!(refused, Err(PortError::Busy { .. })), "{refused:?}");

@@ -69,14 +69,7 @@ async fn a_commit_is_answered_while_nothing_is_decided() {
         let _released = gate.recv();
     });
     within("the deciding thread stands", held).await.expect("it was told");
-    let event = tidegate_model::input::Inbound {
-        account: WEB,
-        conversation: anna.conversation,
-        event: tidegate_model::ids::EventId(fresh()),
-        customer: tidegate_model::ids::CustomerId::NONE,
-        known_n: 0,
-        act: InboundAct::Message { body: b"a provider's event" },
-    };
+    let event = crate::support::inbound(WEB, anna.conversation, fresh(), InboundAct::Message { body: b"a provider's event" });
     assert_eq!(within("the commit", node.commit(TENANT, event)).await, Ok(()));
     let_go.send(()).expect("it waits");
     within("the query", query).await.expect("it ran");
@@ -123,14 +116,8 @@ async fn events_without_a_connection_start_no_actor() {
         let silent = Customer::new(&node, TENANT, WEB, conversation);
         let handle = silent.node.clone();
         drop(silent);
-        let inbound = tidegate_model::input::Inbound {
-            account: WEB,
-            conversation: ConversationId(conversation + 1_000),
-            event: tidegate_model::ids::EventId(fresh()),
-            customer: tidegate_model::ids::CustomerId::NONE,
-            known_n: 0,
-            act: InboundAct::Message { body: b"hello" },
-        };
+        let inbound =
+            crate::support::inbound(WEB, ConversationId(conversation + 1_000), fresh(), InboundAct::Message { body: b"hello" });
         handle.accept(TENANT, inbound).await.expect("taken");
     }
     until("the watched ones go", async || node.live().status().conversations.slots == 0).await;

@@ -88,15 +88,7 @@ pub async fn node(seats: u64, units: u16) -> NodeHandle {
     node_with(config(vec![tenant(1, seats, units)])).await
 }
 
-pub fn chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        text = format!("{text}: {error}");
-        source = error.source();
-    }
-    text
-}
+pub use tidegate_journal::chain;
 
 /// A deterministic stream of numbers (splitmix64); `TIDEGATE_SEED` replays one.
 pub struct Dice(AtomicU64);
@@ -176,14 +168,7 @@ impl Customer {
     }
 
     pub async fn act(&self, event: u128, act: InboundAct<'_>) -> Result<Outcome, PortError> {
-        let inbound = Inbound {
-            account: self.account,
-            conversation: self.conversation,
-            event: EventId(event),
-            customer: CustomerId::NONE,
-            known_n: 0,
-            act,
-        };
+        let inbound = crate::support::inbound(self.account, self.conversation, event, act);
         let mut answer = within("the answer to a customer's act", self.node.accept(self.tenant, inbound)).await;
         while let Err(PortError::Busy { retry_after }) = answer {
             tokio::time::sleep(Duration::from_millis(retry_after.0)).await;

@@ -184,9 +184,8 @@ async fn typing_reaches_who_has_the_claim_and_the_customer_and_is_limited() {
     assert!(!node.live().agent_types(TENANT, SeatId(2), anna.conversation));
     let offer = until("an offer", &seat.offer, |offer| offer != 0).await;
     desk.accept(OfferId(offer)).await;
-    // A signal that comes before the claim is known goes nowhere; the notice is told after everything that it changes.
-    until("the claim", &seat.claim, |claim| claim != 0).await;
-    Ingress::typing(&node, TENANT, anna.conversation);
+    // A signal goes nowhere until the view of the queues knows the claim.
+    super::support::until("the view", async || node.live().customer_types(TENANT, anna.conversation)).await;
     Ingress::typing(&node, TENANT, anna.conversation);
     assert_eq!(until("the desk hears", &seat.typing, |sum| sum != 0).await, 77, "once, not twice");
     SeatPort::typing(&node, TENANT, SeatId(1), anna.conversation);

@@ -597,8 +597,8 @@ fn the_node_that_is_killed() {
         let (node, router) = start(directory, config_in(directory, pace())).await;
         let say = |line: String| std::io::stdout().lock().write_all(line.as_bytes()).expect("the parent listens");
         if call(&router, Method::GET, "/1", Value::Null).await.0 == 404 {
-            let body = json!({ "url": url, "secret": SECRET });
-            assert_eq!(call(&router, Method::POST, "", body).await.0, 201);
+            settled(&node).await;
+            assert_eq!(call(&router, Method::POST, "", json!({ "url": url, "secret": SECRET })).await.0, 201);
             let (_, made) = call(&router, Method::GET, "/1", Value::Null).await;
             say(format!("\nF {}\n", made["read"].as_str().expect("a place")));
         }

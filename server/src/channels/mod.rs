@@ -141,7 +141,7 @@ pub(crate) trait Kind: Send + Sync {
     fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error>;
     fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig>;
     fn terms(&self, account: &Configured, host: &Host) -> Terms;
-    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Option<&'static str>;
+    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Vec<&'static str>;
     fn start(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Started>;
 }
 
@@ -176,7 +176,7 @@ impl<C: Channel> Kind for C {
         account.config.downcast_ref().map(|config| Channel::terms(self, config, host)).unwrap_or_default()
     }
 
-    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Option<&'static str> {
+    fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Vec<&'static str> {
         Channel::needs_restart(self, &old.of::<C>(), &new.of::<C>())
     }
 

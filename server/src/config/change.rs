@@ -73,7 +73,7 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
         differs(&format!("the list of tenants (tenant {id})"), before.contains_key(id) != after.contains_key(id));
     }
     differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
-    registry.0.iter().filter_map(|kind| kind.needs_restart(&old.accounts, &new.accounts)).for_each(|what| differs(what, true));
+    registry.0.iter().flat_map(|kind| kind.needs_restart(&old.accounts, &new.accounts)).for_each(|what| differs(what, true));
     let found = Change {
         allow: allow_lists(&old.accounts.of::<Web>()) != allow_lists(&new.accounts.of::<Web>()),
         level: (old.log.0 != new.log.0).then(|| new.log.0.clone()),

@@ -29,7 +29,7 @@ fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
     while let Some(leaf) = imports.iter().find(|(_, to)| !to.iter().any(|to| imports.contains_key(to))).map(|(from, _)| *from) {
         imports.remove(leaf);
     }
-    imports.keys().map(|module| format!("{name}: `{module}` is in an import cycle, or imports one")).collect()
+    (!imports.is_empty()).then(|| format!("{name}: an import cycle among {:?}", imports.keys())).into_iter().collect()
 }
 
 #[test]
@@ -49,6 +49,6 @@ fn modules_have_no_cycles_and_crates_stay_small() {
 #[test]
 fn a_planted_cycle_is_caught() {
     let files = |b: &str| [("a/x.rs", "use crate::{c, b::B};".to_owned()), ("b.rs", b.to_owned()), ("c.rs", String::new())];
-    assert_caught(&cycles("demo", &files("use super::a::A;")), "`a` is in an import cycle");
+    assert_caught(&cycles("demo", &files("use super::a::A;")), r#"cycle among ["a", "b"]"#);
     assert_eq!(cycles("demo", &files("use super::c::C;")), Vec::<String>::new());
 }

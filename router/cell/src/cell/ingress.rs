@@ -231,11 +231,7 @@ impl Front {
     /// Nothing more is taken because the log failed; the rings stay for the proposer to answer what stands in them.
     pub fn fail(&self) {
         self.intake.store(LOG_FAILED, Ordering::Release);
-        self.turns.fail();
-        self.moves.fail();
-        for ring in &self.rings {
-            ring.close();
-        }
+        self.close();
     }
 
     pub fn refused(&self) -> RefusedInputs {

@@ -87,7 +87,7 @@ pub use tap::{EntryTap, Passage, PassageTap, TapError};
 #[doc(hidden)]
 pub use snapshots::{HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place};
 #[doc(hidden)]
-pub use {park::Parker, single::chain, start::entropy};
+pub use {park::Parker, start::entropy, tidegate_journal::chain};
 
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;

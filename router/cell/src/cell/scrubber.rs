@@ -5,10 +5,10 @@
 //! has cached is not read from the device. It repairs nothing, and refuses to know what a record means.
 
 use super::shared::Shared;
-use super::single::chain;
 use crate::primitive::{Instant, PoisonError};
 use std::time::Duration;
 use tidegate_journal::Scrub;
+use tidegate_journal::chain;
 
 /// Bytes of a step: with ten steps a second, a gigabyte takes under two minutes.
 const STEP_BYTES: u64 = 1 << 20;

@@ -11,7 +11,7 @@ use super::{LogError, LogFiles};
 use crate::ports::{Past, PastError, Scanned};
 use crate::primitive::Arc;
 use std::collections::VecDeque;
-use std::error::Error;
+use tidegate_journal::chain;
 use tidegate_journal::{
     AppendError, Disk, DiskFault, Journal, Position, ReadError, Reader, Record, Scrub, SyncError, Writer, WriterError,
 };
@@ -195,16 +195,4 @@ fn sync_error(error: SyncError) -> LogError {
 fn fault_error(fault: &DiskFault) -> LogError {
     let what = chain(fault);
     if fault.is_full() { LogError::DiskFull { what } } else { LogError::Failed { what } }
-}
-
-/// An error with its causes, for a person.
-pub fn chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        cause = error.source();
-    }
-    text
 }

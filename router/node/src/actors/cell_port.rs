@@ -6,14 +6,14 @@
 
 use arc_swap::ArcSwapOption;
 use std::sync::Arc;
-use std::time::Duration;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cluster::Cluster;
+use tidegate_core::Tenant;
 use tidegate_model::codec::pack_effect_results;
 use tidegate_model::ids::{ConversationId, EffectId, SeatId, TenantId};
 use tidegate_model::input::{EffectOutcome, EffectResults, Input};
 use tidegate_model::output::Effect;
-use tidegate_model::port::{PortError, SeatSnapshot, TranscriptItem};
+use tidegate_model::port::{SeatSnapshot, TranscriptItem};
 use tidegate_model::time::Timestamp;
 
 /// The way back to the cell; empty until the cell stands, and again when its node has gone.
@@ -44,12 +44,12 @@ impl Back {
 
     /// The seat as the machine sees it; nothing when the roster has no such seat or the cell is closed.
     pub(crate) async fn seat(&self, tenant: TenantId, seat: SeatId) -> Option<SeatSnapshot> {
-        self.ask(|cell| async move { cell.query(tenant, move |machine| machine.seat_snapshot(seat)).await }).await.flatten()
+        self.ask(tenant, move |machine| machine.seat_snapshot(seat)).await.flatten()
     }
 
     /// Every open effect of a tenant.
     pub(crate) async fn open_effects(&self, tenant: TenantId) -> Vec<(EffectId, Timestamp, Effect)> {
-        self.ask(|cell| async move { cell.query(tenant, |machine| machine.open_effects()).await }).await.unwrap_or_default()
+        self.ask(tenant, Tenant::open_effects).await.unwrap_or_default()
     }
 
     /// Newest transcript number; 0 when there is none.
@@ -82,18 +82,12 @@ impl Back {
         self.0.load().as_ref().map_or(Timestamp(0), |cell| cell.log_time())
     }
 
-    async fn ask<R, F>(&self, mut question: impl FnMut(CellHandle) -> F) -> Option<R>
-    where
-        F: Future<Output = Result<R, PortError>>,
-    {
-        loop {
-            // Taken anew each time: a node that ends lets go of its cell, and whoever waits for it here with it.
-            let cell = self.0.load_full()?;
-            match question(CellHandle::clone(&cell)).await {
-                Ok(answer) => return Some(answer),
-                Err(PortError::Busy { retry_after }) => tokio::time::sleep(Duration::from_millis(retry_after.0)).await,
-                Err(_) => return None,
-            }
-        }
+    async fn ask<R: Send + 'static>(
+        &self,
+        tenant: TenantId,
+        question: impl Fn(&Tenant) -> R + Clone + Send + 'static,
+    ) -> Option<R> {
+        // Taken anew each time: a node that ends lets go of its cell, and whoever waits for it here with it.
+        crate::retry::while_busy(|| Some(self.0.load_full()?.query(tenant, question.clone()))).await
     }
 }

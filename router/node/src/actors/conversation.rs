@@ -10,7 +10,7 @@
 
 use super::cell_port::Back;
 use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
-use super::wake::{Bell, Knock};
+use super::wake::{Bell, Knock, on_drop};
 use super::{Counters, LiveConfig, RESTED};
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
@@ -121,7 +121,7 @@ impl Conversations {
         };
         let Some(slot) = slot else {
             self.counters.watches_refused.fetch_add(1, Ordering::Relaxed);
-            return Box::new(Registration { table: Weak::new(), key, id });
+            return on_drop(Weak::new(), |_: &Self| {});
         };
         // Registered first and asked then: an item that the index does not have yet will ring. The newcomer is told on its own
         // thread, so that an idle connection costs no actor.
@@ -130,7 +130,7 @@ impl Conversations {
         if newest > 0 {
             egress.wake(key.conversation, newest);
         }
-        Box::new(Registration { table: self.this.clone(), key, id })
+        on_drop(self.this.clone(), move |table| table.unwatch(key, id))
     }
 
     /// Notes that a party types, for at most [`SIGNAL_SPAN_MAX`]. False when nobody watches or too many parties type.
@@ -225,22 +225,6 @@ impl Slot {
             watchers.push(watcher);
         }
         room
-    }
-}
-
-struct Registration {
-    table: Weak<Conversations>,
-    key: ConversationKey,
-    id: u64,
-}
-
-impl Watch for Registration {}
-
-impl Drop for Registration {
-    fn drop(&mut self) {
-        if let Some(table) = self.table.upgrade() {
-            table.unwatch(self.key, self.id);
-        }
     }
 }
 

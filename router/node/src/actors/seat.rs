@@ -10,7 +10,7 @@
 use super::cell_port::Back;
 use super::desk_state::Told;
 use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
-use super::wake::{Bell, Knock};
+use super::wake::{Bell, Knock, on_drop};
 use super::{Counters, LiveConfig, RESTED};
 use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
@@ -187,7 +187,7 @@ impl Seats {
             }
             Entry::Vacant(_) if full => {
                 self.counters.watches_refused.fetch_add(1, Ordering::Relaxed);
-                return Box::new(Registration { table: Weak::new(), key, id });
+                return on_drop(Weak::new(), |_: &Self| {});
             }
             Entry::Vacant(place) => {
                 let slot = Arc::new(Slot::new(key, desk));
@@ -202,7 +202,7 @@ impl Seats {
         }
         slot.inbox.lock().resync = true;
         self.ring(&slot);
-        Box::new(Registration { table: self.this.clone(), key, id })
+        on_drop(self.this.clone(), move |table| table.unwatch(key, id))
     }
 
     /// Seats with a desk, and halves.
@@ -266,22 +266,6 @@ impl Desk {
         self.busy.store(true, Ordering::Release);
         call(&*self.sink);
         self.busy.store(false, Ordering::Release);
-    }
-}
-
-struct Registration {
-    table: Weak<Seats>,
-    key: SeatKey,
-    id: u64,
-}
-
-impl Watch for Registration {}
-
-impl Drop for Registration {
-    fn drop(&mut self) {
-        if let Some(table) = self.table.upgrade() {
-            table.unwatch(self.key, self.id);
-        }
     }
 }
 

@@ -9,7 +9,24 @@
 
 use parking_lot::Mutex;
 use ractor::{ActorCell, ActorRef};
+use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tidegate_model::port::Watch;
+
+struct Registration<T, F: Fn(&T)>(Weak<T>, F);
+
+impl<T: Send + Sync + 'static, F: Fn(&T) + Send + Sync + 'static> Watch for Registration<T, F> {}
+
+impl<T, F: Fn(&T)> Drop for Registration<T, F> {
+    fn drop(&mut self) {
+        self.0.upgrade().inspect(|table| self.1(table));
+    }
+}
+
+/// A watch that calls `unwatch` when it is dropped, unless its table has gone.
+pub(crate) fn on_drop<T: Send + Sync + 'static>(table: Weak<T>, unwatch: impl Fn(&T) + Send + Sync + 'static) -> Box<dyn Watch> {
+    Box::new(Registration(table, unwatch))
+}
 
 /// What a live half is told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

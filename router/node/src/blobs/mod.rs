@@ -291,12 +291,9 @@ impl<D: Disk> Blobs for Files<D> {
     }
 
     fn begin(&self, owner: FileOwner, announced: Option<u64>) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
-        let files = self.clone();
-        let place = match self.place() {
-            Ok(place) => place,
-            Err(error) => return Box::pin(std::future::ready(Err(error))),
-        };
+        let (files, place) = (self.clone(), self.place());
         Box::pin(async move {
+            let place = place?;
             if let Some(cluster) = files.cluster() {
                 // Sealed here, under a key that a majority has.
                 cluster.borrow_key(owner.tenant, owner.conversation).await.map_err(|_| AGAIN)?;
@@ -355,12 +352,9 @@ impl<D: Disk> Blobs for Files<D> {
     }
 
     fn open(&self, _: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
-        let files = self.clone();
-        let place = match self.place() {
-            Ok(place) => place,
-            Err(error) => return Box::pin(std::future::ready(Err(error))),
-        };
+        let (files, place) = (self.clone(), self.place());
         Box::pin(async move {
+            let place = place?;
             let read = move |inner: &Inner<D>| Ok(note(inner, inner.store.read(hash)));
             let mut reading = files.blocking(read).await?;
             if matches!(reading, Err(BlobError::Unknown | BlobError::Damaged))

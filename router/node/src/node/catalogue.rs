@@ -95,13 +95,7 @@ impl NodeHandle {
         tenant: TenantId,
         question: impl Fn(&Tenant) -> R + Clone + Send + 'static,
     ) -> Option<R> {
-        for _ in 0..ASKED_AGAIN_MAX {
-            match self.query(tenant, question.clone()).await {
-                Ok(answer) => return Some(answer),
-                Err(PortError::Busy { retry_after }) => tokio::time::sleep(Duration::from_millis(retry_after.0)).await,
-                Err(_) => return None,
-            }
-        }
-        None
+        let mut tries = 0..ASKED_AGAIN_MAX;
+        crate::retry::while_busy(|| tries.next().map(|_| self.query(tenant, question.clone()))).await
     }
 }

@@ -47,8 +47,6 @@ pub const CONTACTS_MAX: usize = 1 << 20;
 const SLOTS_A_QUESTION: u32 = 4_096;
 /// Longest that a reader waits for the view to catch up.
 const CATCH_UP: Duration = Duration::from_millis(50);
-/// Pause before a busy cell is asked again, at least.
-const ASK_AGAIN: Duration = Duration::from_millis(5);
 
 /// The views of one node. Cheap to clone.
 #[derive(Clone)]
@@ -295,19 +293,8 @@ impl Inner {
         tenant: TenantId,
         question: impl Fn(&tidegate_core::Tenant) -> R + Clone + Send + 'static,
     ) -> Option<R> {
-        loop {
-            // Taken anew each time, so that nobody here holds a cell that has gone.
-            let cell = self.cell.load_full()?;
-            let asked = cell.query(tenant, question.clone());
-            drop(cell);
-            match asked.await {
-                Ok(answer) => return Some(answer),
-                Err(PortError::Busy { retry_after }) => {
-                    tokio::time::sleep(ASK_AGAIN.max(Duration::from_millis(retry_after.0))).await;
-                }
-                Err(_) => return None,
-            }
-        }
+        // Taken anew each time, so that nobody here holds a cell that has gone.
+        crate::retry::while_busy(|| Some(self.cell.load_full()?.query(tenant, question.clone()))).await
     }
 }
 

@@ -56,8 +56,6 @@ use tokio::task::JoinHandle;
 
 /// Conversation slots that one question to the machine looks at.
 const SLOTS_A_QUESTION: u32 = 4_096;
-/// Pause before a busy cell is asked again, at least.
-const ASK_AGAIN: Duration = Duration::from_millis(5);
 /// How long a drain waits for what stands in the queues.
 const FLUSH: Duration = Duration::from_secs(5);
 
@@ -265,16 +263,7 @@ impl Keeper {
         tenant: TenantId,
         question: impl Fn(&Tenant) -> R + Clone + Send + 'static,
     ) -> Option<R> {
-        loop {
-            // Taken anew each time, so that nobody here holds a node that has gone.
-            let asked = self.node.of(tenant)?.query(tenant, question.clone());
-            match asked.await {
-                Ok(answer) => return Some(answer),
-                Err(PortError::Busy { retry_after }) => {
-                    tokio::time::sleep(ASK_AGAIN.max(Duration::from_millis(retry_after.0))).await;
-                }
-                Err(_) => return None,
-            }
-        }
+        // Taken anew each time, so that nobody here holds a node that has gone.
+        crate::retry::while_busy(|| Some(self.node.of(tenant)?.query(tenant, question.clone()))).await
     }
 }

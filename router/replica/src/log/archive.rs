@@ -5,12 +5,12 @@
 //! committed.
 
 use super::entry::{Body, Entry, Packet, Places};
-use super::queue::chain;
 use crate::codec::disk::{self, Head, HeadBody};
 use crate::files::{FilesError, Place};
 use bytes::Bytes;
 use std::io;
 use std::sync::Arc;
+use tidegate_journal::chain;
 use tidegate_journal::disk::patiently;
 use tidegate_journal::{Disk, Journal, Position, Purged, ReadError, Scan, ScanError, ScanStep, Scrub};
 use tidegate_model::CellId;

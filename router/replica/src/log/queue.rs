@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::error::Error;
 use std::ops::Range;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use tidegate_journal::chain;
 use tidegate_journal::{Disk, Record, Writer};
 
 /// Bytes that one turn takes: the journal writes ahead above it, and what waits behind grows old.
@@ -293,16 +294,4 @@ fn put<'a>(heads: &mut Vec<u8>, head: &Head) -> Payload<'a> {
     let from = heads.len();
     head.put(heads);
     Payload::Head(from..heads.len())
-}
-
-/// An error with its causes, for a person.
-pub fn chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        cause = error.source();
-    }
-    text
 }

@@ -171,7 +171,9 @@ pub(super) fn set_torn_tail_aside(disk: &dyn Directory) -> io::Result<Option<u64
     let from = disk.reader(&name, 0)?.0.saturating_sub(LINE_BYTES_MAX);
     let mut tail = Vec::new();
     disk.reader(&name, from)?.1.read_to_end(&mut tail)?;
-    let whole = tail.iter().rposition(|b| *b == b'\n').map_or(0, |at| at + 1);
+    // Sectors reach the disk in any order, so a line can have its end and still lack its start. No record holds a zero byte.
+    let last_line = tail.split_inclusive(|b| *b == b'\n').next_back().unwrap_or_default();
+    let whole = tail.len() - if last_line.ends_with(b"\n") && !last_line.contains(&0) { 0 } else { last_line.len() };
     let torn = &tail[whole..];
     if torn.is_empty() {
         return Ok(None);

@@ -17,6 +17,21 @@ use tidegate_model::port::PortError;
 use tidegate_router::cell::{Intake, Machines};
 use truth::{Record, Truth};
 
+/// Three replicas with their tenants, led by the first.
+fn led_floor(seed: u64) -> Floor {
+    let mut floor = Floor::new(3, seed);
+    floor.lead(0);
+    floor.bootstrap();
+    floor
+}
+
+fn play(floor: &mut Floor, tenant: usize, turns: usize) {
+    for turn in 0..turns {
+        let entry = floor.next(tenant, turn);
+        floor.ask(&entry);
+    }
+}
+
 /// A small generator of the story's own choices.
 struct Dice(u64);
 
@@ -60,9 +75,7 @@ fn terms_begin_as_they_must(floor: &Floor) {
 fn replicas_agree_whatever_becomes_of_their_leaders() {
     for seed in seed(1)..seed(1) + count(6, 200) {
         let mut dice = Dice(seed * 0x9e37_79b9 + 1);
-        let mut floor = Floor::new(3, seed);
-        floor.lead(0);
-        floor.bootstrap();
+        let mut floor = led_floor(seed);
         let mut terms = 1;
         for turn in 0..400 {
             match dice.roll(24) {
@@ -138,13 +151,8 @@ fn once_each(floor: &Floor, seed: u64) {
 
 #[test]
 fn a_stopped_leader_that_wakes_up_lets_no_effect_of_its_term_out() {
-    let mut floor = Floor::new(3, seed(5));
-    floor.lead(0);
-    floor.bootstrap();
-    for turn in 0..60 {
-        let entry = floor.next(1, turn);
-        floor.ask(&entry);
-    }
+    let mut floor = led_floor(seed(5));
+    play(&mut floor, 1, 60);
     floor.settle();
     // Committed in its term while it stands still, and then another one leads.
     floor.truth.slow(true);
@@ -184,13 +192,8 @@ fn a_stopped_leader_that_wakes_up_lets_no_effect_of_its_term_out() {
 
 #[test]
 fn a_new_leader_takes_over_every_effect_that_is_open() {
-    let mut floor = Floor::new(3, seed(8));
-    floor.lead(0);
-    floor.bootstrap();
-    for turn in 0..300 {
-        let entry = floor.next(1, turn);
-        floor.ask(&entry);
-    }
+    let mut floor = led_floor(seed(8));
+    play(&mut floor, 1, 300);
     floor.settle();
     let mut open = BTreeSet::new();
     for (tenant, output) in &floor.replicas[1].ear.0.lock().unwrap().all {
@@ -211,22 +214,14 @@ fn a_new_leader_takes_over_every_effect_that_is_open() {
 #[test]
 fn a_replica_that_fell_behind_or_lost_its_disk_is_given_a_snapshot_and_goes_on() {
     for empty in [false, true] {
-        let mut floor = Floor::new(3, seed(11));
-        floor.lead(0);
-        floor.bootstrap();
+        let mut floor = led_floor(seed(11));
         let run = |floor: &mut Floor, turns: usize| {
-            for turn in 0..turns {
-                let entry = floor.next(0, turn);
-                floor.ask(&entry);
-            }
+            play(floor, 0, turns);
             floor.settle();
         };
         run(&mut floor, 100);
         floor.truth.deafen(2, true);
-        for turn in 0..100 {
-            let entry = floor.next(0, turn);
-            floor.ask(&entry);
-        }
+        play(&mut floor, 0, 100);
         // The log before the others' snapshots goes; the one that was cut off has none.
         floor.let_go_but(2);
         floor.truth.deafen(2, false);
@@ -253,13 +248,8 @@ fn a_replica_that_fell_behind_or_lost_its_disk_is_given_a_snapshot_and_goes_on()
 
 #[test]
 fn the_odd_one_out_is_found_and_given_another_state() {
-    let mut floor = Floor::new(3, seed(13));
-    floor.lead(0);
-    floor.bootstrap();
-    for turn in 0..40 {
-        let entry = floor.next(0, turn);
-        floor.ask(&entry);
-    }
+    let mut floor = led_floor(seed(13));
+    play(&mut floor, 0, 40);
     floor.settle();
     for i in [0, 1] {
         floor.replicas[i].cell.request_snapshot();
@@ -282,10 +272,7 @@ fn the_odd_one_out_is_found_and_given_another_state() {
     while floor.replicas[2].cell.odd_one_out().is_some() {
         std::thread::yield_now();
     }
-    for turn in 0..200 {
-        let entry = floor.next(0, turn);
-        floor.ask(&entry);
-    }
+    play(&mut floor, 0, 200);
     gossip(&floor);
     assert!(floor.replicas.iter().all(|replica| replica.cell.odd_one_out().is_none()));
     assert_eq!(floor.truth.renewed(), [2], "it alone, and once");
@@ -294,14 +281,9 @@ fn the_odd_one_out_is_found_and_given_another_state() {
 
 #[test]
 fn a_replica_that_has_no_state_proposes_nothing_when_it_is_elected() {
-    let mut floor = Floor::new(3, seed(23));
-    floor.lead(0);
-    floor.bootstrap();
+    let mut floor = led_floor(seed(23));
     floor.truth.deafen(2, true);
-    for turn in 0..100 {
-        let entry = floor.next(0, turn);
-        floor.ask(&entry);
-    }
+    play(&mut floor, 0, 100);
     floor.let_go_but(2);
     floor.truth.spoil(2);
     floor.truth.deafen(2, false);
@@ -320,17 +302,12 @@ fn a_replica_that_has_no_state_proposes_nothing_when_it_is_elected() {
     assert!(matches!(lost.intake(), Intake::Follows { .. }));
     // The log itself looks at every number on its way in.
     floor.lead(0);
-    for turn in 0..20 {
-        let entry = floor.next(0, turn);
-        floor.ask(&entry);
-    }
+    play(&mut floor, 0, 20);
 }
 
 #[test]
 fn a_replica_of_an_older_release_says_so_and_leaves_the_deciding_to_others() {
-    let mut floor = Floor::new(3, seed(29));
-    floor.lead(0);
-    floor.bootstrap();
+    let mut floor = led_floor(seed(29));
     floor.truth.outgrow(2);
     let old = floor.replicas[2].cell.clone();
     let mut turn = 0;
@@ -350,10 +327,7 @@ fn a_replica_of_an_older_release_says_so_and_leaves_the_deciding_to_others() {
     }
     assert!(matches!(old.intake(), Intake::Follows { .. }), "it proposes nothing");
     floor.lead(0);
-    for turn in 0..20 {
-        let entry = floor.next(0, turn);
-        floor.ask(&entry);
-    }
+    play(&mut floor, 0, 20);
     let raised = Input::Admin(Admin::Version(SEM_VERSION + 1));
     let refused = floor.replicas[0].cell.submit(TENANTS[0], &raised).wait();
     assert!(matches!(&refused, Err(PortError::Invalid { what }) if what.starts_with("version: ")), "{refused:?}");
@@ -361,13 +335,8 @@ fn a_replica_of_an_older_release_says_so_and_leaves_the_deciding_to_others() {
 
 #[test]
 fn a_leader_that_is_refused_once_and_leads_on_forgets_neither_its_first_words_nor_a_deadline() {
-    let mut floor = Floor::new(3, seed(19));
-    floor.lead(0);
-    floor.bootstrap();
-    for turn in 0..60 {
-        let entry = floor.next(1, turn);
-        floor.ask(&entry);
-    }
+    let mut floor = led_floor(seed(19));
+    play(&mut floor, 1, 60);
     floor.truth.refuse(1);
     floor.lead(1);
     let (tenant, due) = loop {
@@ -407,9 +376,7 @@ fn gossip(floor: &Floor) {
 
 #[test]
 fn whoever_follows_names_the_leader_and_answers_questions() {
-    let mut floor = Floor::new(3, seed(17));
-    floor.lead(0);
-    floor.bootstrap();
+    let mut floor = led_floor(seed(17));
     floor.settle();
     let entry = floor.next(0, 0);
     let decoded = codec::decode(&entry).unwrap();

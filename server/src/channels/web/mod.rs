@@ -97,18 +97,22 @@ impl Channel for Web {
         Some(checked)
     }
 
-    fn needs_restart(&self, old: &[(Account, WebInbox)], new: &[(Account, WebInbox)]) -> Option<&'static str> {
+    fn needs_restart(&self, old: &[(Account, WebInbox)], new: &[(Account, WebInbox)]) -> Vec<&'static str> {
         let differ = |part: fn(&WebInbox, &WebInbox) -> bool| old.iter().zip(new).any(|(old, new)| part(&old.1, &new.1));
-        if !old.iter().map(|(id, inbox)| (id, &inbox.origins)).eq(new.iter().map(|(id, inbox)| (id, &inbox.origins))) {
-            Some("an inbox's name, account or origins, or the list of inboxes,")
-        } else if differ(|old, new| old.face != new.face) {
-            Some("an inbox's face")
-        } else if differ(|old, new| old.media_types != new.media_types) {
-            Some("an inbox's media_types")
-        } else {
-            differ(|old, new| (old.verified_only, &old.identity_keys) != (new.verified_only, &new.identity_keys))
-                .then_some("an inbox's verified_only or identity keys")
-        }
+        let is_same_list = old.iter().map(|inbox| &inbox.0).eq(new.iter().map(|inbox| &inbox.0));
+        let parts = [
+            (
+                "an inbox's name, account or origins, or the list of inboxes,",
+                !is_same_list || differ(|a, b| a.origins != b.origins),
+            ),
+            ("an inbox's face", differ(|a, b| a.face != b.face)),
+            ("an inbox's media_types", differ(|a, b| a.media_types != b.media_types)),
+            (
+                "an inbox's verified_only or identity keys",
+                differ(|a, b| a.verified_only != b.verified_only || a.identity_keys != b.identity_keys),
+            ),
+        ];
+        parts.into_iter().filter_map(|(what, differs)| differs.then_some(what)).collect()
     }
 
     async fn start(&self, accounts: Vec<(Account, WebInbox)>, host: Host) -> Started {
