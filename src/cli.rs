@@ -91,6 +91,9 @@ pub enum Command {
     /// Check or explain a configuration, or print an example or the schema.
     #[command(subcommand)]
     Config(Config),
+    /// Test the e-mail channel's connections.
+    #[command(subcommand)]
+    Mail(crate::commands::mail::Mail),
     /// Export the HTTP API's OpenAPI document and error reference.
     #[command(subcommand)]
     Api(Api),
@@ -203,6 +206,10 @@ pub struct Serve {
     /// Add a simulated WeChat account, with a web page that plays the customer's phone.
     #[arg(long, conflicts_with = "config")]
     pub wechat_sim: bool,
+    /// Give the demo tenant the mailbox support@shop.example, with an SMTP listener at IP:PORT. Replies are written to the data
+    /// directory.
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "config")]
+    pub smtp: Option<std::net::SocketAddr>,
     /// Start a demo tenant with an AI agent that answers first, from this FAQ or the built-in shop FAQ.
     #[arg(long, value_name = "FAQ", num_args = 0..=1, conflicts_with_all = ["config", "wechat_sim"])]
     pub ai: Option<Option<PathBuf>>,

@@ -65,13 +65,23 @@ pub trait Channel: Send + Sync + 'static {
 
     /// Starts its accounts, and opens any listeners of its own.
     fn start(&self, accounts: Vec<(Account, Self::Config)>, host: Host) -> impl Future<Output = Started> + Send;
+
+    /// For a channel on the leader: a second part that every node runs, with or without accounts, for listeners and routes.
+    fn listen(&self, _accounts: Vec<(Account, Self::Config)>, _host: Host) -> impl Future<Output = Option<Started>> + Send {
+        ready(None)
+    }
 }
 
 /// A channel that has started.
 pub trait Running: Send + Sync + 'static {
-    /// Routes for the server's HTTP listener. Only for channels on every node.
+    /// Routes for the server's HTTP listener. Only for what runs on every node.
     fn routes(&self) -> axum::Router {
         axum::Router::new()
+    }
+
+    /// Its own listeners, each with its protocol, such as `smtp`.
+    fn listeners(&self) -> Vec<(&'static str, std::net::SocketAddr)> {
+        Vec::new()
     }
 
     /// Answers a request to `/v1/callbacks/NAME`. Other nodes forward it to where the account runs.
@@ -137,6 +147,8 @@ pub struct Status {
     pub inbound: Vec<(&'static str, u64)>,
     /// Counts of attempts to send, by result.
     pub replies: Vec<(&'static str, u64)>,
+    /// For a mailbox that is fetched: seconds since it was last read to its end.
+    pub fetch_age_s: Option<u64>,
 }
 
 /// What the server gives a channel.
@@ -151,12 +163,14 @@ pub struct Host {
     pub authority: Arc<TokenAuthority>,
     /// The seats of AI agents.
     pub ai_seats: BTreeSet<(TenantId, SeatId)>,
+    /// A key for the channel's own signatures: the same on every node and after a restart. Derive one for each purpose.
+    pub signing_key: [u8; 32],
 }
 
 impl Host {
     /// A host without AI agents.
-    pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>) -> Self {
-        Self { ports, seats, authority, ai_seats: BTreeSet::new() }
+    pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
+        Self { ports, seats, authority, ai_seats: BTreeSet::new(), signing_key }
     }
 
     /// The conversation of a customer, by the channel's own address for them.

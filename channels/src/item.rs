@@ -164,6 +164,11 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::Identity { by, stands } if conversation.is_some() => {
             (frame.kind, frame.by) = (if stands { "linked" } else { "unlinked" }, Some(by.slug()));
         }
+        Item::Mail { seat, .. } if conversation.is_some() => {
+            (frame.kind, frame.file) = ("mail", item.file().map(FileFrame::from));
+            frame.seat = (!seat.is_none()).then(|| seat.to_string());
+        }
+        Item::Sent { n } if conversation.is_some() => (frame.kind, frame.of) = ("sent", Some(n)),
         Item::InDoubt { n } if conversation.is_some() => (frame.kind, frame.of) = ("in_doubt", Some(n)),
         Item::Surveyed { contact, questions } => {
             (frame.kind, frame.contact) = ("survey", Some(contact.0));

@@ -62,6 +62,8 @@ pub const TARGETS: &[Target] = &[
     target("kit_profiles", targets::channels::kit_profiles, 8_192),
     target("wechat_fields", targets::wechat::wechat_fields, 4_096),
     target("wechat_envelope", targets::wechat::wechat_envelope, 512),
+    target("mail_message", targets::email::mail_message, 4_096),
+    target("mail_post", targets::email::mail_post, 1_024),
     target("event_records", targets::router::event_records, 2_048),
     target("webhook_files", targets::router::webhook_files, 4_096),
     target("event_places", targets::router::event_places, 256),

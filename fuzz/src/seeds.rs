@@ -35,6 +35,12 @@ use tidegate_wire::frame::{Answer, Ask, Beat, Done, End, Frame, GiveUp, Hello, I
 use crate::mutate::Random;
 use crate::targets::tenant::POLICIES;
 
+const MAIL: &[u8] = b"From: =?gb2312?B?zfU=?= <a@b.example>\r\nSubject: =?utf-8?Q?=E4=BD?=\r\n =?utf-8?B?oA==?= \xc4\xe3\r\n\
+    References: <1@b> <2@b>\r\nAuthentication-Results: mx; spf=pass (a) x=\"b\"\r\nContent-Type: multipart/mixed; boundary=m\r\n\r\n\
+    --m\r\nContent-Type: text/plain; charset=hz\r\n\r\n~{Dc:C~}\r\n-- \r\nA\r\nOn 2026-12-01, b wrote:\r\n> c\r\n\
+    --m\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n<div><a href=3Da>b=\r\n</a></div>\r\n\
+    --m\r\nContent-Type: message/rfc822; name=a.eml\r\nContent-Transfer-Encoding: base64\r\n\r\nVG86IGEKCmI=\r\n--m--\r\n";
+
 const TOOL: &str = r#"{"type":"object","required":["a"],"properties":{"a":{"type":["string","null"],"maxLength":3},"b":{"type":"array","items":{"type":"number","minimum":0},"maxItems":2},"c":{"enum":[1,"x"]}}}
 {"a":"好","b":[1.0,2e0],"c":1}"#;
 
@@ -43,6 +49,11 @@ const TOOL: &str = r#"{"type":"object","required":["a"],"properties":{"a":{"type
 pub fn seeds(target: &str) -> Vec<(String, Vec<u8>)> {
     match target {
         "entry_codec" => entries(),
+        "mail_message" => vec![("mixed".into(), MAIL.into())],
+        "mail_post" => vec![
+            ("form".into(), b"--x\r\nContent-Disposition: form-data; name=\"email\"\r\n\r\nTo: a\r\n--x--".into()),
+            ("encoded".into(), b"a=1&body-mime=To%3A+a".into()),
+        ],
         "journal_frames" => vec![("frames".into(), frames())],
         "journal_damage" => vec![
             ("clean".into(), (0..200_u8).collect()),
@@ -418,7 +429,12 @@ fn entries() -> Vec<(String, Vec<u8>)> {
     let seat = |act| Input::Seat(SeatInput { seat: SeatId(77), command: CommandId(1 << 100), act });
     let request = ContactRequest::default();
     let file = FileRef { hash: FileHash([7; 32]), bytes: 9, media_type: "image/png", name: "票.png" };
+    let mut encoded = Vec::new();
+    FileRef { media_type: "message/rfc822", name: "1.eml", ..file }.encode(&mut encoded);
+    let mail = tidegate_model::mail::Mail::new(&encoded, "退款".as_bytes());
     let named: Vec<(&str, Input<'_>)> = vec![
+        ("mail", inbound(InboundAct::Mail { mail, origin: tidegate_model::mail::Origin::Program, request, retry_minutes: 60 })),
+        ("send-mail", seat(SeatAct::SendMail { claim: ClaimId(6), mail })),
         ("begin-queue", inbound(InboundAct::Begin { with: FirstOwner::Queue, request })),
         ("begin-bot", inbound(InboundAct::Begin { with: FirstOwner::Bot, request })),
         ("request-agent", inbound(InboundAct::RequestAgent { request })),

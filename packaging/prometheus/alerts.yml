@@ -55,6 +55,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} provider accounts cannot send replies or fetch messages"
           action: "Customers get no replies. Read accounts in /v1/status: each has its last error. tidegate_provider_up names them."
+      - alert: TidegateMailNotFetched
+        expr: tidegate_mail_fetch_age_seconds > 1800
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.account }}: no mail has been fetched for {{ $value }} s"
+          action: "Run tidegate mail check -c FILE, or read the account's last error in /v1/status. The mail waits in the mailbox."
       - alert: TidegateApplyBehind
         expr: tidegate_apply_lag_entries > 10000
         for: 30s

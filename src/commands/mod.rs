@@ -21,6 +21,7 @@ pub mod forecast;
 pub mod intervals;
 mod journal;
 mod judged;
+pub mod mail;
 mod merge;
 pub mod outcomes;
 mod plan;
@@ -83,6 +84,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Audit(command) => audit::run(&command, lang),
         Command::Cluster(command) => cluster::run(&command, &environment, lang),
         Command::Config(command) => config::run(&command, &environment, lang),
+        Command::Mail(command) => mail::run(&command, &environment, lang),
         Command::Api(command) => api::run(&command),
         Command::WechatSim(args) => wechat_sim::run(&args, lang),
         Command::Erlang(args) => erlang::run(&args, lang),

@@ -123,6 +123,8 @@ impl Witness for Reader<'_> {
                 ..
             }) => body,
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
+            Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
+            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }) => mail.text,
             _ => return,
         };
         let body = if self.keys.is_empty() { Some(body.to_vec()) } else { self.keys.iter().find_map(|keys| keys.text(body)) };

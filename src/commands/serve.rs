@@ -13,13 +13,20 @@ use crate::{l10n, supervise};
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::path::{Path, PathBuf};
+use tidegate_email::{Email, settings::Settings};
+use tidegate_model::AccountId;
+use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_router::auth::Role;
 use tidegate_router::http::{Rate, RateLimits};
 use tidegate_server::channels::web::Web;
 use tidegate_server::config::{self, Checked, Environment};
 use tidegate_server::system::random_token;
-use tidegate_server::{ReloadError, Server, backup};
+use tidegate_server::{Account, ReloadError, Server, backup};
 use tokio::signal::unix::{SignalKind, signal};
+
+/// The account of `--smtp`, and where in the data directory its replies go.
+const MAIL_ACCOUNT: u32 = 25;
+const MAIL_SINK: &str = "sent-mail";
 
 /// A directory that may vanish with the process.
 enum DataDir {
@@ -53,6 +60,12 @@ pub fn run(args: &Serve, environment: Environment, lang: Lang) -> Result<(), Fai
         (None, Some(_)) => DataDir::Named(checked.data_dir.clone()),
         (None, None) => DataDir::Temporary(tempfile::tempdir().context("cannot create a temporary directory")?),
     };
+    if let Some((address, tenant)) = args.smtp.zip(checked.tenants.first_mut()) {
+        let account = Account { tenant: tenant.id, account: AccountId(MAIL_ACCOUNT), name: "support".to_owned() };
+        tenant.accounts.push((account.account, AccountProfile::new(&account.name, Delivery::Push)));
+        let settings = Settings::demonstration(&account.name, MAIL_ACCOUNT, address, dir.path().join(MAIL_SINK));
+        checked.accounts.put::<Email>(account, settings);
+    }
     backup::refuse_unfinished(dir.path()).map_err(Failure::Input)?;
     Ok(runtime()?.block_on(serve(args, checked, environment, (platform, dir), lang))?)
 }
@@ -88,6 +101,7 @@ async fn serve(
         platform.introduce(&base).await?;
     }
     let phone = platform.as_ref().map(|platform| format!("{}/?who=wang", platform.address));
+    let (smtp, sink) = (server.listener("smtp"), args.smtp.map(|_| dir.path().join(MAIL_SINK)));
     let mut agents = Vec::new();
     for (tenant, seat, name) in &seats {
         if let Some(token) = server.configured_agent_token(*tenant, *seat).await? {
@@ -98,6 +112,7 @@ async fn serve(
         let line = json!({
             "address": base, "data_dir": dir.path(), "recovered": recovered(&server),
             "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
+            "smtp": smtp, "smtp_sink": sink,
         });
         println!("{line}");
     } else if supervise::is_there() {
@@ -108,6 +123,11 @@ async fn serve(
         greet(&server, &dir, lang, drawn.as_deref(), &inboxes, &agents);
         if let Some(phone) = &phone {
             println!("\n{}\n  {phone}", lang.say("simulated WeChat customer's phone:", "模拟微信客户的手机："));
+        }
+        if let Some((smtp, sink)) = smtp.zip(sink) {
+            println!("\n{}", lang.say("send an e-mail as a customer:", "以客户身份发邮件："));
+            println!("  swaks --server {smtp} --from wei@example.com --to support@shop.example");
+            println!("{} {}", lang.say("replies are written to", "回复写入"), sink.display());
         }
     }
     supervise::ready(&base);

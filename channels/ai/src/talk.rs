@@ -78,6 +78,8 @@ pub(crate) struct Talk {
     handing: Option<Deed>,
     /// Whether the customer is marked for people, once that is known.
     marked: Option<bool>,
+    /// Set in an e-mail thread: whether a program sent the newest message.
+    mail_is_automatic: Option<bool>,
     /// Messages without an answer.
     heard: VecDeque<String>,
     lines: VecDeque<Line>,
@@ -109,6 +111,7 @@ impl Talk {
             mine: false,
             handing: None,
             marked: None,
+            mail_is_automatic: None,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
             deeds: VecDeque::new(),
@@ -166,6 +169,7 @@ impl Talk {
                 }
                 self.lost();
             }
+            Item::Mail { seat: SeatId::NONE, automatic } => self.mail_is_automatic = Some(automatic),
             Item::FromCustomer => {
                 self.line(Speaker::Customer, text());
                 if !self.leaves_asides || asked(&text(), Has::Machine).is_none() {
@@ -260,6 +264,12 @@ impl Talk {
         match self.marked {
             None => return Wants::Mark,
             Some(true) if self.dialogue.is_none() => return self.pass_on(),
+            // Two programs must not answer each other.
+            Some(_) if self.mail_is_automatic == Some(true) && !self.heard.is_empty() => {
+                let handed_over = self.pass_on();
+                self.heard.clear();
+                return handed_over;
+            }
             Some(_) => {}
         }
         // A wish for a person overtakes whatever was asked before it.
@@ -390,7 +400,8 @@ impl Talk {
     /// The customer has been silent for long: the contact ends, unless something is open.
     pub(crate) fn time_out(&mut self) {
         if self.mine && self.heard.is_empty() && self.deeds.is_empty() && self.handing.is_none() {
-            self.deeds.push_back(Deed::TimeOut);
+            // Nobody acknowledges an answer by e-mail.
+            self.deeds.push_back(if self.mail_is_automatic.is_some() { Deed::End } else { Deed::TimeOut });
         }
     }
 

@@ -31,8 +31,11 @@ pub struct HealthReport {
 
 /// What an account was doing. Each recovers on its own: a working poller says nothing about replies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Operation {
+#[non_exhaustive]
+pub enum Operation {
+    /// Sending a reply.
     Send,
+    /// Fetching messages.
     Poll,
 }
 
@@ -52,7 +55,7 @@ impl State {
 
 impl Health {
     /// A healthy account, unless it calls an HTTPS address on a system that has no CA certificates.
-    pub(crate) fn new(account: &str, clock: &Clock, uses_https: bool) -> Self {
+    pub fn new(account: &str, clock: &Clock, uses_https: bool) -> Self {
         let health = Self { account: account.to_owned(), clock: Clock::clone(clock), state: Mutex::default() };
         if uses_https && !tidegate_http::client::has_ca_certificates() {
             health.broken(Operation::Send, tidegate_http::client::NO_CA_CERTIFICATES);
@@ -67,7 +70,7 @@ impl Health {
     }
 
     /// The operation succeeded.
-    pub(crate) fn worked(&self, operation: Operation) {
+    pub fn worked(&self, operation: Operation) {
         let mut state = self.state.lock();
         let was_failing = state.is_failing();
         state.errors[operation as usize] = 0;
@@ -77,17 +80,17 @@ impl Health {
     }
 
     /// The operation failed in a way that may pass: a timeout, a rate limit.
-    pub(crate) fn stumbled(&self, operation: Operation, error: impl Display) {
+    pub fn stumbled(&self, operation: Operation, error: impl Display) {
         self.record(operation, 1, error.to_string());
     }
 
     /// The operation failed in a way that needs the operator: a wrong secret, a missing permission.
-    pub(crate) fn broken(&self, operation: Operation, error: impl Display) {
+    pub fn broken(&self, operation: Operation, error: impl Display) {
         self.record(operation, TEMPORARY_ERRORS_MAX, error.to_string());
     }
 
     /// One message failed; the account itself may be fine.
-    pub(crate) fn note(&self, error: impl Display) {
+    pub fn note(&self, error: impl Display) {
         self.record(Operation::Send, 0, error.to_string());
     }
 

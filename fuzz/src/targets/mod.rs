@@ -5,6 +5,7 @@
 pub mod answers;
 pub mod channels;
 pub mod core;
+pub mod email;
 pub mod exchange;
 pub mod journal;
 pub mod model;

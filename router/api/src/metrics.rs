@@ -258,6 +258,10 @@ fn providers(node: &NodeHandle) {
         gauge!("tidegate_provider_up", &labels).set(f64::from(u8::from(!account.is_failing)));
         gauge!("tidegate_provider_last_error_timestamp_seconds", &labels)
             .set(account.last_error.map_or(0, |(_, at_s)| at_s) as f64);
+        if let Some(age_s) = account.fetch_age_s {
+            describe_gauge!("tidegate_mail_fetch_age_seconds", "Time since the mailbox was last read to its end");
+            gauge!("tidegate_mail_fetch_age_seconds", &labels).set(age_s as f64);
+        }
         for (what, value) in account.inbound {
             counter!("tidegate_provider_inbound_total", &with("what", what)).absolute(value);
         }

@@ -150,7 +150,7 @@ impl Distributor {
 
     /// Replaces the default options of the policy.
     pub fn set_options(&mut self, options: Options) {
-        self.plan.options = options;
+        self.plan.set_options(options);
     }
 
     /// Makes a kind of request known; the class is the policy's default for [`ClassName::NONE`]. Call it before contacts come:

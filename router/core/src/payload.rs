@@ -20,6 +20,8 @@ const ACCOUNT: u8 = 3;
 const POLICY: u8 = 3;
 /// Version 3 followed by options. Written only when they differ from the defaults.
 const POLICY_WITH_OPTIONS: u8 = 4;
+/// The same form, for a policy with deadlines in opening hours.
+const POLICY_IN_OPENING_HOURS: u8 = 5;
 /// Longest payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
 
@@ -52,7 +54,8 @@ pub fn policy(policy: &Policy) -> Vec<u8> {
 }
 
 pub(crate) fn policy_with_options(policy: &Policy, options: Options) -> Vec<u8> {
-    if options == Options::default() { encode(POLICY, policy) } else { encode(POLICY_WITH_OPTIONS, &(policy, options)) }
+    let version = if options.deadlines_in_opening_hours { POLICY_IN_OPENING_HOURS } else { POLICY_WITH_OPTIONS };
+    if options == Options::default() { encode(POLICY, policy) } else { encode(version, &(policy, options)) }
 }
 
 /// Reads `Admin::Agent`; `None` for anything that is not one.
@@ -83,6 +86,10 @@ pub fn read_policy_with_options(bytes: &[u8]) -> Option<(Policy, Options)> {
             // Defaults in this form would be accepted here and refused by a replica that runs the release before.
             let is_canonical = |(_, options): &(Policy, Options)| options.is_valid() && *options != Options::default();
             return decode(POLICY_WITH_OPTIONS, bytes).filter(is_canonical);
+        }
+        POLICY_IN_OPENING_HOURS => {
+            let (policy, options): (Policy, Options) = decode(POLICY_IN_OPENING_HOURS, bytes)?;
+            return options.is_valid().then_some((policy, Options { deadlines_in_opening_hours: true, ..options }));
         }
         _ => decode(POLICY, bytes),
     };

@@ -22,6 +22,7 @@ use crate::input::{
     SeatInput, TransferTo,
 };
 use crate::limits::Limits;
+use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
 use crate::output::{About, Gravity, HandOver, Role};
 use crate::provider::Undelivered;
@@ -99,6 +100,7 @@ mod kind {
     pub const CALL_BACK: u8 = 6;
     pub const ADDRESS: u8 = 7;
     pub const ANSWER: u8 = 8;
+    pub const MAIL: u8 = 9;
     pub const PROVE: u8 = 10;
     pub const DISPROVE: u8 = 11;
     pub const LATE_MESSAGE: u8 = 12;
@@ -139,6 +141,7 @@ mod kind {
     // Seats' acts go on here.
     pub const TIME_OUT: u8 = 56;
     pub const HAND_OVER: u8 = 57;
+    pub const SEND_MAIL: u8 = 58;
     pub const TICK: u8 = 64;
     pub const HASH: u8 = 65;
     pub const LEADER_STARTED: u8 = 66;
@@ -200,6 +203,8 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::EXPLAIN
                 | kind::SEND
                 | kind::SEND_FILE
+                | kind::MAIL
+                | kind::SEND_MAIL
                 | kind::WHISPER
                 | kind::ORDER)
         )
@@ -291,6 +296,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Undelivered { why, .. } => (kind::UNDELIVERED, u16::from(why as u8)),
                 InboundAct::Explain { about, .. } => (kind::EXPLAIN, u16::from(about as u8)),
                 InboundAct::Flag { gravity, .. } => (kind::FLAG, u16::from(gravity as u8)),
+                InboundAct::Mail { origin, .. } => (kind::MAIL, u16::from(origin as u8)),
             };
             w.head(tenant, kind, small, i.conversation.0, i.event.0, i.customer.0);
             w.u32(i.account.0);
@@ -299,6 +305,11 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } => w.request(request),
                 InboundAct::Message { body } | InboundAct::Address { address: body } => w.out.extend_from_slice(body),
                 InboundAct::Leave => {}
+                InboundAct::Mail { mail, request, retry_minutes, .. } => {
+                    w.request(request);
+                    w.u16(*retry_minutes);
+                    mail.encode(w.out);
+                }
                 InboundAct::File { file, .. } => file.encode(w.out),
                 InboundAct::CallBack { after } => w.u64(after.0),
                 InboundAct::Answer { contact, .. } => w.u64(contact.0),
@@ -349,6 +360,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 SeatAct::Order { claim, .. } => (kind::ORDER, claim.0),
                 SeatAct::TimeOut { claim } => (kind::TIME_OUT, claim.0),
                 SeatAct::HandOver { claim, .. } => (kind::HAND_OVER, claim.0),
+                SeatAct::SendMail { claim, .. } => (kind::SEND_MAIL, claim.0),
             };
             w.head(tenant, kind, 0, u128::from(s.seat.0), s.command.0, argument);
             match &s.act {
@@ -365,6 +377,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 }
                 SeatAct::Send { body, .. } | SeatAct::Whisper { body, .. } => w.out.extend_from_slice(body),
                 SeatAct::SendFile { file, .. } => file.encode(w.out),
+                SeatAct::SendMail { mail, .. } => mail.encode(w.out),
                 SeatAct::HandOver { queue, why, .. } => {
                     w.u64(queue.0);
                     w.out.push(*why as u8);
@@ -499,6 +512,10 @@ impl<'a> Reader<'a> {
         let offset = self.at;
         FileRef::decode(self.rest(), offset)
     }
+    fn mail(&mut self) -> Result<Mail<'a>, CodecError> {
+        let offset = self.at;
+        Mail::decode(self.rest(), offset)
+    }
     fn request(&mut self) -> Result<ContactRequest, CodecError> {
         let mut r = ContactRequest {
             queue: QueueName(self.u64()?),
@@ -541,7 +558,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let argument = r.u64()?;
     let input = match kind {
         kind::BEGIN..=kind::FLAG => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT | kind::HAND_OVER => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
         kind::POLICY => Input::Admin(Admin::Policy { hash: r.take()?, plan: r.rest() }),
         kind::AGENT => Input::Admin(Admin::Agent { seat: SeatId(narrow(key)?), profile: r.rest() }),
@@ -608,7 +625,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
             InboundAct::Answer { contact: ContactId(r.u64()?), word }
         }
         kind::PROVE => {
-            let by = Evidence::ALL.get(usize::from(small >> 8)).copied();
+            let by = Evidence::KNOWN.get(usize::from(small >> 8)).copied();
             let witness = [Witness::Channel, Witness::Platform].get(usize::from(small & 0xff)).copied();
             let (Some(by), Some(witness)) = (by, witness) else { return Err(CodecError::Field { offset: 2 }) };
             InboundAct::Prove { identity: IdentityId(r.u128()?), by, witness }
@@ -626,6 +643,10 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         kind::FLAG => {
             let gravity = *Gravity::ALL.get(usize::from(small)).ok_or(CodecError::Field { offset: 2 })?;
             InboundAct::Flag { rule: ReasonName(r.u64()?), gravity, shows: [r.u32()?, r.u32()?] }
+        }
+        kind::MAIL => {
+            let origin = *Origin::ALL.get(usize::from(small)).ok_or(CodecError::Field { offset: 2 })?;
+            InboundAct::Mail { origin, request: r.request()?, retry_minutes: r.u16()?, mail: r.mail()? }
         }
         kind::LEAVE => InboundAct::Leave,
         other => return Err(CodecError::Kind(other)),
@@ -670,6 +691,7 @@ fn seat_input<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argument: u
             };
             SeatAct::Order { claim, kind, urgent, note: r.rest() }
         }
+        kind::SEND_MAIL => SeatAct::SendMail { claim, mail: r.mail()? },
         kind::TIME_OUT => SeatAct::TimeOut { claim },
         kind::HAND_OVER => {
             let queue = QueueName(r.u64()?);

@@ -6,7 +6,7 @@
 
 use crate::name::{QueueName, ReasonName};
 use crate::policy::{Closed, Policy};
-use crate::time::Timestamp;
+use crate::time::{Millis, Timestamp};
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,31 @@ impl Hours {
         let local = (at.0 / 1_000) as i64 + i64::from(self.offset_s(at));
         let (day, minute) = (local.div_euclid(86_400) as i32, (local.rem_euclid(86_400) / 60) as u16);
         self.spans(day).iter().any(|(from, to)| (*from..*to).contains(&minute))
+    }
+
+    /// When it will have been open for `span`, counted from `from`; [`Timestamp::NEVER`] if not within 400 days.
+    pub fn after_open(&self, from: Timestamp, span: Millis) -> Timestamp {
+        const DAY_MS: i64 = 86_400_000;
+        let (mut at, mut left) = (from, span.0);
+        while left > 0 {
+            if at.since(from).0 > (HORIZON_DAYS * DAY_MS) as u64 || at == Timestamp::NEVER {
+                return Timestamp::NEVER;
+            }
+            // Nothing changes before the next edge of a span, midnight or clock change.
+            let local = at.0 as i64 + i64::from(self.offset_s(at)) * 1_000;
+            let (day, ms) = (local.div_euclid(DAY_MS) as i32, local.rem_euclid(DAY_MS));
+            let edges = self.spans(day).iter().flat_map(|(from, to)| [*from, *to]).map(|minute| i64::from(minute) * 60_000);
+            let mut step = (edges.filter(|edge| *edge > ms).min().unwrap_or(DAY_MS) - ms) as u64;
+            if let Some((change, _)) = self.offsets.get(self.offsets.partition_point(|(from, _)| *from <= at)) {
+                step = step.min(change.since(at).0);
+            }
+            if self.is_open(at) {
+                step = step.min(left);
+                left -= step;
+            }
+            at = at + Millis(step);
+        }
+        at
     }
 
     /// The first opening after `at`; none if it stays closed for 400 days.
@@ -134,6 +159,15 @@ mod tests {
                     assert_eq!(hours.next_opening(at), next, "zone {zone}, {at:?}");
                 }
             }
+            for start in (6 * 1_440..18 * 1_440).step_by(97) {
+                let mut open = (start..).filter(|minute| hours.is_open(Timestamp(minute * MINUTE)));
+                let end = open.nth(599).map(|minute| Timestamp((minute + 1) * MINUTE));
+                assert_eq!(Some(hours.after_open(Timestamp(start * MINUTE), Millis(600 * MINUTE))), end, "zone {zone}, {start}");
+            }
+            assert_eq!(
+                Hours { week: Default::default(), ..hours.clone() }.after_open(Timestamp(20 * DAY), Millis(1)),
+                Timestamp::NEVER
+            );
             assert_eq!(Hours { week: Default::default(), ..hours }.next_opening(Timestamp(20 * DAY)), None);
         }
     }

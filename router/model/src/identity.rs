@@ -23,11 +23,15 @@ pub enum Evidence {
     UnionId,
     /// He confirmed a telephone: a code that was sent there came back.
     Phone,
+    /// The same e-mail address. From a mailbox this is only what the sender claims.
+    Email,
 }
 
 impl Evidence {
-    /// All of them, each at its number.
+    /// The first three; [`Self::KNOWN`] has all.
     pub const ALL: [Self; 3] = [Self::Token, Self::UnionId, Self::Phone];
+    /// All of them, each at its number.
+    pub const KNOWN: &'static [Self] = &[Self::Token, Self::UnionId, Self::Phone, Self::Email];
 
     /// A short name for programs.
     pub const fn slug(self) -> &'static str {
@@ -35,12 +39,13 @@ impl Evidence {
             Self::Token => "token",
             Self::UnionId => "union_id",
             Self::Phone => "phone",
+            Self::Email => "email",
         }
     }
 
     /// The one of this name.
     pub fn of(slug: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|evidence| evidence.slug() == slug)
+        Self::KNOWN.iter().copied().find(|evidence| evidence.slug() == slug)
     }
 }
 

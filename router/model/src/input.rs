@@ -11,6 +11,7 @@ use crate::ids::{
     TenantId, Term,
 };
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
+use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
 use crate::output::{About, Gravity, HandOver, Role};
 use crate::provider::Undelivered;
@@ -191,6 +192,17 @@ pub enum InboundAct<'a> {
         /// Of which identity.
         identity: IdentityId,
     },
+    /// An e-mail, from [`MAIL_SINCE`](crate::mail::MAIL_SINCE) on.
+    Mail {
+        /// The message.
+        mail: Mail<'a>,
+        /// Who wrote it.
+        origin: Origin,
+        /// What a contact that it begins asks for.
+        request: ContactRequest,
+        /// For how many minutes the account's replies are tried, from now on.
+        retry_minutes: u16,
+    },
 }
 
 /// Who has a contact when it begins.
@@ -366,6 +378,13 @@ pub enum SeatAct<'a> {
         queue: QueueName,
         /// Why.
         why: HandOver,
+    },
+    /// Sends a finished e-mail to the customer of a claim, from [`MAIL_SINCE`](crate::mail::MAIL_SINCE) on.
+    SendMail {
+        /// The claim.
+        claim: ClaimId,
+        /// The message.
+        mail: Mail<'a>,
     },
 }
 

@@ -24,6 +24,7 @@ pub mod ids;
 pub mod input;
 pub mod level;
 pub mod limits;
+pub mod mail;
 pub mod mask;
 pub mod name;
 pub mod output;

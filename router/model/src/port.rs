@@ -87,6 +87,12 @@ pub trait Ingress: Send + Sync + 'static {
         Box::pin(core::future::ready(Ok(())))
     }
 
+    /// The version of the deciding code that a tenant runs. In a cluster it rises once every node knows it.
+    fn logic_version(&self, tenant: TenantId) -> BoxFuture<Result<u32, PortError>> {
+        let _ = tenant;
+        Box::pin(core::future::ready(Err(PortError::Unknown)))
+    }
+
     /// Registers a connection of the conversation; it is woken for every later item until the guard is dropped.
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch>;
 

@@ -22,7 +22,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tidegate_channels::channel::{Host, Running, RunsOn, Terms};
+use tidegate_channels::channel::{Host, Running, RunsOn, Started, Terms};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_model::policy;
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
@@ -55,6 +55,8 @@ struct Group {
     running: Vec<Arc<dyn Running>>,
     /// Those with replies to send.
     accounts: HashMap<OutboxKey, (Account, Arc<dyn Running>)>,
+    /// Those whose channel listens here, wherever they run.
+    listening: HashMap<OutboxKey, (Account, Arc<dyn Running>)>,
 }
 
 /// One cell's view of the channels.
@@ -103,7 +105,14 @@ impl Channels {
             known.extend(own.map(|one| (one.account.name.clone(), (key(&one.account), kind.terms(one, &host)))));
         }
         let (local, led): (Vec<_>, Vec<_>) = registry.0.into_iter().partition(runs_here);
-        let (known, local) = (Arc::new(known), Arc::new(Group::start(&local, &accounts, &host, cells.first()).await?));
+        let mut group = Group::start(&local, &accounts, &host, cells.first()).await?;
+        for kind in local.iter().chain(&led) {
+            let Some(started) = kind.listen(&accounts, host.clone()).await else { continue };
+            let listener = group.add(kind.section(), started, cells.first())?;
+            let own = accounts.0.iter().filter(|one| one.section == kind.section());
+            group.listening.extend(own.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&listener)))));
+        }
+        let (known, local) = (Arc::new(known), Arc::new(group));
         let all: Vec<_> = cells.all().iter().map(|node| Cell::open(node, &local, &known)).collect();
         let follow = |cell: &Arc<Cell>| {
             let cluster = cell.node.cluster()?.clone();
@@ -114,6 +123,10 @@ impl Channels {
             Router::new().route("/v1/callbacks/{account}", any(callback)).with_state((cells.clone(), all.clone().into()));
         let routes = local.running.iter().fold(callbacks, |routes, channel| routes.merge(channel.routes()));
         Ok((routes, Self { local, cells: all, following }))
+    }
+
+    pub fn listeners(&self) -> Vec<(&'static str, std::net::SocketAddr)> {
+        self.local.running.iter().flat_map(|channel| channel.listeners()).collect()
     }
 
     pub fn senders(&self) -> Senders {
@@ -138,19 +151,24 @@ impl Group {
             if own.is_empty() && kind.runs_on() == RunsOn::Leader {
                 continue;
             }
-            let started = kind.start(accounts, host.clone()).await.map_err(|error| anyhow!(error));
-            let channel: Arc<dyn Running> = started.with_context(|| format!("[[tenant.{}]] did not start", kind.section()))?.into();
-            for gauge in channel.gauges() {
-                // Weak: channels hold the node, so the node's gauges must not hold them.
-                let (name, channel) = (gauge.name, Arc::downgrade(&channel));
-                let used = move || channel.upgrade()?.gauges().iter().find(|g| g.name == name).map(|g| g.used as u64);
-                node.gauges().register(name, gauge.limit as u64, used);
-            }
+            let channel = group.add(kind.section(), kind.start(accounts, host.clone()).await, node)?;
             let sending = own.iter().filter(|one| one.delivery == policy::Delivery::Push);
             group.accounts.extend(sending.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
-            group.running.push(channel);
         }
         Ok(group)
+    }
+
+    fn add(&mut self, section: &str, started: Started, node: &NodeHandle) -> anyhow::Result<Arc<dyn Running>> {
+        let started = started.map_err(|error| anyhow!(error));
+        let channel: Arc<dyn Running> = started.with_context(|| format!("[[tenant.{section}]] did not start"))?.into();
+        for gauge in channel.gauges() {
+            // Weak: channels hold the node, so the node's gauges must not hold them.
+            let (name, channel) = (gauge.name, Arc::downgrade(&channel));
+            let used = move || channel.upgrade()?.gauges().iter().find(|g| g.name == name).map(|g| g.used as u64);
+            node.gauges().register(name, gauge.limit as u64, used);
+        }
+        self.running.push(Arc::clone(&channel));
+        Ok(channel)
     }
 }
 
@@ -197,11 +215,11 @@ impl Cell {
 
     fn report(&self) -> Vec<AccountStatus> {
         let status = |(key, _): &(OutboxKey, Terms)| {
-            let (account, channel) = self.find(*key)?;
+            let (account, channel) = self.find(*key).or_else(|| self.local.listening.get(key).cloned())?;
             let (found, mut status) =
                 (channel.health(&account).unwrap_or_default(), AccountStatus::new(account.tenant, account.name));
             (status.is_failing, status.last_error) = (found.health.is_failing, found.health.last_error);
-            (status.inbound, status.replies) = (found.inbound, found.replies);
+            (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
             Some(status)
         };
         let mut all: Vec<_> = self.residents().filter_map(status).collect();

@@ -28,7 +28,12 @@ pub struct Registry(pub(crate) Vec<Arc<dyn Kind>>);
 
 impl Default for Registry {
     fn default() -> Self {
-        Self(Vec::new()).with(web::Web::default()).with(providers::WeChat).with(providers::WeCom).with(providers::Profiles)
+        Self(Vec::new())
+            .with(web::Web::default())
+            .with(providers::WeChat)
+            .with(providers::WeCom)
+            .with(providers::Profiles)
+            .with(tidegate_email::Email::default())
     }
 }
 
@@ -41,6 +46,13 @@ impl Registry {
         }
         self
     }
+}
+
+/// The routes of the built-in channels, for the API document.
+pub fn openapi() -> utoipa::openapi::OpenApi {
+    let mut document = tidegate_channels::openapi();
+    tidegate_email::describe(&mut document);
+    document
 }
 
 type AnyConfig = Arc<dyn Any + Send + Sync>;
@@ -143,6 +155,7 @@ pub(crate) trait Kind: Send + Sync {
     fn terms(&self, account: &Configured, host: &Host) -> Terms;
     fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Vec<&'static str>;
     fn start(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Started>;
+    fn listen(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Option<Started>>;
 }
 
 impl<C: Channel> Kind for C {
@@ -182,5 +195,9 @@ impl<C: Channel> Kind for C {
 
     fn start(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Started> {
         Box::pin(Channel::start(self, accounts.of::<C>(), host))
+    }
+
+    fn listen(&self, accounts: &Accounts, host: Host) -> BoxFuture<'_, Option<Started>> {
+        Box::pin(Channel::listen(self, accounts.of::<C>(), host))
     }
 }

@@ -16,6 +16,7 @@ use tidegate_router::auth::Role;
 use tidegate_router::cell::CellConfig;
 use tidegate_router::events::EventsConfig;
 use tidegate_router::http::RateLimits;
+use tidegate_router::log_time::ClockSource;
 use tidegate_router::node::NodeConfig;
 use tidegate_router::webhook::WebhooksConfig;
 
@@ -32,6 +33,7 @@ pub struct Builder {
     rates: RateLimits,
     tokens: Vec<(String, Role, String)>,
     set_log_level: Option<SetLogLevel>,
+    clock: Option<std::sync::Arc<dyn ClockSource>>,
 }
 
 impl Builder {
@@ -64,6 +66,12 @@ impl Builder {
     /// Overrides `listen`.
     pub fn listen(self, address: impl Into<String>) -> Self {
         Self { listen: Some(address.into()), ..self }
+    }
+
+    /// Another source of log time, so that tests need not wait for deadlines.
+    #[doc(hidden)]
+    pub fn clock(self, clock: std::sync::Arc<dyn ClockSource>) -> Self {
+        Self { clock: Some(clock), ..self }
     }
 
     /// Other rate limits for the API.
@@ -105,7 +113,7 @@ impl Builder {
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;
         let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
-        let parts = Parts {
+        let mut parts = Parts {
             listen: self.listen.unwrap_or_else(|| checked.listen.clone()),
             cells: (1..=count).map(|cell| cell_of(&checked, dir, CellId(cell))).collect(),
             cluster: checked.cluster.clone(),
@@ -123,6 +131,9 @@ impl Builder {
             http: checked.http,
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
+        if let Some(clock) = &self.clock {
+            parts.cells.iter_mut().for_each(|node| node.cell.source = clock.clone());
+        }
         let mut server = Server::assemble(parts, dir).await?;
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();

@@ -142,7 +142,8 @@ impl Server {
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
         let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
-        let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone());
+        let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
+        let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
         host.ai_seats.clone_from(&machines);
         let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
         let adjust = move |config: &mut Config| {
@@ -189,7 +190,7 @@ impl Server {
             let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https));
         }
-        let others = Some(tidegate_channels::openapi());
+        let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
@@ -237,6 +238,11 @@ impl Server {
     /// Base address for clients.
     pub fn base(&self) -> String {
         format!("http://{}", self.address)
+    }
+
+    /// The address of the first listener that a channel opened for a protocol, such as `smtp`.
+    pub fn listener(&self, protocol: &str) -> Option<SocketAddr> {
+        self.channels.listeners().into_iter().find_map(|(own, address)| (own == protocol).then_some(address))
     }
 
     /// An agent's token, good for a day.

@@ -69,6 +69,7 @@ tidegate-serve = 启动节点：路由、网页聊天、坐席工作台和管理
     .dir = 数据目录，优先于配置文件；两者都未指定时使用临时目录
     .auth-failures = 每个地址每秒允许的认证失败次数，突发上限为其 20 倍。经过代理时，所有客户端共用一个地址
     .wechat-sim = 添加一个模拟的微信账号，并提供模拟客户手机的网页
+    .smtp = 为演示租户添加邮箱 support@shop.example，并在 IP:PORT 上监听 SMTP。回复写入数据目录
     .ai = 启动先由 AI 坐席接待的演示租户；使用指定的 FAQ，或内置的网店 FAQ
     .json = 以一行 JSON 输出启动信息
 
@@ -96,6 +97,13 @@ tidegate-api = 导出 HTTP API 的 OpenAPI 文档和错误参考
 tidegate-api-openapi = 输出 OpenAPI 3.1 文档
 tidegate-api-problems = 以 Markdown 输出所有错误类型的参考
     .dir = 改为向此目录写入文件，每种错误类型一页；目录不存在时自动创建
+
+tidegate-mail = 测试邮件渠道的连接
+tidegate-mail-check = 测试每个邮箱的登录、文件夹和发信。不会收取邮件；不加 --to 也不会发出邮件
+    .config = 配置文件
+    .mailbox = 只测试此名称的邮箱
+    .to = 同时向此地址发送一封测试邮件
+    .json = 以 JSON 输出结果
 
 tidegate-wechat-sim = 运行微信平台模拟器，无需账号即可测试
     .listen = 监听地址，格式为 HOST:PORT

@@ -68,6 +68,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-answers", &["tidegate-model"]),
     ("tidegate-model-client", &["tidegate-http"]),
     ("tidegate-channels", &["tidegate-http", "tidegate-model"]),
+    ("tidegate-email", &["tidegate-channels", "tidegate-http", "tidegate-model"]),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),

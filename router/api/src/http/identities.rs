@@ -25,8 +25,8 @@ use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
 /// Words of the field `by`.
-pub(super) const EVIDENCE: [(&str, Evidence); 3] =
-    [("token", Evidence::Token), ("union_id", Evidence::UnionId), ("phone", Evidence::Phone)];
+pub(super) const EVIDENCE: [(&str, Evidence); 4] =
+    [("token", Evidence::Token), ("union_id", Evidence::UnionId), ("phone", Evidence::Phone), ("email", Evidence::Email)];
 
 /// A customer's verified identities and linked conversations.
 #[derive(Serialize, ToSchema)]
@@ -67,7 +67,12 @@ pub(super) fn shape() -> RefOr<Schema> {
         shape::object(&[("by", true, shape::words(&[word])), ("value", true, value), ("account", false, account())])
     };
     let text = || shape::line(1, CUSTOMER_BYTES_MAX);
-    shape::one_of(vec![one("token", text()), one("union_id", text()), one("phone", shape::pattern(r"^\+[1-9][0-9]{6,14}$"))])
+    shape::one_of(vec![
+        one("token", text()),
+        one("union_id", text()),
+        one("email", text()),
+        one("phone", shape::pattern(r"^\+[1-9][0-9]{6,14}$")),
+    ])
 }
 
 impl Identities {
@@ -121,6 +126,13 @@ pub(super) async fn prove(Path((tenant, conversation)): Path<(String, String)>, 
         fields.end()?;
         if by == Evidence::Phone && !is_phone(&value) {
             return Err(Problem::field("/value", "expected a phone number in international format: + and 7 to 15 digits"));
+        }
+        let value = if by == Evidence::Email { value.to_lowercase() } else { value.to_string() };
+        if by == Evidence::Email {
+            let version = api.node(tenant).query(tenant, |machine| machine.version()).await;
+            if version.map_err(|error| Problem::of_port(&error))? < tidegate_model::mail::MAIL_SINCE {
+                return Err(Problem::field("/by", "`email` needs routing logic version 7; upgrade every node"));
+            }
         }
         let account = match account {
             AccountId::NONE => known(api, tenant, id).await?.0,
@@ -196,7 +208,7 @@ mod tests {
     #[test]
     fn every_evidence_has_its_word() {
         for (at, (word, by)) in EVIDENCE.into_iter().enumerate() {
-            assert_eq!((by, by.slug()), (Evidence::ALL[at], word));
+            assert_eq!((by, by.slug()), (Evidence::KNOWN[at], word));
         }
     }
 }

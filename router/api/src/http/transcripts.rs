@@ -55,7 +55,7 @@ pub(super) struct TranscriptRow {
     /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
     #[serde(skip_serializing_if = "Option::is_none")]
     role: Option<&'static str>,
-    /// With `undelivered` and `in_doubt`: the number of the message. With `explained`: of the question.
+    /// With `undelivered`, `in_doubt` and `sent`: the number of the message. With `explained`: of the question.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<u32>,
     /// With `undelivered`: `refused`, `reply_budget_spent`, `reply_window_closed`, `recipient`, `content` or `account`. With `handed_over`: `asked`, `marked`, `topic`, `faq`, `approval`, `returned`,
@@ -77,7 +77,7 @@ pub(super) struct TranscriptRow {
     /// With `order`.
     #[serde(skip_serializing_if = "Option::is_none")]
     kind: Option<String>,
-    /// With `identity_proved` and `identity_taken_back`: `token`, `union_id` or `phone`.
+    /// With `identity_proved` and `identity_taken_back`: `token`, `union_id`, `phone` or `email`.
     #[serde(skip_serializing_if = "Option::is_none")]
     by: Option<&'static str>,
     /// With `late`.
@@ -160,6 +160,11 @@ pub(super) enum RowKind {
     IdentityProved,
     /// A verified identity was revoked.
     IdentityTakenBack,
+    /// A whole e-mail as a `file`, with a `seat` if an agent sent it. Its text follows as a message, unless it is an absence notice
+    /// or a delivery report.
+    Mail,
+    /// The mail server accepted the message `of`.
+    Sent,
     /// An item type from a later release.
     Other,
 }
@@ -280,6 +285,10 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Left { seat: who, role } => TranscriptRow { seat: seat(who), role: Some(role.slug()), ..row(RowKind::Left) },
         Item::Whispered { seat: by } => TranscriptRow { seat: seat(by), text: text(), ..row(RowKind::Whispered) },
         Item::Undelivered { n, why } => TranscriptRow { of: Some(n), why: Some(why.slug()), ..row(RowKind::Undelivered) },
+        Item::Mail { seat: by, .. } => {
+            TranscriptRow { seat: seat(by).filter(|_| !by.is_none()), file: file(), ..row(RowKind::Mail) }
+        }
+        Item::Sent { n } => TranscriptRow { of: Some(n), ..row(RowKind::Sent) },
         Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },
         Item::Surveyed { contact, questions } => {
             let asks = Some(questions.iter().map(Question::slug).collect());

@@ -158,8 +158,8 @@ impl Transcripts {
         max: usize,
     ) -> Option<Option<Vec<TranscriptItem>>> {
         let left = Cell::new(RECENT_BYTES_MAX);
-        let found = self.read_with(tenant, conversation, after, max, |index, position| {
-            let body = index.tail.body(position).ok_or(LogError::NotKept { position })?;
+        let found = self.read_with(tenant, conversation, after, max, |index, position, is_file| {
+            let body = index.tail.body(position, is_file).ok_or(LogError::NotKept { position })?;
             left.set(left.get().checked_sub(body.len()).ok_or(LogError::NotKept { position })?);
             Ok(body)
         });
@@ -172,7 +172,7 @@ impl Transcripts {
         conversation: ConversationId,
         after: u32,
         max: usize,
-        body_at: impl Fn(&Self, u64) -> Result<Arc<[u8]>, LogError>,
+        body_at: impl Fn(&Self, u64, bool) -> Result<Arc<[u8]>, LogError>,
     ) -> Result<Option<Vec<TranscriptItem>>, LogError> {
         let (others, max) = (self.others(tenant), max.min(READ_MAX));
         let (from, most) = if others.is_empty() { (after, max) } else { (0, usize::MAX) };
@@ -186,7 +186,7 @@ impl Transcripts {
             let body = match found.position {
                 None => Arc::from(GONE),
                 Some(position) => {
-                    let body = body_at(index, position)?;
+                    let body = body_at(index, position, found.item.is_file())?;
                     if self.sealer.as_ref().is_some_and(|sealer| sealer.lacks(tenant, conversation, &found.item, &body)) {
                         return Err(LogError::Elsewhere);
                     }
@@ -208,7 +208,7 @@ impl Transcripts {
         parts.sort_by_key(|(_, (at, _))| *at);
         for (index, (_, positions)) in parts.into_iter().rev() {
             for position in positions.into_iter().rev() {
-                let body = self.opened(tenant, &Item::FileFromCustomer, index.body(position)?);
+                let body = self.opened(tenant, &Item::FileFromCustomer, index.body(position, true)?);
                 if let Ok(file) = FileRef::decode(&body, 0)
                     && file.hash == hash
                 {
@@ -234,7 +234,7 @@ impl Transcripts {
             };
             for ((tenant, conversation), positions) in places {
                 for position in positions {
-                    let body = self.body(position)?;
+                    let body = self.body(position, true)?;
                     if *self.opened(TenantId(tenant), &Item::FileFromCustomer, Arc::clone(&body)) == *ERASED {
                         continue;
                     }
@@ -253,11 +253,11 @@ impl Transcripts {
         }
     }
 
-    fn body(&self, position: u64) -> Result<Arc<[u8]>, LogError> {
+    fn body(&self, position: u64, is_file: bool) -> Result<Arc<[u8]>, LogError> {
         if position == ELSEWHERE {
             return Err(LogError::Elsewhere);
         }
-        if let Some(body) = self.tail.body(position) {
+        if let Some(body) = self.tail.body(position, is_file) {
             return Ok(body);
         }
         let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
@@ -265,7 +265,7 @@ impl Transcripts {
             return Err(LogError::Failed { what: "the cell has stopped".to_owned() });
         };
         match files.read(position) {
-            Ok(entry) => Ok(Arc::from(body_of(&entry))),
+            Ok(entry) => Ok(Arc::from(body_of(&entry, is_file))),
             Err(LogError::NotKept { .. }) => Ok(Arc::from(GONE)),
             Err(error) => Err(error),
         }
@@ -338,9 +338,19 @@ impl Transcripts {
     }
 }
 
-/// The body of a message's entry, or what a file's entry says of it; empty for every other entry.
-pub(crate) fn body_of(entry: &[u8]) -> &[u8] {
+/// The body of a message's entry, or what a file's entry says of it; empty for every other entry. An e-mail has both.
+pub(crate) fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
     match codec::decode(entry).map(|entry| entry.input) {
+        Ok(
+            Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
+            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }),
+        ) => {
+            if is_file {
+                mail.file
+            } else {
+                mail.text
+            }
+        }
         // A file's facts are the end of its entry, behind the account and the number of a customer's.
         Ok(Input::Inbound(Inbound { act: InboundAct::File { .. }, .. })) => entry.get(codec::HEAD_BYTES + 8..).unwrap_or(GONE),
         Ok(Input::Seat(SeatInput { act: SeatAct::SendFile { .. }, .. })) => entry.get(codec::HEAD_BYTES..).unwrap_or(GONE),

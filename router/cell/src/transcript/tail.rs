@@ -51,10 +51,10 @@ impl Tail {
     }
 
     /// The body at a position, when it is still here.
-    pub fn body(&self, position: u64) -> Option<Arc<[u8]>> {
+    pub fn body(&self, position: u64, is_file: bool) -> Option<Arc<[u8]>> {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let at = kept.entries.binary_search_by_key(&position, |(at, _)| *at).ok()?;
-        Some(Arc::from(body_of(&kept.entries[at].1)))
+        Some(Arc::from(body_of(&kept.entries[at].1, is_file)))
     }
 }
 
@@ -85,14 +85,14 @@ mod tests {
         let cost = message(b"12345678").len() + OVERHEAD;
         let tail = Tail::new(3 * cost);
         tail.add((1..=4).map(|n| (n * 10, message(format!("body {n:03}").as_bytes()))));
-        assert_eq!(tail.body(10), None);
+        assert_eq!(tail.body(10, false), None);
         for n in 2..=4_u64 {
-            assert_eq!(tail.body(n * 10).as_deref(), Some(format!("body {n:03}").as_bytes()));
+            assert_eq!(tail.body(n * 10, false).as_deref(), Some(format!("body {n:03}").as_bytes()));
         }
-        assert_eq!(tail.body(25), None);
+        assert_eq!(tail.body(25, false), None);
         assert_eq!(tail.gauge(), (3 * cost as u64, 3 * cost as u64));
         tail.add(std::iter::once((50, message(&vec![b'x'; 10 * cost]))));
-        assert_eq!(tail.body(50), None, "one that is longer than the bound is not kept and drives nobody out");
-        assert!(tail.body(40).is_some());
+        assert_eq!(tail.body(50, false), None, "one that is longer than the bound is not kept and drives nobody out");
+        assert!(tail.body(40, false).is_some());
     }
 }

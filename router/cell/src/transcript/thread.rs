@@ -1,7 +1,7 @@
 //! One conversation's items, packed: about eight bytes a message, so that 100,000 open conversations stay small.
 //!
 //! ```text
-//! item  := varint(ms since the item before) tag field*        fields of tags 3, 4, 8, 9, 12, 17, 34 begin with
+//! item  := varint(ms since the item before) tag field*        fields of tags 3, 4, 8, 9, 12, 17, 34, 36, 37 begin with
 //! field := varint | u64 (names and ids that are hashes)        varint(zigzag(position − position of the body before))
 //! ```
 //!
@@ -72,6 +72,9 @@ const LATE: u8 = 32;
 const HANDED_OVER: u8 = 33;
 const EXPLAINED: u8 = 34;
 const FLAGGED: u8 = 35;
+const MAIL: u8 = 36;
+const AUTOMATIC_MAIL: u8 = 37;
+const SENT: u8 = 38;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -135,8 +138,10 @@ impl Thread {
                 });
                 self.position(added.body);
             }
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } | Item::Whispered { seat } => {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } | Item::Whispered { seat } | Item::Mail { seat, .. } => {
                 self.items.push(match added.item {
+                    Item::Mail { automatic: false, .. } => MAIL,
+                    Item::Mail { .. } => AUTOMATIC_MAIL,
                     Item::Whispered { .. } => WHISPERED,
                     Item::FileFromSeat { .. } => FILE_FROM_SEAT,
                     _ => FROM_SEAT,
@@ -160,6 +165,7 @@ impl Thread {
                 self.tagged(UNDELIVERED, u64::from(n));
                 self.items.push(why as u8);
             }
+            Item::Sent { n } => self.tagged(SENT, u64::from(n)),
             Item::InDoubt { n } => self.tagged(IN_DOUBT, u64::from(n)),
             Item::Surveyed { contact, questions } => {
                 self.tagged(SURVEYED, contact.0);
@@ -336,12 +342,13 @@ impl Walk<'_> {
                     _ => Item::Address,
                 }
             }
-            FROM_SEAT | FILE_FROM_SEAT | WHISPERED => {
+            FROM_SEAT | FILE_FROM_SEAT | WHISPERED | MAIL | AUTOMATIC_MAIL => {
                 position = self.position()?;
                 let seat = SeatId(self.varint()?);
                 match tag {
                     FROM_SEAT => Item::FromSeat { seat },
                     FILE_FROM_SEAT => Item::FileFromSeat { seat },
+                    MAIL | AUTOMATIC_MAIL => Item::Mail { seat, automatic: tag == AUTOMATIC_MAIL },
                     _ => Item::Whispered { seat },
                 }
             }
@@ -358,6 +365,7 @@ impl Walk<'_> {
                 let n = u32::try_from(self.varint()?).ok()?;
                 Item::Undelivered { n, why: *Undelivered::ALL.get(usize::from(self.byte()?))? }
             }
+            SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
             SURVEYED => Item::Surveyed { contact: ContactId(self.varint()?), questions: Questions::of_code(self.byte()?)? },
             ANSWERED => Item::Answered { contact: ContactId(self.varint()?), word: Word::of_code(self.byte()?)? },
@@ -385,7 +393,7 @@ impl Walk<'_> {
                 Item::Explained { of, about: *About::ALL.get(usize::from(self.byte()?))? }
             }
             PROVED | TAKEN_BACK => {
-                Item::Identity { by: *Evidence::ALL.get(usize::try_from(self.varint()?).ok()?)?, stands: tag == PROVED }
+                Item::Identity { by: *Evidence::KNOWN.get(usize::try_from(self.varint()?).ok()?)?, stands: tag == PROVED }
             }
             _ => Item::Transferred,
         };
@@ -464,6 +472,8 @@ mod tests {
             any::<u64>().prop_map(|due| Item::CallbackMissed { due: Timestamp(due) }),
             (any::<u32>(), 0_usize..6).prop_map(|(n, why)| Item::Undelivered { n, why: Undelivered::ALL[why] }),
             any::<u32>().prop_map(|n| Item::InDoubt { n }),
+            any::<u32>().prop_map(|n| Item::Sent { n }),
+            any::<(u64, bool)>().prop_map(|(seat, automatic)| Item::Mail { seat: SeatId(seat), automatic }),
             (any::<u64>(), 1_u8..8).prop_map(|(c, set)| {
                 Item::Surveyed { contact: ContactId(c), questions: Questions::of_code(set).expect("a set of three") }
             }),
@@ -482,7 +492,7 @@ mod tests {
             }),
             (any::<u32>(), 0..About::ALL.len()).prop_map(|(of, about)| Item::Explained { of, about: About::ALL[about] }),
             (0..HandOver::ALL.len()).prop_map(|why| Item::HandedOver { why: HandOver::ALL[why] }),
-            (0..Evidence::ALL.len(), any::<bool>()).prop_map(|(by, stands)| Item::Identity { by: Evidence::ALL[by], stands }),
+            (0..Evidence::KNOWN.len(), any::<bool>()).prop_map(|(by, stands)| Item::Identity { by: Evidence::KNOWN[by], stands }),
             any::<u64>().prop_map(|r| Item::Ended { exit: Exit::Refused(ReasonName(r)) }),
             Just(Item::Ended { exit: Exit::Served }),
             Just(Item::Ended { exit: Exit::Failed }),

@@ -14,11 +14,15 @@ use tidegate_model::Millis;
 pub struct Options {
     /// How long an agent who declined, missed or transferred a contact is not offered it again, while another agent could serve it.
     pub exclude_for: Millis,
+    /// Whether queues whose contacts wait for the opening count only open time towards `overdue_after`, `gives_up_after` and `lasts`.
+    // Entries and snapshots carry it in their own version or part.
+    #[serde(skip)]
+    pub deadlines_in_opening_hours: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { exclude_for: Millis(30_000) }
+        Self { exclude_for: Millis(30_000), deadlines_in_opening_hours: false }
     }
 }
 

@@ -8,8 +8,10 @@ use super::capacity::Capacity;
 use super::check::{PolicyFault, check};
 use super::places::Places;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, Need, Preference, Rule, Skill};
+use tidegate_model::hours::Hours;
 use tidegate_model::policy::{Alternative, Closed, Order, Policy, Requirement, SkipIf, Step};
 use tidegate_model::survey::Questions;
 use tidegate_model::{ClassName, ContactId, Millis, QueueName, ReasonName, SkillName, TagName, Timestamp};
@@ -52,6 +54,8 @@ pub(crate) struct QueuePlan {
     /// Share of all that wait, in thousandths.
     pub(crate) share: u16,
     hours: Option<u16>,
+    /// The hours in which its deadlines run; none for always.
+    clock: Option<Arc<Hours>>,
     closed: Closed,
     pub(crate) overflow: Option<u16>,
     pub(crate) takes: Option<Millis>,
@@ -103,7 +107,24 @@ pub(crate) struct Plan {
     orders: Vec<OrderPlan>,
 }
 
+impl QueuePlan {
+    /// When `span` has passed since `from`, on this queue's clock.
+    #[inline]
+    pub(crate) fn after(&self, from: Timestamp, span: Millis) -> Timestamp {
+        self.clock.as_ref().map_or(from + span, |hours| hours.after_open(from, span))
+    }
+}
+
 impl Plan {
+    pub(crate) fn set_options(&mut self, options: Options) {
+        self.options = options;
+        let counted = self.policy.hours.iter().filter(|_| options.deadlines_in_opening_hours);
+        let clocks: Vec<_> = counted.cloned().map(Arc::new).collect();
+        for queue in &mut self.queues {
+            queue.clock = queue.hours.filter(|_| queue.closed == Closed::Wait).and_then(|at| clocks.get(usize::from(at)).cloned());
+        }
+    }
+
     /// Compiles; O(policy).
     pub(crate) fn compile(hash: [u8; 32], policy: Policy) -> Result<Self, PolicyFault> {
         check(&policy)?;
@@ -289,6 +310,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         length_max: queue.length_max,
         share: u16::from(queue.share_percent) * 10,
         hours: queue.hours.as_ref().and_then(|name| places.hours.get(&tidegate_model::name::symbol(name)).copied()),
+        clock: None,
         closed: queue.closed,
         overflow: queue.overflow.as_ref().and_then(place),
         takes: queue.takes,

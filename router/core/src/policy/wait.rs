@@ -119,17 +119,17 @@ pub(crate) fn oldest_wait<'a>(market: &Market, lanes: impl Iterator<Item = &'a [
 
 /// When something of this wait changes by itself; [`Timestamp::NEVER`] for never.
 pub(crate) fn deadline(queue: &QueuePlan, wait: &Wait) -> Timestamp {
-    let after = |span: Option<Millis>| span.map_or(Timestamp::NEVER, |s| wait.requested_at + s);
+    let after = |span: Option<Millis>| span.map_or(Timestamp::NEVER, |s| queue.after(wait.requested_at, s));
     let overdue = if wait.overdue { Timestamp::NEVER } else { after(queue.overdue_after).min(wait.last_call) };
     let lasts = queue.steps[usize::from(wait.step)].lasts;
-    let step_until = lasts.map_or(Timestamp::NEVER, |l| wait.step_entered_at + l);
+    let step_until = lasts.map_or(Timestamp::NEVER, |l| queue.after(wait.step_entered_at, l));
     let gives_up = if wait.is_called_back { Timestamp::NEVER } else { after(queue.gives_up_after) };
     overdue.min(gives_up).min(step_until).min(wait.reserved_until)
 }
 
 /// What is due at `at`, the first thing first.
 pub(crate) fn due(queue: &QueuePlan, wait: &Wait, at: Timestamp) -> WaitDue {
-    let due = |after: Option<Millis>| after.is_some_and(|s| wait.requested_at + s <= at);
+    let due = |after: Option<Millis>| after.is_some_and(|s| queue.after(wait.requested_at, s) <= at);
     let lasts = queue.steps[usize::from(wait.step)].lasts;
     if !wait.is_called_back && due(queue.gives_up_after) {
         WaitDue::GiveUp
@@ -137,7 +137,7 @@ pub(crate) fn due(queue: &QueuePlan, wait: &Wait, at: Timestamp) -> WaitDue {
         WaitDue::FreeReservation
     } else if !wait.overdue && (due(queue.overdue_after) || wait.last_call <= at) {
         WaitDue::Overdue
-    } else if lasts.is_some_and(|lasts| wait.step_entered_at + lasts <= at) {
+    } else if lasts.is_some_and(|lasts| queue.after(wait.step_entered_at, lasts) <= at) {
         WaitDue::NextStep(wait.step + 1)
     } else {
         WaitDue::Nothing

@@ -55,11 +55,11 @@ pub struct SeatAccess {
 }
 
 /// The records of a tenant.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct AccessTable(BTreeMap<SeatId, SeatAccess>);
 
 impl AccessTable {
-    /// Appends the table to a snapshot's records, as their last part. An empty one takes no bytes.
+    /// Appends the table to a snapshot's records. An empty one takes no bytes.
     pub(super) fn append(&self, records: Vec<u8>) -> Vec<u8> {
         if self.0.is_empty() { records } else { postcard::to_extend(&self.0, records).unwrap_or_default() }
     }

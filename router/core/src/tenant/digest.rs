@@ -66,6 +66,7 @@ impl Tenant {
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
         self.access.fold(&mut chain);
+        self.mailboxes.fold(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -132,6 +133,7 @@ impl Tenant {
             chain.bytes(&postcard::to_extend(&(&self.liveness, self.policy_options()), alloc::vec::Vec::new()).unwrap_or_default());
         }
         self.access.fold(&mut chain);
+        self.mailboxes.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

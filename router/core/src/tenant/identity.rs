@@ -194,6 +194,9 @@ enum What {
 impl Tenant {
     pub(super) fn plan_identity(&self, inbound: &Inbound<'_>, content: u32) -> Delta {
         let Inbound { event, conversation, account, .. } = *inbound;
+        if matches!(inbound.act, InboundAct::Prove { by: Evidence::Email, .. }) && self.version < tidegate_model::mail::MAIL_SINCE {
+            return Delta::Refuse(Refusal::Malformed);
+        }
         match self.beside.identities.plan(inbound, self.limits.customers) {
             Ok(what) => Delta::Identity(Change { event, content, conversation, account, what }),
             Err(refusal) => Delta::Refuse(refusal),

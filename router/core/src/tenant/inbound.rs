@@ -14,6 +14,7 @@ use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
 use tidegate_model::identity::Witness;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::mail::{MAIL_SINCE, Origin};
 use tidegate_model::output::{About, Chain, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
 use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
@@ -49,6 +50,13 @@ enum Act {
     },
     Say {
         item: Item,
+    },
+    /// `begins`: the contact that it begins.
+    Mail {
+        origin: Origin,
+        agent: SeatId,
+        retry_minutes: u16,
+        begins: Option<Asked>,
     },
     Leave,
     CallBack {
@@ -137,6 +145,15 @@ impl Tenant {
                 } else {
                     Ok(Act::Say { item })
                 }
+            }
+            InboundAct::Mail { origin, request, retry_minutes, .. } if self.version >= MAIL_SINCE => {
+                let begins = match origin {
+                    Origin::Agent if self.seat_slot(request.preferred).is_none() => Err(Refusal::UnknownSeat),
+                    Origin::Agent if self.effects.room() == 0 => Err(Refusal::Limit(LimitKind::Effects)),
+                    Origin::Person | Origin::Program if owner == Owner::Nobody => asked(request, true).map(Some),
+                    _ => Ok(None),
+                };
+                begins.map(|begins| Act::Mail { origin: *origin, agent: request.preferred, retry_minutes: *retry_minutes, begins })
             }
             InboundAct::Address { .. } => Ok(Act::Address),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
@@ -263,7 +280,10 @@ impl Tenant {
                 c.last_event_at = self.at;
             }
         }
-        let speaks = matches!(change.act, Act::Begin { .. } | Act::Ask { .. } | Act::Say { .. });
+        let speaks = matches!(
+            change.act,
+            Act::Begin { .. } | Act::Ask { .. } | Act::Say { .. } | Act::Mail { origin: Origin::Person | Origin::Program, .. }
+        );
         match change.act {
             Act::Begin { with, asked, said } => {
                 self.begin(slot, with, &asked);
@@ -279,6 +299,17 @@ impl Tenant {
                 self.said(slot, item, change.late);
                 self.rearm(slot);
                 self.customer_speaks(slot);
+            }
+            Act::Mail { origin, agent, retry_minutes, begins } => {
+                self.mailboxes.set(change.account, retry_minutes);
+                if let Some(asked) = &begins {
+                    self.begin(slot, FirstOwner::Queue, asked);
+                }
+                self.mail_items(slot, origin, agent);
+                self.rearm(slot);
+                if speaks && begins.is_none() {
+                    self.customer_speaks(slot);
+                }
             }
             Act::Leave => self.customer_leaves(slot),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
@@ -550,13 +581,17 @@ impl Tenant {
 
     /// Adds a numbered item to the conversation's transcript.
     pub(super) fn item(&mut self, slot: u32, item: Item) {
+        self.add_item(slot, item, item.is_for_customer());
+    }
+
+    pub(super) fn add_item(&mut self, slot: u32, item: Item, is_delivered: bool) {
         let Some(c) = self.conversations.get_mut(slot) else { return };
         c.n += 1;
         let seat = if c.owner == Owner::Seat { c.seat } else { SeatId::NONE };
         let (conversation, n, account) = (c.id, c.n, c.account);
         self.emit(Output::Transcript { conversation, n, seq: self.seq, at: self.at, seat, item });
         // What is said in an order's thread is for those who work on it.
-        if item.is_for_customer() && !self.is_order(slot) {
+        if is_delivered && !self.is_order(slot) {
             self.open_delivery(slot, account, conversation, n);
         }
         self.tell_guests(slot, conversation, n);
@@ -592,7 +627,9 @@ impl Tenant {
             Owner::Nobody if held => Timestamp::NEVER,
             // The offer has its own.
             Owner::Offer => Timestamp::NEVER,
-            Owner::Nobody | Owner::Bot | Owner::Seat | Owner::Manual => idle,
+            // A reply that is still being tried needs its conversation for the result.
+            Owner::Nobody => self.mailboxes.retry_for(c.account).map_or(idle, |span| idle.max(c.last_event_at + span + Millis(1))),
+            Owner::Bot | Owner::Seat | Owner::Manual => idle,
         };
         self.timers.set(&mut c.timer, Timed::Conversation(slot), deadline);
     }
@@ -739,6 +776,8 @@ fn content_of(inbound: &Inbound<'_>) -> u32 {
             chain.word(21);
             chain.wide(identity.0);
         }
+        // The event id covers the message. Its stored file and its request differ from one delivery to the next.
+        InboundAct::Mail { .. } => chain.word(30),
         _ => chain.word(5),
     }
     (chain.0 >> 32) as u32

@@ -76,7 +76,7 @@ impl Tenant {
     pub(super) fn compile_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Option<Plan> {
         let (policy, options) = payload::read_policy_with_options(bytes)?;
         let mut plan = Plan::compile(hash, policy).ok()?;
-        plan.options = options;
+        plan.set_options(options);
         (self.keeps_live() || options == Options::default()).then_some(plan)
     }
 

@@ -23,6 +23,7 @@ mod identity;
 mod inbound;
 mod lanes;
 mod liveness;
+mod mail;
 mod matching;
 mod names;
 mod order;
@@ -120,6 +121,7 @@ pub struct Tenant {
     names: names::Names,
     residence: Residence,
     access: access::AccessTable,
+    mailboxes: mail::Mailboxes,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -207,6 +209,7 @@ impl Tenant {
             names: names::Names::default(),
             residence: Residence::default(),
             access: access::AccessTable::default(),
+            mailboxes: mail::Mailboxes::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),

@@ -14,7 +14,7 @@ use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
 use tidegate_model::{AccountId, ConversationId, EffectId, Millis};
 
-/// How long an attempt may stay unanswered, in log time.
+/// How long an attempt may stay unanswered, in log time, except for e-mail.
 const ATTEMPT: Millis = Millis(60_000);
 
 impl Tenant {
@@ -39,7 +39,7 @@ impl Tenant {
     /// is late or forged and changes nothing.
     pub(super) fn close_delivery(&mut self, id: EffectId, result: EffectResult) {
         let row = self.effects.get((id.0 & 0xff_ffff) as u32).filter(|row| row.id == id);
-        let Some(Effect::Deliver { conversation, n, .. }) = row.map(|row| row.effect) else { return };
+        let Some(Effect::Deliver { account, conversation, n, .. }) = row.map(|row| row.effect) else { return };
         self.close_effect(id);
         if self.version < 2 {
             return;
@@ -52,6 +52,8 @@ impl Tenant {
             _ => {}
         }
         let item = match result {
+            // An e-mail can wait for hours, so agents are told when it has left.
+            EffectResult::Sent if self.mailboxes.retry_for(account).is_some() => Item::Sent { n },
             EffectResult::Sent => return,
             EffectResult::Failed(why) => Item::Undelivered { n, why },
             EffectResult::InDoubt => Item::InDoubt { n },
@@ -66,7 +68,7 @@ impl Tenant {
     pub(super) fn open_delivery(&mut self, slot: u32, account: AccountId, conversation: ConversationId, n: u32) {
         if self.account(account).is_some_and(|a| a.delivery == Delivery::Push) {
             let effect = Effect::Deliver { account, conversation, n, seq: self.seq };
-            self.open_effect(effect, self.at + ATTEMPT, true);
+            self.open_effect(effect, self.at + self.mailboxes.retry_for(account).unwrap_or(ATTEMPT), true);
             self.count_answers(slot, |answered| answered.saturating_add(1));
         }
     }

@@ -13,6 +13,7 @@ use crate::policy::capacity::UNITS_MAX;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
+use tidegate_model::mail::{MAIL_SINCE, Origin};
 use tidegate_model::output::{Chain, HandOver, Item, LimitKind, Outcome, Output, Presence, Refusal, Rescind, Role, SeatNotice};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
@@ -25,6 +26,13 @@ pub(super) struct Change {
     act: Act,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum Content {
+    Text,
+    File,
+    Mail,
+}
+
 #[derive(Debug)]
 enum Act {
     SignIn,
@@ -33,7 +41,7 @@ enum Act {
     Linked(bool),
     Accept { engagement: u32 },
     Decline { engagement: u32 },
-    Send { engagement: u32, file: bool },
+    Send { engagement: u32, content: Content },
     End { engagement: u32 },
     WrapUp { engagement: u32 },
     Transfer { engagement: u32, asked: Asked, why: Option<HandOver> },
@@ -100,7 +108,13 @@ impl Tenant {
             SeatAct::Decline { offer, .. } => {
                 Act::Decline { engagement: self.engagement_of(slot, offer, Stage::Offered).ok_or(Refusal::OfferGone)? }
             }
-            SeatAct::Send { claim, .. } | SeatAct::SendFile { claim, .. } => {
+            SeatAct::Send { claim, .. } | SeatAct::SendFile { claim, .. } | SeatAct::SendMail { claim, .. } => {
+                let content = match act {
+                    SeatAct::SendMail { .. } if self.version < MAIL_SINCE => return Err(Refusal::Malformed),
+                    SeatAct::SendMail { .. } => Content::Mail,
+                    SeatAct::SendFile { .. } => Content::File,
+                    _ => Content::Text,
+                };
                 let engagement = self.active(slot, claim)?;
                 if self.guest_role(engagement).is_some_and(|role| !role.is_open()) {
                     return Err(Refusal::Unfit);
@@ -108,7 +122,7 @@ impl Tenant {
                 if self.effects.room() == 0 {
                     return Err(Refusal::Limit(LimitKind::Effects));
                 }
-                Act::Send { engagement, file: matches!(act, SeatAct::SendFile { .. }) }
+                Act::Send { engagement, content }
             }
             SeatAct::End { claim } => {
                 let engagement = self.active(slot, claim)?;
@@ -221,7 +235,7 @@ impl Tenant {
             }
             Act::Accept { engagement } => contact = self.accept(engagement),
             Act::Decline { engagement } => self.return_offer(engagement, Rescind::Declined),
-            Act::Send { engagement, file } => (contact, n) = self.send(engagement, file),
+            Act::Send { engagement, content } => (contact, n) = self.send(engagement, content),
             Act::End { engagement } => contact = self.end(engagement, Exit::Served),
             Act::WrapUp { engagement } => self.release(engagement),
             Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
@@ -432,7 +446,7 @@ impl Tenant {
         }
     }
 
-    fn send(&mut self, slot: u32, file: bool) -> (ContactId, u32) {
+    fn send(&mut self, slot: u32, content: Content) -> (ContactId, u32) {
         let Some(engagement) = self.engagements.get(slot) else { return (ContactId::NONE, 0) };
         let (contact, conversation) = (engagement.contact, engagement.conversation);
         let seat = self.seats.get(engagement.seat).map_or(SeatId::NONE, |s| s.id);
@@ -440,7 +454,11 @@ impl Tenant {
             c.last_event_at = self.at;
         }
         self.dirty_conversations.mark(conversation);
-        self.item(conversation, if file { Item::FileFromSeat { seat } } else { Item::FromSeat { seat } });
+        match content {
+            Content::Text => self.item(conversation, Item::FromSeat { seat }),
+            Content::File => self.item(conversation, Item::FileFromSeat { seat }),
+            Content::Mail => self.mail_items(conversation, Origin::Agent, seat),
+        }
         self.rearm(conversation);
         self.expect_customer(slot);
         (contact, self.conversations.get(conversation).map_or(0, |c| c.n))
@@ -656,6 +674,11 @@ fn content_of(act: &SeatAct<'_>) -> u32 {
             chain.word(claim.0);
             chain.word(queue.0);
             chain.word(why as u64);
+        }
+        SeatAct::SendMail { claim, mail } => {
+            chain.word(24);
+            chain.word(claim.0);
+            chain.bytes(mail.text);
         }
         _ => chain.word(11),
     }

@@ -105,7 +105,7 @@ impl Tenant {
         if version >= VERSION_LIVENESS {
             bytes = postcard::to_extend(&(self.policy_options(), &self.liveness, &self.names), bytes).unwrap_or_default();
         }
-        bytes = self.access.append(bytes);
+        bytes = self.append_optional_parts(bytes);
         let length = (bytes.len() - length_at - 8) as u64;
         bytes[length_at..length_at + 8].copy_from_slice(&length.to_le_bytes());
         self.market.encode(&mut bytes);
@@ -150,7 +150,7 @@ impl Tenant {
                 return Err(unreadable("ticket"));
             }
         }
-        tenant.access = super::access::AccessTable::read(&mut fields)?;
+        tenant.read_optional_parts(&mut fields)?;
         Ok(tenant)
     }
 

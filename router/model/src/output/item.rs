@@ -168,6 +168,18 @@ pub enum Item {
         /// What he says.
         word: Word,
     },
+    /// A whole e-mail as a file. Its text follows as an ordinary message, unless it is an absence notice or a delivery report.
+    Mail {
+        /// The agent who sent it; none when it came in.
+        seat: SeatId,
+        /// Whether a program sent it. No program answers it.
+        automatic: bool,
+    },
+    /// The mail server has accepted a reply.
+    Sent {
+        /// The reply's number.
+        n: u32,
+    },
 }
 
 impl Item {
@@ -180,11 +192,12 @@ impl Item {
     /// Whether its body goes to the customer.
     pub const fn is_for_customer(self) -> bool {
         matches!(self, Self::FromSeat { .. } | Self::FileFromSeat { .. } | Self::Explained { .. })
+            || matches!(self, Self::Mail { seat, .. } if seat.0 != 0)
     }
 
     /// Whether it is a file.
     pub const fn is_file(self) -> bool {
-        matches!(self, Self::FileFromCustomer | Self::FileFromSeat { .. })
+        matches!(self, Self::FileFromCustomer | Self::FileFromSeat { .. } | Self::Mail { .. })
     }
 
     pub(super) fn fold<W: Words>(self, chain: &mut W) {
@@ -248,6 +261,14 @@ impl Item {
                 chain.word(u64::from(n));
             }
             Self::Address => chain.word(17),
+            Self::Mail { seat, automatic } => {
+                chain.word(35 + u64::from(automatic));
+                chain.word(seat.0);
+            }
+            Self::Sent { n } => {
+                chain.word(37);
+                chain.word(u64::from(n));
+            }
             Self::Surveyed { contact, questions } => {
                 chain.word(18);
                 chain.word(contact.0);

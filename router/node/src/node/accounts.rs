@@ -21,12 +21,22 @@ pub struct AccountStatus {
     pub inbound: Vec<(&'static str, u64)>,
     /// Counts of attempts to send, by result.
     pub replies: Vec<(&'static str, u64)>,
+    /// For a mailbox that is fetched: seconds since it was last read to its end.
+    pub fetch_age_s: Option<u64>,
 }
 
 impl AccountStatus {
     /// A healthy account that has done nothing yet.
     pub fn new(tenant: TenantId, name: impl Into<String>) -> Self {
-        Self { tenant, name: name.into(), is_failing: false, last_error: None, inbound: Vec::new(), replies: Vec::new() }
+        Self {
+            tenant,
+            name: name.into(),
+            is_failing: false,
+            last_error: None,
+            inbound: Vec::new(),
+            replies: Vec::new(),
+            fetch_age_s: None,
+        }
     }
 }
 

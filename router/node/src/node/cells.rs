@@ -123,6 +123,7 @@ by_tenant!(Ingress {
     commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
     transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
     catch_up() -> BoxFuture<Result<(), PortError>>;
+    logic_version() -> BoxFuture<Result<u32, PortError>>;
     standing(conversation: ConversationId) -> Option<Standing>;
     closure(account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>>;
     typing(conversation: ConversationId);

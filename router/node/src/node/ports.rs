@@ -84,6 +84,10 @@ impl Ingress for NodeHandle {
         Box::pin(async move { cluster.catch_up_all().await })
     }
 
+    fn logic_version(&self, tenant: TenantId) -> BoxFuture<Result<u32, PortError>> {
+        Box::pin(self.query(tenant, |machine| machine.version()))
+    }
+
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         self.inner.live.watch(tenant, conversation, egress)
     }
@@ -195,6 +199,7 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     match inbound.act {
         InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => check_body(body),
         InboundAct::File { file, .. } => check_file(&file),
+        InboundAct::Mail { mail, .. } => check_body(mail.text),
         InboundAct::Address { address } if address.len() > ADDRESS_BYTES_MAX => {
             Err(PortError::Invalid { what: format!("address: {} bytes; expected at most {ADDRESS_BYTES_MAX}", address.len()) })
         }
@@ -216,6 +221,7 @@ fn check_seat(input: &SeatInput<'_>) -> Result<(), PortError> {
         SeatAct::End { claim } | SeatAct::WrapUp { claim, .. } | SeatAct::Transfer { claim, .. } => named("claim", claim.is_none()),
         SeatAct::TimeOut { claim } | SeatAct::HandOver { claim, .. } => named("claim", claim.is_none()),
         SeatAct::Send { claim, body } => named("claim", claim.is_none()).and_then(|()| check_body(body)),
+        SeatAct::SendMail { claim, mail } => named("claim", claim.is_none()).and_then(|()| check_body(mail.text)),
         SeatAct::Pick { conversation } => named("conversation", conversation.is_none()),
         SeatAct::Order { claim, note: b"", .. } => named("claim", claim.is_none()),
         SeatAct::Order { claim, note, .. } => named("claim", claim.is_none()).and_then(|()| check_body(note)),

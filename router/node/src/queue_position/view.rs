@@ -71,7 +71,9 @@ impl Event {
     /// What an input asks for.
     pub(crate) fn asked(inbound: &Inbound<'_>) -> Self {
         let request = match inbound.act {
-            InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } => Some((request.class, request.skills)),
+            InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } | InboundAct::Mail { request, .. } => {
+                Some((request.class, request.skills))
+            }
             _ => None,
         };
         Self::Asked { conversation: inbound.conversation, account: inbound.account, request }

@@ -41,6 +41,7 @@ use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
 use tidegate_model::ids::{ClaimId, ConversationId, CustomerId, TenantId};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::mail::Mail;
 use tidegate_model::output::{Item, Moved, Output, SeatNotice};
 use tidegate_model::port::{ERASED, PortError};
 use tidegate_model::time::Millis;
@@ -488,6 +489,7 @@ fn sealed_name(secret: &Secret, key: KeyId, id: u128, name: &str) -> String {
 
 /// What an input says in words, at the end of its entry.
 enum Words<'a> {
+    Mail(Mail<'a>),
     Text(&'a [u8]),
     Name(&'a str),
     None,
@@ -511,6 +513,7 @@ impl Keys {
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),
                     InboundAct::File { file, .. } => Words::Name(file.name),
+                    InboundAct::Mail { mail, .. } => Words::Mail(*mail),
                     _ => Words::None,
                 };
                 // Whoever says who he is has a key: what an agent writes to him first is his, too.
@@ -525,6 +528,7 @@ impl Keys {
                     // The note of an order is about the customer: it goes with his words.
                     SeatAct::Order { claim, note, .. } if !note.is_empty() => (claim, Words::Text(note)),
                     SeatAct::SendFile { claim, file } => (claim, Words::Name(file.name)),
+                    SeatAct::SendMail { claim, mail } => (claim, Words::Mail(*mail)),
                     _ => return None,
                 };
                 let conversation = self.inner.claims.lock().known.get(&(tenant, *claim)).copied().unwrap_or_default();
@@ -548,6 +552,14 @@ impl Sealer for Keys {
             Words::Name(name) => {
                 entry.truncate(entry.len() - name.len());
                 entry.extend_from_slice(sealed_name(&secret, key, id, name).as_bytes());
+            }
+            Words::Mail(mail) => {
+                let file = mail.file_ref().map_err(|error| PortError::Invalid { what: format!("mail: {error}") })?;
+                let mut sealed_file = Vec::new();
+                FileRef { name: &sealed_name(&secret, key, id, file.name), ..file }.encode(&mut sealed_file);
+                entry.truncate(entry.len() - mail.encoded_bytes());
+                Mail::new(&sealed_file, &[]).encode(entry);
+                seal(&secret, key, id, mail.text, entry);
             }
             Words::None => {}
         }

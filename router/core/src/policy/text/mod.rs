@@ -72,6 +72,8 @@ struct RawPolicy {
     #[serde(default)]
     exclude_for: Option<Spanned<String>>,
     #[serde(default)]
+    deadlines_in_opening_hours: bool,
+    #[serde(default)]
     last_seat_within: Option<Spanned<String>>,
     #[serde(default)]
     idle_close_after: Option<Spanned<String>>,
@@ -203,7 +205,7 @@ fn options(raw: &RawPolicy, faults: &mut Faults<'_>) -> Options {
         let problem = alloc::format!("expected 0 ms to {} ms, found {} ms", SPAN_MAX.0, exclude_for.0);
         faults.add(written.span().start, "exclude_for", problem, String::new());
     }
-    Options { exclude_for }
+    Options { exclude_for, deadlines_in_opening_hours: raw.deadlines_in_opening_hours }
 }
 
 fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {

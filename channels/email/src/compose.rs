@@ -1,0 +1,145 @@
+//! Writes an outgoing message: text and HTML, attachments, and the headers that keep its thread.
+
+use crate::html::escape;
+use crate::message::{Attachment, Message, Person, one_line};
+use crate::settings::Settings;
+use crate::thread::bare_subject;
+use mail_builder::MessageBuilder;
+use mail_builder::headers::address::Address;
+use mail_builder::headers::raw::Raw;
+
+/// How much of the answered message is quoted.
+const QUOTED_BYTES_MAX: usize = 16 << 10;
+/// References that a reply repeats beside the first.
+const REFERENCES_MAX: usize = 10;
+
+/// What a message says. Addresses must have passed [`is_address`].
+#[derive(Default)]
+pub struct Draft<'a> {
+    pub to: Vec<String>,
+    pub cc: Vec<String>,
+    pub subject: String,
+    pub text: String,
+    pub attachments: Vec<Attachment>,
+    /// The message that it answers.
+    pub answers: Option<&'a Message>,
+    /// A program wrote it.
+    pub is_automatic: bool,
+}
+
+/// Whether mail can be sent to it, and it is safe in a header and in an SMTP command.
+pub fn is_address(address: &str) -> bool {
+    let is_plain = |c: char| !c.is_control() && !c.is_whitespace() && !"<>\",;:()\\".contains(c);
+    address.len() <= 254 && address.chars().all(is_plain) && address.parse::<lettre::Address>().is_ok()
+}
+
+pub fn reply_subject(message: &Message) -> String {
+    format!("Re: {}", bare_subject(&message.subject)).trim_end().to_owned()
+}
+
+/// The recipient of a reply, and who else gets a reply to all.
+pub fn reply_recipients(message: &Message, settings: &Settings, is_ours: bool) -> (Vec<String>, Vec<String>) {
+    let mut seen = Vec::new();
+    let mut pick = |people: &mut dyn Iterator<Item = &Person>| {
+        let mut addresses: Vec<_> =
+            people.map(|who| who.address.clone()).filter(|own| is_address(own) && !settings.owns(own)).collect();
+        addresses.retain(|own| {
+            !seen.contains(&own.to_lowercase()) && {
+                seen.push(own.to_lowercase());
+                true
+            }
+        });
+        addresses
+    };
+    let to = if is_ours { pick(&mut message.to.iter()) } else { pick(&mut message.customer().into_iter()) };
+    (to, pick(&mut message.to.iter().chain(&message.cc)))
+}
+
+/// The whole message. `token` is its signed reply token.
+pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> Vec<u8> {
+    let list = |addresses: &[String]| Address::new_list(addresses.iter().cloned().map(Address::from).collect());
+    let sender = |address: String| {
+        Address::new_address(Some(one_line(&settings.display_name, 200)).filter(|name| !name.is_empty()), address)
+    };
+    let id = format!("{token}@{}", if settings.domain().is_ascii() { settings.domain() } else { "tidegate.invalid" });
+    let mut references: Vec<_> =
+        draft.answers.iter().flat_map(|earlier| earlier.references.iter().chain(&earlier.id)).cloned().collect();
+    if references.len() > REFERENCES_MAX {
+        references.drain(1..references.len() - REFERENCES_MAX + 1);
+    }
+    // Some relays replace the id. The references reach the customer, and come back in their reply.
+    references.push(format!("{token}.thread@{}", id.rsplit('@').next().unwrap_or_default()));
+    let mut message = MessageBuilder::new().from(sender(settings.address.clone())).to(list(&draft.to));
+    message = message.subject(one_line(&draft.subject, 500)).date(now_s).message_id(id).references(references);
+    if !draft.cc.is_empty() {
+        message = message.cc(list(&draft.cc));
+    }
+    if let Some(earlier) = draft.answers.and_then(|earlier| earlier.id.clone()) {
+        message = message.in_reply_to(earlier);
+    }
+    if settings.send.plus_address {
+        message = message.reply_to(sender(settings.address.replacen('@', &format!("+{token}@"), 1)));
+    }
+    if draft.is_automatic {
+        message = message.header("Auto-Submitted", Raw::new("auto-replied")).header("X-Auto-Response-Suppress", Raw::new("All"));
+    }
+    let mut text = draft.text.replace("\r\n", "\n").replace(['\r', '\0'], "").trim_end().to_owned();
+    if !settings.signature.trim().is_empty() {
+        text = format!("{text}\n\n-- \n{}", settings.signature.trim());
+    }
+    let mut html = format!("<div>{}</div>", escape(&text));
+    // An automatic reply quotes nothing, or anyone could have their text sent to a forged sender.
+    if let Some(earlier) = draft.answers.filter(|earlier| !draft.is_automatic && !earlier.text.is_empty()) {
+        let quoted = earlier.text[..earlier.text.floor_char_boundary(QUOTED_BYTES_MAX)].replace('\r', "");
+        let date = mail_parser::DateTime::from_timestamp(earlier.date_s.unwrap_or(now_s as i64)).to_rfc3339();
+        let (day, who) = (date.split('T').next().unwrap_or_default(), earlier.customer().map_or("", |who| &who.address));
+        let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
+        let attribution = if is_chinese { format!("在 {day}，{who} 写道：") } else { format!("On {day}, {who} wrote:") };
+        html = format!("{html}\n<p>{}</p>\n<blockquote type=\"cite\">{}</blockquote>", escape(&attribution), escape(&quoted));
+        text = format!("{text}\n\n{attribution}\n> {}", quoted.replace('\n', "\n> "));
+    }
+    message = message.text_body(text.replace('\n', "\r\n")).html_body(html.replace('\n', "\r\n"));
+    for file in draft.attachments {
+        // These types may not be encoded, and text would have its line ends changed.
+        let is_opaque = ["message/", "multipart/", "text/"].iter().any(|kind| file.media_type.starts_with(kind));
+        message = message.attachment(
+            if is_opaque { "application/octet-stream".to_owned() } else { file.media_type },
+            file.name,
+            file.bytes,
+        );
+    }
+    let mut raw = Vec::new();
+    drop(message.write_to(&mut raw));
+    raw
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_from_users_cannot_add_a_header() {
+        let hostile = "x\r\nBcc: thief@evil.example\r\n\r\nbody";
+        let settings = Settings { address: "support@shop.example".into(), display_name: hostile.into(), ..Settings::default() };
+        let encoded = "=?utf-8?Q?x=0D=0ABcc:_thief@evil.example?=";
+        let earlier =
+            format!("From: {encoded} <wei@a.example>\r\nSubject: {encoded}\r\nMessage-ID: <a\r\n Bcc: b>\r\n\r\n<script>");
+        let earlier = Message::parse(earlier.as_bytes()).expect("readable");
+        let name = tidegate_model::file::clean_name(&format!("a\"; b=\"{hostile}"));
+        let attachments = vec![Attachment { name: name.clone(), media_type: "text/plain".into(), bytes: b"a\nb".into() }];
+        let (to, cc) = reply_recipients(&earlier, &settings, false);
+        let subject = format!("{} {hostile}", reply_subject(&earlier));
+        let draft = Draft { to, cc, subject, text: "<b>".into(), attachments, answers: Some(&earlier), is_automatic: false };
+        let raw = String::from_utf8(write(draft, &settings, "tg1", 1_800_000_000)).expect("text");
+        let head = raw.split("\r\n\r\n").next().expect("a header");
+        let fields: Vec<_> =
+            head.lines().filter(|line| !line.starts_with([' ', '\t'])).filter_map(|line| line.split(':').next()).collect();
+        assert_eq!(fields, ["From", "To", "Subject", "Date", "Message-ID", "References", "MIME-Version", "Content-Type"], "{raw}");
+        assert!(raw.contains("&lt;b&gt;") && raw.contains("&lt;script&gt;"), "{raw}");
+        let sent = Message::parse(raw.as_bytes()).expect("readable");
+        assert_eq!((&sent.attachments[0].name, &sent.attachments[0].bytes[..]), (&name, &b"a\nb"[..]));
+        for address in ["a@b.example\r\nBcc: c@d.example", "a@b.example>, <c@d.example", "\"a b\"@c.example", "a", ""] {
+            assert!(!is_address(address), "{address}");
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! Follows an IMAP folder by UID, on the leader. The cursor moves only past messages that are durable.
+
+use crate::imap::Folder;
+use crate::intake::{Envelope, Incoming};
+use crate::leader::Leader;
+use crate::message::Unreadable;
+use crate::server::{Failure, Step};
+use crate::settings::{Existing, Imap};
+use crate::state::Cursor;
+use crate::stored::Stored;
+use futures_util::future::try_join_all;
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tidegate_channels::provider::health::Operation;
+
+/// Messages and bytes that are fetched at once.
+const BATCH: usize = 32;
+const BATCH_BYTES: usize = 8 << 20;
+/// How much is kept of a message that is too large.
+const BEGINNING_BYTES: usize = 64 << 10;
+/// Failed fetches of one message after which it is set aside.
+const TRIES_MAX: u32 = 5;
+
+pub struct Fetcher<'a> {
+    leader: &'a Leader,
+    imap: &'a Imap,
+    /// Failures since the last success.
+    failures: u32,
+    /// The first UID of a fetch that failed, and how often it has.
+    stuck: (u32, u32),
+}
+
+impl<'a> Fetcher<'a> {
+    /// Runs until it is dropped.
+    pub async fn run(leader: &'a Leader, imap: &'a Imap) {
+        let (mut this, health) = (Self { leader, imap, failures: 0, stuck: (0, 0) }, &leader.mailbox.health);
+        loop {
+            let Err(failure) = this.follow().await;
+            if matches!(failure.step, Step::Token | Step::Login | Step::Folder) {
+                leader.login.refused().await;
+                health.broken(Operation::Poll, &failure);
+            } else {
+                health.stumbled(Operation::Poll, &failure);
+            }
+            tokio::time::sleep(Duration::from_secs((1 << this.failures.min(10)).min(imap.poll_s.into()))).await;
+            this.failures += 1;
+        }
+    }
+
+    async fn follow(&mut self) -> Result<std::convert::Infallible, Failure> {
+        let Leader { mailbox, state, login, .. } = self.leader;
+        let fetched_s = state.change(|saved| *saved.fetched_s.get_or_insert(mailbox.now_s())).await?;
+        mailbox.fetched_s.fetch_max(fetched_s, Ordering::Relaxed);
+        let secret = login.secret(&mailbox.settings, state).await?.ok_or_else(|| Step::Login.failed("no password"))?;
+        let mut folder = Folder::open(&mailbox.settings, self.imap, secret).await?;
+        let mut cursor =
+            state.change(|saved| saved.cursor.insert(self.resume(saved.cursor.clone(), &folder, fetched_s)).clone()).await?;
+        loop {
+            let (next, (below, key)) = (cursor.next_uid, cursor.backlog.clone());
+            let mut uids = if next < below { folder.search(&format!("UID {next}:{} {key}", below - 1)).await? } else { Vec::new() };
+            // `n:*` always matches the last message, even below n.
+            let from = next.max(below);
+            uids.extend(folder.search(&format!("UID {from}:*")).await?.into_iter().filter(|uid| *uid >= from));
+            let mut rest = &uids[..];
+            while !rest.is_empty() {
+                let count = self.take(&mut folder, rest, below).await?;
+                (cursor.next_uid, rest) = (rest[count - 1].saturating_add(1), &rest[count..]);
+                state.change(|saved| saved.cursor = Some(cursor.clone())).await?;
+            }
+            cursor.next_uid = cursor.next_uid.max(below);
+            let now_s = mailbox.now_s();
+            state.change(|saved| (saved.cursor, saved.fetched_s) = (Some(cursor.clone()), Some(now_s - now_s % 60))).await?;
+            mailbox.fetched_s.store(now_s, Ordering::Relaxed);
+            mailbox.health.worked(Operation::Poll);
+            self.failures = 0;
+            folder.wait(Duration::from_secs(self.imap.poll_s.into())).await?;
+        }
+    }
+
+    /// Where to go on in the folder as it is now.
+    fn resume(&self, saved: Option<Cursor>, folder: &Folder, fetched_s: u64) -> Cursor {
+        let settings = &self.leader.mailbox.settings;
+        let name = format!("{} {}", settings.username.as_ref().unwrap_or(&settings.address), self.imap.folder);
+        let (next_uid, key) = match (saved.filter(|saved| saved.folder == name), self.imap.existing) {
+            (Some(saved), _) if saved.uid_validity == folder.uid_validity => return saved,
+            // The server has renumbered the folder. What is read twice is recognised.
+            (Some(_), _) => {
+                let date = mail_parser::DateTime::from_timestamp(fetched_s as i64 - 86_400);
+                let month = &"JanFebMarAprMayJunJulAugSepOctNovDec"[usize::from(date.month - 1) * 3..][..3];
+                (1, format!("SINCE {}-{month}-{}", date.day, date.year))
+            }
+            (None, Existing::Unread) => (1, "UNSEEN".to_owned()),
+            (None, Existing::All) => (1, "ALL".to_owned()),
+            (None, Existing::None) => (folder.next_uid, String::new()),
+        };
+        Cursor { folder: name, uid_validity: folder.uid_validity, next_uid, backlog: (folder.next_uid, key) }
+    }
+
+    /// Stores the first few of `uids`, and says how many.
+    async fn take(&mut self, folder: &mut Folder, uids: &[u32], old_below: u32) -> Result<usize, Failure> {
+        let tries = if self.stuck.0 == uids[0] { self.stuck.1 } else { 0 };
+        let fetched = if tries >= TRIES_MAX {
+            let name = format!(
+                "Subject: {} UID {}\r\nMessage-ID: <{}.{1}@imap.invalid>\r\n\r\n",
+                self.imap.folder, uids[0], folder.uid_validity
+            );
+            vec![(uids[0], Some(Incoming::read(name.into(), Some(Unreadable::NotFetched)).await))]
+        } else {
+            // After a failure one at a time, to find the message that causes it.
+            let batch = &uids[..uids.len().min(if tries > 0 { 1 } else { BATCH })];
+            self.read(folder, batch).await.inspect_err(|_| self.stuck = (uids[0], tries + 1))?
+        };
+        // One customer's messages in order, and different customers at once.
+        let mut by_customer = BTreeMap::<_, Vec<_>>::new();
+        for (uid, incoming) in fetched.iter().filter_map(|(uid, incoming)| Some((*uid, incoming.as_ref()?))) {
+            by_customer.entry(incoming.message.customer().map(|who| who.address.to_lowercase())).or_default().push((uid, incoming));
+        }
+        let (mailbox, mut stores) = (&self.leader.mailbox, Vec::new());
+        for own in by_customer.into_values() {
+            stores.push(async move {
+                for (uid, incoming) in own {
+                    mailbox.store(incoming, &Envelope { is_old: uid < old_below, ..Envelope::default() }).await?;
+                }
+                Ok(())
+            });
+        }
+        try_join_all(stores).await.map_err(|error: crate::intake::Deferred| Step::Store.failed(error))?;
+        Ok(fetched.len())
+    }
+
+    /// The first messages of `uids` that fit into memory together; none for one that was deleted meanwhile.
+    async fn read(&self, folder: &mut Folder, uids: &[u32]) -> Result<Vec<(u32, Option<Incoming>)>, Failure> {
+        let (bytes_max, sizes) = (Stored::bytes_max(&self.leader.mailbox.host), folder.fetch(uids, "RFC822.SIZE").await?);
+        let size = |uid: &u32| sizes.get(uid).map_or(0, |(size, _)| *size);
+        let totals = uids.iter().scan(0, |total, uid| {
+            *total += size(uid);
+            Some(*total)
+        });
+        let uids = &uids[..totals.take_while(|total| *total <= BATCH_BYTES.min(bytes_max)).count().max(1)];
+        let is_cut = size(&uids[0]) > bytes_max;
+        let mut bodies =
+            folder.fetch(uids, &if is_cut { format!("BODY.PEEK[]<0.{BEGINNING_BYTES}>") } else { "BODY.PEEK[]".into() }).await?;
+        let mut read = Vec::new();
+        for &uid in uids {
+            let Some(mut raw) = bodies.remove(&uid).and_then(|(_, raw)| raw) else {
+                if folder.search(&format!("UID {uid}")).await?.is_empty() {
+                    read.push((uid, None));
+                    continue;
+                }
+                return if read.is_empty() {
+                    Err(Step::Fetch.failed(format!("the server gave no content for UID {uid}")))
+                } else {
+                    Ok(read)
+                };
+            };
+            let is_too_large = is_cut || raw.len() > bytes_max;
+            if is_too_large {
+                raw.truncate(BEGINNING_BYTES);
+            }
+            read.push((uid, Some(Incoming::read(raw, is_too_large.then_some(Unreadable::TooLarge)).await)));
+        }
+        Ok(read)
+    }
+}

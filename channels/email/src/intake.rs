@@ -1,0 +1,292 @@
+//! The one way in for raw MIME, whether it came by IMAP, SMTP or HTTP. A message is durable when [`Mailbox::store`] returns.
+//!
+//! A message's key is a hash of what its sender wrote. The log drops a recent repeat by it, and an old one is found by its file's
+//! name in the thread, so a sender may retry for days.
+
+use crate::mailbox::Mailbox;
+use crate::message::{Automatic, Message, Unreadable, one_line};
+use crate::stored::{Stamp, Stored, key_of};
+use crate::thread::Thread;
+use crate::token::Token;
+use crate::verify::Client;
+use crate::{quotes, route};
+use std::time::Duration;
+use tidegate_channels::ids;
+use tidegate_model::identity::{Evidence, Witness};
+use tidegate_model::input::{ContactRequest, Inbound, InboundAct};
+use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
+use tidegate_model::mail::{Mail, Origin};
+use tidegate_model::output::{About, Item, Outcome, Refusal};
+use tidegate_model::port::{BlobError, FileOwner, PortError, Undelivered, Uploader};
+use tidegate_model::{ConversationId, CustomerId, EventId};
+
+/// Within this time, the same text from the same address comes from a program.
+const REPEAT_WITHIN: Duration = Duration::from_secs(3_600);
+/// How often one customer gets an acknowledgement or another notice.
+pub const NOTICE_EVERY: Duration = Duration::from_secs(86_400);
+
+/// What is known of a message beside its content.
+#[derive(Clone, Debug, Default)]
+pub struct Envelope {
+    pub recipients: Vec<String>,
+    /// Sent with the empty sender of bounces and automatic replies.
+    pub has_null_sender: bool,
+    pub client: Option<Client>,
+    /// It lay in the folder before the mailbox was connected, so it is not acknowledged.
+    pub is_old: bool,
+}
+
+/// A message that was read, as far as it can be.
+pub struct Incoming {
+    raw: Vec<u8>,
+    pub message: Message,
+    pub unreadable: Option<Unreadable>,
+    key: u128,
+}
+
+impl Incoming {
+    /// Reads a message off the runtime's threads. `known` is why `raw` is only its beginning.
+    pub async fn read(raw: Vec<u8>, known: Option<Unreadable>) -> Self {
+        let raw = std::sync::Arc::new(raw);
+        let shared = raw.clone();
+        let parsed = tokio::task::spawn_blocking(move || known.map_or_else(|| Message::parse(&shared), Err)).await;
+        let (message, unreadable) = match parsed.unwrap_or(Err(Unreadable::TooDeep)) {
+            Ok(message) => (message, None),
+            Err(why) => (Message::of_header(&raw), Some(why)),
+        };
+        let from = message.from.as_ref().map(|who| &who.address);
+        let head = format!("{from:?} {:?} {:?} {:?} {:?}", message.reply_to, message.id, message.date_s, message.subject);
+        let attachments = message.attachments.iter().map(|file| &file.bytes[..]);
+        let body = if unreadable.is_some() { crate::header::split(&raw).1 } else { message.text.as_bytes() };
+        let key = hash([head.as_bytes(), body].into_iter().chain(attachments));
+        Self { raw: std::sync::Arc::unwrap_or_clone(raw), message, unreadable, key }
+    }
+
+    /// What the sender wrote now, as the text of a log entry. The subject is part of it in a thread's first message.
+    fn text(&self, is_first: bool) -> String {
+        let Message { subject, text, attachments, .. } = &self.message;
+        let mut text = self.unreadable.map_or_else(|| quotes::new_text(text), Unreadable::placeholder);
+        if text.is_empty() {
+            text = attachments.iter().map(|file| format!("[附件 attachment] {}\n", file.name)).collect();
+        }
+        summary(&if is_first || text.is_empty() { format!("{subject}\n\n{text}") } else { text })
+    }
+}
+
+pub fn hash<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> u128 {
+    let (mut hasher, mut first) = (blake3::Hasher::new(), [0; 16]);
+    for part in parts {
+        hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
+    }
+    hasher.finalize_xof().fill(&mut first);
+    u128::from_le_bytes(first).max(1)
+}
+
+/// `text` within the limits of a message in the log.
+pub fn summary(text: &str) -> String {
+    match text.trim() {
+        "" => "[空邮件 empty e-mail]".to_owned(),
+        text if text.len() > BODY_BYTES_MAX => format!("{}…", &text[..text.floor_char_boundary(BODY_BYTES_MAX - 3)]),
+        text => text.to_owned(),
+    }
+}
+
+/// Why a message is not stored yet. Its sender must try again.
+#[derive(Debug, thiserror::Error)]
+pub enum Deferred {
+    #[error("the log did not take it ({0:?})")]
+    Port(PortError),
+    #[error("the file store did not take it ({0:?})")]
+    Files(BlobError),
+    #[error("routing did not take it ({0:?})")]
+    Refused(Outcome),
+}
+
+impl From<PortError> for Deferred {
+    fn from(error: PortError) -> Self {
+        Self::Port(error)
+    }
+}
+
+impl Mailbox {
+    /// Stores a message, unless it is stored already.
+    pub async fn store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<(), Deferred> {
+        let stored = self.try_store(incoming, envelope).await;
+        match (&stored, incoming.unreadable) {
+            (Ok(true), Some(why)) => {
+                self.count_inbound("set_aside");
+                self.health.note(format!("a message was set aside: {why}"));
+            }
+            (Ok(is_new), _) => self.count_inbound(if *is_new { "stored" } else { "duplicate" }),
+            (Err(error), _) => {
+                self.count_inbound("deferred");
+                self.health.note(format!("a message was deferred: {error}"));
+            }
+        }
+        stored.map(drop)
+    }
+
+    /// Whether it was new.
+    async fn try_store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<bool, Deferred> {
+        let Incoming { raw, message, unreadable, key } = incoming;
+        // One of our own replies has come back, as a copy to this mailbox.
+        if message.id.as_ref().is_some_and(|id| self.signer.find(id).is_some())
+            && message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address))
+        {
+            return Ok(false);
+        }
+        self.require_support().await?;
+        let results = if unreadable.is_some() {
+            Default::default()
+        } else {
+            self.verifier.check(raw, message, envelope.client.as_ref()).await
+        };
+        let address = message.customer().map(|who| who.address.to_lowercase());
+        // A forged sender must not join the real one's threads.
+        let customer = format!("{}{}", if results.is_forged() { "forged " } else { "" }, address.as_deref().unwrap_or_default());
+        let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
+        let recipients: Vec<_> =
+            named.chain(&envelope.recipients).chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
+        let own = message.id.clone().unwrap_or_else(|| format!("{key:x}"));
+        let mut thread = self.thread(message, &own, &customer, &recipients).await?;
+        if thread.items.iter().any(|item| key_of(item) == Some(*key)) {
+            return Ok(false);
+        }
+        let stamp = Stamp { mailbox: self.account.name.clone(), results, is_unreadable: unreadable.is_some() };
+        let write = |conversation| {
+            Stored::write(
+                &self.host,
+                FileOwner { tenant: self.account.tenant, conversation, by: Uploader::Customer },
+                *key,
+                &stamp,
+                raw,
+            )
+        };
+        let file = match write(thread.conversation).await {
+            // The thread has used its hourly quota. Waiting for it would hold up the whole folder.
+            Err(BlobError::TooMuch { .. }) => {
+                thread = Thread { conversation: self.conversation(&customer, &format!("{key:x}")), items: Vec::new(), token: None };
+                write(thread.conversation).await
+            }
+            written => written,
+        };
+        let (file, conversation, is_first) = (file.map_err(Deferred::Files)?, thread.conversation, thread.items.is_empty());
+        let text = incoming.text(is_first);
+        let origin = self.origin(incoming, envelope, &thread, &customer);
+        if origin == Origin::Notice {
+            self.mark_bounced(message, &thread).await?;
+        }
+        let mut request = route::request(&self.settings.route, message, &text, &recipients);
+        let agents = thread.items.iter().rev().filter_map(|item| match item.item {
+            Item::Assigned { seat } | Item::FromSeat { seat } => Some(seat),
+            _ => None,
+        });
+        request.preferred =
+            agents.into_iter().find(|seat| !self.host.ai_seats.contains(&(self.account.tenant, *seat))).unwrap_or_default();
+        // Whoever joins by a token may be a colleague in Cc.
+        let known = address.as_deref().filter(|_| thread.token.is_none());
+        let is_sender = message.from.as_ref().is_some_and(|from| Some(from.address.to_lowercase()) == address);
+        let link = self.link(conversation, known.filter(|_| is_first && is_sender && !results.is_forged()));
+        if let Some(who) = message.customer().filter(|_| origin != Origin::Notice) {
+            let name = one_line(if who.name.is_empty() { &who.address } else { &who.name }, NAME_BYTES_MAX);
+            self.host.ports.ingress.introduce(self.account.tenant, conversation, &name);
+        }
+        let log = |request| self.log(conversation, known, *key, self.act(Mail::new(&file, text.as_bytes()), origin, request));
+        let outcome = match tokio::join!(link, log(request)).1? {
+            // The policy has changed since the rules were checked.
+            Outcome::Refused(Refusal::UnknownQueue | Refusal::UnknownClass) => log(ContactRequest::default()).await?,
+            outcome => outcome,
+        };
+        match outcome {
+            Outcome::Done { n, .. } if is_first && origin == Origin::Person && !envelope.is_old && !results.is_forged() => {
+                self.acknowledge(conversation, n, &customer).await;
+                Ok(true)
+            }
+            Outcome::Done { .. } => Ok(true),
+            Outcome::Duplicate { .. } | Outcome::Conflict => Ok(false),
+            outcome => Err(Deferred::Refused(outcome)),
+        }
+    }
+
+    fn origin(&self, incoming: &Incoming, envelope: &Envelope, thread: &Thread, customer: &str) -> Origin {
+        let message = &incoming.message;
+        let automatic = message.automatic.or(envelope.has_null_sender.then_some(Automatic::Reply));
+        // A responder that does not declare itself repeats its text, except for ticket numbers and dates.
+        let words = self.conversation(customer, &format!("text {}", quotes::new_text(&message.text).replace(char::is_numeric, "")));
+        let repeats = self.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
+        self.memory.lock().texts.put(words, incoming.key);
+        let is_unanswerable =
+            incoming.unreadable.is_some() || message.customer().is_none_or(|who| self.settings.owns(&who.address));
+        match automatic {
+            Some(Automatic::Reply | Automatic::Report) if !thread.items.is_empty() => Origin::Notice,
+            None if !repeats && !is_unanswerable => Origin::Person,
+            _ => Origin::Program,
+        }
+    }
+
+    pub fn act<'a>(&self, mail: Mail<'a>, origin: Origin, request: ContactRequest) -> InboundAct<'a> {
+        InboundAct::Mail { mail, origin, request, retry_minutes: self.retry_minutes() }
+    }
+
+    /// Logs an act. It counts once for each `key` in this mailbox.
+    pub async fn log(
+        &self,
+        conversation: ConversationId,
+        address: Option<&str>,
+        key: u128,
+        act: InboundAct<'_>,
+    ) -> Result<Outcome, PortError> {
+        let (tenant, account) = (self.account.tenant, self.account.account);
+        let event = EventId(hash([&account.0.to_le_bytes()[..], &key.to_le_bytes()]));
+        let customer = address.map_or(CustomerId::NONE, |address| ids::customer(tenant, address));
+        self.host.ports.ingress.accept(tenant, Inbound { account, conversation, event, customer, known_n: 0, act }).await
+    }
+
+    /// Links a thread to the other conversations of an address. The message matters more than the link, so failures are ignored.
+    pub async fn link(&self, conversation: ConversationId, address: Option<&str>) {
+        let Some(address) = address else { return };
+        let identity = ids::identity(self.account.tenant, Evidence::Email, address);
+        let act = InboundAct::Prove { identity, by: Evidence::Email, witness: Witness::Channel };
+        drop(self.log(conversation, None, ids::proof(conversation, identity).0, act).await);
+    }
+
+    async fn acknowledge(&self, conversation: ConversationId, of: u32, customer: &str) {
+        let Some(text) = &self.settings.acknowledgement else { return };
+        // The log refuses a second event with this id, on whichever node the customer's next thread arrives.
+        let key = hash([customer.as_bytes(), &(self.now_s() / NOTICE_EVERY.as_secs()).to_le_bytes()]);
+        if let Err(error) =
+            self.log(conversation, None, key, InboundAct::Explain { of, about: About::Wait, body: text.as_bytes() }).await
+        {
+            self.health.note(format!("an acknowledgement was not sent ({error:?})"));
+        }
+    }
+
+    /// Marks the reply that a delivery report says has failed.
+    async fn mark_bounced(&self, report: &Message, thread: &Thread) -> Result<(), PortError> {
+        let (Some(token), Some(why)) = (thread.token, failure(report)) else { return Ok(()) };
+        let is_meant =
+            |item: &&tidegate_model::port::TranscriptItem| key_of(item).map_or(item.n, Token::number_of) == token.message;
+        let Some(n) = thread.items.iter().filter(|item| item.item.is_for_customer()).find(is_meant).map(|item| item.n) else {
+            return Ok(());
+        };
+        let key = hash([&b"bounce"[..], &thread.conversation.0.to_le_bytes(), &n.to_le_bytes()]);
+        self.count_inbound("bounced");
+        self.log(thread.conversation, None, key, InboundAct::Undelivered { n, why }).await.map(drop)
+    }
+}
+
+/// Why a delivery report says that a message failed; none for a delay, a success or a read receipt.
+fn failure(report: &Message) -> Option<Undelivered> {
+    let (text, subject) = (report.text.to_lowercase(), report.subject.to_lowercase());
+    let field = |name: &'static str| text.lines().filter_map(move |line| line.strip_prefix(name)).map(str::trim);
+    let has_failed = match field("action:").next() {
+        Some(_) => field("action:").any(|action| action.starts_with("failed")),
+        None => ["fail", "undeliver", "returned", "退信", "无法"].iter().any(|word| subject.contains(word)),
+    };
+    let why = match field("status:").find(|status| status.starts_with('5')).and_then(|status| status.get(..3)) {
+        Some("5.1" | "5.2") => Undelivered::Recipient,
+        Some("5.3" | "5.6") => Undelivered::Content,
+        _ => Undelivered::Refused,
+    };
+    (has_failed && report.automatic == Some(Automatic::Report)).then_some(why)
+}

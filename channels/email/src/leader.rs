@@ -1,0 +1,251 @@
+//! A mailbox on the leader: it sends the outbox's replies within the account's rates, and retries them for hours.
+//!
+//! The outbox row is the durable record. A reply is sent at least once: if the node dies between the server's 250 and the log entry
+//! that notes it, the customer gets it again under the same `Message-ID`.
+
+use crate::compose::{self, Draft};
+use crate::intake::NOTICE_EVERY;
+use crate::login::Login;
+use crate::mailbox::Mailbox;
+use crate::message::{Attachment, Message};
+use crate::server::Step;
+use crate::state::State;
+use crate::stored::{self, Stored};
+use crate::submit::{NotSent, submit};
+use crate::token::Token;
+use parking_lot::Mutex;
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::provider::health::Operation;
+use tidegate_channels::provider::media::whole;
+use tidegate_model::output::Item;
+use tidegate_model::port::{BlobError, Delivery, FileRef, PushAnswer, TranscriptItem, Undelivered};
+use tidegate_model::{ConversationId, EffectId, Millis};
+use tokio::sync::Semaphore;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+/// Connections to the submission server at once. Microsoft 365 allows three.
+const CONNECTIONS: usize = 3;
+/// Less than the outbox waits for an answer. A longer attempt goes on, and the next call gets its result.
+const ANSWER_WITHIN: Duration = Duration::from_secs(8);
+/// Answers of AI agents to one address, each within an hour of the last.
+const AUTOMATIC_ANSWERS_MAX: u32 = 10;
+const QUARTER_S: u64 = 900;
+
+pub struct Leader {
+    pub mailbox: Arc<Mailbox>,
+    pub state: State,
+    pub login: Login,
+    connections: Semaphore,
+    /// When the last minute's attempts began.
+    minute: Mutex<VecDeque<Instant>>,
+    attempts: Mutex<HashMap<EffectId, Attempts>>,
+}
+
+/// What this node has done about one reply.
+struct Attempts {
+    since: Instant,
+    failures: u32,
+    running: Option<JoinHandle<Result<(), Held>>>,
+}
+
+/// Why a reply has not left.
+enum Held {
+    /// A rate is used up for so long.
+    Rate(Duration),
+    /// Sending it could keep two programs answering each other.
+    Suppressed,
+    Failed(NotSent),
+}
+
+impl<T: Into<NotSent>> From<T> for Held {
+    fn from(error: T) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+/// A reply that is ready to go.
+struct Outgoing {
+    raw: Vec<u8>,
+    recipients: Vec<String>,
+    /// For an automatic one: its customer, as a key of the mailbox's memory.
+    automatic: Option<ConversationId>,
+}
+
+fn unreadable(error: BlobError) -> NotSent {
+    let permanent = matches!(error, BlobError::Unknown | BlobError::Damaged).then_some(Undelivered::Content);
+    NotSent { failure: Step::Store.failed(format!("a stored message cannot be read ({error:?})")), permanent }
+}
+
+impl Leader {
+    pub fn new(mailbox: Arc<Mailbox>, host: &tidegate_channels::channel::Host) -> Self {
+        let state = State::new(Some((Arc::clone(&host.ports.notes), mailbox.account.clone())));
+        let (login, minute, attempts) = Default::default();
+        Self { mailbox, state, login, connections: Semaphore::new(CONNECTIONS), minute, attempts }
+    }
+
+    /// Ends the attempts under way: another node leads.
+    pub fn stop(&self) {
+        self.attempts.lock().drain().filter_map(|(_, own)| own.running).for_each(|task| task.abort());
+    }
+
+    pub async fn deliver(self: Arc<Self>, delivery: Delivery) -> PushAnswer {
+        let (effect, send) = (delivery.effect, &self.mailbox.settings.send);
+        let retry_for = Duration::from_secs(u64::from(send.retry_hours) * 3_600);
+        let known = self.attempts.lock().remove(&effect);
+        let mut own = known.unwrap_or(Attempts { since: Instant::now(), failures: 0, running: None });
+        let mut task = own.running.take().unwrap_or_else(|| tokio::spawn(Arc::clone(&self).attempt(delivery)));
+        let (health, count) = (&self.mailbox.health, |result| self.mailbox.count_reply(result));
+        let pause = match tokio::time::timeout(ANSWER_WITHIN, &mut task).await {
+            Err(_) => {
+                own.running = Some(task);
+                Duration::ZERO
+            }
+            Ok(Err(_)) => return PushAnswer::Unknown,
+            Ok(Ok(Ok(()))) => {
+                health.worked(Operation::Send);
+                count("sent");
+                return PushAnswer::Sent;
+            }
+            Ok(Ok(Err(Held::Rate(pause)))) => pause,
+            Ok(Ok(Err(Held::Suppressed))) => {
+                count("suppressed");
+                return PushAnswer::Refused(Undelivered::Recipient);
+            }
+            Ok(Ok(Err(Held::Failed(NotSent { failure, permanent })))) => {
+                match (permanent, failure.step) {
+                    (Some(Undelivered::Account), _) | (_, Step::Login | Step::Token) => health.broken(Operation::Send, &failure),
+                    (Some(_), _) => health.note(&failure),
+                    (None, _) => health.stumbled(Operation::Send, &failure),
+                }
+                count(if permanent.is_some() { "refused" } else { "later" });
+                if let Some(why) = permanent {
+                    return PushAnswer::Refused(why);
+                }
+                own.failures += 1;
+                Duration::from_secs(u64::from(send.retry_s) * (1 << (own.failures - 1).min(5)).min(20))
+            }
+        };
+        // The row would expire first, and then read as unconfirmed.
+        if own.running.is_none() && own.since.elapsed() + pause + Duration::from_secs(60) >= retry_for {
+            return PushAnswer::Refused(Undelivered::Refused);
+        }
+        let mut attempts = self.attempts.lock();
+        if attempts.len().is_power_of_two() {
+            attempts.retain(|_, other| other.since.elapsed() < retry_for);
+        }
+        attempts.insert(effect, own);
+        PushAnswer::Later { after: Millis(pause.as_millis() as u64) }
+    }
+
+    async fn attempt(self: Arc<Self>, delivery: Delivery) -> Result<(), Held> {
+        let _connection = self.connections.acquire().await;
+        self.admit().await?;
+        let Outgoing { raw, recipients, automatic } = self.prepare(&delivery).await?;
+        let name = format!("{:032x}-{}", delivery.conversation.0, delivery.n);
+        submit(&self.mailbox.settings, &self.login, &self.state, &name, &recipients, &raw).await?;
+        if let Some(customer) = automatic {
+            let mut memory = self.mailbox.memory.lock();
+            if matches!(delivery.item, Item::Explained { .. }) {
+                memory.notices.put(customer, delivery.conversation);
+            }
+            let answers = memory.answers.get(&customer, Duration::from_secs(3_600)).unwrap_or(0);
+            memory.answers.put(customer, answers + 1);
+        }
+        if self.mailbox.settings.send.per_day.is_some() {
+            let quarter = self.mailbox.now_s() / QUARTER_S;
+            // It has left, so a failure to count it must not send it again.
+            drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += recipients.len() as u32).await);
+        }
+        Ok(())
+    }
+
+    /// Takes one attempt from the rates.
+    async fn admit(&self) -> Result<(), Held> {
+        let (send, now_s) = (&self.mailbox.settings.send, self.mailbox.now_s());
+        if let Some(most) = send.per_day {
+            let today = |saved: &mut crate::state::Saved| {
+                saved.sent.retain(|quarter, _| quarter + 96 >= now_s / QUARTER_S);
+                saved.sent.values().sum::<u32>()
+            };
+            if self.state.change(today).await? >= most {
+                self.mailbox.health.note("replies wait: send.per_day is used up");
+                return Err(Held::Rate(Duration::from_secs(QUARTER_S - now_s % QUARTER_S)));
+            }
+        }
+        let (mut minute, span) = (self.minute.lock(), Duration::from_secs(60));
+        while minute.front().is_some_and(|at| at.elapsed() >= span) {
+            minute.pop_front();
+        }
+        match minute.front() {
+            Some(first) if minute.len() >= send.per_minute.into() => Err(Held::Rate(span.saturating_sub(first.elapsed()))),
+            _ => {
+                minute.push_back(Instant::now());
+                Ok(())
+            }
+        }
+    }
+
+    /// The message for a transcript item: an agent's own as it is stored, any other as a reply to the customer's last.
+    async fn prepare(&self, delivery: &Delivery) -> Result<Outgoing, Held> {
+        let (mailbox, tenant) = (&self.mailbox, delivery.tenant);
+        let host = &mailbox.host;
+        let own = TranscriptItem { n: delivery.n, at: delivery.valid_until, item: delivery.item, body: Arc::clone(&delivery.body) };
+        if own.is_erased() || own.body.is_empty() {
+            return Err(unreadable(BlobError::Unknown).into());
+        }
+        if matches!(own.item, Item::Mail { .. }) {
+            let raw = Stored::read(host, tenant, &own).await.map_err(unreadable)?.raw;
+            let head = Message::of_header(&raw);
+            return Ok(Outgoing {
+                raw,
+                recipients: head.to.into_iter().chain(head.cc).map(|who| who.address).collect(),
+                automatic: None,
+            });
+        }
+        let items = stored::transcript(host, tenant, delivery.conversation)
+            .await
+            .map_err(|error| Step::Store.failed(format!("{error:?}")))?;
+        let no_recipient = || NotSent {
+            failure: Step::Send.failed("the thread has no address to reply to"),
+            permanent: Some(Undelivered::Recipient),
+        };
+        let answered = stored::answered(&items, own.n).ok_or_else(no_recipient)?;
+        let earlier = Stored::read(host, tenant, answered).await.map_err(unreadable)?.parse().await;
+        let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
+        let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
+        let is_automatic = match own.item {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } => host.ai_seats.contains(&(tenant, seat)),
+            _ => true,
+        };
+        if is_automatic {
+            let memory = mailbox.memory.lock();
+            let has_had_notice = memory.notices.get(&customer, NOTICE_EVERY).is_some_and(|thread| thread != delivery.conversation);
+            if matches!(answered.item, Item::Mail { automatic: true, .. })
+                || matches!(own.item, Item::Explained { .. }) && has_had_notice
+                || memory.answers.get(&customer, Duration::from_secs(3_600)) >= Some(AUTOMATIC_ANSWERS_MAX)
+            {
+                return Err(Held::Suppressed);
+            }
+        }
+        let mut draft = Draft {
+            to: to.clone(),
+            subject: compose::reply_subject(&earlier),
+            answers: Some(&earlier),
+            is_automatic,
+            ..Draft::default()
+        };
+        match (own.file(), &host.ports.blobs) {
+            (Some(FileRef { hash, name, media_type, .. }), Some(blobs)) => {
+                let bytes = whole(&**blobs, tenant, hash, u64::MAX).await.map_err(unreadable)?;
+                draft.attachments.push(Attachment { name: name.to_owned(), media_type: media_type.to_owned(), bytes });
+            }
+            _ => draft.text = String::from_utf8_lossy(&own.body).into_owned(),
+        }
+        let token = mailbox.signer.sign(Token { conversation: delivery.conversation, message: own.n });
+        let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
+        Ok(Outgoing { raw, recipients: to, automatic: is_automatic.then_some(customer) })
+    }
+}

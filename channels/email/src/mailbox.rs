@@ -1,0 +1,98 @@
+//! One mailbox on this node: what its listener, its fetcher, its sender and the desk's routes share.
+
+use crate::settings::Settings;
+use crate::thread::Recent;
+use crate::token::Signer;
+use crate::verify::Verifier;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use tidegate_channels::channel::{Host, Status};
+use tidegate_channels::provider::{Account, Health};
+use tidegate_model::ConversationId;
+use tidegate_model::mail::MAIL_SINCE;
+use tidegate_model::port::PortError;
+
+pub struct Mailbox {
+    pub account: Account,
+    pub settings: Settings,
+    pub host: Host,
+    pub signer: Signer,
+    pub verifier: Verifier,
+    pub health: Health,
+    pub memory: Mutex<Memory>,
+    /// When the folder was last read to its end, in Unix seconds; 0 while this node does not fetch.
+    pub fetched_s: AtomicU64,
+    is_supported: AtomicBool,
+}
+
+/// What may be forgotten. Keys are hashes, so it holds no address and no text.
+#[derive(Default)]
+pub struct Memory {
+    /// From a later message's id or a subject to its thread.
+    pub hints: Recent<ConversationId, ConversationId>,
+    /// From a customer and a text to the message that last had it.
+    pub texts: Recent<ConversationId, u128>,
+    /// From a customer to the thread of the last notice that we sent them.
+    pub notices: Recent<ConversationId, ConversationId>,
+    /// From a customer to the answers of AI agents that they got in a row.
+    pub answers: Recent<ConversationId, u32>,
+    inbound: BTreeMap<&'static str, u64>,
+    replies: BTreeMap<&'static str, u64>,
+}
+
+impl Mailbox {
+    pub fn new(account: Account, settings: Settings, host: Host) -> Self {
+        let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
+        let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
+        Self {
+            signer: Signer::new(&host.signing_key, &account),
+            verifier: Verifier::new(settings.verify.clone()),
+            health: Health::new(&account.name, &host.ports.clock, false),
+            memory: Mutex::new(Memory { inbound, replies, ..Memory::default() }),
+            fetched_s: AtomicU64::new(0),
+            is_supported: AtomicBool::new(false),
+            account,
+            settings,
+            host,
+        }
+    }
+
+    pub fn now_s(&self) -> u64 {
+        (self.host.ports.clock)()
+    }
+
+    pub fn retry_minutes(&self) -> u16 {
+        self.settings.send.retry_hours * 60
+    }
+
+    pub fn count_inbound(&self, what: &'static str) {
+        *self.memory.lock().inbound.entry(what).or_default() += 1;
+    }
+
+    pub fn count_reply(&self, result: &'static str) {
+        *self.memory.lock().replies.entry(result).or_default() += 1;
+    }
+
+    /// Fails until every node of the cluster can read e-mail in the log.
+    pub async fn require_support(&self) -> Result<(), PortError> {
+        if !self.is_supported.load(Ordering::Relaxed) {
+            if self.host.ports.ingress.logic_version(self.account.tenant).await? < MAIL_SINCE {
+                return Err(PortError::Invalid {
+                    what: format!("e-mail needs routing logic version {MAIL_SINCE}; upgrade every node"),
+                });
+            }
+            self.is_supported.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    pub fn status(&self) -> Status {
+        let (mut status, memory) = (Status::default(), self.memory.lock());
+        (status.inbound, status.replies) = (Vec::from_iter(memory.inbound.clone()), Vec::from_iter(memory.replies.clone()));
+        status.health = self.health.report();
+        let fetched_s = Some(self.fetched_s.load(Ordering::Relaxed)).filter(|at_s| *at_s > 0);
+        status.fetch_age_s = fetched_s.map(|at_s| self.now_s().saturating_sub(at_s));
+        status
+    }
+}

@@ -1,0 +1,163 @@
+//! A mail server's address, TLS in both directions, and why a server could not be used.
+
+use crate::settings::{Listener, Settings};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use std::fmt::Display;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+
+/// How long a server may take to connect or to answer a command.
+pub const PATIENCE: Duration = Duration::from_secs(30);
+
+/// A connection, with or without TLS.
+pub trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin + std::fmt::Debug {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin + std::fmt::Debug> Stream for T {}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Security {
+    Tls,
+    StartTls,
+    None,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Server {
+    pub host: String,
+    pub port: u16,
+    pub security: Security,
+}
+
+impl Server {
+    /// `protocol` is `imap` or `smtp`. On loopback there is no STARTTLS, unless the mailbox names a CA.
+    pub fn parse(url: &str, protocol: &str, settings: &Settings) -> Result<Self, String> {
+        let expected =
+            || format!("expected {protocol}s://HOST, {protocol}://HOST or {protocol}+plain://HOST, with an optional port");
+        let uri: axum::http::Uri = url.parse().map_err(|_| expected())?;
+        let host = uri.host().filter(|_| !url.contains('@')).ok_or_else(expected)?.trim_matches(['[', ']']).to_owned();
+        let is_local = host == "localhost" || host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
+        let (security, ports) = match uri.scheme_str().and_then(|scheme| scheme.strip_prefix(protocol)) {
+            Some("s") => (Security::Tls, [993, 465]),
+            Some("") if !is_local || settings.ca_file.is_some() => (Security::StartTls, [143, 587]),
+            Some("" | "+plain") => (Security::None, [143, 25]),
+            _ => return Err(expected()),
+        };
+        Ok(Self { host, port: uri.port_u16().unwrap_or(ports[usize::from(protocol == "smtp")]), security })
+    }
+}
+
+/// What was being done when a server failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Step {
+    /// Reaching the server, TLS included.
+    Connect,
+    /// Getting an OAuth token.
+    Token,
+    /// Logging in.
+    Login,
+    /// Opening the folder.
+    Folder,
+    /// Reading messages.
+    Fetch,
+    /// Storing a message or the mailbox's position on the node.
+    Store,
+    /// Handing over a message.
+    Send,
+}
+
+/// A failure with its cause and, where one is known, its remedy. It holds no secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Failure {
+    /// Where.
+    pub step: Step,
+    /// What the server or the system said.
+    pub cause: String,
+}
+
+impl Step {
+    pub(crate) fn failed(self, cause: impl Display) -> Failure {
+        Failure { step: self, cause: crate::message::one_line(&cause.to_string(), 400) }
+    }
+
+    /// Runs `work` within `time`.
+    pub(crate) async fn run<T, E: Display>(self, time: Duration, work: impl Future<Output = Result<T, E>>) -> Result<T, Failure> {
+        match tokio::time::timeout(time, work).await {
+            Ok(result) => result.map_err(|error| self.failed(error)),
+            Err(_) => Err(self.failed(format!("no answer within {} s", time.as_secs()))),
+        }
+    }
+}
+
+impl Display for Failure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let says = |words: &[&str]| words.iter().any(|word| self.cause.to_lowercase().contains(word));
+        let what = match self.step {
+            Step::Connect => "cannot connect to the mail server",
+            Step::Token => "cannot get an OAuth token",
+            Step::Login => "the login was refused",
+            Step::Folder => "cannot open the folder",
+            Step::Fetch => "cannot fetch mail",
+            Step::Store => "cannot store mail on this node",
+            Step::Send => "the mail server did not take the message",
+        };
+        let remedy = match self.step {
+            Step::Connect if says(&["certificate"]) => "check the host name, or set ca_file for a private CA",
+            Step::Connect => "check the host, the port and whether the scheme fits the port",
+            Step::Token if says(&["invalid_grant"]) => "the refresh token has expired or was revoked; write a new one to its file",
+            Step::Token => "check token_url, client_id, the client secret and scope",
+            Step::Login if says(&["5.7.139", "basicauth", "basic authentication"]) => {
+                "Microsoft 365 needs oauth, and SMTP AUTH enabled for this mailbox"
+            }
+            Step::Login => "check the username and the secret; Google needs an app password, 163 and QQ an authorisation code",
+            Step::Folder if says(&["unsafe login"]) => "enable IMAP in the mailbox's web settings",
+            Step::Folder if says(&["not connected"]) => "give this login access to the mailbox, and enable IMAP for it",
+            Step::Folder => "check the folder's name",
+            _ => return write!(f, "{what}: {}", self.cause),
+        };
+        write!(f, "{what}: {}; {remedy}", self.cause)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+/// The first line of a file of secrets.
+pub fn secret(file: &Path) -> Result<String, String> {
+    let text = std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
+    Ok(text.trim_start_matches('\u{feff}').lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or_default().to_owned())
+}
+
+pub fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    let found = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    found.ok().filter(|found| !found.is_empty()).ok_or_else(|| format!("{}: expected certificates as PEM", file.display()))
+}
+
+pub fn private_key(file: &Path) -> Result<PrivateKeyDer<'static>, String> {
+    PrivateKeyDer::from_pem_file(file).map_err(|_| format!("{}: expected an unencrypted private key as PEM", file.display()))
+}
+
+pub fn client_tls(ca_file: Option<&Path>) -> Result<tokio_rustls::TlsConnector, String> {
+    let Some(file) = ca_file else { return Ok(Arc::new(tidegate_http::client::tls()).into()) };
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add_parsable_certificates(certificates(file)?);
+    let builder = rustls::ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
+    Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()).into())
+}
+
+/// None if the listener has no certificate.
+pub fn listener_tls(listener: &Listener) -> Result<Option<tokio_rustls::TlsAcceptor>, String> {
+    let (chain, key) = match (&listener.certificate_file, &listener.key_file) {
+        (Some(chain), Some(key)) => (certificates(chain)?, private_key(key)?),
+        (None, None) => return Ok(None),
+        _ => return Err("needs both certificate_file and key_file".into()),
+    };
+    let builder = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let config =
+        builder.with_safe_default_protocol_versions().and_then(|with| with.with_no_client_auth().with_single_cert(chain, key));
+    config.map(|config| Some(Arc::new(config).into())).map_err(|error| error.to_string())
+}

@@ -1,0 +1,135 @@
+//! Hands one message to the operator's submission server, signed with DKIM if there is a key.
+
+use crate::login::{Login, Secret};
+use crate::server::{self, Failure, PATIENCE, Security, Server, Step};
+use crate::settings::Settings;
+use crate::state::State;
+use lettre::address::Envelope;
+use lettre::transport::smtp::authentication::{Credentials, Mechanism};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
+use mail_auth::common::crypto::{RsaKey, Sha256};
+use mail_auth::common::headers::HeaderWriter;
+use mail_auth::dkim::DkimSigner;
+use std::time::Duration;
+use tidegate_model::port::Undelivered;
+
+/// How long the server may take for a whole message.
+const SEND_WITHIN: Duration = Duration::from_secs(300);
+
+/// Why a message was not taken.
+pub struct NotSent {
+    pub failure: Failure,
+    /// Set when the server refused it for good.
+    pub permanent: Option<Undelivered>,
+}
+
+impl From<Failure> for NotSent {
+    fn from(failure: Failure) -> Self {
+        Self { failure, permanent: None }
+    }
+}
+
+/// The DKIM header for a message; empty without a key.
+pub fn sign(settings: &Settings, raw: &[u8]) -> Result<String, String> {
+    let Some(dkim) = &settings.dkim else { return Ok(String::new()) };
+    let key = RsaKey::<Sha256>::from_key_der(server::private_key(&dkim.key_file)?)
+        .map_err(|_| "expected an RSA key of 2048 to 4096 bits")?;
+    // Message-ID is left out because some relays replace it. The body ends in a MIME boundary, which avoids a fault of this
+    // version of the library with a last line of spaces.
+    let fields = ["From", "To", "Cc", "Reply-To", "Subject", "Date", "In-Reply-To", "References", "MIME-Version", "Content-Type"];
+    let signer = DkimSigner::from_key(key).domain(dkim.domain.as_deref().unwrap_or(settings.domain())).selector(&dkim.selector);
+    signer.headers(fields).sign(raw).map(|signature| signature.to_header()).map_err(|error| error.to_string())
+}
+
+/// A connection that is logged in.
+pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &State) -> Result<AsyncSmtpConnection, NotSent> {
+    let server = Server::parse(url, "smtp", settings).map_err(|error| Step::Connect.failed(error))?;
+    let hello = ClientId::Domain(if settings.domain().is_ascii() { settings.domain() } else { "localhost" }.to_owned());
+    let tls = || tls(&server, settings).map_err(|error| Step::Connect.failed(error));
+    let at_once = if server.security == Security::Tls { Some(tls()?) } else { None };
+    let connecting = AsyncSmtpConnection::connect_tokio1((server.host.as_str(), server.port), None, &hello, at_once, None);
+    let mut connection = answer(Step::Connect, PATIENCE, connecting).await?;
+    if server.security == Security::StartTls {
+        Step::Connect.run(PATIENCE, connection.starttls(tls()?, &hello)).await?;
+    }
+    let user = settings.send.username.as_ref().or(settings.username.as_ref()).unwrap_or(&settings.address);
+    let secret = match &settings.send.password_file {
+        _ if user.is_empty() => None,
+        Some(file) => Some(Secret::Password(server::secret(file).map_err(|error| Step::Login.failed(error))?)),
+        None => login.secret(settings, state).await?,
+    };
+    let (mechanisms, secret) = match secret {
+        None => return Ok(connection),
+        Some(Secret::Password(password)) => (&[Mechanism::Plain, Mechanism::Login][..], password),
+        Some(Secret::Token(token)) => (&[Mechanism::Xoauth2][..], token),
+    };
+    // A refused login says nothing of the message, which waits while the operator corrects the secret.
+    if let Err(failure) = Step::Login.run(PATIENCE, connection.auth(mechanisms, &Credentials::new(user.clone(), secret))).await {
+        login.refused().await;
+        return Err(failure.into());
+    }
+    Ok(connection)
+}
+
+fn tls(server: &Server, settings: &Settings) -> Result<TlsParameters, String> {
+    let mut builder = TlsParameters::builder(server.host.clone());
+    for certificate in settings.ca_file.as_deref().map(server::certificates).transpose()?.unwrap_or_default() {
+        let certificate = Certificate::from_der(certificate.to_vec()).map_err(|error| error.to_string())?;
+        builder = builder.certificate_store(CertificateStore::None).add_root_certificate(certificate);
+    }
+    builder.build_rustls().map_err(|error| error.to_string())
+}
+
+/// Sends to all recipients or to none. `name` is the message's file in a trial directory.
+pub async fn submit(
+    settings: &Settings,
+    login: &Login,
+    state: &State,
+    name: &str,
+    to: &[String],
+    raw: &[u8],
+) -> Result<(), NotSent> {
+    let signed = [sign(settings, raw).map_err(|error| Step::Send.failed(error))?.as_bytes(), raw].concat();
+    let Some(url) = &settings.send.server else {
+        let directory = settings.send.directory.clone().unwrap_or_default();
+        let (part, file) = (directory.join(format!("{name}.part")), directory.join(format!("{name}.eml")));
+        let write = move || {
+            std::fs::create_dir_all(directory)
+                .and_then(|()| std::fs::write(&part, signed))
+                .and_then(|()| std::fs::rename(part, file))
+        };
+        return Ok(Step::Send.run(PATIENCE, async { tokio::task::spawn_blocking(write).await? }).await?);
+    };
+    let envelope = Envelope::new(settings.address.parse().ok(), to.iter().filter_map(|address| address.parse().ok()).collect());
+    let envelope =
+        envelope.map_err(|error| NotSent { failure: Step::Send.failed(error), permanent: Some(Undelivered::Recipient) })?;
+    let mut connection = connect(url, settings, login, state).await?;
+    answer(Step::Send, SEND_WITHIN, connection.send(&envelope, &signed)).await?;
+    // The message is taken, whatever becomes of the goodbye.
+    drop(tokio::time::timeout(Duration::from_secs(1), connection.quit()).await);
+    Ok(())
+}
+
+/// A server's answer. Only 5xx is final.
+pub async fn answer<T>(
+    step: Step,
+    time: Duration,
+    work: impl Future<Output = Result<T, lettre::transport::smtp::Error>>,
+) -> Result<T, NotSent> {
+    let result = step.run(time, async { Ok::<_, String>(work.await) }).await?;
+    result.map_err(|error| {
+        let (text, code) = (error.to_string(), error.status().map(u16::from));
+        let says = |statuses: &[&str]| statuses.iter().any(|status| text.contains(status));
+        let why = match code {
+            _ if step == Step::Connect || says(&["5.7.0", "5.7.57", "5.7.60", "5.4.5"]) => Undelivered::Account,
+            Some(530) => Undelivered::Account,
+            _ if says(&["5.1.", "5.2.1", "5.2.2"]) || error.is_client() => Undelivered::Recipient,
+            Some(552) => Undelivered::Content,
+            _ => Undelivered::Refused,
+        };
+        // A server's text repeats the customer's address, which does not belong in a log.
+        let words: Vec<_> = text.split(' ').map(|word| if word.contains('@') { "<address>" } else { word }).collect();
+        NotSent { failure: step.failed(words.join(" ")), permanent: (error.is_permanent() || error.is_client()).then_some(why) }
+    })
+}
