@@ -292,7 +292,7 @@ async fn pushes_are_acknowledged_while_nothing_is_decided() {
     let nightly = std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1");
     let (stands, a_second) = if nightly { (Duration::from_secs(30), 200) } else { (Duration::from_secs(7), 50) };
     let customers = a_second * 5;
-    let (dir, platform, node) = started().await;
+    let (_dir, platform, node) = started().await;
     assert!(platform.say("c0", "before").await);
 
     let threads = std::fs::read_dir(format!("/proc/{}/task", node.pid())).expect("its threads").flatten();

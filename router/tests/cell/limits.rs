@@ -16,7 +16,7 @@ use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundA
 use tidegate_model::limits::{BODY_BYTES_MAX, Limits};
 use tidegate_model::output::{Outcome, Output, Refusal};
 use tidegate_model::port::PortError;
-use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, Level, SeatId, SkillName, TenantId};
+use tidegate_model::{AccountId, CommandId, ConversationId, EventId, Level, SeatId, SkillName, TenantId};
 use tidegate_router::cell::{
     Cell, CellConfig, CellHandle, CellLog, CellSink, Committed, ENTRY_BYTES_MAX, Intake, LogError, LogFiles, LogStatus, Machines,
     NoSink, SingleNode, TenantSeed,

@@ -13,7 +13,7 @@ use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct, Inp
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Outcome, Output};
 use tidegate_model::port::PortError;
-use tidegate_model::{AccountId, ConversationId, CustomerId, EventId};
+use tidegate_model::{AccountId, ConversationId};
 use tidegate_router::cell::{Cell, CellConfig, CellHandle, NoSink, Retain, TenantSeed};
 
 fn said(conversation: u64, i: u64, act: InboundAct<'_>) -> Inbound<'_> {

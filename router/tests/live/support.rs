@@ -7,10 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tidegate_model::ids::{
-    AccountId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EventId, OfferId, SeatId, TenantId,
-};
-use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct, SeatAct, SeatInput};
+use tidegate_model::ids::{AccountId, ClaimId, CommandId, ContactId, ConversationId, OfferId, SeatId, TenantId};
+use tidegate_model::input::{ContactRequest, FirstOwner, InboundAct, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
 use tidegate_model::name::{Level, ReasonName};
 use tidegate_model::output::{Outcome, SeatNotice};

@@ -7,11 +7,10 @@
 use super::NodeHandle;
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
 use tidegate_core::{Tenant, policy};
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::policy::Desk;
-use tidegate_model::port::{BoxFuture, Catalogue, CatalogueQueue, PortError};
+use tidegate_model::port::{BoxFuture, Catalogue, CatalogueQueue};
 use tidegate_model::time::Timestamp;
 
 /// How often a busy cell is asked again.

@@ -34,7 +34,7 @@ use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::input::Inbound;
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Output;
-use tidegate_model::port::{OfferContext, PortError, Replies, Standing};
+use tidegate_model::port::{OfferContext, Replies, Standing};
 use tidegate_model::time::Timestamp;
 use tokio::sync::{Notify, mpsc};
 use view::{Event, View};

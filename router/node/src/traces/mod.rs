@@ -49,7 +49,6 @@ use tidegate_cell::cell::CellHandle;
 use tidegate_cell::cell::PassageTap;
 use tidegate_cell::gauge::Gauges;
 use tidegate_core::Tenant;
-use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, EventId, TenantId};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinHandle;
