@@ -5,6 +5,7 @@
 
 import { html } from "./htm-preact.js";
 import { seat, update } from "./desk.js";
+import { withMails } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Item } from "./desk-view.js";
 import { visibleName } from "./text.js";
@@ -57,7 +58,7 @@ export function Past({ chat }) {
     (one) => html`<li class="past" key=${one.conversation} data-past=${one.conversation} data-channel=${one.channel}>
       <h3><bdi>${visibleName(one.channel ?? "")}</bdi> <small>${one.by.map((by) => t(`known-${by}`)).join(", ")}</small></h3>
       ${(one.from ?? one.n) > 0 && html`<button class="quiet" onClick=${() => further(chat, one)}>${one.items ? t("earlier") : t("past-read", { count: one.n })}</button>`}
-      ${one.items && html`<ol>${written(one.items).map((item, at, all) => [newDay(all[at - 1], item), html`<${Item} key=${item.n} item=${item} />`])}</ol>`}
+      ${one.items && html`<ol>${withMails(written(one.items)).map((item, at, all) => [newDay(all[at - 1], item), html`<${Item} key=${item.n} item=${item} />`])}</ol>`}
     </li>`,
   );
 }

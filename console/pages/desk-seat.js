@@ -321,6 +321,8 @@ export class Seat {
   }
 
   risk(chat) {
+    // The thresholds are a chat's.
+    if (chat.items.some((item) => item.kind === "mail")) return "calm";
     const waited = this.unanswered(chat);
     return waited >= this.catalogue.breach_ms ? "breach" : waited >= this.catalogue.warn_ms ? "warn" : "calm";
   }

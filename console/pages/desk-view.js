@@ -4,8 +4,10 @@
 // their end; what is further up comes at a press.
 
 import { html } from "./htm-preact.js";
-import { KEYS, act, choices, close, current, label, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
+import { KEYS, act, choices, close, current, label, mails, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
+import { Envelope, NewMail, NewMailButton, Unsent } from "./desk-compose.js";
 import { advises, draft, leftovers } from "./desk-drafts.js";
+import { MailItem, withMails } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
 import { bytesText, charactersLeft, limited, spoken, visible, visibleName } from "./text.js";
@@ -48,7 +50,8 @@ export function Desk() {
     </section>
     <${Context} chat=${current()} />
     <${Sheet} />
-    <div class="toasts" aria-live="polite">${ui.toasts.map((one) => html`<div key=${one.id}>${one.text}</div>`)}</div>
+    <${NewMail} />
+    <div class="toasts" aria-live="polite"><${Unsent} />${ui.toasts.map((one) => html`<div key=${one.id}>${one.text}</div>`)}</div>
   </main>`;
 }
 
@@ -74,6 +77,7 @@ function Top({ state }) {
     ${seat.presence === "not_responding" && html`<span class="hint">${t("not-responding")}</span>`}
     <span class="grow"></span>
     ${seat.presence !== "ready" && html`<button id="ready" onClick=${act.ready}>${t("go-ready")} <kbd>Alt R</kbd></button>`}
+    <${NewMailButton} />
     <button id="pause" class="quiet" onClick=${() => open("pause")}>${t("pause")} <kbd>Alt P</kbd></button>
     <button class="quiet" onClick=${act.sound} aria-pressed=${ui.sound}>${ui.sound ? t("sound-on") : t("sound-off")}</button>
     ${globalThis.Notification?.permission !== "granted" && html`<button class="quiet" onClick=${act.notify}>${t("notify")}</button>`}
@@ -131,7 +135,7 @@ function Offer({ offer }) {
 
 function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
-  const items = written(chat.items).slice(-ui.shown);
+  const items = withMails(written(chat.items)).slice(-ui.shown);
   const live = serves(chat);
   const unsent = live ? chat.unsent : [...chat.unsent, chat.drafts[chat.internal ? "reply" : "note"]].filter(Boolean);
   return html`<div class="chat" data-conversation=${chat.conversation}>
@@ -164,19 +168,21 @@ function Chat({ chat }) {
  */
 function Compose({ chat }) {
   const live = serves(chat);
-  const left = charactersLeft(draft(chat));
+  const isMail = mails(chat);
+  const left = isMail ? Infinity : charactersLeft(draft(chat));
   const to = !live ? "nobody" : undecided(chat) ? "undecided" : chat.internal ? "colleagues" : "customer";
   const shared = chat.role || chat.internal !== undefined || chat.items.some((item) => item.kind === "joined");
-  return html`<form class="compose" data-to=${to} onSubmit=${(event) => event.preventDefault()}>
+  return html`<form class="compose" data-to=${to} data-mail=${isMail || undefined} onSubmit=${(event) => event.preventDefault()}>
     <div class="readers" hidden=${!live || !shared}>
       <button type="button" class="quiet" id="reply" aria-pressed=${to === "customer"} disabled=${advises(chat.role)} onClick=${() => act.writeTo(false)}>${t("reply")}</button>
       <button type="button" class="quiet" id="whisper" aria-pressed=${to === "colleagues"} onClick=${() => act.writeTo(true)}>${t("whisper")}</button>
       <kbd>Alt N</kbd><span class="soft">${to === "colleagues" ? t("whisper-hint") : to === "undecided" && t("choose-reader")}</span>
     </div>
-    <label class="attach" title=${t("attach")} hidden=${to !== "customer" || !(seat.catalogue.file_bytes_max > 0)}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>
-    <textarea id="field" key=${chat.internal ? "note" : "reply"} rows="2" ref=${bind} aria-label=${chat.internal ? t("whisper") : t("field")} onInput=${(event) => wrote(event.target)}
-      placeholder=${!live ? t("failure-not-open") : chat.internal ? t("whisper") : t("placeholder")}></textarea>
-    <button id="send" disabled=${!live} onClick=${submit}>${chat.internal ? t("whisper-send") : t("send")} <kbd>Enter</kbd></button>
+    ${isMail && to === "customer" && html`<${Envelope} chat=${chat} />`}
+    <label class="attach" title=${t("attach")} hidden=${to !== "customer" || !(seat.catalogue.file_bytes_max > 0)}>＋<input type="file" multiple=${isMail} aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>
+    <textarea id="field" key=${chat.internal ? "note" : "reply"} rows=${isMail ? 6 : 2} ref=${bind} aria-label=${chat.internal ? t("whisper") : t("field")} onInput=${(event) => wrote(event.target)}
+      placeholder=${!live ? t("failure-not-open") : chat.internal ? t("whisper") : isMail ? t("mail-text") : t("placeholder")}></textarea>
+    <button id="send" disabled=${!live} onClick=${submit}>${chat.internal ? t("whisper-send") : t("send")} <kbd>${isMail ? "Ctrl Enter" : "Enter"}</kbd></button>
     <small class="soft" hidden=${!(left < 200)}>${left < 200 && t("left", { count: left })}</small>
   </form>`;
 }
@@ -198,10 +204,11 @@ function bind(field) {
   if (!field || field.bound) return;
   field.bound = true;
   field.value = draft(current());
-  limited(field, (kept) => toast(t("cut", kept)));
+  limited(field, (kept) => toast(t("cut", kept)), () => !mails(current()));
 }
 
 export function Item({ item }) {
+  if (item.kind === "mail") return html`<${MailItem} item=${item} />`;
   const own = item.kind === "agent" && item.seat === seat.seat?.replace(/^0+/, "");
   if (["customer", "agent", "ai", "whisper"].includes(item.kind)) {
     // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.

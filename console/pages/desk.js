@@ -7,6 +7,7 @@
 // closes a dialog, unless it completes what the agent asked for and nothing was typed since (`ui.awaited`).
 
 import { html, render } from "./htm-preact.js";
+import { answered, attachToMail, forgetMailDrafts, sendMail } from "./desk-compose.js";
 import { advises, draft, forgetDrafts, inConsult, leftovers, setDraft } from "./desk-drafts.js";
 import { Seat } from "./desk-seat.js";
 import { Desk, SignIn } from "./desk-view.js";
@@ -155,6 +156,7 @@ export const act = {
     await use(language() === "zh" ? "en" : "zh");
   },
   async attach(input) {
+    if (mails(current())) return attachToMail(current(), input);
     const file = input.files[0];
     const chat = current();
     input.value = "";
@@ -220,6 +222,9 @@ function over(chat) {
 export const serves = (chat) => Boolean(chat) && !chat.wrapUntil && !chat.ended;
 /** @param {import("./desk-drafts.js").Chat} chat @returns {boolean} Whether a consult began without the agent choosing whom to write to. */
 export const undecided = (chat) => chat.internal === undefined && inConsult(chat);
+
+/** @param {import("./desk-drafts.js").Chat | null} chat @returns {boolean} Whether its text field holds an e-mail. */
+export const mails = (chat) => Boolean(answered(chat)) && !chat.internal;
 
 const ownReplies = () => JSON.parse(stored("desk.canned") ?? "[]");
 export const replies = () => [1, 2, 3, 4, 5].map((n) => t(`canned-${n}`)).concat(ownReplies());
@@ -313,6 +318,7 @@ export const KEYS = [
   ["Enter · Alt Enter", "key-accept"],
   ["Esc", "key-decline"],
   ["Enter · Shift Enter", "key-send"],
+  ["Ctrl Enter", "key-send-mail"],
   ["Alt 1–9 · Alt ↓ · Alt ↑", "key-chats"],
   ["Alt J", "key-overdue"],
   ["/", "key-canned"],
@@ -349,6 +355,8 @@ function meaning(event) {
   const settled = offer && performance.now() - offer.seen > OFFER_SETTLES_MS;
   if ((event.ctrlKey || event.metaKey) && event.code === "KeyK") return () => (ui.open === "palette" ? close() : open("palette"));
   if (event.key === "F1") return () => (ui.open === "help" ? close() : open("help"));
+  // In an e-mail, Enter begins a new line.
+  if (event.key === "Enter" && field?.id === "field" && mails(current()) && !event.altKey && (writing || event.ctrlKey || event.metaKey)) return event.ctrlKey || event.metaKey ? submit : null;
   if (event.ctrlKey || event.metaKey) return null;
   if (ui.open) return inSheet(event, field);
   if (event.altKey) {
@@ -421,6 +429,7 @@ export function submit() {
   const chat = current();
   if (!serves(chat)) return toast(t("failure-not-open"));
   if (undecided(chat)) return toast(t("choose-reader"));
+  if (mails(chat)) return sendMail(chat);
   const text = take();
   if (!chat.internal) act.send(text);
   else if (text) seat.command("whisper", { claim: chat.claim, text });
@@ -534,6 +543,7 @@ export function signIn(token) {
 function leave() {
   sessionStorage.removeItem(TOKEN);
   forgetDrafts();
+  forgetMailDrafts();
   ui.active = null;
   const old = seat;
   // Its last command must still go out.

@@ -68,13 +68,13 @@ export function freshId() {
 /** Whether a key belongs to an input method; some browsers send 229 instead of the flag. */
 export const composing = (event) => event.isComposing || event.keyCode === 229;
 
-/** Keeps a message within the limit; tells `cut` when something was left out. */
-export function limited(field, cut) {
+/** Keeps a message within the limit; tells `cut` when something was left out. Only while `applies` says so. */
+export function limited(field, cut, applies = () => true) {
   field.addEventListener("paste", (event) => {
     const pasted = event.clipboardData?.getData("text/plain") ?? "";
     const kept = field.value.slice(0, field.selectionStart) + field.value.slice(field.selectionEnd);
     const part = fitting(pasted, TEXT_BYTES_MAX - fitting(kept).bytes);
-    if (part.whole) return;
+    if (part.whole || !applies()) return;
     // Only what fits ever reaches the field: a megabyte in a text area would freeze the page.
     event.preventDefault();
     field.setRangeText(part.text, field.selectionStart, field.selectionEnd, "end");
@@ -83,7 +83,7 @@ export function limited(field, cut) {
   });
   field.addEventListener("input", () => {
     const part = fitting(field.value);
-    if (part.whole) return;
+    if (part.whole || !applies()) return;
     field.value = part.text;
     cut({ count: [...field.value].length });
   });

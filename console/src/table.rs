@@ -75,6 +75,8 @@ pub const FILES: &[File] = files! {
     Module "start.js" "pages/start.js";
     Module "chat.js" "pages/chat.js";
     Module "desk.js" "pages/desk.js";
+    Module "desk-compose.js" "pages/desk-compose.js";
+    Module "desk-mail.js" "pages/desk-mail.js";
     Module "desk-drafts.js" "pages/desk-drafts.js";
     Module "desk-order.js" "pages/desk-order.js";
     Module "desk-past.js" "pages/desk-past.js";

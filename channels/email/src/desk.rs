@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::channel::Host;
-use tidegate_http::problem::Problem;
+use tidegate_http::Problem;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name, is_media_type};
 use tidegate_model::input::{ContactRequest, SeatAct, SeatInput};
 use tidegate_model::mail::{Mail, Origin};
@@ -91,10 +91,9 @@ impl Desk {
             u128::from_str_radix(conversation, 16).ok().map(ConversationId).zip(n.parse::<u32>().ok()).ok_or_else(unknown)?;
         let mut items = stored::transcript(&self.host, agent.tenant, id).await.map_err(port)?;
         items.retain(|item| item.n >= n);
-        let Some(first @ TranscriptItem { item: Item::Mail { seat, .. }, .. }) = items.first().filter(|item| item.n == n) else {
-            return Err(unknown());
-        };
-        if *seat != agent.seat && !self.serves(&agent, id).await? {
+        let first = items.first().filter(|item| item.n == n).ok_or_else(unknown)?;
+        let Item::Mail { seat, .. } = first.item else { return Err(unknown()) };
+        if seat != agent.seat && !self.serves(&agent, id).await? {
             return Err(unknown());
         }
         let stored = Stored::read(&self.host, agent.tenant, first).await.map_err(files)?;

@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, StatusCode, header::AUTHORIZATION, header::CONTENT_L
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use std::sync::Arc;
-use tidegate_http::problem::Problem;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tokio::sync::SemaphorePermit;
 

@@ -175,7 +175,13 @@ impl Twin {
             let profile = payload::account(&AccountProfile { weight, ..AccountProfile::new("a", Delivery::View) });
             twin.put(0, Input::Admin(Admin::Account { account: AccountId(weight.into()), profile: &profile }));
         }
-        twin.put(0, Input::Admin(Admin::Policy { hash: [7; 32], plan: &tidegate_core::policy::encode(policy) }));
+        twin.put(
+            0,
+            Input::Admin(Admin::Policy {
+                hash: [7; 32],
+                plan: &tidegate_core::policy::encode_with_options(policy, setup.options()),
+            }),
+        );
         let mut agent = 0;
         for group in &setup.scenario().group {
             let shifts: u32 = group.staffing.shift.iter().map(|shift| shift.agents).sum();
@@ -326,6 +332,27 @@ fn contacts_are_parked_alike() {
     };
     let (parked, plain) = (handled(MIXED), handled(&MIXED.replace("interrupted_by", "#")));
     assert!(parked > plain * 11 / 10, "letters take {parked} ms, and {plain} ms undisturbed");
+}
+
+#[test]
+fn a_backlog_with_deadlines_in_opening_hours_is_worked_off_alike() {
+    let hours = "hours = \"office\"\nclosed = \"wait\"\nweight = \"-1d\"\noverdue_after = \"15min\"\n\
+                 [[hours]]\nname = \"office\"\nzone = \"UTC\"\nopen = { mon-sun = \"01:00-01:30, 02:00-24:00\" }\n";
+    let text = format!("deadlines_in_opening_hours = true\n{MIXED}{hours}");
+    let (_, options) = tidegate_core::policy::parse_with_options("policy", &text).expect("valid");
+    let scenario = format!("{}{LETTERS}", SCENARIO.replace("\"12/min\"", "\"20/min\""));
+    let (plain, policy) = setup_of(&text, &scenario);
+    let setup = setup_of(&text, &scenario).0.with_options(options);
+    let (differences, decisions) = compare(&setup, &policy);
+    assert!(decisions > 2_000 && differences == 0, "{differences} of {decisions} decisions differ");
+    let decided = |setup: &Setup| {
+        let mut met = Vec::new();
+        setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| {
+            met.extend(matches!(h, Happened::Meets { .. }).then(|| format!("{h:?}")))
+        });
+        met
+    };
+    assert!(decided(&setup) != decided(&plain), "the option changed no decision");
 }
 
 #[test]
