@@ -16,6 +16,7 @@
 //! | `tuned.rs` | what `tidegate tune` writes is checked, loaded and active as the very text |
 //! | `wechat.rs` | customers in WeChat, with the platform's stand-in in a process of its own, over kills at each step |
 //! | `webhooks.rs` | the guide's own provider, connected by a profile: signed messages in, answers out, over a `kill -9` |
+//! | `mail/` | e-mail in and out, with Postfix, Dovecot, swaks and dkimpy |
 //! | `providers.rs` | a provider account's health is in status and metrics; its customers are surveyed |
 //! | `traces.rs` | traces to somebody else's collector; its secret is in no log |
 //! | `monitoring.rs` | dashboards, alerts, the unit and the packages fit the node |
@@ -51,6 +52,7 @@ mod golden;
 mod identity;
 mod kill;
 mod life;
+mod mail;
 mod models;
 mod monitoring;
 mod outcomes;

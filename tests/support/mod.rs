@@ -1,5 +1,6 @@
 //! Helpers shared by the tests of the binary.
 
 pub mod golden;
+pub mod mail;
 pub mod node;
 pub mod run;

@@ -4,6 +4,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::{Result, ensure};
 
@@ -34,6 +35,7 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
     for (program, package) in [("strace", "strace"), ("ip", "iproute2"), ("nft", "nftables")] {
         apt(program, package)?;
     }
+    mail_servers()?;
     let python = venv(
         "peers",
         "oidc-provider-mock==0.3.4 rotel==0.0.1a15 pyarrow==26.0.1 openpyxl==3.1.5 wechatpy[cryptography]==1.8.18 \
@@ -53,7 +55,29 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
     Ok(peers)
 }
 
+/// Tests start their own instances on loopback, so the packages' services are neither configured nor started.
+fn mail_servers() -> Result<()> {
+    let files = [
+        ("/usr/sbin/postfix", "postfix"),
+        ("/usr/lib/dovecot/imap", "dovecot-imapd"),
+        ("/usr/lib/dovecot/lmtp", "dovecot-lmtpd"),
+        ("/usr/bin/swaks", "swaks"),
+        ("/usr/bin/openssl", "openssl"),
+        ("/usr/lib/python3/dist-packages/dkim", "python3-dkim"),
+    ];
+    let mut missing: Vec<_> = files.iter().filter(|(file, _)| !Path::new(file).exists()).map(|(_, package)| *package).collect();
+    missing.extend((!command("perl", "-MNet::SSLeay -e 1").succeeds()).then_some("libnet-ssleay-perl"));
+    if missing.contains(&"postfix") && on_path("debconf-set-selections") {
+        let answers = target("verify").join("postfix.debconf");
+        fs::create_dir_all(target("verify"))?;
+        fs::write(&answers, "postfix postfix/main_mailer_type select No configuration\n")?;
+        as_root("debconf-set-selections")?.arg(answers).run()?;
+    }
+    if missing.is_empty() { Ok(()) } else { apt_install(&missing.join(" ")) }
+}
+
 pub fn browser() -> Result<()> {
+    mail_servers()?;
     apt("chromium", "chromium")?;
     apt("chromedriver", "chromium-driver")?;
     // No program tells whether the font is there. Without it, Chinese text is drawn as boxes.
@@ -67,13 +91,15 @@ pub fn apt(program: &str, package: &str) -> Result<()> {
 
 fn apt_install(package: &str) -> Result<()> {
     ensure!(on_path("apt-get"), "{package} is missing and there is no apt-get: install it");
-    let is_root = command("id", "-u").read()?.trim() == "0";
-    let apt_get = |arguments: &str| {
-        let arguments = format!("DEBIAN_FRONTEND=noninteractive apt-get {arguments}");
-        if is_root { command("env", &arguments).run() } else { command("sudo", &format!("-n env {arguments}")).run() }
-    };
+    // With these variables, no package starts a service.
+    let apt_get =
+        |arguments: &str| as_root(&format!("DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 SYSTEMD_OFFLINE=1 apt-get {arguments}"))?.run();
     let install = format!("install -y --no-install-recommends {package}");
     apt_get(&install).or_else(|_| apt_get("update").and_then(|()| apt_get(&install)))
+}
+
+fn as_root(line: &str) -> Result<Command> {
+    Ok(if command("id", "-u").read()?.trim() == "0" { command("env", line) } else { command("sudo", &format!("-n env {line}")) })
 }
 
 /// Compiles a cargo subcommand unless it is on the path. Such a tool runs for seconds, so it is hardly optimised.

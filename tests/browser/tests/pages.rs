@@ -13,6 +13,7 @@ mod clocks;
 mod face;
 mod floor;
 mod keys;
+mod mail;
 mod past;
 mod pixel;
 mod strangers;

@@ -8,6 +8,7 @@ mod disks;
 mod erased;
 mod failover;
 mod files;
+mod mail;
 mod members;
 mod moves;
 mod nodes;

@@ -15,6 +15,7 @@ use tidegate_model::input::{
     SeatInput, TransferTo,
 };
 use tidegate_model::limits::Limits;
+use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{About, Gravity, HandOver, Role};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::survey::{Question, Word};
@@ -133,6 +134,12 @@ fn raft_messages_and_records() {
 const BODY: &[u8] = "text 文本".as_bytes();
 const FILE: FileRef<'static> = FileRef { hash: FileHash([7; 32]), bytes: 900, media_type: "image/png", name: "发票.png" };
 
+fn mail() -> Mail<'static> {
+    let mut file = Vec::new();
+    FILE.encode(&mut file);
+    Mail::new(file.leak(), BODY)
+}
+
 fn customer_actions() -> Vec<InboundAct<'static>> {
     use InboundAct as A;
     let request = ContactRequest {
@@ -157,7 +164,9 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::Disprove { identity },
     ];
     actions.extend(Question::ALL.map(|asked| A::Answer { contact: ContactId(45), word: Word::new(asked, 1).expect("in range") }));
-    actions.extend(Evidence::ALL.map(|by| A::Prove { identity, by, witness: Witness::Channel }));
+    let origins = [Origin::Person, Origin::Program, Origin::Notice, Origin::Agent];
+    actions.extend(origins.map(|origin| A::Mail { mail: mail(), origin, request, retry_minutes: 51 }));
+    actions.extend(Evidence::KNOWN.map(|by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));
     actions.extend(Gravity::ALL.map(|gravity| A::Flag { rule: ReasonName(48), gravity, shows: [49, 50] }));
@@ -193,6 +202,7 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
         A::CallbackDeclined { claim },
         A::Order { claim, kind: reason, urgent: true, note: BODY },
         A::TimeOut { claim },
+        A::SendMail { claim, mail: mail() },
     ];
     actions.extend(Role::ALL.map(|role| A::Invite { claim, seat, role }));
     actions.extend(HandOver::ALL.map(|why| A::HandOver { claim, queue, why }));

@@ -20,6 +20,7 @@ mod invariants;
 mod lanes;
 mod limits;
 mod liveness;
+mod mail;
 mod manual;
 mod moves;
 mod names;

@@ -1,0 +1,81 @@
+//! E-mail and three nodes: the leader fetches, every node listens, and nothing is lost or doubled when one of them dies.
+
+use super::stand::Stand;
+use crate::serve::mail::{Smtp, WEI, letter, threads};
+use crate::serve::talk::{soon, take};
+use crate::support::mail::{MailServers, SUPPORT, eventually};
+
+const MESSAGES: usize = 2_000;
+const CUSTOMERS: usize = 200;
+
+#[test]
+fn two_thousand_messages_arrive_once_over_kills_and_a_disconnect() {
+    let mut servers = MailServers::start();
+    let mut stand = Stand::with(&servers.mailbox("imap.poll_s = 2"), &[]);
+    let mut leader = stand.leader();
+    eventually("the first fetch", || stand.status(leader)["accounts"][0]["fetch_age_s"].as_u64());
+    let text = |number: usize| format!("Message {number}");
+    let put = |servers: &MailServers, quarter: usize| {
+        for number in quarter * MESSAGES / 4..(quarter + 1) * MESSAGES / 4 {
+            let (from, thread) = (format!("{}@customer.example", number % CUSTOMERS), "References: <first@customer.example>");
+            servers.put(number, letter(&from, &number.to_string(), &["Subject: ", thread], &text(number)).as_bytes(), false);
+        }
+    };
+    let stored = |stand: &Stand, at: usize| stand.status(at)["accounts"][0]["inbound"]["stored"].as_u64().unwrap_or(0);
+    // Each blow falls while messages are being stored.
+    for quarter in 0..4 {
+        let before = stored(&stand, leader);
+        put(&servers, quarter);
+        eventually("some progress", || (stored(&stand, leader) > before + 100).then_some(()));
+        match quarter {
+            0 => {
+                stand.kill(leader);
+                assert_ne!(stand.leader(), leader);
+                stand.restart(leader);
+            }
+            1 => drop(servers.doveadm(&["kick", SUPPORT])),
+            2 => {
+                (0..3).for_each(|at| stand.kill(at));
+                stand.restart_all();
+            }
+            _ => {
+                servers.stop_dovecot();
+                servers.start_dovecot();
+            }
+        }
+        leader = stand.leader();
+    }
+    let mut expected: Vec<Vec<_>> = (0..CUSTOMERS).map(|first| (first..MESSAGES).step_by(CUSTOMERS).map(text).collect()).collect();
+    expected.sort();
+    // The folder is read to its end after the last message.
+    let mut last = u64::MAX;
+    while last != stored(&stand, leader) || stand.status(leader)["accounts"][0]["fetch_age_s"].as_u64() > Some(0) {
+        last = stored(&stand, leader);
+        std::thread::sleep(std::time::Duration::from_millis(700));
+    }
+    for at in 0..3 {
+        let is_whole = |all: &Vec<Vec<String>>| all.concat().len() >= MESSAGES;
+        assert_eq!(eventually("every message", || Some(threads(|path| stand.get(at, path))).filter(is_whole)), expected, "node {at}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_takes_mail_and_the_next_leader_sends_the_reply() {
+    let mut servers = MailServers::start();
+    servers.stop_postfix();
+    let mut stand = Stand::with(&servers.mailbox("smtp.listen = '127.0.0.1:0'"), &[]);
+    let leader = stand.leader();
+    let (second, third) = ((leader + 1) % 3, (leader + 2) % 3);
+    // The sender did not hear the first 250, and tries the next MX.
+    for at in [second, third] {
+        let mut client = Smtp::connect(stand.node(at).line["smtp"].as_str().expect("a listener"));
+        assert!(client.send(WEI, &letter(WEI, "a", &[], "Hello")).starts_with("250"));
+    }
+    let mut desk = stand.node(third).desk("Chen").await;
+    let claim = take(&mut desk).await;
+    soon("a reply", desk.send_text(&claim.claim, "It ships today.")).await;
+    stand.kill(leader);
+    servers.start_postfix();
+    assert_eq!(servers.read(WEI, 1)["headers"]["in-reply-to"], "<a@customer.example>");
+    assert_eq!(threads(|path| stand.get(second, path)), [["Order\n\nHello"]]);
+}

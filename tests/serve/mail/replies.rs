@@ -1,0 +1,151 @@
+//! Sending: what a reply holds, its rates, its retries, and whom it must not answer.
+
+use super::{Shop, WEI, letter, local, text};
+use crate::serve::configured::Site;
+use crate::support::mail::{MailServers, SUPPORT, eventually};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tidegate_router::log_time::{ClockSource, SystemClock};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reply_reaches_to_and_cc_signed_and_once_and_no_field_adds_a_header() {
+    let servers = MailServers::start();
+    let shop = Shop::open(&servers.mailbox("signature = '海港小店'\ndisplay_name = '海港 Support'"));
+    let subject = "=?utf-8?Q?x=0D=0ABcc:_thief@customer.example?=";
+    servers.put(1, letter(WEI, "a", &["Cc: li@customer.example", &format!("Subject: {subject}")], "Hello").as_bytes(), false);
+    let agent = shop.serve().await;
+    let conversation = &agent.claim.conversation;
+    assert_eq!(shop.view(conversation, &shop.last_mail(conversation))["reply"]["cc"], json!(["li@customer.example"]));
+    let injected = "a@customer.example\r\nBcc: thief@customer.example";
+    for (field, value) in [("to", json!([injected])), ("cc", json!([injected])), ("subject", json!(injected))] {
+        assert_eq!(shop.write(Some(conversation), &json!({ field: value })).json()["field"], format!("/{field}"));
+    }
+    let file = json!({ "name": format!("退货单{injected}.docx"), "media_type": injected, "base64": "AP8K" });
+    let fields = json!({ "id": "once", "cc": ["li@customer.example"], "text": "<b>好的</b>\n.\n   ", "attachments": [file] });
+    let n = shop.reply(&agent, &fields);
+    assert_eq!(shop.reply(&agent, &fields), n, "a retried request");
+    for address in [WEI, "li@customer.example"] {
+        let got = servers.read(address, 1);
+        assert_eq!((&got["dkim"], &got["headers"]["bcc"], &got["headers"]["auto-submitted"]), (&json!(true), &Value::Null, &Value::Null));
+        assert_eq!(got["headers"]["from"], format!("海港 Support <{SUPPORT}>"));
+        assert!(text(&got["text"]).replace('\r', "").starts_with("<b>好的</b>\n.\n\n-- \n海港小店"), "{got}");
+        assert!(text(&got["html"]).contains("&lt;b&gt;好的"), "{got}");
+        assert_eq!(Vec::from_iter(got["attachments"].as_object().expect("files").values()), ["00ff0a"]);
+    }
+    assert_eq!(shop.counted("replies/sent", 1)["replies"]["sent"], 1);
+    assert!(servers.received("thief@customer.example").is_empty());
+}
+
+/// A hundred times as fast as the system's.
+struct Fast(SystemClock);
+
+impl ClockSource for Fast {
+    fn monotonic_ns(&self) -> u64 {
+        self.0.monotonic_ns() * 100
+    }
+
+    fn wall_ms(&self) -> u64 {
+        self.0.wall_ms()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reply_survives_a_restart_and_an_outage_of_ten_minutes() {
+    let mut servers = MailServers::start();
+    servers.stop_postfix();
+    let shop = Shop::open(&servers.mailbox(""));
+    servers.put(1, letter(WEI, "a", &[], "Hello").as_bytes(), false);
+    let agent = shop.serve().await;
+    let n = shop.reply(&agent, &json!({}));
+    shop.counted("replies/later", 1);
+    let Shop { node, site } = shop;
+    node.kill();
+    let clock = Arc::new(Fast(SystemClock::new()));
+    let builder = tidegate_server::Server::builder().config_file(site.path("tidegate.toml")).listen("127.0.0.1:0");
+    let server = builder.clock(clock.clone()).start().await.expect("it starts");
+    let until = clock.monotonic_ns() + 900_000_000_000;
+    eventually("the outage's end", || (clock.monotonic_ns() > until).then_some(()));
+    servers.start_postfix();
+    assert!(text(&servers.read(WEI, 1)["text"]).starts_with("It ships today."));
+    server.drain().await.expect("it stops");
+    let items = Shop::of(site).items(&agent.claim.conversation);
+    let at_ms = |is: &dyn Fn(&Value) -> bool| items.iter().find(|item| is(item)).and_then(|item| item["at_ms"].as_u64());
+    let (written, sent) = (at_ms(&|item| item["n"] == n), at_ms(&|item| item["item"] == "sent" && item["of"] == n));
+    assert!(sent >= written.map(|at| at + 600_000), "{items:?}");
+    assert_eq!(servers.received(WEI).len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replies_past_a_rate_wait_and_the_daily_count_survives_a_restart() {
+    for rate in ["send.per_minute = 2", "send.per_day = 2"] {
+        let shop = Shop::open(&local(rate));
+        shop.post(&letter(WEI, "a", &[], "Hello"));
+        let agent = shop.serve().await;
+        let [_, second, third] = [(); 3].map(|()| shop.reply(&agent, &json!({})));
+        shop.delivery(&agent, &second, "sent");
+        if rate.contains("day") {
+            let shop = shop.restart();
+            eventually("the reason", || shop.status()["last_error"]["message"].as_str().filter(|why| why.contains("per_day")).map(drop));
+            assert_eq!(shop.sent(0).len(), 2);
+        } else {
+            shop.delivery(&agent, &third, "waiting");
+            assert_eq!(shop.sent(2).len(), 2);
+        }
+    }
+}
+
+/// Answers every message in Wei's mailbox until the shop has dealt with the last answer, and counts the messages of both sides.
+fn face(headers: impl Fn(usize) -> Value) -> usize {
+    let servers = MailServers::start();
+    let shop = Shop::open(&servers.mailbox("acknowledgement = 'We have your message.'"));
+    // Replies leave in the order of arrival, so once a later customer has theirs, Wei has got all that will come.
+    let settle = |round: usize| {
+        shop.counted("inbound/stored", 2 * round as u64 + 1);
+        let later = format!("later{round}@customer.example");
+        servers.send(&json!({ "text": "Hello", "headers": { "From": later } }));
+        servers.read(&later, 1);
+    };
+    servers.send(&json!({ "text": "Where is my parcel?", "headers": { "Subject": "Order" } }));
+    let mut answers = 0;
+    settle(0);
+    while answers < servers.received(WEI).len() && answers < 4 {
+        answers += 1;
+        let got = servers.read(WEI, answers);
+        assert_eq!(got["headers"]["auto-submitted"], "auto-replied");
+        servers.send(&json!({ "answers": got["file"], "text": "I am away.", "headers": headers(answers) }));
+        settle(answers);
+    }
+    assert!(answers > 0, "the first message is acknowledged");
+    servers.received(WEI).len() + answers
+}
+
+#[test]
+fn a_responder_that_declares_itself_is_not_answered() {
+    assert_eq!(face(|_| json!({ "Auto-Submitted": "auto-replied" })), 2);
+}
+
+#[test]
+fn a_responder_that_hides_and_begins_new_threads_is_not_answered() {
+    assert_eq!(face(|ticket| json!({ "References": null, "In-Reply-To": null, "Subject": format!("Ticket {ticket}") })), 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
+    let site = Site::new();
+    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/faq/"));
+    let admin = "[[admin]]\nname = 'ops'\nscope = 'admin'\ntoken_file = 'ops.token'\n[[tenant]]";
+    let config = config.replacen("[[tenant]]", admin, 1) + &local("").replace("queue = 'support'\n", "");
+    let policy = include_str!("../../../examples/ai/policy.toml");
+    for (name, text) in [("tidegate.toml", &*config), ("policy.toml", policy), ("post.token", super::POST_TOKEN)] {
+        std::fs::write(site.path(name), text).expect("written");
+    }
+    let shop = Shop::of(site);
+    let question = "How do I track my order?";
+    shop.post(&letter("robot@customer.example", "a", &["Auto-Submitted: auto-generated", "Subject: "], question));
+    let mut desk = shop.node.desk("Lin").await;
+    crate::serve::talk::take(&mut desk).await;
+    shop.post(&letter(WEI, "b", &["Subject: "], question));
+    let is_answer = |raw: &String| tidegate_email::Message::parse(raw.as_bytes()).is_ok_and(|own| own.text.contains("Track"));
+    let sent = eventually("the answer", || Some(shop.sent(1)).filter(|sent| sent.iter().any(is_answer)));
+    assert!(sent.iter().all(|raw| raw.contains(&format!("To: <{WEI}>")) && raw.contains("Auto-Submitted: auto-replied")), "{sent:?}");
+}
