@@ -35,7 +35,7 @@ pub struct MailServers {
 pub fn eventually<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let (began, mut answer) = (Instant::now(), ask());
     while answer.is_none() {
-        assert!(began.elapsed() < Duration::from_secs(90), "waited in vain for {what}");
+        assert!(began.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
         std::thread::sleep(Duration::from_millis(25));
         answer = ask();
     }
@@ -125,7 +125,11 @@ impl MailServers {
     }
 
     pub fn stop_dovecot(&mut self) {
-        stop(self.dovecot.take());
+        if let Some(server) = self.dovecot.take() {
+            // Its sessions would go on for a while by themselves.
+            drop(Command::new("doveadm").arg("-c").arg(self.path("dovecot.conf")).args(["kick", SUPPORT]).output());
+            stop(Some(server));
+        }
     }
 
     pub fn doveadm(&self, arguments: &[&str]) -> String {

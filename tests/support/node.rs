@@ -223,7 +223,8 @@ pub struct Answer {
 }
 
 impl Answer {
-    fn of(address: &str, method: &str, path: &str, token: &str, kind: &str, body: &str) -> Self {
+    /// One request to `host:port`.
+    pub fn of(address: &str, method: &str, path: &str, token: &str, kind: &str, body: &str) -> Self {
         let mut head = format!("{method} {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n");
         for (name, value) in [("authorization", format!("Bearer {token}")), ("content-type", kind.to_owned())] {
             if !value.is_empty() && value != "Bearer " {

@@ -92,8 +92,9 @@ pub fn apt(program: &str, package: &str) -> Result<()> {
 fn apt_install(package: &str) -> Result<()> {
     ensure!(on_path("apt-get"), "{package} is missing and there is no apt-get: install it");
     // With these variables, no package starts a service.
-    let apt_get =
-        |arguments: &str| as_root(&format!("DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 SYSTEMD_OFFLINE=1 apt-get {arguments}"))?.run();
+    let apt_get = |arguments: &str| {
+        as_root(&format!("DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 SYSTEMD_OFFLINE=1 apt-get {arguments}"))?.run()
+    };
     let install = format!("install -y --no-install-recommends {package}");
     apt_get(&install).or_else(|_| apt_get("update").and_then(|()| apt_get(&install)))
 }

@@ -75,7 +75,10 @@ async fn ten_exchanges_keep_one_thread_with_chinese_text_attachments_and_our_sig
         last = servers.read(WEI, round);
         assert_eq!((&last["dkim"], &last["attachments"]), (&json!(true), &json!({ name: hex(&bytes) })), "{last}");
         let text = last["text"].as_str().expect("text");
-        assert!(text.starts_with(&answer) && text.contains("海港小店 Harbour Shop") && text.contains(&format!("> {question}")), "{text}");
+        assert!(
+            text.starts_with(&answer) && text.contains("海港小店 Harbour Shop") && text.contains(&format!("> {question}")),
+            "{text}"
+        );
         assert_eq!(last["headers"]["subject"], "Re: 订单 SF-1042 还没到");
     }
     assert_eq!(node.ask("/v1/tenants/1/conversations").await["conversations"].as_array().map(Vec::len), Some(1));
@@ -88,7 +91,8 @@ async fn html_is_inert_and_a_new_mail_that_is_refused_is_reported() {
     let rule = "smtpd_recipient_restrictions = check_recipient_access inline:{ { gone@customer.example = 550 5.1.1 Unknown } }";
     let servers = MailServers::with(&[rule]);
     let (node, browser) = start(&servers).await;
-    let html = format!("<p onclick=alert(1)>Hello</p><script>window.ran = 1</script><img src='{}/tracker.png'>&lt;i&gt;", node.base());
+    let html =
+        format!("<p onclick=alert(1)>Hello</p><script>window.ran = 1</script><img src='{}/tracker.png'>&lt;i&gt;", node.base());
     let head = format!("From: \"<b>Wei</b>\" <{WEI}>\r\nSubject: <img src=x>\r\nContent-Type: text/html");
     servers.put(1, format!("{head}\r\n\r\n{html}").as_bytes(), false);
     accept(&browser).await;

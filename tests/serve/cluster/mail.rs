@@ -55,7 +55,11 @@ fn two_thousand_messages_arrive_once_over_kills_and_a_disconnect() {
     }
     for at in 0..3 {
         let is_whole = |all: &Vec<Vec<String>>| all.concat().len() >= MESSAGES;
-        assert_eq!(eventually("every message", || Some(threads(|path| stand.get(at, path))).filter(is_whole)), expected, "node {at}");
+        assert_eq!(
+            eventually("every message", || Some(threads(|path| stand.get(at, path))).filter(is_whole)),
+            expected,
+            "node {at}"
+        );
     }
 }
 

@@ -166,7 +166,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     actions.extend(Question::ALL.map(|asked| A::Answer { contact: ContactId(45), word: Word::new(asked, 1).expect("in range") }));
     let origins = [Origin::Person, Origin::Program, Origin::Notice, Origin::Agent];
     actions.extend(origins.map(|origin| A::Mail { mail: mail(), origin, request, retry_minutes: 51 }));
-    actions.extend(Evidence::KNOWN.map(|by| A::Prove { identity, by, witness: Witness::Channel }));
+    actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));
     actions.extend(Gravity::ALL.map(|gravity| A::Flag { rule: ReasonName(48), gravity, shows: [49, 50] }));

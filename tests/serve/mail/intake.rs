@@ -50,11 +50,14 @@ async fn the_demonstration_takes_mail_from_swaks_and_writes_replies_to_a_directo
 fn the_listener_speaks_starttls_and_lmtp_and_never_relays() {
     let keys = MailServers::start();
     let (certificate, key) = (keys.path("certificate.pem"), keys.path("key.pem"));
-    let shop = Shop::open(&local(&format!("aliases = ['客服@shop.example']\nsmtp.certificate_file = {certificate:?}\nsmtp.key_file = {key:?}")));
+    let shop = Shop::open(&local(&format!(
+        "aliases = ['客服@shop.example']\nsmtp.certificate_file = {certificate:?}\nsmtp.key_file = {key:?}"
+    )));
     let server = text(&shop.node.line["smtp"]);
     let (is_ok, dialogue) = swaks(server, &["--tls", "--pipeline", "--body", ".leading dot"]);
     assert!(is_ok && ["SIZE", "8BITMIME", "SMTPUTF8", "TLS started"].iter().all(|word| dialogue.contains(word)), "{dialogue}");
-    let (is_ok, dialogue) = swaks(server, &["--protocol", "LMTP", "--to", "support@shop.example,support+x@shop.example", "--body", "LMTP"]);
+    let (is_ok, dialogue) =
+        swaks(server, &["--protocol", "LMTP", "--to", "support@shop.example,support+x@shop.example", "--body", "LMTP"]);
     assert!(is_ok && dialogue.matches("250 2.0.0 Stored").count() == 2, "{dialogue}");
     for to in ["li@customer.example", "other@shop.example", "li%customer.example@shop.example"] {
         let (is_ok, dialogue) = swaks(server, &["--to", to]);
@@ -67,7 +70,10 @@ fn the_listener_speaks_starttls_and_lmtp_and_never_relays() {
     client.say("DATA\r\n");
     assert!(client.say("From: 王伟@customer.example\r\nSubject: 你好\r\n\r\n在吗\r\n.\r\n").starts_with("250"));
     let endings: Vec<_> = shop.threads().concat().iter().map(|text| text.lines().last().expect("a line").to_owned()).collect();
-    assert!(endings.len() == 3 && [".leading dot", "LMTP", "在吗"].iter().all(|own| endings.contains(&own.to_string())), "{endings:?}");
+    assert!(
+        endings.len() == 3 && [".leading dot", "LMTP", "在吗"].iter().all(|own| endings.contains(&own.to_string())),
+        "{endings:?}"
+    );
 }
 
 #[test]
@@ -100,7 +106,10 @@ fn messages_past_a_limit_are_refused_in_bounded_memory() {
     let shop = Shop::open(&local(""));
     let peak_kib = || {
         let status = std::fs::read_to_string(format!("/proc/{}/status", shop.node.pid())).expect("its status");
-        status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok()).expect("a peak")
+        status
+            .lines()
+            .find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok())
+            .expect("a peak")
     };
     let (before, mut client) = (peak_kib(), shop.smtp());
     let parts = format!("Content-Type: multipart/mixed; boundary=b\r\n\r\n{}--b--\r\n", "--b\r\n\r\nx\r\n".repeat(100_000));
@@ -131,19 +140,26 @@ fn every_sample_message_arrives() {
     let samples: Vec<_> = files.iter().map(|file| std::fs::read(file).expect("read")).collect();
     samples.iter().enumerate().for_each(|(number, raw)| servers.put(number, raw, false));
     let shop = Shop::open(&servers.mailbox(""));
-    let handled = |status: &serde_json::Value| ["stored", "duplicate", "set_aside"].map(|key| status["inbound"][key].as_u64().unwrap_or(0));
-    let status = eventually("the samples", || Some(shop.status()).filter(|own| handled(own).iter().sum::<u64>() >= files.len() as u64));
+    let handled =
+        |status: &serde_json::Value| ["stored", "duplicate", "set_aside"].map(|key| status["inbound"][key].as_u64().unwrap_or(0));
+    let status =
+        eventually("the samples", || Some(shop.status()).filter(|own| handled(own).iter().sum::<u64>() >= files.len() as u64));
     let [stored, repeated, set_aside] = handled(&status);
     println!("{stored} stored, {repeated} repeated, {set_aside} set aside");
     assert_eq!((stored + repeated, set_aside, &status["state"]), (files.len() as u64, 0, &json!("ok")), "{status}");
     let messages: Vec<_> = samples.iter().map(|raw| Message::parse(raw).expect("readable")).collect();
-    let same = |a: &Message, b: &Message| (&a.from, &a.id, &a.subject, &a.text, &a.attachments) == (&b.from, &b.id, &b.subject, &b.text, &b.attachments);
+    let same = |a: &Message, b: &Message| {
+        (&a.from, &a.id, &a.subject, &a.text, &a.attachments) == (&b.from, &b.id, &b.subject, &b.text, &b.attachments)
+    };
     let repeats = (0..messages.len()).filter(|at| messages[..*at].iter().any(|earlier| same(earlier, &messages[*at]))).count();
     assert!(repeated <= repeats as u64, "{repeated} were taken for repeats, and {repeats} are");
-    for (file, message) in files.iter().zip(&messages) {
-        let shown = format!("{} {} {:?}", message.subject, message.text, message.attachments.iter().map(|own| &own.name).collect::<Vec<_>>());
-        assert!(!shown.contains('\u{fffd}'), "{}: {shown}", file.display());
-    }
+    let is_garbled = |own: &Message| {
+        let mut texts = own.attachments.iter().map(|file| &file.name).chain([&own.subject, &own.text]);
+        texts.any(|text| text.contains('\u{fffd}'))
+    };
+    let garbled = files.iter().zip(&messages).filter(|(_, message)| is_garbled(message)).filter_map(|(file, _)| file.file_name());
+    // Two have a file name with a byte that its charset lacks, and the other holds U+FFFD itself.
+    assert_eq!(garbled.collect::<Vec<_>>(), ["attachment_with_encoded_name.eml", "must_supply_encoding.eml", "raw_email8.eml"]);
 }
 
 #[test]
@@ -158,7 +174,9 @@ fn chinese_encodings_are_read_with_a_right_a_wrong_or_no_label() {
         let labels = if name == "hz" { vec!["hz-gb-2312"] } else { vec![name, "utf-8", "us-ascii", "gb2312", ""] };
         for label in labels {
             let number = expected.len();
-            let head = format!("From: {number}@customer.example\r\nSubject: {name} {label}\r\nContent-Type: text/plain; charset=\"{label}\"\r\n");
+            let head = format!(
+                "From: {number}@customer.example\r\nSubject: {name} {label}\r\nContent-Type: text/plain; charset=\"{label}\"\r\n"
+            );
             let body = base64::prelude::BASE64_STANDARD.encode(&bytes);
             servers.put(number, format!("{head}Content-Transfer-Encoding: base64\r\n\r\n{body}\r\n").as_bytes(), false);
             expected.push(format!("{}\n\n{}", format!("{name} {label}").trim(), twin.trim()));

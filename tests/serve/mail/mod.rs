@@ -1,5 +1,6 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
+mod golden;
 mod intake;
 mod operation;
 mod replies;

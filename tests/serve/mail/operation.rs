@@ -37,8 +37,12 @@ fn a_check_names_the_cause_of_each_failure() {
 
 #[test]
 fn faults_in_the_configuration_name_their_key() {
-    for (more, key) in [("route = [{ queue = 'nope' }]", "queue"), ("imap.server = 'imaps://a.example'", "password_file"), ("send.retry_hours = 9000", "retry_hours")] {
-        check(&local(more), &[]).ends(2, &["tidegate.toml", key]);
+    for (more, key) in [
+        ("route = [{ queue = 'nope' }]", "route: unknown name"),
+        ("imap.server = 'imaps://a.example'", "password_file"),
+        ("send.retry_hours = 9000", "retry_hours"),
+    ] {
+        check(&local(more), &[]).ends(3, &["tidegate.toml", key]);
     }
 }
 
@@ -49,7 +53,9 @@ fn netease(dovecot: u16) -> u16 {
     let serve = move |mut client: TcpStream| -> std::io::Result<()> {
         let mut server = TcpStream::connect(("127.0.0.1", dovecot))?;
         let (from_server, mut to_client) = (BufReader::new(server.try_clone()?), client.try_clone()?);
-        let hide_idle = move |line: Vec<u8>| to_client.write_all(format!("{}\n", String::from_utf8_lossy(&line).replace(" IDLE", "")).as_bytes());
+        let hide_idle = move |line: Vec<u8>| {
+            to_client.write_all(format!("{}\n", String::from_utf8_lossy(&line).replace(" IDLE", "")).as_bytes())
+        };
         std::thread::spawn(move || from_server.split(b'\n').map_while(Result::ok).try_for_each(hide_idle));
         let mut has_id = false;
         for line in BufReader::new(client.try_clone()?).lines().map_while(Result::ok) {
@@ -70,7 +76,8 @@ fn netease(dovecot: u16) -> u16 {
 #[test]
 fn a_server_that_wants_id_and_has_no_idle_is_polled_over_one_connection() {
     let servers = MailServers::start();
-    let (direct, through) = (format!("imap://127.0.0.1:{}", servers.imap), format!("imap+plain://127.0.0.1:{}", netease(servers.imap)));
+    let (direct, through) =
+        (format!("imap://127.0.0.1:{}", servers.imap), format!("imap+plain://127.0.0.1:{}", netease(servers.imap)));
     let shop = Shop::open(&servers.mailbox("imap.poll_s = 1").replace(&direct, &through));
     for number in 1..=3 {
         servers.put(number, letter(WEI, &number.to_string(), &[], "Hello").as_bytes(), false);
@@ -89,7 +96,10 @@ fn idle_brings_mail_and_a_renumbered_folder_repeats_nothing() {
     servers.stop_dovecot();
     eventually("the failure", || shop.status()["last_error"]["message"].as_str().map(drop));
     let is_index = |file: &std::path::PathBuf| file.file_name().is_some_and(|name| name.to_string_lossy().starts_with("dovecot"));
-    crate::support::mail::files_below(&servers.path("homes")).into_iter().filter(is_index).for_each(|file| drop(std::fs::remove_file(file)));
+    crate::support::mail::files_below(&servers.path("homes"))
+        .into_iter()
+        .filter(is_index)
+        .for_each(|file| drop(std::fs::remove_file(file)));
     servers.put(0, letter(WEI, "b", &[], "Two.").as_bytes(), true);
     servers.start_dovecot();
     shop.counted("inbound/stored", 2);

@@ -3,6 +3,7 @@
 use super::{Shop, WEI, letter, local, text};
 use crate::serve::configured::Site;
 use crate::support::mail::{MailServers, SUPPORT, eventually};
+use crate::support::node::Answer;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_router::log_time::{ClockSource, SystemClock};
@@ -26,7 +27,10 @@ async fn a_reply_reaches_to_and_cc_signed_and_once_and_no_field_adds_a_header() 
     assert_eq!(shop.reply(&agent, &fields), n, "a retried request");
     for address in [WEI, "li@customer.example"] {
         let got = servers.read(address, 1);
-        assert_eq!((&got["dkim"], &got["headers"]["bcc"], &got["headers"]["auto-submitted"]), (&json!(true), &Value::Null, &Value::Null));
+        assert_eq!(
+            (&got["dkim"], &got["headers"]["bcc"], &got["headers"]["auto-submitted"]),
+            (&json!(true), &Value::Null, &Value::Null)
+        );
         assert_eq!(got["headers"]["from"], format!("海港 Support <{SUPPORT}>"));
         assert!(text(&got["text"]).replace('\r', "").starts_with("<b>好的</b>\n.\n\n-- \n海港小店"), "{got}");
         assert!(text(&got["html"]).contains("&lt;b&gt;好的"), "{got}");
@@ -60,15 +64,17 @@ async fn a_reply_survives_a_restart_and_an_outage_of_ten_minutes() {
     shop.counted("replies/later", 1);
     let Shop { node, site } = shop;
     node.kill();
-    let clock = Arc::new(Fast(SystemClock::new()));
     let builder = tidegate_server::Server::builder().config_file(site.path("tidegate.toml")).listen("127.0.0.1:0");
-    let server = builder.clock(clock.clone()).start().await.expect("it starts");
-    let until = clock.monotonic_ns() + 900_000_000_000;
-    eventually("the outage's end", || (clock.monotonic_ns() > until).then_some(()));
+    let server = builder.clock(Arc::new(Fast(SystemClock::new()))).start().await.expect("it starts");
+    let get = |path: &str| Answer::of(server.base().trim_start_matches("http://"), "GET", path, Site::ADMIN, "", "").json();
+    let now_ms = || get("/v1/status")["cell"]["log_time_ms"].as_u64().expect("log time");
+    let until = now_ms() + 600_000;
+    eventually("the outage's end", || (now_ms() > until).then_some(()));
     servers.start_postfix();
     assert!(text(&servers.read(WEI, 1)["text"]).starts_with("It ships today."));
+    let items = || super::rows(get, &format!("conversations/{}/messages", agent.claim.conversation), "items");
+    let items = eventually("the result", || Some(items()).filter(|items| items.iter().any(|item| item["item"] == "sent")));
     server.drain().await.expect("it stops");
-    let items = Shop::of(site).items(&agent.claim.conversation);
     let at_ms = |is: &dyn Fn(&Value) -> bool| items.iter().find(|item| is(item)).and_then(|item| item["at_ms"].as_u64());
     let (written, sent) = (at_ms(&|item| item["n"] == n), at_ms(&|item| item["item"] == "sent" && item["of"] == n));
     assert!(sent >= written.map(|at| at + 600_000), "{items:?}");
@@ -85,7 +91,9 @@ async fn replies_past_a_rate_wait_and_the_daily_count_survives_a_restart() {
         shop.delivery(&agent, &second, "sent");
         if rate.contains("day") {
             let shop = shop.restart();
-            eventually("the reason", || shop.status()["last_error"]["message"].as_str().filter(|why| why.contains("per_day")).map(drop));
+            eventually("the reason", || {
+                shop.status()["last_error"]["message"].as_str().filter(|why| why.contains("per_day")).map(drop)
+            });
             assert_eq!(shop.sent(0).len(), 2);
         } else {
             shop.delivery(&agent, &third, "waiting");
@@ -132,7 +140,8 @@ fn a_responder_that_hides_and_begins_new_threads_is_not_answered() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     let site = Site::new();
-    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/faq/"));
+    let config = include_str!("../../../examples/ai/tidegate.toml")
+        .replace("../faq/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/faq/"));
     let admin = "[[admin]]\nname = 'ops'\nscope = 'admin'\ntoken_file = 'ops.token'\n[[tenant]]";
     let config = config.replacen("[[tenant]]", admin, 1) + &local("").replace("queue = 'support'\n", "");
     let policy = include_str!("../../../examples/ai/policy.toml");
@@ -147,5 +156,8 @@ async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     shop.post(&letter(WEI, "b", &["Subject: "], question));
     let is_answer = |raw: &String| tidegate_email::Message::parse(raw.as_bytes()).is_ok_and(|own| own.text.contains("Track"));
     let sent = eventually("the answer", || Some(shop.sent(1)).filter(|sent| sent.iter().any(is_answer)));
-    assert!(sent.iter().all(|raw| raw.contains(&format!("To: <{WEI}>")) && raw.contains("Auto-Submitted: auto-replied")), "{sent:?}");
+    assert!(
+        sent.iter().all(|raw| raw.contains(&format!("To: <{WEI}>")) && raw.contains("Auto-Submitted: auto-replied")),
+        "{sent:?}"
+    );
 }

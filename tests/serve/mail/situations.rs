@@ -8,12 +8,10 @@ use axum::http::StatusCode;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
-const ACKNOWLEDGE: &str = "acknowledgement = 'We have your message.'";
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bounce_marks_the_failed_message_and_starts_nothing() {
-    let servers = MailServers::start();
-    let shop = Shop::open(&servers.mailbox(ACKNOWLEDGE));
+    let servers = MailServers::with(&["smtpd_reject_unlisted_recipient = no"]);
+    let shop = Shop::open(&servers.mailbox("acknowledgement = 'We have your message.'"));
     servers.put(1, letter("gone@nowhere.example", "a", &[], "Where is my parcel?").as_bytes(), false);
     shop.counted("inbound/stored", 2);
     let mut agent = shop.serve().await;
@@ -133,10 +131,10 @@ async fn a_thread_survives_a_relay_that_replaces_the_message_id() {
 #[tokio::test(flavor = "multi_thread")]
 async fn answers_between_quoted_lines_are_kept() {
     let shop = Shop::open(&local(""));
-    let body = "On Monday, Support <support@shop.example> wrote:\n> Which size?\n42, please.\n> Which colour?\n蓝色\n> Regards\n\n-- \nWei";
+    let body = "On 9 November 2026, Support <support@shop.example> wrote:\n> Which size?\n42, please.\n> Which colour?\n蓝色\n> Regards\n\n-- \nWei";
     let raw = letter(WEI, "a", &[], body);
     shop.post(&raw);
-    assert_eq!(shop.threads(), [["Order\n\n42, please.\n蓝色"]]);
+    assert_eq!(shop.threads(), [["Order\n\n42, please.\n\n蓝色"]]);
     let conversation = shop.serve().await.claim.conversation;
     let n = shop.last_mail(&conversation);
     let parts = shop.view(&conversation, &n)["parts"].clone();
@@ -148,14 +146,16 @@ async fn answers_between_quoted_lines_are_kept() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_web_form_is_answered_at_its_reply_address_and_proves_nothing() {
     let shop = Shop::open(&local(""));
-    let form = |id, customer: &str| letter("form@shop.example", id, &[&format!("Reply-To: {customer}")], &format!("I am {customer}"));
+    let form =
+        |id, customer: &str| letter("form@shop.example", id, &[&format!("Reply-To: {customer}")], &format!("I am {customer}"));
     shop.post(&form("same", WEI));
     let mut agent = shop.serve().await;
     shop.post(&form("same", "li@customer.example"));
     assert_ne!(take(&mut agent.desk).await.conversation, agent.claim.conversation);
     shop.reply(&agent, &json!({}));
     assert!(shop.sent(1)[0].contains(&format!("To: <{WEI}>\r\n")), "{:?}", shop.sent(1));
-    let identities = |conversation: &str| shop.get(&format!("/v1/tenants/1/conversations/{conversation}/identities"))["identities"].clone();
+    let identities =
+        |conversation: &str| shop.get(&format!("/v1/tenants/1/conversations/{conversation}/identities"))["identities"].clone();
     assert_eq!(identities(&agent.claim.conversation), json!([]));
     shop.post(&letter(WEI, "own", &[], "From my own address."));
     assert_eq!(identities(&take(&mut agent.desk).await.conversation)[0]["by"], "email");

@@ -45,8 +45,16 @@ fn rules_route_by_address_subject_and_language() {
     shop.post(&letter(WEI, "c", &[], "My parcel has not arrived yet. Could you look for it, please?"));
     shop.post(&letter(WEI, "d", &[], "我的包裹还没到"));
     let routed: Vec<_> = shop.contacts().iter().map(|own| json!([own["queue"], own["class"], own["skills"]])).collect();
-    let plain = |queue, class| json!([queue, class, {}]);
-    assert_eq!(routed, [plain("sales", "regular"), plain("support", "gold"), json!(["support", "regular", { "english": 3 }]), plain("support", "regular")]);
+    let plain = |queue, class| json!([queue, class, null]);
+    assert_eq!(
+        routed,
+        [
+            plain("sales", "regular"),
+            plain("support", "gold"),
+            json!(["support", "regular", { "english": 3 }]),
+            plain("support", "regular")
+        ]
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -43,7 +43,8 @@ fn restart(floor: &mut Floor) {
 
 #[test]
 fn only_people_and_programs_begin_a_contact_and_only_an_agents_mail_is_sent() {
-    for (origin, contacts, sent) in [(Origin::Person, 1, 0), (Origin::Program, 1, 0), (Origin::Notice, 0, 0), (Origin::Agent, 0, 1)] {
+    for (origin, contacts, sent) in [(Origin::Person, 1, 0), (Origin::Program, 1, 0), (Origin::Notice, 0, 0), (Origin::Agent, 0, 1)]
+    {
         let mut floor = floor(1);
         assert!(matches!(arrive(&mut floor, origin), Outcome::Done { .. }));
         assert_eq!((floor.tenant.ledger().open(), replies(&floor).len()), (contacts, sent), "{origin:?}");
@@ -77,7 +78,9 @@ fn deadlines_in_opening_hours_skip_the_weekend() {
     // Log time begins on a Thursday, one second after midnight.
     for (option, ends_h) in [(true, 4 * 24 + 13), (false, 20)] {
         let hours = "[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = { mon-fri = '09:00-17:00' }";
-        let text = format!("deadlines_in_opening_hours = {option}\n{PLAIN}hours = 'office'\nclosed = 'wait'\ngives_up_after = '20h'\n{hours}");
+        let text = format!(
+            "deadlines_in_opening_hours = {option}\n{PLAIN}hours = 'office'\nclosed = 'wait'\ngives_up_after = '20h'\n{hours}"
+        );
         let (parsed, options) = policy::parse_with_options("p.toml", &text).expect("a policy");
         let mut floor = floor(0);
         floor.send(&Input::Admin(Admin::Policy { hash: [2; 32], plan: &policy::encode_with_options(&parsed, options) }));
