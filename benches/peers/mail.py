@@ -110,7 +110,7 @@ def main(tidegate: str) -> None:
         print(f"IMAP arrival to offer: median {statistics.median(times):.0f} ms, most {max(times):.0f} ms")
         for _ in range(ROUNDS):
             theirs, ours = rate(f"127.0.0.1:{PORTS['@SMTP']}"), rate(node["smtp"])
-            print(f"Postfix {theirs:.0f}/s, Tidegate {ours:.0f}/s, ratio {ours / theirs:.2f}")
+            print(f"Postfix {theirs:.0f}/s, Tidegate {ours:.0f}/s, ratio {ours / theirs:.2f}", flush=True)
         assert call(node["address"], "/v1/status")["accounts"][0]["inbound"]["stored"] == OFFERS + ROUNDS * MESSAGES
 
 

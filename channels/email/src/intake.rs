@@ -10,6 +10,7 @@ use crate::thread::Thread;
 use crate::token::Token;
 use crate::verify::Client;
 use crate::{quotes, route};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::ids;
 use tidegate_model::identity::{Evidence, Witness};
@@ -38,19 +39,25 @@ pub struct Envelope {
 
 /// A message that was read, as far as it can be.
 pub struct Incoming {
-    raw: Vec<u8>,
+    raw: Arc<Vec<u8>>,
     pub message: Message,
     pub unreadable: Option<Unreadable>,
     key: u128,
+    /// The beginning of the text without quotes, or why there is none.
+    new_text: String,
 }
 
 impl Incoming {
     /// Reads a message off the runtime's threads. `known` is why `raw` is only its beginning.
     pub async fn read(raw: Vec<u8>, known: Option<Unreadable>) -> Self {
-        let raw = std::sync::Arc::new(raw);
-        let shared = raw.clone();
-        let parsed = tokio::task::spawn_blocking(move || known.map_or_else(|| Message::parse(&shared), Err)).await;
-        let (message, unreadable) = match parsed.unwrap_or(Err(Unreadable::TooDeep)) {
+        let raw = Arc::new(raw);
+        let shared = Arc::clone(&raw);
+        let read = tokio::task::spawn_blocking(move || Self::parse(shared, known)).await;
+        read.unwrap_or_else(|_| Self::parse(raw, Some(Unreadable::TooDeep)))
+    }
+
+    fn parse(raw: Arc<Vec<u8>>, known: Option<Unreadable>) -> Self {
+        let (message, unreadable) = match known.map_or_else(|| Message::parse(&raw), Err) {
             Ok(message) => (message, None),
             Err(why) => (Message::of_header(&raw), Some(why)),
         };
@@ -59,13 +66,15 @@ impl Incoming {
         let attachments = message.attachments.iter().map(|file| &file.bytes[..]);
         let body = if unreadable.is_some() { crate::header::split(&raw).1 } else { message.text.as_bytes() };
         let key = hash([head.as_bytes(), body].into_iter().chain(attachments));
-        Self { raw: std::sync::Arc::unwrap_or_clone(raw), message, unreadable, key }
+        let mut new_text = unreadable.map_or_else(|| quotes::new_text(&message.text), Unreadable::placeholder);
+        new_text.truncate(new_text.floor_char_boundary(2 * BODY_BYTES_MAX));
+        Self { raw, message, unreadable, key, new_text }
     }
 
     /// What the sender wrote now, as the text of a log entry. The subject is part of it in a thread's first message.
     fn text(&self, is_first: bool) -> String {
-        let Message { subject, text, attachments, .. } = &self.message;
-        let mut text = self.unreadable.map_or_else(|| quotes::new_text(text), Unreadable::placeholder);
+        let Message { subject, attachments, .. } = &self.message;
+        let mut text = self.new_text.clone();
         if text.is_empty() {
             text = attachments.iter().map(|file| format!("[附件 attachment] {}\n", file.name)).collect();
         }
@@ -128,7 +137,7 @@ impl Mailbox {
 
     /// Whether it was new.
     async fn try_store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<bool, Deferred> {
-        let Incoming { raw, message, unreadable, key } = incoming;
+        let Incoming { raw, message, unreadable, key, .. } = incoming;
         // One of our own replies has come back, as a copy to this mailbox.
         if message.id.as_ref().is_some_and(|id| self.signer.find(id).is_some())
             && message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address))
@@ -212,7 +221,7 @@ impl Mailbox {
         let message = &incoming.message;
         let automatic = message.automatic.or(envelope.has_null_sender.then_some(Automatic::Reply));
         // A responder that does not declare itself repeats its text, except for ticket numbers and dates.
-        let words = self.conversation(customer, &format!("text {}", quotes::new_text(&message.text).replace(char::is_numeric, "")));
+        let words = self.conversation(customer, &format!("text {}", incoming.new_text.replace(char::is_numeric, "")));
         let repeats = self.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
         self.memory.lock().texts.put(words, incoming.key);
         let is_unanswerable =

@@ -159,7 +159,7 @@ mod tests {
     }
 
     /// Answers each question with the text record that `zone` gives for its name.
-    async fn dns(zone: fn(&[u8]) -> Option<&'static str>) -> std::net::SocketAddr {
+    async fn dns(zone: impl Fn(&[u8]) -> Option<&'static str> + Send + 'static) -> std::net::SocketAddr {
         let socket = tokio::net::UdpSocket::bind("127.0.0.1:0").await.expect("a port");
         let address = socket.local_addr().expect("an address");
         tokio::spawn(async move {
@@ -193,5 +193,26 @@ mod tests {
             let results = verifier.look_up(raw, Some(&client)).await;
             assert_eq!(results, Some(Results { spf: verdict, dkim: Verdict::None, dmarc: verdict }));
         }
+    }
+
+    #[tokio::test]
+    async fn a_signature_by_dkimpy_passes_until_the_text_changes() {
+        let script = r#"key=$(mktemp) && trap 'rm "$key"' EXIT && openssl genrsa -traditional -out "$key" 1024 &&
+            openssl pkey -in "$key" -pubout -outform DER | base64 -w 0 && echo &&
+            printf 'From: wei@bank.example\r\n\r\nPay 10\r\n' | dkimsign tide bank.example "$key""#;
+        let made = std::process::Command::new("sh").args(["-c", script]).output().expect("a shell");
+        assert!(made.status.success(), "{made:?}; run ./verify tools");
+        let made = String::from_utf8(made.stdout).expect("text");
+        let (key, signed) = made.split_once('\n').expect("a key and a message");
+        let record: &str = format!("v=DKIM1; p={key}").leak();
+        let zone = move |name: &[u8]| match name {
+            b"\x04tide\x0a_domainkey\x04bank\x07example" => Some(record),
+            b"\x06_dmarc\x04bank\x07example" => Some("v=DMARC1; p=reject"),
+            _ => None,
+        };
+        let verifier = Verifier::new(Verify { trusted_header: None, dns_server: Some(dns(zone).await) });
+        assert_eq!(verifier.look_up(signed.as_bytes(), None).await, Some(Results { spf: Unknown, dkim: Pass, dmarc: Pass }));
+        let changed = signed.replace("Pay 10", "Pay 99");
+        assert_eq!(verifier.look_up(changed.as_bytes(), None).await, Some(Results { spf: Unknown, dkim: Fail, dmarc: Unknown }));
     }
 }

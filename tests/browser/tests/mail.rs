@@ -59,7 +59,7 @@ async fn ten_exchanges_keep_one_thread_with_chinese_text_attachments_and_our_sig
         let newest = "[...document.querySelectorAll('.mail:not(.out)')].at(-1)";
         let open = browser.ask(&format!("[...{newest}.querySelectorAll(':scope > .text')].map((one) => one.textContent)")).await;
         assert_eq!(open, json!([question]), "the quote is folded");
-        assert_eq!(browser.ask(&format!("{newest}.querySelector('.attachment bdi').textContent")).await, name);
+        assert_eq!(browser.ask(&format!("[...{newest}.querySelectorAll('.attachment bdi')].at(-1).textContent")).await, name);
         assert_eq!(browser.ask("document.querySelector('#mail-to').value").await, WEI);
         browser.keys("#field", &answer).await;
         browser.keys(".compose input[type=file]", &node.file(&name, &bytes)).await;
@@ -82,7 +82,7 @@ async fn ten_exchanges_keep_one_thread_with_chinese_text_attachments_and_our_sig
         assert_eq!(last["headers"]["subject"], "Re: 订单 SF-1042 还没到");
     }
     assert_eq!(node.ask("/v1/tenants/1/conversations").await["conversations"].as_array().map(Vec::len), Some(1));
-    assert_eq!([WEI, "li@customer.example"].map(|address| servers.received(address).len()), [10, 1]);
+    assert_eq!([WEI, "li@customer.example"].map(|address| servers.received(address).len()), [10, 2], "Li was in Cc once each way");
     browser.end().await;
 }
 
