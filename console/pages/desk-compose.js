@@ -2,9 +2,10 @@
 //
 // Drafts are kept in the tab's storage for this agent only. A reply's text is the chat's ordinary draft.
 
+/// <reference path="../types.d.ts" />
 import { html } from "./htm-preact.js";
 import { close, seat, toast, update } from "./desk.js";
-import { deliveryText, forgetMails, mailOf, request } from "./desk-mail.js";
+import { deliveryText, forgetMails, mailOf, request, session } from "./desk-mail.js";
 import { bytesText, freshId, visibleName } from "./text.js";
 import { t, whyText } from "./words.js";
 
@@ -34,9 +35,9 @@ let state = blank();
 
 /** Loads this agent's mailboxes and drafts, once the desk has signed in. */
 function own() {
-  if (!seat.seat || state.token === seat.token) return state;
+  if (!session().seat || state.token === session().token) return state;
   const kept = JSON.parse(sessionStorage.getItem(KEPT) ?? "null");
-  const fresh = (state = { ...blank(), ...(kept?.seat === seat.seat && kept.state), token: seat.token });
+  const fresh = (state = { ...blank(), ...(kept?.seat === session().seat && kept.state), token: session().token });
   forgetMails();
   const again = () => setTimeout(() => (fresh.token = undefined), 10_000);
   request("mailboxes").then(async (response) => Object.assign(fresh, await response.json())).catch(again).finally(update);
@@ -46,7 +47,7 @@ function own() {
 
 function keep() {
   /** @param {Record<string, Draft>} drafts */
-  const write = (drafts) => sessionStorage.setItem(KEPT, JSON.stringify({ seat: seat.seat, state: { drafts, sent: state.sent } }));
+  const write = (drafts) => sessionStorage.setItem(KEPT, JSON.stringify({ seat: session().seat, state: { drafts, sent: state.sent } }));
   // Attachments must leave room for the chats' drafts.
   const fits = Object.values(state.drafts).reduce((sum, draft) => sum + size(draft), 0) < 2 << 20;
   write(fits ? state.drafts : Object.fromEntries(Object.entries(state.drafts).map(([key, draft]) => [key, { ...draft, files: [], lostFiles: draft.files.length > 0 }])));
@@ -134,7 +135,7 @@ function emptyField(chat, sent) {
   chat.drafts.reply = chat.drafts.reply.startsWith(sent) ? chat.drafts.reply.slice(sent.length) : chat.drafts.reply;
   const field = /** @type {HTMLTextAreaElement | null} */ (document.querySelector(`.chat[data-conversation="${chat.conversation}"] .compose[data-mail] #field`));
   if (field) field.value = chat.drafts.reply;
-  seat.save();
+  session().save?.();
 }
 
 /** @param {Sent} mail Asks what became of it, ever less often, so that a failure is seen after its contact has ended. */

@@ -2,6 +2,7 @@
 //
 // Mail is only ever shown as text. Images are drawn from the message's own bytes, so nothing in it runs or makes a request.
 
+/// <reference path="../types.d.ts" />
 import { html } from "./htm-preact.js";
 import { seat, toast, update } from "./desk.js";
 import { bytesText, visible, visibleName } from "./text.js";
@@ -36,11 +37,14 @@ const IMAGES_MAX = 10;
 /** @type {Map<string, { mail?: Mail, failed?: boolean }>} */
 const loaded = new Map();
 
+/** @returns {{ seat?: string, token?: string, save?: () => void }} The agent's session; empty after signing out. */
+export const session = () => seat ?? {};
+
 export const forgetMails = () => loaded.clear();
 
 /** @param {string} path Below the desk's routes. @param {RequestInit} [options] @returns {Promise<Response>} Rejects with the problem. */
 export async function request(path, options = {}) {
-  const headers = { authorization: `Bearer ${seat.token}`, "content-type": "application/json" };
+  const headers = { authorization: `Bearer ${session().token}`, "content-type": "application/json" };
   const response = await fetch(new URL(`../v1/desk/${path}`, location.href), { ...options, headers });
   if (!response.ok) throw await response.json();
   return response;

@@ -36,7 +36,7 @@ pub fn eventually<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let (began, mut answer) = (Instant::now(), ask());
     while answer.is_none() {
         assert!(began.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(25));
+        std::thread::park_timeout(Duration::from_millis(25));
         answer = ask();
     }
     answer.expect("an answer")

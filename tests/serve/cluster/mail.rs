@@ -46,15 +46,15 @@ fn two_thousand_messages_arrive_once_over_kills_and_a_disconnect() {
         leader = stand.leader();
     }
     let mut expected: Vec<Vec<_>> = (0..CUSTOMERS).map(|first| (first..MESSAGES).step_by(CUSTOMERS).map(text).collect()).collect();
+    expected.push(vec!["The end".to_owned()]);
     expected.sort();
-    // The folder is read to its end after the last message.
-    let mut last = u64::MAX;
-    while last != stored(&stand, leader) || stand.status(leader)["accounts"][0]["fetch_age_s"].as_u64() > Some(0) {
-        last = stored(&stand, leader);
-        std::thread::sleep(std::time::Duration::from_millis(700));
-    }
+    // Messages are stored in batches, in the folder's order, so all is done once a later one is.
+    servers.put(MESSAGES, letter(WEI, "last", &["Subject: "], "The end").as_bytes(), false);
+    eventually("the last message", || {
+        stand.get(leader, "/v1/tenants/1/conversations?max=500")["conversations"].get(CUSTOMERS).cloned()
+    });
     for at in 0..3 {
-        let is_whole = |all: &Vec<Vec<String>>| all.concat().len() >= MESSAGES;
+        let is_whole = |all: &Vec<Vec<String>>| all.concat().len() > MESSAGES;
         assert_eq!(
             eventually("every message", || Some(threads(|path| stand.get(at, path))).filter(is_whole)),
             expected,

@@ -3,10 +3,7 @@
 use super::{Shop, WEI, letter, local, text};
 use crate::serve::configured::Site;
 use crate::support::mail::{MailServers, SUPPORT, eventually};
-use crate::support::node::Answer;
 use serde_json::{Value, json};
-use std::sync::Arc;
-use tidegate_router::log_time::{ClockSource, SystemClock};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reply_reaches_to_and_cc_signed_and_once_and_no_field_adds_a_header() {
@@ -40,19 +37,6 @@ async fn a_reply_reaches_to_and_cc_signed_and_once_and_no_field_adds_a_header() 
     assert!(servers.received("thief@customer.example").is_empty());
 }
 
-/// A hundred times as fast as the system's.
-struct Fast(SystemClock);
-
-impl ClockSource for Fast {
-    fn monotonic_ns(&self) -> u64 {
-        self.0.monotonic_ns() * 100
-    }
-
-    fn wall_ms(&self) -> u64 {
-        self.0.wall_ms()
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reply_survives_a_restart_and_an_outage_of_ten_minutes() {
     let mut servers = MailServers::start();
@@ -62,11 +46,8 @@ async fn a_reply_survives_a_restart_and_an_outage_of_ten_minutes() {
     let agent = shop.serve().await;
     let n = shop.reply(&agent, &json!({}));
     shop.counted("replies/later", 1);
-    let Shop { node, site } = shop;
-    node.kill();
-    let builder = tidegate_server::Server::builder().config_file(site.path("tidegate.toml")).listen("127.0.0.1:0");
-    let server = builder.clock(Arc::new(Fast(SystemClock::new()))).start().await.expect("it starts");
-    let get = |path: &str| Answer::of(server.base().trim_start_matches("http://"), "GET", path, Site::ADMIN, "", "").json();
+    let hurried = shop.hurry(100).await;
+    let get = |path: &str| hurried.get(path);
     let now_ms = || get("/v1/status")["cell"]["log_time_ms"].as_u64().expect("log time");
     let until = now_ms() + 600_000;
     eventually("the outage's end", || (now_ms() > until).then_some(()));
@@ -74,7 +55,6 @@ async fn a_reply_survives_a_restart_and_an_outage_of_ten_minutes() {
     assert!(text(&servers.read(WEI, 1)["text"]).starts_with("It ships today."));
     let items = || super::rows(get, &format!("conversations/{}/messages", agent.claim.conversation), "items");
     let items = eventually("the result", || Some(items()).filter(|items| items.iter().any(|item| item["item"] == "sent")));
-    server.drain().await.expect("it stops");
     let at_ms = |is: &dyn Fn(&Value) -> bool| items.iter().find(|item| is(item)).and_then(|item| item["at_ms"].as_u64());
     let (written, sent) = (at_ms(&|item| item["n"] == n), at_ms(&|item| item["item"] == "sent" && item["of"] == n));
     assert!(sent >= written.map(|at| at + 600_000), "{items:?}");

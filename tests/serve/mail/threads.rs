@@ -1,9 +1,10 @@
 //! Which conversation a message joins, where it is routed, who may read it, and how it is erased.
 
-use super::{Shop, WEI, letter, local, text};
+use super::{Shop, WEI, letter, local, rows, site, text, threads};
 use crate::serve::configured::Site;
 use crate::serve::erased::{SAID, assert_nothing_plain};
 use crate::serve::talk::{soon, take};
+use crate::support::mail::eventually;
 use serde_json::{Value, json};
 use tidegate_channels::client::DeskEvent;
 use tidegate_email::Message;
@@ -29,6 +30,24 @@ async fn references_and_tokens_join_a_thread_and_guesses_do_not() {
     let threads = shop.threads();
     assert_eq!(threads[0], ["Order\n\n1", "a reply without references", "by references", "by the token"]);
     assert_eq!(threads.iter().map(Vec::len).collect::<Vec<_>>(), [4, 1, 1, 1, 1], "{threads:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_closed_thread_goes_on_with_its_history_and_knows_its_messages() {
+    let site = site(&local("send.retry_hours = 1"));
+    site.edit("policy.toml", "name = \"shop\"", "name = \"shop\"\nidle_close_after = \"10min\"");
+    let (shop, first) = (Shop::of(site), letter(WEI, "first", &[], "Hello"));
+    shop.post(&first);
+    let mut agent = shop.serve().await;
+    soon("the end", agent.desk.end(&agent.claim.claim)).await;
+    let shop = shop.hurry(400).await;
+    let get = |path: &str| shop.get(path);
+    eventually("the conversation's end", || (get("/v1/status")["ready"] == true && threads(get).is_empty()).then_some(()));
+    shop.post(&first);
+    assert!(rows(get, "contacts", "contacts").is_empty(), "a late repeat");
+    shop.post(&letter(WEI, "second", &["References: <first@customer.example>"], "One more thing"));
+    assert_eq!(rows(get, "contacts", "contacts")[0]["conversation"], agent.claim.conversation);
+    assert_eq!(threads(get), [["Order\n\nHello", "One more thing"]]);
 }
 
 #[test]
