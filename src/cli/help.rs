@@ -12,7 +12,7 @@ use std::fmt::Write;
 
 /// The top-level commands: attribute of `headings`, English heading, and names in the order shown.
 const GROUPS: [(&str, &str, &[&str]); 3] = [
-    ("run", "Run a contact centre:", &["demo", "serve", "config", "answers", "api", "wechat-sim"]),
+    ("run", "Run a contact centre:", &["demo", "serve", "config", "mail", "answers", "api", "wechat-sim"]),
     (
         "operate",
         "Operate and investigate:",

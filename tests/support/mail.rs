@@ -3,13 +3,11 @@
 //! Postfix takes mail for `shop.example` and `customer.example` and hands it to Dovecot by LMTP. It routes nothing else. Both keep
 //! everything in a temporary directory, and both must be started by root.
 
-#![allow(dead_code, reason = "the browser tests and the binary's tests each use a part")]
-
 use serde_json::Value;
 use std::fs;
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -79,7 +77,7 @@ impl MailServers {
         run(Command::new("openssl").args(request.split(' ')).current_dir(servers.path("")));
         let at = servers.dir.path().display().to_string();
         let fill = |text: &str| {
-            let ports = [("@SMTP", smtp), ("@SUBMISSION", submission), ("@IMAPS", imaps), ("@IMAP", imap), ("@LMTP", lmtp)];
+            let ports = [("@SMTP", smtp), ("@SUBMISSION", submission), ("@IMAPS", servers.imaps), ("@IMAP", imap), ("@LMTP", lmtp)];
             let text = text.replace("@DIR", &at).replace("@PASSWORD", PASSWORD);
             ports.iter().fold(text, |text, (name, port)| text.replace(name, &port.to_string()))
         };
@@ -205,12 +203,4 @@ impl Drop for MailServers {
             }
         }
     }
-}
-
-/// Every file below a directory, by name.
-pub fn files_below(directory: &Path) -> Vec<PathBuf> {
-    let paths = fs::read_dir(directory).into_iter().flatten().map(|entry| entry.expect("an entry").path());
-    let mut files: Vec<_> = paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect();
-    files.sort();
-    files
 }

@@ -98,8 +98,10 @@ fn quote(lines: &[&str]) -> Option<usize> {
     };
     // Outlook draws a line above the header of the earlier message.
     let header = &lines[usize::from(first.starts_with("_____"))..];
-    let is_header = header.first().is_some_and(|line| field(line, &["From", "发件人", "寄件者"]))
-        && header.iter().take(5).any(|line| field(line, &["Sent", "Date", "发送时间", "日期", "时间", "寄件日期"]));
+    let is_from = |line: &str| field(line, &["From", "发件人", "寄件者"]);
+    let mut fields = header.iter().skip(1).take(4).take_while(|line| !is_from(line));
+    let is_header = header.first().is_some_and(|line| is_from(line))
+        && fields.any(|line| field(line, &["Sent", "Date", "发送时间", "日期", "时间", "寄件日期"]));
     (is_header || first.starts_with("--") && titles.contains(&title.as_str())).then_some(lines.len())
 }
 

@@ -1,7 +1,7 @@
 //! The three ways in: what they take, what they refuse, and real messages.
 
-use super::{POST_TOKEN, Shop, WEI, letter, local, site, text};
-use crate::support::mail::{MailServers, SUPPORT, eventually, files_below};
+use super::{POST_TOKEN, Shop, WEI, files_below, letter, local, site, text};
+use crate::support::mail::{MailServers, SUPPORT, eventually};
 use crate::support::node::Serve;
 use base64::Engine;
 use serde_json::json;

@@ -10,11 +10,12 @@ mod threads;
 
 use super::configured::Site;
 use super::talk::take;
-use crate::support::mail::{SUPPORT, eventually, files_below};
+use crate::support::mail::{SUPPORT, eventually};
 use crate::support::node::{Answer, Node};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 use tidegate_channels::client::{ClaimSeen, DeskClient};
 
@@ -75,6 +76,14 @@ pub fn threads(get: impl Fn(&str) -> Value) -> Vec<Vec<String>> {
     let mut all: Vec<Vec<_>> = rows(&get, "conversations", "conversations").iter().map(texts).collect();
     all.sort();
     all
+}
+
+/// Every file below a directory, by name.
+fn files_below(directory: &Path) -> Vec<PathBuf> {
+    let paths = std::fs::read_dir(directory).into_iter().flatten().map(|entry| entry.expect("an entry").path());
+    let mut files: Vec<_> = paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect();
+    files.sort();
+    files
 }
 
 #[track_caller]

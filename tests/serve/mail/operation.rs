@@ -96,10 +96,7 @@ fn idle_brings_mail_and_a_renumbered_folder_repeats_nothing() {
     servers.stop_dovecot();
     eventually("the failure", || shop.status()["last_error"]["message"].as_str().map(drop));
     let is_index = |file: &std::path::PathBuf| file.file_name().is_some_and(|name| name.to_string_lossy().starts_with("dovecot"));
-    crate::support::mail::files_below(&servers.path("homes"))
-        .into_iter()
-        .filter(is_index)
-        .for_each(|file| drop(std::fs::remove_file(file)));
+    super::files_below(&servers.path("homes")).into_iter().filter(is_index).for_each(|file| drop(std::fs::remove_file(file)));
     servers.put(0, letter(WEI, "b", &[], "Two.").as_bytes(), true);
     servers.start_dovecot();
     shop.counted("inbound/stored", 2);

@@ -305,6 +305,7 @@ impl Compiler<'_> {
 
 /// A span as people write it: 90s, 2min, 1h, 3d.
 fn span_ms(text: &str) -> Result<u64, String> {
-    let span = tidegate_model::Millis::parse(text.trim_start()).map(|span| span.0).filter(|span| (1..1 << 59).contains(span));
+    let is_in_range = text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u32>().is_ok_and(|count| count > 0);
+    let span = tidegate_model::Millis::parse(text.trim_start()).map(|span| span.0).filter(|_| is_in_range);
     span.ok_or_else(|| format!("\"{text}\" is not a duration; write 90s, 2min, 1h or 3d"))
 }
