@@ -24,13 +24,13 @@ pub enum Unreadable {
     /// Larger than a file may be.
     #[error("the message is larger than the limit")]
     TooLarge,
-    /// See [`HEADER_BYTES_MAX`].
+    /// A header block of the message or of a part is too large.
     #[error("its header is larger than 256 KiB")]
     HeaderTooLarge,
-    /// See [`DEPTH_MAX`].
+    /// Parts are nested too deeply.
     #[error("its parts are nested more than 30 deep")]
     TooDeep,
-    /// See [`PARTS_MAX`].
+    /// There are too many parts.
     #[error("it has more than 1000 parts")]
     TooManyParts,
     /// The mail server lists it and does not hand it over.

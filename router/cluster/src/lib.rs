@@ -9,7 +9,7 @@
 //! remember lie on a majority of the nodes (`stores`), and so do webhooks; both work where the cell is led
 //! (`leader_term`). API tokens are good everywhere. Nodes come and go with their list (`members`). One that is cut off or limps
 //! sends its people to the others (`health`, `monitor`). All of that is once a cell. Cells share a log and a transport (`site`), agree on their tenants' homes
-//! (`placement`, `keyring`), hand tenants to each other (`moves`, `routing_table`) and have their leads spread (`balance`). It refuses to know the transport: it asks [`Transport`]. Driven by [`Node::join`](tidegate_node::node::Node::join).
+//! (`placement`, `keyring`), hand tenants to each other (`moves`, `routing_table`) and have their leads spread (`balance`). It refuses to know the transport: it asks [`Transport`]. Driven by `Node::join`.
 //!
 //! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
 

@@ -5,7 +5,7 @@
 //! tells of nothing that the next one lacks, so a node that starts on the copy goes on as after a kill. Last what entries speak of and what is
 //! on the disk before they are: keys, files, texts of policies. Each step is taken for all cells. Whatever was acknowledged before the copy began is in it.
 //!
-//! Everything in the directory goes along but what a start makes anew ([`is_passing`]). It refuses to know what an entry says.
+//! Everything in the directory goes along but what a start makes anew (`is_passing`). It refuses to know what an entry says.
 
 mod check;
 mod copy;

@@ -1,7 +1,7 @@
 //! The HTTP listener: limits the number of connections, and closes those of idle and stalled clients.
 //!
 //! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
-//! away. [`connection`] times the accepted ones. [`serve`] runs a router behind both.
+//! away. `connection` times the accepted ones. [`serve`] runs a router behind both.
 
 mod connection;
 
