@@ -120,6 +120,8 @@ campaigns!(
     kit_profiles,
     wechat_fields,
     wechat_envelope,
+    mail_message,
+    mail_post,
     event_records,
     webhook_files,
     event_places,

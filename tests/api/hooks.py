@@ -10,6 +10,8 @@ import uuid
 
 import schemathesis
 
+schemathesis.serializer.alias("message/rfc822", "text/plain")
+
 
 @schemathesis.hook
 def before_call(context, case, kwargs):
