@@ -68,20 +68,20 @@ class English:
 class Mandarin:
     MODEL = "onnx-community/Kokoro-82M-v1.0-ONNX"
     MODEL_RATE = 24000
-    # The model garbles a lone syllable, so these are cut from one long utterance, where each stands between two carrier
-    # words. The bounds are milliseconds, read from its spectrogram; they hold only for this list, voice and model.
+    # The model garbles most lone syllables, so they are cut from one long utterance, where each stands between two carrier
+    # words. The bounds are milliseconds, read from its spectrogram; they hold only for this text, voice and model.
+    # 三 and 九 are clearer alone.
+    SPOKEN = "零一二三四五六七八九十两位"
     UTTERANCE_MS = 11100
     SYLLABLES = {
         "零": (770, 1030),
         "一": (1590, 1808),
         "二": (2295, 2533),
-        "三": (3020, 3312),
         "四": (3770, 4060),
         "五": (4495, 4755),
         "六": (5175, 5430),
         "七": (5955, 6260),
         "八": (6705, 6910),
-        "九": (7430, 7650),
         "十": (8120, 8410),
         "两": (8955, 9205),
         "位": (9700, 9903),
@@ -96,7 +96,7 @@ class Mandarin:
 
     @cached_property
     def utterance(self) -> Samples:
-        samples = self.synthesize("".join(f"他答：“{syllable}”。" for syllable in self.SYLLABLES) + "他答。")
+        samples = self.synthesize("".join(f"他答：“{syllable}”。" for syllable in self.SPOKEN) + "他答。")
         if len(samples) != self.UTTERANCE_MS * RATE // 1000:
             sys.exit("the utterance's timing has changed: measure UTTERANCE_MS and SYLLABLES again")
         return samples
