@@ -126,6 +126,9 @@ pub struct Demo {
     /// Run the AI demo instead: an AI agent answers in English and Chinese, and hands some customers over to human agents.
     #[arg(long, conflicts_with_all = ["week", "day", "speed", "hours", "trace", "strict", "open"])]
     pub ai: bool,
+    /// Play the calls as real SIP calls, which agents answer on SIP phones.
+    #[arg(long, conflicts_with_all = ["ai", "cluster"])]
+    pub voice: bool,
     /// Play every day of the trace (eight days in the built-in one).
     #[arg(long, conflicts_with = "day")]
     pub week: bool,
@@ -210,6 +213,9 @@ pub struct Serve {
     /// directory.
     #[arg(long, value_name = "ADDRESS", conflicts_with = "config")]
     pub smtp: Option<std::net::SocketAddr>,
+    /// Give the demo tenant a telephone line with a SIP listener at IP:PORT. Callers on this machine reach it at any number.
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "config")]
+    pub sip: Option<std::net::SocketAddr>,
     /// Start a demo tenant with an AI agent that answers first, from this FAQ or the built-in shop FAQ.
     #[arg(long, value_name = "FAQ", num_args = 0..=1, conflicts_with_all = ["config", "wechat_sim"])]
     pub ai: Option<Option<PathBuf>>,

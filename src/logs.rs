@@ -13,6 +13,8 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 const VARIABLE: &str = "TIDEGATE_LOG";
 /// The engine of the log warns of each heartbeat that a dead node misses, twenty times a second for each cell; the transport says it once.
 const DEFAULT: &str = "warn,openraft=error";
+/// Libraries that log callers' numbers and every stray packet. They are silent unless a directive names them.
+const QUIET: [&str; 2] = ["rsipstack", "str0m"];
 /// Modules whose older names still work in directives.
 const TARGETS: [(&str, &str); 4] =
     [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];
@@ -48,7 +50,13 @@ impl Logs {
 fn filter(level: &str) -> EnvFilter {
     let parse = |directives: &str| EnvFilter::try_new(with_current_targets(directives)).ok();
     let asked = std::env::var(VARIABLE).ok().and_then(|directives| parse(&directives));
-    asked.or_else(|| parse(level).filter(|_| !level.trim().is_empty())).unwrap_or_else(|| EnvFilter::new(DEFAULT))
+    let filter = asked.or_else(|| parse(level).filter(|_| !level.trim().is_empty())).unwrap_or_else(|| EnvFilter::new(DEFAULT));
+    let named = filter.to_string();
+    let quiet = QUIET
+        .iter()
+        .filter(|target| !named.contains(&format!("{target}=")))
+        .filter_map(|target| format!("{target}=off").parse().ok());
+    quiet.fold(filter, EnvFilter::add_directive)
 }
 
 /// Makes a directive for `tidegate_router`, or for a module of the server, apply to the crates that hold the code.

@@ -10,7 +10,7 @@ use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::future::ready;
 use std::path::Path;
@@ -20,7 +20,7 @@ use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::policy::{self, AccountProfile, Policy};
 use tidegate_model::port::{BoxFuture, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
 use tidegate_model::survey::Questions;
-use tidegate_model::{ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
 
 /// A running channel, or why it did not start.
 pub type Started = Result<Box<dyn Running>, Box<dyn std::error::Error + Send + Sync>>;
@@ -109,6 +109,11 @@ pub trait Running: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Before a drain, while agents still work: takes no new work that cannot move to another node, and waits for what it has.
+    fn finish(&self) -> BoxFuture<()> {
+        Box::pin(ready(()))
+    }
+
     /// Stops taking work at once, and closes its listeners.
     fn stop(&self);
 
@@ -165,12 +170,17 @@ pub struct Host {
     pub ai_seats: BTreeSet<(TenantId, SeatId)>,
     /// A key for the channel's own signatures: the same on every node and after a restart. Derive one for each purpose.
     pub signing_key: [u8; 32],
+    /// The names of the web inboxes.
+    pub inboxes: BTreeMap<(TenantId, AccountId), String>,
+    /// For the voice channel.
+    #[doc(hidden)]
+    pub node: Option<Arc<dyn crate::host::Node>>,
 }
 
 impl Host {
     /// A host without AI agents.
     pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
-        Self { ports, seats, authority, ai_seats: BTreeSet::new(), signing_key }
+        Self { ports, seats, authority, ai_seats: BTreeSet::new(), signing_key, inboxes: BTreeMap::new(), node: None }
     }
 
     /// The conversation of a customer, by the channel's own address for them.

@@ -9,6 +9,7 @@ use crate::names::NameTable;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
+use tidegate_model::call::CallEvent;
 use tidegate_model::hours::REASONS;
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
@@ -47,6 +48,9 @@ struct Frame<'a> {
     of: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<&'static str>,
+    /// What happened to a call.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    event: Option<&'static str>,
     /// What is asked after a contact.
     #[serde(skip_serializing_if = "Option::is_none")]
     asks: Option<Vec<&'static str>>,
@@ -93,6 +97,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         reason: None,
         of: None,
         why: None,
+        event: None,
         asks: None,
         question: None,
         value: None,
@@ -167,6 +172,16 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::Mail { seat, .. } if conversation.is_some() => {
             (frame.kind, frame.file) = ("mail", item.file().map(FileFrame::from));
             frame.seat = (!seat.is_none()).then(|| seat.to_string());
+        }
+        Item::Call { event, seat } if conversation.is_some() => {
+            (frame.kind, frame.event, frame.text) = ("call", Some(event.slug()), text().filter(|text| !text.is_empty()));
+            frame.seat = (!seat.is_none()).then(|| seat.to_string());
+        }
+        Item::Call { event: event @ (CallEvent::Started | CallEvent::Ended), .. } => {
+            (frame.kind, frame.event) = ("call", Some(event.slug()));
+        }
+        Item::Recording { is_voicemail } if conversation.is_some() => {
+            (frame.kind, frame.file) = (if is_voicemail { "voicemail" } else { "recording" }, item.file().map(FileFrame::from));
         }
         Item::Sent { n } if conversation.is_some() => (frame.kind, frame.of) = ("sent", Some(n)),
         Item::InDoubt { n } if conversation.is_some() => (frame.kind, frame.of) = ("in_doubt", Some(n)),

@@ -27,6 +27,7 @@ pub mod gauges;
 #[cfg(test)]
 #[path = "../tests/golden/frames.rs"]
 mod golden;
+pub mod host;
 pub mod ids;
 pub mod item;
 pub mod json;

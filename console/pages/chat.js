@@ -163,6 +163,7 @@ function listen() {
     link.live();
     flush();
     hours();
+    offerCall();
   };
   events.addEventListener("item", take);
   events.addEventListener("frame", take);
@@ -183,6 +184,7 @@ function frame(said) {
       link.live();
       flush();
       hours();
+      offerCall();
       break;
     case "item":
       return item(said);
@@ -222,6 +224,14 @@ function item(said) {
   }
   if (["assigned", "ended", "transferred", "began"].includes(said.kind)) state.standing = null;
   if (said.reason === "closed" || said.kind === "queued") hours();
+  update();
+}
+
+const caller = { url: api("call"), headers: bearer, update, note };
+/** Loads the call button, if the inbox has a line. */
+async function offerCall() {
+  const said = await fetch(caller.url, { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
+  if (said.available) state.CallButtons = (await import("./chat-call.js")).CallButtons;
   update();
 }
 
@@ -314,6 +324,7 @@ function eventText(said) {
   if (said.kind === "began") return t("began", { at: clockText(said.at) });
   if (said.exit === "refused") return t(said.reason === "closed" ? "ended-closed" : said.reason === "queue full" ? "ended-full" : "ended-refused");
   if (said.kind === "ended") return t(said.exit === "served" ? "ended-served" : /left|abandoned/.test(said.exit) ? "ended-left" : "ended-other");
+  if (said.kind === "call") return t(`call-${said.event}`);
   if (said.kind === "order_made") return t("order-made", { due: dueText(said.due) });
   if (said.kind === "assigned" && said.ai) return t("assigned-ai");
   return known(said.kind) ? t(said.kind) : null;
@@ -379,6 +390,7 @@ function Page() {
     ${first && human_button}
     <header>
       <h1><bdi>${heading()}</bdi></h1>
+      ${state.CallButtons && html`<${state.CallButtons} page=${caller} />`}
       ${state.facts.elder_mode !== false && html`<button class="plain" id="elder" aria-pressed=${state.elder} onClick=${elder}>${state.elder ? t("elder-off") : t("elder")}</button>`}
       ${bilingual && html`<button class="plain" id="language" onClick=${() => speakNow(language() === "zh" ? "en" : "zh")}>${t("language")}</button>`}
       ${open && html`<button class="plain" id="leave" onClick=${() => ((state.leaving = true), update())}>${t("leave")}</button>`}

@@ -297,7 +297,10 @@ export class Seat {
     chat.items.push(said);
     this.heardTime(said.at);
     if (said.kind === "customer" || said.kind === "ended") chat.typing = 0;
-    if (said.kind === "customer" && !chat.wrapUntil) {
+    // What is said on the phone was heard already. A call that starts in a chat is news.
+    const isOnCall = (chat.items.findLast((item) => ["started", "dialled", "ended"].includes(item.event))?.event ?? "ended") !== "ended";
+    if (said.event === "started" && !said.seat && chat.items.some((item) => item.kind === "assigned")) this.hooks.alert("offer");
+    if (said.kind === "customer" && !chat.wrapUntil && !isOnCall) {
       chat.unread += 1;
       this.hooks.alert("message", chat);
     }
@@ -322,7 +325,7 @@ export class Seat {
 
   risk(chat) {
     // The thresholds are a chat's.
-    if (chat.items.some((item) => item.kind === "mail")) return "calm";
+    if (chat.items.some((item) => item.kind === "mail" || item.kind === "call")) return "calm";
     const waited = this.unanswered(chat);
     return waited >= this.catalogue.breach_ms ? "breach" : waited >= this.catalogue.warn_ms ? "warn" : "calm";
   }

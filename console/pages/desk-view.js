@@ -5,6 +5,7 @@
 
 import { html } from "./htm-preact.js";
 import { KEYS, act, choices, close, current, label, mails, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
+import { CallBar, CallItem, DialButton, DialForm, MicrophoneBanner } from "./desk-call.js";
 import { Envelope, NewMail, NewMailButton, Unsent } from "./desk-compose.js";
 import { advises, draft, leftovers } from "./desk-drafts.js";
 import { MailItem, withMails } from "./desk-mail.js";
@@ -42,7 +43,7 @@ export function Desk() {
   if (state === "replaced" || state === "refused") return html`<${Gone} state=${state} />`;
   return html`<main class="desk" data-link=${state} data-presence=${seat.presence} data-chats=${seat.chats.size}>
     <${Top} state=${state} />
-    ${["reconnecting", "offline", "stale"].includes(state) && html`<div class="banner" data-state=${state} role="alert">${t(`banner-${state}`)}</div>`}
+    ${["reconnecting", "offline", "stale"].includes(state) ? html`<div class="banner" data-state=${state} role="alert">${t(`banner-${state}`)}</div>` : html`<${MicrophoneBanner} />`}
     <${Chats} />
     <section class="middle">
       <${Offers} />
@@ -77,6 +78,7 @@ function Top({ state }) {
     ${seat.presence === "not_responding" && html`<span class="hint">${t("not-responding")}</span>`}
     <span class="grow"></span>
     ${seat.presence !== "ready" && html`<button id="ready" onClick=${act.ready}>${t("go-ready")} <kbd>Alt R</kbd></button>`}
+    <${DialButton} />
     <${NewMailButton} />
     <button id="pause" class="quiet" onClick=${() => open("pause")}>${t("pause")} <kbd>Alt P</kbd></button>
     <button class="quiet" onClick=${act.sound} aria-pressed=${ui.sound}>${ui.sound ? t("sound-on") : t("sound-off")}</button>
@@ -143,7 +145,8 @@ function Chat({ chat }) {
       ${live && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
       ${live && !chat.role && html`<button class="quiet" id="invite" onClick=${() => open("invite")}>${t("invite")} <kbd>Alt I</kbd></button>`}
       ${live && html`<button class="quiet" id="transfer" onClick=${() => open("transfer")}>${t("transfer")} <kbd>Alt T</kbd></button>
-        <button class="quiet" id="end" disabled=${seat.asked("end", "claim", chat.claim)} onClick=${act.end}>${t("end")} <kbd>Alt E</kbd></button>`}</div>
+        <button class="quiet" id="end" disabled=${seat.asked("end", "claim", chat.claim)} onClick=${act.end}>${t("end")} <kbd>Alt E</kbd></button>`}
+      <${CallBar} chat=${chat} /></div>
     <ol class="log" role="log" aria-live="polite" tabindex="0">
       <${Past} chat=${chat} />
       ${chat.items.length > ui.shown && html`<li class="event"><button class="quiet" onClick=${() => ((ui.shown += ITEMS_MORE), update())}>${t("earlier")}</button></li>`}
@@ -209,6 +212,7 @@ function bind(field) {
 
 export function Item({ item }) {
   if (item.kind === "mail") return html`<${MailItem} item=${item} />`;
+  if (["call", "recording", "voicemail"].includes(item.kind)) return html`<${CallItem} item=${item} />`;
   const own = item.kind === "agent" && item.seat === seat.seat?.replace(/^0+/, "");
   if (["customer", "agent", "ai", "whisper"].includes(item.kind)) {
     // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.
@@ -287,7 +291,7 @@ function Context({ chat }) {
   </aside>`;
 }
 
-const SHEETS = { palette: "palette", pause: "pause", decline: "decline-why", canned: "canned", transfer: "transfer-to", invite: "invite-to", order: "order-to", help: "help" };
+const SHEETS = { palette: "palette", pause: "pause", decline: "decline-why", canned: "canned", transfer: "transfer-to", invite: "invite-to", order: "order-to", dial: "dial", help: "help" };
 
 function Sheet() {
   if (!ui.open) return null;
@@ -309,6 +313,7 @@ function Sheet() {
       <ul class="choices">${choices().map((one, at) => html`<li><button class=${at === ui.picked ? "quiet picked" : "quiet"} onClick=${one.run}>
         ${ui.open !== "palette" && at < 9 && html`<kbd>${at + 1}</kbd>`} <span>${one.text}</span>${one.key && html`<kbd class="end">${one.key}</kbd>`}</button></li>`)}</ul>
       ${ui.open === "transfer" && html`<form class="inline" onSubmit=${toSeat}><input name="seat" type="number" min="1" data-own aria-label=${t("transfer-seat")} placeholder=${t("transfer-seat")} /><button>${t("transfer-go")}</button></form>`}
+      ${ui.open === "dial" && html`<${DialForm} />`}
       ${ui.open === "invite" && html`<p class="soft">${t("invite-lead")}</p><form class="inline" onSubmit=${invited}>
         <input name="seat" type="number" min="1" required data-own aria-label=${t("transfer-seat")} placeholder=${t("transfer-seat")} />
         <button value="consult">${t("invite-consult")}</button><button class="quiet" value="conference">${t("invite-conference")}</button></form>`}

@@ -7,6 +7,7 @@
 // closes a dialog, unless it completes what the agent asked for and nothing was typed since (`ui.awaited`).
 
 import { html, render } from "./htm-preact.js";
+import { callerOf, followCalls } from "./desk-call.js";
 import { answered, attachToMail, forgetMailDrafts, sendMail } from "./desk-compose.js";
 import { advises, draft, forgetDrafts, inConsult, leftovers, setDraft } from "./desk-drafts.js";
 import { Seat } from "./desk-seat.js";
@@ -32,7 +33,7 @@ export const ui = {
   declining: null,
   /** The palette's commands, fixed when it opens. */
   commands: [],
-  /** help, palette, pause, canned, decline, transfer, invite, order; one at a time. */
+  /** help, palette, pause, canned, decline, transfer, invite, order, dial; one at a time. */
   open: null,
   picked: 0,
   search: "",
@@ -235,7 +236,7 @@ export const label = (choice, group) => visibleName(choice[language()] ?? (known
 /** A queue's name in the language spoken, as the policy says it. */
 export const queueName = (name) => visibleName(seat.catalogue.queues.find((one) => one.name === name)?.[language()] ?? name);
 export const nameOf = (chat) => {
-  const name = seat.about(chat).customer;
+  const name = seat.about(chat).customer ?? callerOf(chat);
   return name ? visibleName(name) : t("customer-n", { contact: chat.contact });
 };
 
@@ -506,6 +507,7 @@ function draw() {
   ui.active ??= seat?.ordered()[0] ?? null;
   if (ui.active && document.visibilityState === "visible") ui.active.unread = 0;
   seat?.tidy(ui.active);
+  followCalls();
   const log = document.querySelector(".log");
   const low = !log || log.scrollHeight - log.scrollTop - log.clientHeight < 80;
   render(html`<${seat ? Desk : SignIn} />`, document.getElementById("page"));

@@ -18,7 +18,7 @@ macro_rules! csp {
     ($frames:literal) => {
         concat!(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; ",
-            "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'; frame-ancestors ",
+            "media-src blob:; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'; frame-ancestors ",
             $frames
         )
     };
@@ -62,7 +62,11 @@ impl Ready {
         headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
         if self.file.kind == Kind::Page {
             headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin"));
-            headers.insert("permissions-policy", HeaderValue::from_static("camera=(), geolocation=(), microphone=()"));
+            let features = match self.file.name {
+                "chat.html" | "desk.html" => "camera=(), geolocation=(), microphone=(self)",
+                _ => "camera=(), geolocation=(), microphone=()",
+            };
+            headers.insert("permissions-policy", HeaderValue::from_static(features));
         }
         let known = asked.get_all(header::IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
         let tag = self.tag.to_str().unwrap_or_default();

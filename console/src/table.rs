@@ -74,7 +74,9 @@ pub const FILES: &[File] = files! {
     Page "wall.html" "pages/wall.html";
     Module "start.js" "pages/start.js";
     Module "chat.js" "pages/chat.js";
+    Module "chat-call.js" "pages/chat-call.js";
     Module "desk.js" "pages/desk.js";
+    Module "desk-call.js" "pages/desk-call.js";
     Module "desk-compose.js" "pages/desk-compose.js";
     Module "desk-mail.js" "pages/desk-mail.js";
     Module "desk-drafts.js" "pages/desk-drafts.js";
@@ -84,6 +86,7 @@ pub const FILES: &[File] = files! {
     Module "desk-view.js" "pages/desk-view.js";
     Module "wall.js" "pages/wall.js";
     Module "link.js" "pages/link.js";
+    Module "softphone.js" "pages/softphone.js";
     Module "text.js" "pages/text.js";
     Module "words.js" "pages/words.js";
     Style "start.css" "pages/start.css";

@@ -1,4 +1,4 @@
-//! HTTP parts that the router and the channels share: the outbound [`client`], the strict [`json`] reader, [`Problem`], and the
+//! HTTP parts that the router and the channels share: the outbound [`client`], [`tls`] settings, the strict [`json`] reader, [`Problem`], and the
 //! description of an API [`operation`] with its [`schema`].
 //!
 //! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
@@ -10,5 +10,6 @@ pub mod json;
 pub mod operation;
 mod problem;
 pub mod schema;
+pub mod tls;
 
 pub use problem::Problem;

@@ -18,7 +18,7 @@ use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
 
 /// The transport as the router knows it.
-struct Carrier(NodeWire);
+pub struct Carrier(pub NodeWire);
 
 impl Wire for Carrier {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {

@@ -122,6 +122,8 @@ fn kind(input: &Input<'_>) -> &'static str {
             InboundAct::Explain { .. } => "explain",
             InboundAct::Flag { .. } => "flag",
             InboundAct::Mail { .. } => "mail",
+            InboundAct::Call(_) => "call",
+            InboundAct::Recording { .. } => "recording",
             InboundAct::Leave => "leave",
             _ => "inbound",
         },

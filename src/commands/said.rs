@@ -11,6 +11,7 @@ use std::path::Path;
 use tidegate_ai::overseer::{Heard, heard};
 use tidegate_answers::review::Side;
 use tidegate_core::payload;
+use tidegate_model::call::CallEvent;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Outcome, Output};
@@ -123,6 +124,7 @@ impl Witness for Reader<'_> {
                 ..
             }) => body,
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
+            Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) if call.event == CallEvent::Speech => call.text,
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
             | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }) => mail.text,
             _ => return,

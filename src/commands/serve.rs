@@ -13,6 +13,7 @@ use crate::{l10n, supervise};
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::path::{Path, PathBuf};
+use tidegate_channels::channel::Check;
 use tidegate_email::{Email, settings::Settings};
 use tidegate_model::AccountId;
 use tidegate_model::policy::{AccountProfile, Delivery};
@@ -27,6 +28,8 @@ use tokio::signal::unix::{SignalKind, signal};
 /// The account of `--smtp`, and where in the data directory its replies go.
 const MAIL_ACCOUNT: u32 = 25;
 const MAIL_SINK: &str = "sent-mail";
+/// The account of `--sip`.
+const LINE_ACCOUNT: u32 = 50;
 
 /// A directory that may vanish with the process.
 enum DataDir {
@@ -65,6 +68,15 @@ pub fn run(args: &Serve, environment: Environment, lang: Lang) -> Result<(), Fai
         tenant.accounts.push((account.account, AccountProfile::new(&account.name, Delivery::Push)));
         let settings = Settings::demonstration(&account.name, MAIL_ACCOUNT, address, dir.path().join(MAIL_SINK));
         checked.accounts.put::<Email>(account, settings);
+    }
+    if let Some((address, tenant)) = args.sip.zip(checked.tenants.first_mut()) {
+        let account = Account { tenant: tenant.id, account: AccountId(LINE_ACCOUNT), name: "phone".to_owned() };
+        // A call takes all of an agent's units.
+        let weight = tenant.agents.iter().map(|(_, agent)| agent.units).min().unwrap_or(1);
+        let profile = AccountProfile { weight, ..AccountProfile::new(&account.name, Delivery::View) };
+        tenant.accounts.push((account.account, profile.clone()));
+        let line = tidegate_voice::Config::demonstration(&mut Check::new(account.clone(), profile, dir.path(), None), address);
+        checked.accounts.put::<tidegate_voice::Voice>(account, line.context("the demonstration's line is not valid")?);
     }
     backup::refuse_unfinished(dir.path()).map_err(Failure::Input)?;
     Ok(runtime()?.block_on(serve(args, checked, environment, (platform, dir), lang))?)
@@ -112,7 +124,7 @@ async fn serve(
         let line = json!({
             "address": base, "data_dir": dir.path(), "recovered": recovered(&server),
             "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
-            "smtp": smtp, "smtp_sink": sink,
+            "smtp": smtp, "smtp_sink": sink, "sip": server.listener("sip"), "sips": server.listener("sips"),
         });
         println!("{line}");
     } else if supervise::is_there() {
@@ -123,6 +135,9 @@ async fn serve(
         greet(&server, &dir, lang, drawn.as_deref(), &inboxes, &agents);
         if let Some(phone) = &phone {
             println!("\n{}\n  {phone}", lang.say("simulated WeChat customer's phone:", "模拟微信客户的手机："));
+        }
+        if let Some(sip) = server.listener("sip") {
+            println!("\n{}\n  sip:100@{sip}", lang.say("call from a SIP phone:", "用 SIP 话机拨打："));
         }
         if let Some((smtp, sink)) = smtp.zip(sink) {
             println!("\n{}", lang.say("send an e-mail as a customer:", "以客户身份发邮件："));
@@ -142,6 +157,12 @@ async fn serve(
     }
     supervise::stopping();
     eprintln!("{}", lang.say("draining", "正在下线"));
+    // A second signal ends the calls in progress.
+    tokio::select! {
+        () = server.finish_calls() => {}
+        _ = tokio::signal::ctrl_c() => {}
+        _ = terminate.recv() => {}
+    }
     server.drain().await?;
     if let Some(watchdog) = watchdog {
         watchdog.abort();

@@ -51,7 +51,7 @@ pub async fn node(plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure
     set_parent_process_death_signal(Some(Signal::TERM)).context("cannot tie the node to its parent process")?;
     let checked = config::read_with(file, &Environment::new()).map_err(Failure::Input)?;
     let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster] section", file.display()))?;
-    let mut floor = floor_config(plan, None)?;
+    let mut floor = floor_config(plan, None, None)?;
     let cell = &mut floor.cells[0];
     cell.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     cell.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
@@ -213,7 +213,8 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
         players.spawn(shift.play(turned(&nodes.bases, place), histories.clone()));
     }
     let visits = Arc::new(plan.script.visits.clone());
-    let arrivals = customer::Arrivals { floor: authority, bases: nodes.bases.clone(), clock, histories: histories.clone() };
+    let arrivals =
+        customer::Arrivals { floor: authority, bases: nodes.bases.clone(), clock, histories: histories.clone(), phones: None };
     let mut came = std::pin::pin!(tokio::spawn(arrivals.play(visits, progress.clone())));
     let part = plan.span() / PARTS;
     for number in 1..PARTS {

@@ -3,6 +3,7 @@
 use super::clock::Scaled;
 use super::cluster::turned;
 use super::history::{Histories, Visit as History};
+use super::voice::{self, Phones};
 use super::{TENANT, until};
 use indicatif::ProgressBar;
 use std::sync::Arc;
@@ -12,8 +13,10 @@ use tidegate_channels::client::web::{Begin, ItemSeen, WebClient, WebEvent};
 use tidegate_channels::client::{Ack, ClientError};
 use tidegate_channels::ids;
 use tidegate_model::port::CustomerGrant;
+use tidegate_model::{AccountId, ConversationId};
 use tidegate_sim::bank::policy as bank;
 use tidegate_sim::bank::{Course, Visit};
+use tidegate_voice::phone::Call;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
@@ -34,6 +37,18 @@ pub struct Arrivals {
     pub clock: Scaled,
     /// Where histories go.
     pub histories: Arc<Histories>,
+    /// With them, customers call, and their pages only read.
+    pub phones: Option<Arc<Phones>>,
+}
+
+/// The inbox's account. In a day of calls the bank's own is the line's.
+pub const fn account(is_voice: bool) -> AccountId {
+    if is_voice { AccountId(bank::ACCOUNT.0 + 1) } else { bank::ACCOUNT }
+}
+
+/// A customer's conversation as a chat.
+pub fn conversation(visit: &Visit) -> ConversationId {
+    ids::conversation(bank::ACCOUNT, &format!("bank-1999-row-{:06}", visit.row), true)
 }
 
 impl Arrivals {
@@ -59,8 +74,9 @@ impl Arrivals {
     }
 
     async fn come(&self, visit: &Visit, history: &mut History) -> Result<(), ClientError> {
-        let conversation = ids::conversation(bank::ACCOUNT, &format!("bank-1999-row-{:06}", visit.row), true);
-        let grant = CustomerGrant { tenant: TENANT, account: bank::ACCOUNT, conversation, customer: visit.customer };
+        let conversation = if self.phones.is_some() { voice::conversation(visit) } else { conversation(visit) };
+        let grant =
+            CustomerGrant { tenant: TENANT, account: account(self.phones.is_some()), conversation, customer: visit.customer };
         let minted = self.floor.mint_customer(&grant, TOKEN_S);
         let token = minted.map_err(|error| ClientError::Protocol { what: format!("cannot sign a customer's token: {error:?}") })?;
         let mut page = WebClient::among(&turned(&self.bases, visit.row as usize), &token, 0).await?;
@@ -78,28 +94,36 @@ impl Arrivals {
             tags: visit.asking.tag.iter().map(|tag| (*tag).to_owned()).collect(),
             ..Begin::default()
         };
-        let began = page.begin(&asking).await?;
-        history.contact = began.contact;
+        let mut call = None;
+        match &self.phones {
+            Some(phones) => call = Some(phones.call(visit).await?),
+            None => history.contact = page.begin(&asking).await?.contact,
+        }
         match visit.course {
             Course::Phantom => self.see_end(page, history).await,
             Course::LeavesBot { at_ms } => {
                 self.watch(page, history, self.clock.wall(at_ms)).await?;
-                self.leave(page, history).await
+                self.leave(page, call, history).await
             }
             Course::Asks { at_ms, gives_up_ms, handle_ms, .. } => {
                 self.watch(page, history, self.clock.wall(at_ms)).await?;
                 let sent = Instant::now();
-                let ack = page.request_agent(&asking).await?;
-                history.asked = Some((sent, Instant::now()));
-                if history.contact == 0 {
-                    history.contact = ack.contact;
+                if let Some(call) = &call {
+                    call.press('1').await;
+                    while history.queued.is_none() && history.exits.is_empty() && sent.elapsed() < END_WITHIN {
+                        self.watch_one(page, history, sent + END_WITHIN).await?;
+                    }
+                } else {
+                    let ack = page.request_agent(&asking).await?;
+                    history.contact = if history.contact == 0 { ack.contact } else { history.contact };
                 }
+                history.asked = Some((sent, Instant::now()));
                 // Patience ends the wait for an agent, not the talk with one.
                 while history.assigned.is_empty() && history.exits.is_empty() && Instant::now() < self.clock.wall(gives_up_ms) {
                     self.watch_one(page, history, self.clock.wall(gives_up_ms)).await?;
                 }
                 if history.assigned.is_empty() && history.exits.is_empty() {
-                    return self.leave(page, history).await;
+                    return self.leave(page, call, history).await;
                 }
                 let patience = self.clock.span(handle_ms) + END_WITHIN;
                 match timeout(patience, self.see_end(page, history)).await {
@@ -111,10 +135,13 @@ impl Arrivals {
     }
 
     /// Leaves; when the contact ended in the same moment, that end counts.
-    async fn leave(&self, page: &mut WebClient, history: &mut History) -> Result<(), ClientError> {
-        match page.leave().await {
-            Ok(Ack { .. }) | Err(ClientError::Refused { .. }) => {}
-            Err(error) => return Err(error),
+    async fn leave(&self, page: &mut WebClient, call: Option<Call>, history: &mut History) -> Result<(), ClientError> {
+        match call {
+            Some(call) => drop(call),
+            None => match page.leave().await {
+                Ok(Ack { .. }) | Err(ClientError::Refused { .. }) => {}
+                Err(error) => return Err(error),
+            },
         }
         match timeout(END_WITHIN, self.see_end(page, history)).await {
             Ok(done) => done,

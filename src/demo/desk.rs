@@ -12,12 +12,10 @@ use std::time::Duration;
 use tidegate_channels::TokenAuthority;
 use tidegate_channels::client::ClientError;
 use tidegate_channels::client::desk::{ClaimSeen, DeskClient, DeskEvent, OfferSeen};
-use tidegate_channels::ids;
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::port::AgentGrant;
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::bank::policy as bank;
 use tidegate_sim::bank::{Course, DeskHabits};
 use tokio::time::{Instant, sleep_until};
 
@@ -263,8 +261,8 @@ impl Plan {
         let mut needs = HashMap::new();
         for visit in &self.script.visits {
             if let Course::Asks { handle_ms, pause_ms, .. } = visit.course {
-                let conversation = ids::conversation(bank::ACCOUNT, &format!("bank-1999-row-{:06}", visit.row), true);
-                needs.insert(format!("{:032x}", conversation.0), Needs { handle_ms, pause_ms });
+                let conversations = [super::customer::conversation(visit), super::voice::conversation(visit)];
+                needs.extend(conversations.map(|conversation| (format!("{:032x}", conversation.0), Needs { handle_ms, pause_ms })));
             }
         }
         Arc::new(needs)

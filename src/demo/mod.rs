@@ -4,7 +4,7 @@
 //! compressed: log time is start + speed × elapsed, so spans of the policy mean what they say. What was lost, doubled or left
 //! without an owner is judged from the clients' own histories ([`history`]), never from the node's counters; parity replays the
 //! node's log in the twin from its first entry. The trace is the generated week unless `--trace` names a file; its calls are
-//! played as web chats.
+//! played as web chats, or with `--voice` as SIP calls.
 
 mod clock;
 pub mod cluster;
@@ -16,6 +16,7 @@ mod plan;
 mod summary;
 pub mod talks;
 mod verdict;
+mod voice;
 
 pub use plan::Plan;
 
@@ -64,7 +65,11 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     announce(args, &plan, &dir, lang);
     // Whoever watches needs a token; one that reads figures is drawn for this run.
     let viewer = if args.open { Some(random_token()?) } else { None };
-    let floor = Server::assemble(floor_config(&plan, viewer.as_deref())?, &dir).await?;
+    let (phones, line) = if args.voice { Some(voice::Phones::start(&plan, &dir).await?) } else { None }.unzip();
+    let floor = Server::assemble(floor_config(&plan, viewer.as_deref(), line)?, &dir).await?;
+    phones.iter().zip(floor.listener("sip")).for_each(|(phones, address)| _ = phones.server.set(address));
+    // The agents' phones must outlive the last caller.
+    let phones = phones.map(Arc::new);
     if let Some(token) = &viewer {
         wall(&format!("{}/wall/#token={token}", floor.base()), lang);
     }
@@ -80,7 +85,13 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
         players.spawn(shift.play(vec![base.clone()], histories.clone()));
     }
     let visits = Arc::new(plan.script.visits.clone());
-    let arrivals = customer::Arrivals { floor: floor.authority.clone(), bases: vec![base], clock, histories: histories.clone() };
+    let arrivals = customer::Arrivals {
+        floor: floor.authority.clone(),
+        bases: vec![base],
+        clock,
+        histories: histories.clone(),
+        phones: phones.clone(),
+    };
     let all = visits.len() as u64;
     let came = tokio::spawn(arrivals.play(visits, progress.clone()));
     let mut beat = tokio::time::interval(Duration::from_secs(1));
@@ -138,7 +149,7 @@ fn wall(address: &str, lang: Lang) {
     }
 }
 
-fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<Parts> {
+fn floor_config(plan: &Plan, viewer: Option<&str>, line: Option<tidegate_voice::Config>) -> anyhow::Result<Parts> {
     let mut agents = std::collections::BTreeMap::new();
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
@@ -172,9 +183,10 @@ fn floor_config(plan: &Plan, viewer: Option<&str>) -> anyhow::Result<Parts> {
     };
     let mut accounts = Accounts::default();
     accounts.put::<Web>(
-        Account { tenant: TENANT, account: bank::ACCOUNT, name: customer::INBOX.into() },
+        Account { tenant: TENANT, account: customer::account(line.is_some()), name: customer::INBOX.into() },
         WebInbox::named(customer::INBOX),
     );
+    line.into_iter().for_each(|line| accounts.put::<tidegate_voice::Voice>(voice::account(), line));
     let admins = viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect();
     Ok(Parts { listen: "127.0.0.1:0".into(), cells: vec![node], accounts, secret: random()?.to_vec(), admins, ..Parts::default() })
 }
@@ -190,13 +202,18 @@ fn announce(args: &Demo, plan: &Plan, dir: &Path, lang: Lang) {
             )
         ),
     }
-    eprintln!(
-        "{}",
+    let how = if args.voice {
+        lang.say(
+            "Each call is a real SIP call with audio, and every agent has a SIP phone.",
+            "每通来电都是带音频的真实 SIP 呼叫，每位坐席都有一部 SIP 话机。",
+        )
+    } else {
         lang.say(
             "Each call becomes a web chat. Every customer and agent has a real connection to the router.",
-            "每通来电转为一个网页会话，每位客户和坐席都通过真实连接接入路由器。"
+            "每通来电转为一个网页会话，每位客户和坐席都通过真实连接接入路由器。",
         )
-    );
+    };
+    eprintln!("{how}");
     if args.verbose {
         for (recorded, becomes) in tidegate_sim::bank::MAPPING {
             eprintln!("  {recorded} → {becomes}");

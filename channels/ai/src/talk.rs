@@ -80,6 +80,10 @@ pub(crate) struct Talk {
     marked: Option<bool>,
     /// Set in an e-mail thread: whether a program sent the newest message.
     mail_is_automatic: Option<bool>,
+    /// The conversation has had a call.
+    has_called: bool,
+    /// The caller has hung up and expects a call, which only a person makes.
+    awaits_call: bool,
     /// Messages without an answer.
     heard: VecDeque<String>,
     lines: VecDeque<Line>,
@@ -112,6 +116,8 @@ impl Talk {
             handing: None,
             marked: None,
             mail_is_automatic: None,
+            has_called: false,
+            awaits_call: false,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
             deeds: VecDeque::new(),
@@ -149,7 +155,7 @@ impl Talk {
         let text = || String::from_utf8_lossy(&item.body).into_owned();
         match item.item {
             Item::Began { .. } => {
-                (self.dialogue, self.greeting, self.is_back) = (None, None, false);
+                (self.dialogue, self.greeting, self.is_back, self.awaits_call) = (None, None, false, false);
                 self.lost();
                 self.heard.clear();
                 self.lines.clear();
@@ -170,6 +176,9 @@ impl Talk {
                 self.lost();
             }
             Item::Mail { seat: SeatId::NONE, automatic } => self.mail_is_automatic = Some(automatic),
+            Item::Call { event, .. } if event.starts() => self.has_called = true,
+            Item::Recording { is_voicemail: true } => self.awaits_call = true,
+            Item::CallbackAsked { .. } => self.awaits_call = self.has_called,
             Item::FromCustomer => {
                 self.line(Speaker::Customer, text());
                 if !self.leaves_asides || asked(&text(), Has::Machine).is_none() {
@@ -264,6 +273,7 @@ impl Talk {
         match self.marked {
             None => return Wants::Mark,
             Some(true) if self.dialogue.is_none() => return self.pass_on(),
+            Some(_) if self.awaits_call => return self.pass_on(),
             // Two programs must not answer each other.
             Some(_) if self.mail_is_automatic == Some(true) && !self.heard.is_empty() => {
                 let handed_over = self.pass_on();

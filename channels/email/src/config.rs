@@ -121,7 +121,7 @@ impl Settings {
         report("send.retry_s", range(send.retry_s.into(), 3_600));
         report("send.retry_hours", range(send.retry_hours.into(), 168));
         if are_files_there {
-            report("ca_file", self.ca_file.iter().try_for_each(|file| server::client_tls(Some(file)).map(drop)));
+            report("ca_file", self.ca_file.iter().try_for_each(|file| tidegate_http::tls::client(Some(file)).map(drop)));
             report("smtp.certificate_file", self.smtp.iter().try_for_each(|smtp| server::listener_tls(smtp).map(drop)));
             report("dkim.key_file", submit::sign(self, b"From: a@b.example\r\n\r\n").map(drop));
         }

@@ -4,9 +4,9 @@ use crate::compose::{self, Draft, is_address};
 use crate::intake::{hash, summary};
 use crate::mailbox::Mailbox;
 use crate::message::{Attachment, one_line};
-use crate::post::{body, busy, text, too_large};
+use crate::post::{body, busy, too_large};
 use crate::quotes;
-use crate::stored::{self, Stamp, Stored, key_of};
+use crate::stored::{Stamp, Stored, key_of};
 use crate::token::Token;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, header};
@@ -22,7 +22,7 @@ use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name, is_media_type};
 use tidegate_model::input::{ContactRequest, SeatAct, SeatInput};
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Item, Outcome};
-use tidegate_model::port::{AgentGrant, Authenticator, BlobError, FileOwner, PortError, TranscriptItem, Uploader};
+use tidegate_model::port::{AgentGrant, BlobError, FileOwner, PortError, TranscriptItem, Uploader};
 use tidegate_model::{CommandId, ConversationId};
 
 pub const RECIPIENTS_MAX: usize = 50;
@@ -67,14 +67,6 @@ fn files(error: BlobError) -> Problem {
 }
 
 impl Desk {
-    async fn agent(&self, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
-        let refused = || Problem::of("unauthorised", "send Authorization: Bearer with a valid agent's token");
-        let token = text(headers, header::AUTHORIZATION).strip_prefix("Bearer ").ok_or_else(refused)?;
-        let (grant, generation) = self.host.authority.agent_with_generation(token).map_err(|_| refused())?;
-        let status = self.host.seats.status(grant.tenant, grant.seat).await.map_err(port)?;
-        if generation.is_some_and(|own| own < status.generation) { Err(refused()) } else { Ok(grant) }
-    }
-
     fn mailbox(&self, agent: &AgentGrant, name: &str) -> Option<&Arc<Mailbox>> {
         self.mailboxes.iter().find(|mailbox| mailbox.account.tenant == agent.tenant && mailbox.account.name == name)
     }
@@ -86,35 +78,23 @@ impl Desk {
         conversation: &str,
         n: &str,
     ) -> Result<(AgentGrant, Vec<TranscriptItem>, Stored), Problem> {
-        let agent = self.agent(headers).await?;
+        let agent = self.host.agent(headers).await?;
         let (id, n) =
             u128::from_str_radix(conversation, 16).ok().map(ConversationId).zip(n.parse::<u32>().ok()).ok_or_else(unknown)?;
-        let mut items = stored::transcript(&self.host, agent.tenant, id).await.map_err(port)?;
+        let mut items = self.host.transcript(agent.tenant, id, 0).await.map_err(port)?;
         items.retain(|item| item.n >= n);
         let first = items.first().filter(|item| item.n == n).ok_or_else(unknown)?;
         let Item::Mail { seat, .. } = first.item else { return Err(unknown()) };
-        if seat != agent.seat && !self.serves(&agent, id).await? {
+        if seat != agent.seat && !self.host.serves(&agent, id).await.map_err(port)? {
             return Err(unknown());
         }
         let stored = Stored::read(&self.host, agent.tenant, first).await.map_err(files)?;
         Ok((agent, items, stored))
     }
-
-    async fn serves(&self, agent: &AgentGrant, conversation: ConversationId) -> Result<bool, Problem> {
-        let claims = self.host.seats.snapshot(agent.tenant, agent.seat).await.map_err(port)?.claims;
-        let mut served: Vec<_> = claims.iter().map(|claim| claim.conversation).collect();
-        for claim in claims {
-            if !served.contains(&conversation) {
-                let linked = self.host.seats.history(agent.tenant, agent.seat, claim.conversation).await.unwrap_or_default();
-                served.extend(linked.iter().map(|other| other.conversation));
-            }
-        }
-        Ok(served.contains(&conversation))
-    }
 }
 
 async fn list(State(desk): State<Desk>, headers: HeaderMap) -> Result<Json<Value>, Problem> {
-    let agent = desk.agent(&headers).await?;
+    let agent = desk.host.agent(&headers).await?;
     let own = desk.mailboxes.iter().filter(|mailbox| mailbox.account.tenant == agent.tenant);
     let own: Vec<_> = own
         .map(|one| json!({ "name": one.account.name, "address": one.settings.address, "signature": one.settings.signature }))
@@ -235,7 +215,7 @@ impl Written {
 }
 
 async fn send(State(desk): State<Desk>, Path(name): Path<String>, request: Request) -> Result<Json<Value>, Problem> {
-    let (host, agent) = (&desk.host, desk.agent(request.headers()).await?);
+    let (host, agent) = (&desk.host, desk.host.agent(request.headers()).await?);
     let (AgentGrant { tenant, seat }, mailbox) = (agent.clone(), desk.mailbox(&agent, &name).ok_or_else(unknown)?);
     let (body, _held) = body(request, Stored::bytes_max(host) * 2).await?;
     let mut written: Written =
@@ -248,7 +228,7 @@ async fn send(State(desk): State<Desk>, Path(name): Path<String>, request: Reque
         None => mailbox.conversation(&customer, &format!("new {key:x}")),
     };
     let sent = |n: u32| Json(json!({ "conversation": format!("{:032x}", conversation.0), "n": n }));
-    let items = stored::transcript(host, tenant, conversation).await.map_err(port)?;
+    let items = host.transcript(tenant, conversation, 0).await.map_err(port)?;
     if let Some(item) = items.iter().find(|item| key_of(item) == Some(key)) {
         return Ok(sent(item.n));
     }

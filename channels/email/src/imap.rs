@@ -3,7 +3,7 @@
 //! Commands are run here and not through `async-imap`'s helpers, which report a refused search or a lost connection as no messages.
 
 use crate::login::Secret;
-use crate::server::{Failure, PATIENCE, Security, Server, Step, Stream, client_tls};
+use crate::server::{Failure, PATIENCE, Security, Server, Step, Stream};
 use crate::settings::{Imap, Settings};
 use async_imap::imap_proto::{AttributeValue, MailboxDatum, RequestId, Response, Status};
 use base64::Engine;
@@ -172,7 +172,11 @@ async fn connect(
 ) -> Result<async_imap::Client<Box<dyn Stream>>, Box<dyn std::error::Error + Send + Sync>> {
     let secure = |stream: Box<dyn Stream>| async {
         let name = server.host.clone().try_into()?;
-        let stream: Box<dyn Stream> = Box::new(client_tls(settings.ca_file.as_deref())?.connect(name, stream).await?);
+        let stream: Box<dyn Stream> = Box::new(
+            tokio_rustls::TlsConnector::from(tidegate_http::tls::client(settings.ca_file.as_deref())?)
+                .connect(name, stream)
+                .await?,
+        );
         Ok::<_, Box<dyn std::error::Error + Send + Sync>>(stream)
     };
     let socket = TcpStream::connect((server.host.as_str(), server.port)).await?;

@@ -205,9 +205,8 @@ impl Leader {
                 automatic: None,
             });
         }
-        let items = stored::transcript(host, tenant, delivery.conversation)
-            .await
-            .map_err(|error| Step::Store.failed(format!("{error:?}")))?;
+        let items =
+            host.transcript(tenant, delivery.conversation, 0).await.map_err(|error| Step::Store.failed(format!("{error:?}")))?;
         let no_recipient = || NotSent {
             failure: Step::Send.failed("the thread has no address to reply to"),
             permanent: Some(Undelivered::Recipient),

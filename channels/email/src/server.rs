@@ -1,11 +1,8 @@
 //! A mail server's address, TLS in both directions, and why a server could not be used.
 
 use crate::settings::{Listener, Settings};
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::fmt::Display;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -131,33 +128,7 @@ pub fn secret(file: &Path) -> Result<String, String> {
     Ok(text.trim_start_matches('\u{feff}').lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or_default().to_owned())
 }
 
-pub fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    found.ok().filter(|found| !found.is_empty()).ok_or_else(|| format!("{}: expected certificates as PEM", file.display()))
-}
-
-pub fn private_key(file: &Path) -> Result<PrivateKeyDer<'static>, String> {
-    PrivateKeyDer::from_pem_file(file).map_err(|_| format!("{}: expected an unencrypted private key as PEM", file.display()))
-}
-
-pub fn client_tls(ca_file: Option<&Path>) -> Result<tokio_rustls::TlsConnector, String> {
-    let Some(file) = ca_file else { return Ok(Arc::new(tidegate_http::client::tls()).into()) };
-    let mut roots = rustls::RootCertStore::empty();
-    roots.add_parsable_certificates(certificates(file)?);
-    let builder = rustls::ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
-    let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
-    Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()).into())
-}
-
 /// None if the listener has no certificate.
 pub fn listener_tls(listener: &Listener) -> Result<Option<tokio_rustls::TlsAcceptor>, String> {
-    let (chain, key) = match (&listener.certificate_file, &listener.key_file) {
-        (Some(chain), Some(key)) => (certificates(chain)?, private_key(key)?),
-        (None, None) => return Ok(None),
-        _ => return Err("needs both certificate_file and key_file".into()),
-    };
-    let builder = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
-    let config =
-        builder.with_safe_default_protocol_versions().and_then(|with| with.with_no_client_auth().with_single_cert(chain, key));
-    config.map(|config| Some(Arc::new(config).into())).map_err(|error| error.to_string())
+    Ok(tidegate_http::tls::server(listener.certificate_file.as_deref(), listener.key_file.as_deref())?.map(Into::into))
 }

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::media::whole;
 use tidegate_model::output::Item;
-use tidegate_model::port::{BlobError, FileOwner, PortError, TranscriptItem};
-use tidegate_model::{ConversationId, SeatId, TenantId};
+use tidegate_model::port::{BlobError, FileOwner, TranscriptItem};
+use tidegate_model::{SeatId, TenantId};
 
 const FIELD: &str = "X-Tidegate: ";
 /// Room for our line within a file's size.
@@ -66,24 +66,6 @@ impl Stored {
 pub fn key_of(item: &TranscriptItem) -> Option<u128> {
     let file = item.file().filter(|_| matches!(item.item, Item::Mail { .. }))?;
     u128::from_str_radix(file.name.strip_suffix(".eml")?, 16).ok()
-}
-
-/// A whole transcript; empty for an unknown conversation.
-pub async fn transcript(host: &Host, tenant: TenantId, conversation: ConversationId) -> Result<Vec<TranscriptItem>, PortError> {
-    const PAGE: usize = 64;
-    let mut items: Vec<TranscriptItem> = Vec::new();
-    loop {
-        let after = items.last().map_or(0, |item| item.n);
-        let page = match host.ports.ingress.transcript(tenant, conversation, after, PAGE).await {
-            Err(PortError::Unknown) => Vec::new(),
-            page => page?,
-        };
-        let is_last = page.len() < PAGE;
-        items.extend(page);
-        if is_last {
-            return Ok(items);
-        }
-    }
 }
 
 /// The message that a plain reply at number `before` answers: the customer's last, or else the agent's that began the thread.

@@ -33,7 +33,7 @@ impl From<Failure> for NotSent {
 /// The DKIM header for a message; empty without a key.
 pub fn sign(settings: &Settings, raw: &[u8]) -> Result<String, String> {
     let Some(dkim) = &settings.dkim else { return Ok(String::new()) };
-    let key = RsaKey::<Sha256>::from_key_der(server::private_key(&dkim.key_file)?)
+    let key = RsaKey::<Sha256>::from_key_der(tidegate_http::tls::private_key(&dkim.key_file)?)
         .map_err(|_| "expected an RSA key of 2048 to 4096 bits")?;
     // Message-ID is left out because some relays replace it. The body ends in a MIME boundary, which avoids a fault of this
     // version of the library with a last line of spaces.
@@ -74,7 +74,7 @@ pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &Stat
 
 fn tls(server: &Server, settings: &Settings) -> Result<TlsParameters, String> {
     let mut builder = TlsParameters::builder(server.host.clone());
-    for certificate in settings.ca_file.as_deref().map(server::certificates).transpose()?.unwrap_or_default() {
+    for certificate in settings.ca_file.as_deref().map(tidegate_http::tls::certificates).transpose()?.unwrap_or_default() {
         let certificate = Certificate::from_der(certificate.to_vec()).map_err(|error| error.to_string())?;
         builder = builder.certificate_store(CertificateStore::None).add_root_certificate(certificate);
     }

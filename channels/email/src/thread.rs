@@ -5,7 +5,6 @@
 
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message};
-use crate::stored::transcript;
 use crate::token::Token;
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -57,7 +56,7 @@ impl Mailbox {
 
     /// `own` names the message itself.
     pub async fn thread(&self, message: &Message, own: &str, customer: &str, recipients: &[String]) -> Result<Thread, PortError> {
-        let read = |conversation| transcript(&self.host, self.account.tenant, conversation);
+        let read = |conversation| self.host.transcript(self.account.tenant, conversation, 0);
         let named = || message.references.iter().rev().chain(recipients).find_map(|text| self.signer.find(text));
         let token = self.returned(message).or_else(named);
         if token.is_some() || !message.references.is_empty() {

@@ -11,6 +11,7 @@
 //! A follower can prefetch by the key at offset 24 and the id at offset 40 without decoding. [`decode`] is total: any bytes
 //! give an entry or a [`CodecError`] that names the offset; it allocates nothing and borrows bodies from the input.
 
+use crate::call::{Call, CallEvent};
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
@@ -149,6 +150,9 @@ mod kind {
     pub const IMPORT: u8 = 69;
     pub const ARRIVE: u8 = 70;
     pub const RELEASE: u8 = 71;
+    // Customers' acts go on here.
+    pub const CALL: u8 = 80;
+    pub const RECORDING: u8 = 81;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -165,7 +169,7 @@ pub enum Precedence {
 /// Precedence of an encoded entry, from its kind alone.
 pub fn precedence(entry: &[u8]) -> Precedence {
     match entry.get(1) {
-        Some(1..=15) => Precedence::Second,
+        Some(1..=15 | 80..=95) => Precedence::Second,
         Some(40..=47) => Precedence::Third,
         _ => Precedence::First,
     }
@@ -205,6 +209,8 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::SEND_FILE
                 | kind::MAIL
                 | kind::SEND_MAIL
+                | kind::CALL
+                | kind::RECORDING
                 | kind::WHISPER
                 | kind::ORDER)
         )
@@ -297,6 +303,8 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Explain { about, .. } => (kind::EXPLAIN, u16::from(about as u8)),
                 InboundAct::Flag { gravity, .. } => (kind::FLAG, u16::from(gravity as u8)),
                 InboundAct::Mail { origin, .. } => (kind::MAIL, u16::from(origin as u8)),
+                InboundAct::Call(call) => (kind::CALL, u16::from(call.event as u8)),
+                InboundAct::Recording { is_voicemail, .. } => (kind::RECORDING, u16::from(is_voicemail)),
             };
             w.head(tenant, kind, small, i.conversation.0, i.event.0, i.customer.0);
             w.u32(i.account.0);
@@ -310,7 +318,12 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                     w.u16(*retry_minutes);
                     mail.encode(w.out);
                 }
-                InboundAct::File { file, .. } => file.encode(w.out),
+                InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => file.encode(w.out),
+                InboundAct::Call(call) => {
+                    w.u64(call.node.0);
+                    w.u64(call.seat.0);
+                    w.out.extend_from_slice(call.text);
+                }
                 InboundAct::CallBack { after } => w.u64(after.0),
                 InboundAct::Answer { contact, .. } => w.u64(contact.0),
                 InboundAct::Undelivered { n, .. } => w.u32(*n),
@@ -557,7 +570,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL | kind::RECORDING => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
         kind::POLICY => Input::Admin(Admin::Policy { hash: r.take()?, plan: r.rest() }),
@@ -648,6 +661,12 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
             let origin = *Origin::ALL.get(usize::from(small)).ok_or(CodecError::Field { offset: 2 })?;
             InboundAct::Mail { origin, request: r.request()?, retry_minutes: r.u16()?, mail: r.mail()? }
         }
+        kind::CALL => {
+            let event = *CallEvent::ALL.get(usize::from(small)).ok_or(CodecError::Field { offset: 2 })?;
+            InboundAct::Call(Call::new(event, crate::NodeId(r.u64()?), SeatId(r.u64()?), r.rest()))
+        }
+        kind::RECORDING if small > 1 => return Err(CodecError::Field { offset: 2 }),
+        kind::RECORDING => InboundAct::Recording { file: r.file()?, is_voicemail: small == 1 },
         kind::LEAVE => InboundAct::Leave,
         other => return Err(CodecError::Kind(other)),
     };

@@ -4,6 +4,7 @@
 //! like arrive as typed fields). Acts are grouped by who speaks: a customer's channel, a seat, effects that came back,
 //! administration, and the log itself.
 
+use crate::call::Call;
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
@@ -202,6 +203,15 @@ pub enum InboundAct<'a> {
         request: ContactRequest,
         /// For how many minutes the account's replies are tried, from now on.
         retry_minutes: u16,
+    },
+    /// An event of a call, from [`CALLS_SINCE`](crate::call::CALLS_SINCE) on.
+    Call(Call<'a>),
+    /// Recorded audio of a call, from [`CALLS_SINCE`](crate::call::CALLS_SINCE) on. It begins no contact.
+    Recording {
+        /// The file, durable already; never read by a decision.
+        file: FileRef<'a>,
+        /// Whether it is a message that the caller left.
+        is_voicemail: bool,
     },
 }
 

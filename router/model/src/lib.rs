@@ -15,6 +15,7 @@ extern crate alloc;
 
 pub mod allowance;
 pub mod bucket;
+pub mod call;
 pub mod codec;
 pub mod fair;
 pub mod file;

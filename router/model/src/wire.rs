@@ -28,6 +28,8 @@ pub enum ServiceId {
     Blob = 4,
     /// Status and operations.
     Control = 5,
+    /// Requests between the nodes' channels, such as for a call that another node holds.
+    Channel = 6,
 }
 
 impl ServiceId {
@@ -39,6 +41,7 @@ impl ServiceId {
             3 => Self::Live,
             4 => Self::Blob,
             5 => Self::Control,
+            6 => Self::Channel,
             _ => return None,
         })
     }

@@ -18,7 +18,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -133,6 +133,13 @@ impl Channels {
         Senders(self.cells.iter().map(Arc::downgrade).collect())
     }
 
+    /// See [`Running::finish`].
+    pub async fn finish(&self) {
+        for channel in &self.local.running {
+            channel.finish().await;
+        }
+    }
+
     /// Takes no more work, and waits for what is under way. Desks go last.
     pub async fn drain(&self) {
         self.following.iter().for_each(JoinHandle::abort);
@@ -154,6 +161,9 @@ impl Group {
             let channel = group.add(kind.section(), kind.start(accounts, host.clone()).await, node)?;
             let sending = own.iter().filter(|one| one.delivery == policy::Delivery::Push);
             group.accounts.extend(sending.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
+            let reporting =
+                own.iter().filter(|one| one.delivery == policy::Delivery::View && channel.health(&one.account).is_some());
+            group.listening.extend(reporting.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
         }
         Ok(group)
     }
@@ -214,7 +224,7 @@ impl Cell {
     }
 
     fn report(&self) -> Vec<AccountStatus> {
-        let status = |(key, _): &(OutboxKey, Terms)| {
+        let status = |key: &OutboxKey| {
             let (account, channel) = self.find(*key).or_else(|| self.local.listening.get(key).cloned())?;
             let (found, mut status) =
                 (channel.health(&account).unwrap_or_default(), AccountStatus::new(account.tenant, account.name));
@@ -222,7 +232,10 @@ impl Cell {
             (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
             Some(status)
         };
-        let mut all: Vec<_> = self.residents().filter_map(status).collect();
+        let tenants = self.node.residents();
+        let listening = self.local.listening.keys().filter(|key| tenants.contains(&key.tenant));
+        let keys: HashSet<_> = self.residents().map(|(key, _)| key).chain(listening).collect();
+        let mut all: Vec<_> = keys.into_iter().filter_map(status).collect();
         all.sort_unstable_by(|a, b| a.name.cmp(&b.name));
         all
     }

@@ -3,6 +3,7 @@
 //! [`Registry::default`] is the one place that names them. `leader` runs them where they belong.
 
 mod leader;
+pub(crate) mod node;
 pub mod providers;
 pub mod web;
 
@@ -34,6 +35,7 @@ impl Default for Registry {
             .with(providers::WeCom)
             .with(providers::Profiles)
             .with(tidegate_email::Email::default())
+            .with(tidegate_voice::Voice)
     }
 }
 
@@ -52,6 +54,7 @@ impl Registry {
 pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = tidegate_channels::openapi();
     tidegate_email::describe(&mut document);
+    tidegate_voice::describe(&mut document);
     document
 }
 

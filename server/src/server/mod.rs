@@ -29,11 +29,10 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use tidegate_channels::auth::system_clock;
-use tidegate_channels::channel::Host;
+use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Ports;
 use tidegate_channels::{Config, Key, KeyRing, NameTable, TokenAuthority};
 use tidegate_journal::RealDisk;
-use tidegate_model::policy::Delivery;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
 use tidegate_router::audit::{Audit, AuditError};
@@ -145,9 +144,13 @@ impl Server {
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
         host.ai_seats.clone_from(&machines);
+        host.inboxes =
+            parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
+        let transport = wire.clone().map(|wire| Arc::new(cluster::Carrier(wire)) as _);
+        host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
         let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
         let adjust = move |config: &mut Config| {
-            let others = accounts.0.iter().filter(|one| one.delivery == Delivery::Push).map(|one| &one.account);
+            let others = accounts.0.iter().filter(|one| one.section != Web::SECTION).map(|one| &one.account);
             config.channels = others.map(|one| ((one.tenant, one.account), one.name.clone())).collect();
             (config.names, config.assistant) = (names.clone(), assistant.clone());
             web.apply(config);
@@ -251,8 +254,15 @@ impl Server {
         token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}").into())
     }
 
-    /// Goes down gracefully: clients are told, what was taken is decided and answered, a snapshot is written.
+    /// Refuses new calls and waits for those in progress, for at most their `drain_s`. It waits only once, so dropping the future
+    /// lets [`Self::drain`] end them at once.
+    pub async fn finish_calls(&self) {
+        self.channels.finish().await;
+    }
+
+    /// Goes down gracefully: calls finish, clients are told, what was taken is decided and answered, a snapshot is written.
     pub async fn drain(self) -> Result<(), Error> {
+        self.finish_calls().await;
         if let Some(learning) = &self.learning {
             learning.abort();
         }

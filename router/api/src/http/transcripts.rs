@@ -92,6 +92,9 @@ pub(super) struct TranscriptRow {
     /// With `flagged`: numbers of the messages that are the evidence.
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<u32>>,
+    /// With `call`: `started`, `dialled`, `answered`, `ended`, `unreachable`, `held`, `resumed`, `recording_started` or `recording_paused`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    event: Option<&'static str>,
 }
 
 /// A file of a transcript.
@@ -165,6 +168,12 @@ pub(super) enum RowKind {
     Mail,
     /// The mail server accepted the message `of`.
     Sent,
+    /// An `event` of a call. At its start, `text` has the customer's number and display name on a line each; at its end, the cause.
+    Call,
+    /// A recording of a call, or a part of one, as a `file`.
+    Recording,
+    /// A message that a caller left, as a `file`.
+    Voicemail,
     /// An item type from a later release.
     Other,
 }
@@ -259,6 +268,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         rule: None,
         severity: None,
         messages: None,
+        event: None,
     };
     let file = || {
         let row = |f: tidegate_model::file::FileRef<'_>| FileRow {
@@ -287,6 +297,13 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Undelivered { n, why } => TranscriptRow { of: Some(n), why: Some(why.slug()), ..row(RowKind::Undelivered) },
         Item::Mail { seat: by, .. } => {
             TranscriptRow { seat: seat(by).filter(|_| !by.is_none()), file: file(), ..row(RowKind::Mail) }
+        }
+        Item::Call { event, seat: by } => {
+            let (seat, text) = (seat(by).filter(|_| !by.is_none()), text().filter(|text| !text.is_empty()));
+            TranscriptRow { event: Some(event.slug()), seat, text, ..row(RowKind::Call) }
+        }
+        Item::Recording { is_voicemail } => {
+            TranscriptRow { file: file(), ..row(if is_voicemail { RowKind::Voicemail } else { RowKind::Recording }) }
         }
         Item::Sent { n } => TranscriptRow { of: Some(n), ..row(RowKind::Sent) },
         Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },

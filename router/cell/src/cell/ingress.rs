@@ -317,7 +317,8 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
             ..
         })
         | Input::Seat(SeatInput { act: SeatAct::Send { body, .. } | SeatAct::Order { note: body, .. }, .. }) => body.len(),
-        Input::Inbound(Inbound { act: InboundAct::File { file, .. }, .. })
+        Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) => call.text.len(),
+        Input::Inbound(Inbound { act: InboundAct::File { file, .. } | InboundAct::Recording { file, .. }, .. })
         | Input::Seat(SeatInput { act: SeatAct::SendFile { file, .. }, .. }) => match file.check() {
             Ok(()) => FILE_REF_BYTES_MAX,
             Err(what) => return invalid(format!("file: {what}")),

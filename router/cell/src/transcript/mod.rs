@@ -351,8 +351,11 @@ pub(crate) fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
                 mail.text
             }
         }
+        Ok(Input::Inbound(Inbound { act: InboundAct::Call(call), .. })) => call.text,
         // A file's facts are the end of its entry, behind the account and the number of a customer's.
-        Ok(Input::Inbound(Inbound { act: InboundAct::File { .. }, .. })) => entry.get(codec::HEAD_BYTES + 8..).unwrap_or(GONE),
+        Ok(Input::Inbound(Inbound { act: InboundAct::File { .. } | InboundAct::Recording { .. }, .. })) => {
+            entry.get(codec::HEAD_BYTES + 8..).unwrap_or(GONE)
+        }
         Ok(Input::Seat(SeatInput { act: SeatAct::SendFile { .. }, .. })) => entry.get(codec::HEAD_BYTES..).unwrap_or(GONE),
         Ok(
             Input::Inbound(Inbound {

@@ -1,7 +1,7 @@
 //! One conversation's items, packed: about eight bytes a message, so that 100,000 open conversations stay small.
 //!
 //! ```text
-//! item  := varint(ms since the item before) tag field*        fields of tags 3, 4, 8, 9, 12, 17, 34, 36, 37 begin with
+//! item  := varint(ms since the item before) tag field*        fields of tags 3, 4, 8, 9, 12, 17, 34, 36, 37, 39, 40 begin with
 //! field := varint | u64 (names and ids that are hashes)        varint(zigzag(position − position of the body before))
 //! ```
 //!
@@ -9,6 +9,7 @@
 //! know bodies. Reading is a walk from the first item: conversations have tens of items, rarely hundreds.
 
 use super::{Added, IndexError};
+use tidegate_model::call::CallEvent;
 use tidegate_model::identity::Evidence;
 use tidegate_model::output::{About, Gravity, HandOver, Item, Role};
 use tidegate_model::provider::Undelivered;
@@ -75,6 +76,8 @@ const FLAGGED: u8 = 35;
 const MAIL: u8 = 36;
 const AUTOMATIC_MAIL: u8 = 37;
 const SENT: u8 = 38;
+const CALL: u8 = 39;
+const RECORDING: u8 = 40;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -164,6 +167,16 @@ impl Thread {
             Item::Undelivered { n, why } => {
                 self.tagged(UNDELIVERED, u64::from(n));
                 self.items.push(why as u8);
+            }
+            Item::Call { event, seat } => {
+                self.items.push(CALL);
+                self.position(added.body);
+                self.tagged(event as u8, seat.0);
+            }
+            Item::Recording { is_voicemail } => {
+                self.items.push(RECORDING);
+                self.position(added.body);
+                self.items.push(u8::from(is_voicemail));
             }
             Item::Sent { n } => self.tagged(SENT, u64::from(n)),
             Item::InDoubt { n } => self.tagged(IN_DOUBT, u64::from(n)),
@@ -365,6 +378,14 @@ impl Walk<'_> {
                 let n = u32::try_from(self.varint()?).ok()?;
                 Item::Undelivered { n, why: *Undelivered::ALL.get(usize::from(self.byte()?))? }
             }
+            CALL => {
+                position = self.position()?;
+                Item::Call { event: *CallEvent::ALL.get(usize::from(self.byte()?))?, seat: SeatId(self.varint()?) }
+            }
+            RECORDING => {
+                position = self.position()?;
+                Item::Recording { is_voicemail: self.byte()? == 1 }
+            }
             SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
             SURVEYED => Item::Surveyed { contact: ContactId(self.varint()?), questions: Questions::of_code(self.byte()?)? },
@@ -473,6 +494,9 @@ mod tests {
             (any::<u32>(), 0_usize..6).prop_map(|(n, why)| Item::Undelivered { n, why: Undelivered::ALL[why] }),
             any::<u32>().prop_map(|n| Item::InDoubt { n }),
             any::<u32>().prop_map(|n| Item::Sent { n }),
+            (0..super::CallEvent::ALL.len(), any::<u64>())
+                .prop_map(|(event, seat)| Item::Call { event: super::CallEvent::ALL[event], seat: SeatId(seat) }),
+            any::<bool>().prop_map(|is_voicemail| Item::Recording { is_voicemail }),
             any::<(u64, bool)>().prop_map(|(seat, automatic)| Item::Mail { seat: SeatId(seat), automatic }),
             (any::<u64>(), 1_u8..8).prop_map(|(c, set)| {
                 Item::Surveyed { contact: ContactId(c), questions: Questions::of_code(set).expect("a set of three") }

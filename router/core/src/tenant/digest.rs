@@ -67,6 +67,7 @@ impl Tenant {
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
+        self.calls.fold(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -134,6 +135,7 @@ impl Tenant {
         }
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
+        self.calls.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

@@ -39,7 +39,7 @@ impl Tenant {
     }
 
     /// Guests of a conversation, those invited and not yet there included.
-    fn guests_of(&self, conversation: u32) -> Vec<u32> {
+    pub(super) fn guests_of(&self, conversation: u32) -> Vec<u32> {
         let here = |slot: &&u32| self.engagements.get(**slot).is_some_and(|e| e.conversation == conversation);
         self.beside.guests.keys().filter(here).copied().collect()
     }

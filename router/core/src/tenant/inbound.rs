@@ -12,6 +12,7 @@ use crate::policy::plan::Plan;
 use crate::policy::wait;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
+use tidegate_model::call::CALLS_SINCE;
 use tidegate_model::identity::Witness;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::mail::{MAIL_SINCE, Origin};
@@ -57,6 +58,10 @@ enum Act {
         agent: SeatId,
         retry_minutes: u16,
         begins: Option<Asked>,
+    },
+    Call(super::call::Change),
+    Recording {
+        is_voicemail: bool,
     },
     Leave,
     CallBack {
@@ -154,6 +159,12 @@ impl Tenant {
                     _ => Ok(None),
                 };
                 begins.map(|begins| Act::Mail { origin: *origin, agent: request.preferred, retry_minutes: *retry_minutes, begins })
+            }
+            InboundAct::Call(call) if self.version >= CALLS_SINCE => {
+                self.plan_call(inbound.conversation, call, || asked(&ContactRequest::default(), false)).map(Act::Call)
+            }
+            InboundAct::Recording { is_voicemail, .. } if self.version >= CALLS_SINCE => {
+                Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
             InboundAct::Address { .. } => Ok(Act::Address),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
@@ -310,6 +321,17 @@ impl Tenant {
                 if speaks && begins.is_none() {
                     self.customer_speaks(slot);
                 }
+            }
+            Act::Call(call) => {
+                let is_speech = call.is_customer_speech();
+                self.commit_call(slot, change.conversation, call);
+                if is_speech {
+                    self.customer_speaks(slot);
+                }
+            }
+            Act::Recording { is_voicemail } => {
+                self.item(slot, Item::Recording { is_voicemail });
+                self.rearm(slot);
             }
             Act::Leave => self.customer_leaves(slot),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
@@ -606,8 +628,9 @@ impl Tenant {
         let keeps_live = self.keeps_live();
         let Some(plan) = &self.plan else { return };
         let Some(c) = self.conversations.get_mut(slot) else { return };
-        // Silence ends no order.
-        let idle = order.unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
+        // Silence ends no order, and no call.
+        let on_call = self.calls.has(c.id).then_some(Timestamp::NEVER);
+        let idle = order.or(on_call).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
         let patient = callback.is_some() || order.is_some();
         let deadline = match c.owner {
             Owner::Lane => {
@@ -778,6 +801,14 @@ fn content_of(inbound: &Inbound<'_>) -> u32 {
         }
         // The event id covers the message. Its stored file and its request differ from one delivery to the next.
         InboundAct::Mail { .. } => chain.word(30),
+        InboundAct::Call(call) => {
+            chain.word(31 | (call.event as u64) << 8);
+            chain.word(call.seat.0);
+        }
+        InboundAct::Recording { file, .. } => {
+            chain.word(32);
+            chain.bytes(&file.hash.0);
+        }
         _ => chain.word(5),
     }
     (chain.0 >> 32) as u32

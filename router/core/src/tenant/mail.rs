@@ -30,10 +30,11 @@ impl Tenant {
     /// Appends the last parts of a snapshot's records. Those that a tenant does not use take no bytes.
     pub(super) fn append_optional_parts(&self, records: Vec<u8>) -> Vec<u8> {
         let in_opening_hours = self.policy_options().deadlines_in_opening_hours;
-        if self.mailboxes.0.is_empty() && !in_opening_hours {
+        if self.mailboxes.0.is_empty() && !in_opening_hours && self.calls.0.is_empty() {
             return self.access.append(records);
         }
-        postcard::to_extend(&(&self.access, &self.mailboxes.0, in_opening_hours), records).unwrap_or_default()
+        let records = postcard::to_extend(&(&self.access, &self.mailboxes.0, in_opening_hours), records).unwrap_or_default();
+        if self.calls.0.is_empty() { records } else { postcard::to_extend(&self.calls.0, records).unwrap_or_default() }
     }
 
     pub(super) fn read_optional_parts(&mut self, rest: &mut Fields<'_>) -> Result<(), Malformed> {
@@ -42,6 +43,9 @@ impl Tenant {
             let mut options = self.policy_options();
             (self.mailboxes.0, options.deadlines_in_opening_hours) = rest.next()?;
             self.plan.iter_mut().for_each(|plan| plan.set_options(options));
+        }
+        if !rest.0.is_empty() {
+            self.calls.0 = rest.next()?;
         }
         Ok(())
     }

@@ -14,6 +14,7 @@ mod access;
 mod admin;
 mod beside;
 mod browse;
+mod call;
 mod callback;
 mod capacity;
 mod digest;
@@ -122,6 +123,7 @@ pub struct Tenant {
     residence: Residence,
     access: access::AccessTable,
     mailboxes: mail::Mailboxes,
+    calls: call::Calls,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -210,6 +212,7 @@ impl Tenant {
             residence: Residence::default(),
             access: access::AccessTable::default(),
             mailboxes: mail::Mailboxes::default(),
+            calls: call::Calls::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),

@@ -283,7 +283,7 @@ impl Tenant {
     }
 
     /// Offered and accepted at once, with the same record and notices as any other.
-    fn take_choice(&mut self, face: Face, choice: &Choice) -> ContactId {
+    pub(super) fn take_choice(&mut self, face: Face, choice: &Choice) -> ContactId {
         let engagement = self.engagements.next_slot();
         self.offer(face, choice);
         self.accept(engagement)
@@ -306,7 +306,7 @@ impl Tenant {
         self.present(slot, Presence::Paused { reason: ReasonName::NONE });
     }
 
-    fn present(&mut self, slot: u32, presence: Presence) {
+    pub(super) fn present(&mut self, slot: u32, presence: Presence) {
         self.dirty_seats.mark(slot);
         let Some(seat) = self.seats.get_mut(slot) else { return };
         seat.presence = presence;

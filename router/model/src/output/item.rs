@@ -3,6 +3,7 @@
 //! Bodies are not here: the log has them. It refuses to know who may read what; the channels leave out what is not for customers.
 
 use super::{About, Gravity, HandOver, Role, Words};
+use crate::call::CallEvent;
 use crate::identity::Evidence;
 use crate::ids::{ContactId, ConversationId, SeatId};
 use crate::name::{QueueName, ReasonName};
@@ -180,12 +181,25 @@ pub enum Item {
         /// The reply's number.
         n: u32,
     },
+    /// An event of a call. Its body is the event's text.
+    Call {
+        /// What happened.
+        event: CallEvent,
+        /// The agent concerned, if any.
+        seat: SeatId,
+    },
+    /// Recorded audio of a call, as a file: for agents alone.
+    Recording {
+        /// Whether it is a message that the caller left.
+        is_voicemail: bool,
+    },
 }
 
 impl Item {
     /// Whether its entry holds a body: text, or what is said of a file.
     pub const fn has_body(self) -> bool {
         matches!(self, Self::FromCustomer | Self::FromSeat { .. } | Self::Whispered { .. } | Self::Explained { .. } | Self::Address)
+            || matches!(self, Self::Call { .. })
             || self.is_file()
     }
 
@@ -197,7 +211,7 @@ impl Item {
 
     /// Whether it is a file.
     pub const fn is_file(self) -> bool {
-        matches!(self, Self::FileFromCustomer | Self::FileFromSeat { .. } | Self::Mail { .. })
+        matches!(self, Self::FileFromCustomer | Self::FileFromSeat { .. } | Self::Mail { .. } | Self::Recording { .. })
     }
 
     pub(super) fn fold<W: Words>(self, chain: &mut W) {
@@ -265,6 +279,11 @@ impl Item {
                 chain.word(35 + u64::from(automatic));
                 chain.word(seat.0);
             }
+            Self::Call { event, seat } => {
+                chain.word(38 | (event as u64) << 8);
+                chain.word(seat.0);
+            }
+            Self::Recording { is_voicemail } => chain.word(39 + u64::from(is_voicemail)),
             Self::Sent { n } => {
                 chain.word(37);
                 chain.word(u64::from(n));

@@ -12,9 +12,9 @@ use crate::queue_position::Feed;
 use crate::statistics;
 use dashmap::DashMap;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tidegate_cell::cell::CellSink;
-use tidegate_model::ids::TenantId;
+use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Moved, Output, SeatNotice};
@@ -39,7 +39,11 @@ pub struct ContactCounts {
 pub(crate) struct Shared {
     counts: DashMap<TenantId, ContactCounts>,
     policies: DashMap<TenantId, [u8; 32]>,
+    pub(crate) engaged: OnceLock<Engaged>,
 }
+
+/// Told the conversation of every offer and assignment.
+pub(crate) type Engaged = Box<dyn Fn(TenantId, ConversationId) + Send + Sync>;
 
 impl Shared {
     pub(crate) fn contacts(&self) -> Vec<(TenantId, ContactCounts)> {
@@ -77,7 +81,14 @@ impl Dispatcher {
             Output::Seat { seat, notice: SeatNotice::Heard { conversation, n } } => {
                 self.tree.seats.wake(SeatKey { tenant, seat: *seat }, *conversation, *n);
             }
-            Output::Seat { seat, notice } => self.tree.seats.notice(SeatKey { tenant, seat: *seat }, *notice),
+            Output::Seat { seat, notice } => {
+                self.tree.seats.notice(SeatKey { tenant, seat: *seat }, *notice);
+                if let SeatNotice::Offered { conversation, .. } | SeatNotice::Assigned { conversation, .. } = notice
+                    && let Some(engaged) = self.shared.engaged.get()
+                {
+                    engaged(tenant, *conversation);
+                }
+            }
             Output::PolicyActive { hash, .. } => {
                 self.shared.policies.insert(tenant, *hash);
                 self.tree.seats.policy_changed(tenant);

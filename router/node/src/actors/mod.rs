@@ -234,6 +234,12 @@ impl Live {
         Dispatcher::new(inner.tree.clone(), Arc::clone(&inner.dispatch), inner.standings.feed(), inner.tallies.feed())
     }
 
+    /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
+    #[doc(hidden)]
+    pub fn on_engaged(&self, engaged: impl Fn(TenantId, ConversationId) + Send + Sync + 'static) {
+        self.inner.dispatch.engaged.get_or_init(|| Box::new(engaged));
+    }
+
     /// Starts the actors on the current runtime; what came in before is looked at now.
     ///
     /// # Errors

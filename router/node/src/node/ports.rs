@@ -198,7 +198,8 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     named("event", inbound.event.is_none())?;
     match inbound.act {
         InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => check_body(body),
-        InboundAct::File { file, .. } => check_file(&file),
+        InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => check_file(&file),
+        InboundAct::Call(call) if !call.text.is_empty() => check_body(call.text),
         InboundAct::Mail { mail, .. } => check_body(mail.text),
         InboundAct::Address { address } if address.len() > ADDRESS_BYTES_MAX => {
             Err(PortError::Invalid { what: format!("address: {} bytes; expected at most {ADDRESS_BYTES_MAX}", address.len()) })

@@ -512,7 +512,8 @@ impl Keys {
                     | InboundAct::LateMessage { body, .. }
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),
-                    InboundAct::File { file, .. } => Words::Name(file.name),
+                    InboundAct::Call(call) if !call.text.is_empty() => Words::Text(call.text),
+                    InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => Words::Name(file.name),
                     InboundAct::Mail { mail, .. } => Words::Mail(*mail),
                     _ => Words::None,
                 };

@@ -1,0 +1,99 @@
+//! What channels with routes of their own ask of their [`Host`], and the [`Node`] that holds calls.
+
+use crate::channel::Host;
+use axum::http::{HeaderMap, header};
+use tidegate_http::Problem;
+use tidegate_model::call::CallView;
+use tidegate_model::port::{AgentGrant, Authenticator, BoxFuture, CustomerGrant, PortError, TranscriptItem};
+use tidegate_model::{ConversationId, NodeId, SeatId, TenantId};
+
+/// This node, and its way to the others. A call stays on the node that answered it.
+#[doc(hidden)]
+pub trait Node: Send + Sync + 'static {
+    /// Its number.
+    fn id(&self) -> NodeId;
+
+    /// Whether it takes inputs, and has caught up with the log.
+    fn is_ready(&self, tenant: TenantId) -> bool;
+
+    /// Whether it decides for a tenant.
+    fn leads(&self, tenant: TenantId) -> bool;
+
+    /// Whether another node has been heard lately.
+    fn hears(&self, node: NodeId) -> bool;
+
+    /// A conversation in memory.
+    fn call(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>>;
+
+    /// Every call in progress, and every callback that an agent has accepted.
+    fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>>;
+
+    /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
+    fn on_engaged(&self, engaged: std::sync::Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
+
+    /// Keeps a seat signed in without a desk.
+    fn hold_seat(&self, tenant: TenantId, seat: SeatId);
+
+    /// Sends a request to another node; nothing if it does not answer.
+    fn ask(&self, node: NodeId, request: Vec<u8>) -> BoxFuture<Option<Vec<u8>>>;
+
+    /// Sets who answers those requests here.
+    fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
+}
+
+fn bearer(headers: &HeaderMap) -> &str {
+    let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    value.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default()
+}
+
+impl Host {
+    /// The agent whose token a request bears.
+    pub async fn agent(&self, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
+        let refused = || Problem::of("unauthorised", "send Authorization: Bearer with a valid agent's token");
+        let (grant, generation) = self.authority.agent_with_generation(bearer(headers)).map_err(|_| refused())?;
+        let status = self.seats.status(grant.tenant, grant.seat).await.map_err(|error| Problem::of_port(&error))?;
+        if generation.is_some_and(|own| own < status.generation) { Err(refused()) } else { Ok(grant) }
+    }
+
+    /// The web customer whose token a request bears.
+    pub fn customer(&self, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
+        let refused = |_| Problem::of("unauthorised", "send Authorization: Bearer with a session's token");
+        self.authority.customer(bearer(headers)).map_err(refused)
+    }
+
+    /// Whether an agent has a claim in a conversation, or in one that is linked to it.
+    pub async fn serves(&self, agent: &AgentGrant, conversation: ConversationId) -> Result<bool, PortError> {
+        let claims = self.seats.snapshot(agent.tenant, agent.seat).await?.claims;
+        let mut served: Vec<_> = claims.iter().map(|claim| claim.conversation).collect();
+        for claim in claims {
+            if !served.contains(&conversation) {
+                let linked = self.seats.history(agent.tenant, agent.seat, claim.conversation).await.unwrap_or_default();
+                served.extend(linked.iter().map(|other| other.conversation));
+            }
+        }
+        Ok(served.contains(&conversation))
+    }
+
+    /// Every item after number `after`; none of an unknown conversation.
+    pub async fn transcript(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        after: u32,
+    ) -> Result<Vec<TranscriptItem>, PortError> {
+        const PAGE: usize = 64;
+        let mut items: Vec<TranscriptItem> = Vec::new();
+        loop {
+            let after = items.last().map_or(after, |item| item.n);
+            let page = match self.ports.ingress.transcript(tenant, conversation, after, PAGE).await {
+                Err(PortError::Unknown) => Vec::new(),
+                page => page?,
+            };
+            let is_last = page.len() < PAGE;
+            items.extend(page);
+            if is_last {
+                return Ok(items);
+            }
+        }
+    }
+}

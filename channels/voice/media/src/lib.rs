@@ -1,0 +1,37 @@
+//! The audio of calls. Everything is 8 kHz mono, and G.711 on the wire.
+//!
+//! An [`Engine`] has the ports and threads. Each call is a [`Room`] of legs: [`rtp`] towards SIP peers, [`webrtc`] towards browsers,
+//! and virtual ones for bots. A leg that hears one other leg gets its packets relayed; anything else is mixed every 20 ms.
+//! This crate knows no SIP and no contacts. It is internal: embedders use `tidegate-server`.
+
+#![forbid(unsafe_code)]
+
+mod crypto;
+mod engine;
+pub mod g711;
+mod leg;
+mod playlist;
+mod room;
+pub mod rtp;
+pub mod sdp;
+pub mod sound;
+mod vad;
+pub mod wav;
+pub mod webrtc;
+
+pub use engine::{Engine, Port};
+pub use playlist::Play;
+pub use room::{Event, LegId, Link, Room};
+
+/// Samples a second.
+pub const RATE: usize = 8_000;
+/// Samples in a packet that we send: 20 ms.
+pub const FRAME: usize = 160;
+
+/// Linear samples at [`RATE`].
+pub type Clip = std::sync::Arc<[i16]>;
+
+fn random() -> u32 {
+    // Stream ids and first sequence numbers need only differ; SRTP's keys come from DTLS.
+    getrandom::u32().unwrap_or(1)
+}

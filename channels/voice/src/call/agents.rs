@@ -1,0 +1,335 @@
+//! The agents' side: one party for each agent whom the log gives the contact, by browser, SIP phone, speech or outside bot.
+
+use super::caller::{Dialling, Stage};
+use super::talk::Speaker;
+use super::{CUSTOMER, Call, Cause, Msg, Step};
+use crate::bot;
+use crate::config::is_number;
+use crate::log::number;
+use crate::sip::{self, Target};
+use serde_json::json;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_media::{LegId, Link, Play};
+use tidegate_model::call::{CallAgent, CallEvent};
+use tidegate_model::input::SeatAct;
+use tidegate_model::output::{HandOver, Item, Role};
+use tidegate_model::{QueueName, ReasonName, SeatId};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+/// The mark after a bot's last audio.
+const BOT_DONE: &str = "done";
+
+pub enum Kind {
+    Browser,
+    /// Without a dialog until the phone's address is resolved.
+    Phone {
+        _dialog: Option<sip::Leg>,
+    },
+    Assistant(Speaker),
+    /// With what it asked for when its stream ended.
+    Bot(mpsc::Sender<bot::Outgoing>, Option<bot::Event>),
+}
+
+pub struct Party {
+    pub agent: CallAgent,
+    pub leg: LegId,
+    pub kind: Kind,
+    pub is_connected: bool,
+    pub is_muted: bool,
+    /// When to give up on its audio.
+    pub deadline: Option<Instant>,
+}
+
+impl Call {
+    pub(super) fn party(&mut self, leg: LegId) -> Option<&mut Party> {
+        self.parties.iter_mut().find(|party| party.leg == leg)
+    }
+
+    pub(super) const fn next_leg(&mut self) -> LegId {
+        self.legs += 1;
+        LegId(self.legs)
+    }
+
+    /// An agent in a chat must notice the call and answer it first.
+    pub(super) fn connect_by(&self) -> Instant {
+        let times = if self.is_web && !self.owns_contact { 2 } else { 1 };
+        Instant::now() + Duration::from_secs(u64::from(self.line.config.settings.connect_s) * times)
+    }
+
+    fn wanted(&self) -> Vec<CallAgent> {
+        if matches!(self.stage, Stage::Queue | Stage::Dialling(_)) && !self.is_over { self.view.agents.clone() } else { Vec::new() }
+    }
+
+    /// Makes the parties those of the contact.
+    pub(super) async fn follow_agents(&mut self) -> Step {
+        let (wanted, mut gone) = (self.wanted(), Vec::new());
+        self.parties.retain_mut(|party| {
+            // A colleague stays connected while a transfer gives them a new claim.
+            let same = wanted
+                .iter()
+                .find(|agent| agent.seat == party.agent.seat && (agent.offer == party.agent.offer || party.is_connected));
+            let is_speaking = matches!(&party.kind, Kind::Assistant(speaker) if speaker.is_speaking());
+            match same {
+                Some(agent) => party.agent = *agent,
+                None if is_speaking => party.agent.has_accepted = false,
+                None => gone.push(party.leg),
+            }
+            same.is_some() || is_speaking
+        });
+        for leg in gone {
+            self.room.remove(leg).await;
+        }
+        if matches!(self.stage, Stage::Dialling(_)) && self.view.owner().is_none() {
+            return self.end(Cause::Agent).await;
+        }
+        self.add_agents().await?;
+        self.reset_controls().await
+    }
+
+    pub(super) async fn add_agents(&mut self) -> Step {
+        let (line, deadline) = (Arc::clone(&self.line), self.connect_by());
+        for agent in self.wanted() {
+            if let Some(party) = self.parties.iter_mut().find(|party| party.agent.seat == agent.seat) {
+                party.deadline = party.deadline.or(Some(deadline).filter(|_| agent.has_accepted && !party.is_connected));
+                continue;
+            }
+            let (leg, settings) = (self.next_leg(), &line.config.settings);
+            let kind = if let Some(bot) = settings.bot.iter().find(|bot| bot.seat == agent.seat.0) {
+                self.room.add(leg, Link::Virtual { listens: true }).await;
+                Kind::Bot(self.open_bot(leg, agent.seat, &bot.url), None)
+            } else if let Some(phone) = settings.phone.iter().find(|phone| phone.seat == agent.seat.0) {
+                self.reach(leg, &phone.address, if is_number(&self.number) { &self.number } else { line.config.caller_id() });
+                Kind::Phone { _dialog: None }
+            } else if !agent.has_accepted {
+                continue;
+            } else if !agent.is_ai {
+                Kind::Browser
+            } else if line.speech.is_some() {
+                self.room.add(leg, Link::Virtual { listens: false }).await;
+                Kind::Assistant(Speaker::default())
+            } else {
+                line.health.note("an AI agent was given a call, but the line has no speech service");
+                self.hand_over(agent, None, HandOver::Failure).await?;
+                continue;
+            };
+            let is_connected = matches!(kind, Kind::Assistant(_));
+            let deadline = Some(deadline).filter(|_| agent.has_accepted && !is_connected);
+            self.parties.push(Party { agent, leg, kind, is_connected, is_muted: false, deadline });
+        }
+        Ok(())
+    }
+
+    /// Finds the path to a SIP URI, or to a number over the trunk. That may take seconds, so it comes back as a message.
+    pub(super) fn reach(&self, leg: LegId, address: &str, from: &str) {
+        let (stack, me) = (Arc::clone(&self.line.listener.stack), self.me.clone());
+        let direct = Target::parse(address).map(|target| (address.to_owned(), target, None));
+        let over_trunk =
+            || self.line.config.outgoing().map(|(server, login)| (server.with_user(address), server.clone(), login.cloned()));
+        // A carrier takes only the line's own number.
+        let from = if direct.is_some() { from } else { self.line.config.caller_id() }.to_owned();
+        let found = direct.or_else(over_trunk);
+        tokio::spawn(async move {
+            let outgoing = async {
+                let (to, target, login) = found.ok_or(io::ErrorKind::NotFound)?;
+                let from = target.with_user(&from).split(';').next().unwrap_or_default().to_owned();
+                Ok(sip::Outgoing { flow: stack.connect(&target).await?, from, to, login, call_id: None })
+            };
+            let _ended = me.cast(Msg::Reached(leg, outgoing.await));
+        });
+    }
+
+    pub(super) async fn on_reached(&mut self, leg: LegId, outgoing: io::Result<sip::Outgoing>) -> Step {
+        if leg != CUSTOMER && self.party(leg).is_none() {
+            return Ok(());
+        }
+        let outgoing = outgoing.inspect_err(|error| self.line.health.note(format!("a SIP server cannot be reached: {error}")));
+        let Some((outgoing, port)) = outgoing.ok().and_then(|outgoing| Some((outgoing, self.line.port()?))) else {
+            return if leg == CUSTOMER { self.end(Cause::Refused).await } else { self.give_up_on(leg).await };
+        };
+        let (media, host) = (port.address(), outgoing.flow.host());
+        self.room.add(leg, Link::Rtp(port, host)).await;
+        let dialog = Some(self.line.listener.stack.dial(outgoing, media, self.sip_events(leg)));
+        match self.party(leg) {
+            Some(party) => party.kind = Kind::Phone { _dialog: dialog },
+            None => self.dialog = dialog,
+        }
+        Ok(())
+    }
+
+    pub(super) async fn on_phone(&mut self, leg: LegId, event: sip::Event) -> Step {
+        let Some((agent, is_connected)) = self.party(leg).map(|party| (party.agent, party.is_connected)) else { return Ok(()) };
+        match event {
+            sip::Event::Media(remote) => {
+                self.room.set_remote(leg, remote).await;
+                // The phone's own hold key.
+                if is_connected
+                    && agent.role.is_none()
+                    && std::mem::replace(&mut self.audio.is_held_by_phone, !remote.receives) == remote.receives
+                {
+                    self.hold(agent.seat, !remote.receives).await?;
+                }
+            }
+            sip::Event::Answered => self.on_connected(leg).await?,
+            sip::Event::Key(key) => self.relay_key(leg, key).await,
+            // Before the two have heard each other, it is the phone that failed, not the call that is over.
+            sip::Event::Ended(sip::End::HungUp) if self.audio.is_bridged || self.audio.is_held || self.stage != Stage::Queue => {
+                self.hang_up(agent).await?;
+            }
+            sip::Event::Ended(_) => self.give_up_on(leg).await?,
+        }
+        Ok(())
+    }
+
+    /// A guest leaves; the agent who has the contact ends the call.
+    pub(super) async fn hang_up(&mut self, agent: CallAgent) -> Step {
+        if agent.role.is_none() {
+            return self.end(Cause::Agent).await;
+        }
+        self.log.command(agent.seat, SeatAct::End { claim: agent.offer.claim() }).await?;
+        self.look(0).await
+    }
+
+    /// Audio flows. For a phone or a bot, that accepts the offer.
+    pub(super) async fn on_connected(&mut self, leg: LegId) -> Step {
+        let Some(party) = self.party(leg) else { return Ok(()) };
+        (party.is_connected, party.deadline) = (true, None);
+        let agent = party.agent;
+        if !agent.has_accepted {
+            self.log.command(agent.seat, SeatAct::Accept { offer: agent.offer }).await?;
+            self.look(0).await?;
+        }
+        if agent.role.is_none() && self.stage == Stage::Dialling(Dialling::AwaitsAgent) && !self.is_over {
+            self.dial();
+        } else if agent.role == Some(Role::Consult) && self.party(leg).is_some() && !self.audio.is_merged {
+            self.hold(SeatId::NONE, true).await?;
+        }
+        Ok(())
+    }
+
+    /// A browser may come back, after a reload or on another network.
+    pub(super) async fn on_lost(&mut self, leg: LegId) -> Step {
+        let deadline = self.connect_by();
+        match self.party(leg) {
+            Some(party @ Party { kind: Kind::Browser, .. }) => {
+                (party.is_connected, party.deadline) = (false, party.deadline.or(Some(deadline)));
+                self.room.remove(leg).await;
+                Ok(())
+            }
+            Some(Party { is_connected: true, .. }) => self.give_up_on(leg).await,
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) async fn give_up_on_agents(&mut self) -> Step {
+        let is_late = |party: &&Party| party.deadline.is_some_and(|deadline| deadline <= Instant::now());
+        for leg in self.parties.iter().filter(is_late).map(|party| party.leg).collect::<Vec<_>>() {
+            self.give_up_on(leg).await?;
+        }
+        Ok(())
+    }
+
+    /// The caller goes back to their place, and no claim stays behind.
+    pub(super) async fn give_up_on(&mut self, leg: LegId) -> Step {
+        let Some(agent) = self.party(leg).map(|party| party.agent) else { return Ok(()) };
+        let has_contact = agent.has_accepted && agent.role.is_none() && !agent.is_ai;
+        if has_contact && !self.owns_contact && !self.view.is_callback {
+            // It is a chat, or the agent's own call: the agent keeps the contact.
+            return self.end(Cause::NoAnswer).await;
+        }
+        self.parties.retain(|party| party.leg != leg);
+        self.room.remove(leg).await;
+        if !agent.has_accepted {
+            self.log.command(agent.seat, SeatAct::Decline { offer: agent.offer, reason: ReasonName::of("technical") }).await?;
+        } else if agent.is_ai && agent.role.is_none() {
+            self.hand_over(agent, None, HandOver::Failure).await?;
+        } else {
+            self.log.event(CallEvent::Unreachable, agent.seat, "").await?;
+        }
+        self.look(0).await
+    }
+
+    pub(super) async fn hand_over(&self, agent: CallAgent, queue: Option<&str>, why: HandOver) -> Step {
+        let usual = self.line.config.settings.people_queue.as_deref();
+        let own = self.log.host.transcript(self.log.tenant, self.log.conversation, 0).await?;
+        let own = own.iter().rev().find_map(|item| if let Item::Queued { queue } = item.item { Some(queue) } else { None });
+        for queue in queue.into_iter().chain(usual).map(QueueName::of).chain(own) {
+            if number(self.log.command(agent.seat, SeatAct::HandOver { claim: agent.offer.claim(), queue, why }).await?).is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// An agent's keypad reaches the customer's side, for the menu of whoever was dialled.
+    pub(super) async fn relay_key(&mut self, leg: LegId, key: char) {
+        if self.party(leg).is_some_and(|party| party.agent.role.is_none_or(Role::is_open)) {
+            self.room.press(CUSTOMER, key).await;
+        }
+    }
+
+    /// A bot gets every key. With our own AI agent, 0 asks for a person.
+    pub(super) async fn key_for_agents(&mut self, key: char) -> Step {
+        let Some(party) = self.parties.iter().find(|party| party.agent.has_accepted && party.agent.is_ai) else { return Ok(()) };
+        self.tell_bot(party.leg, bot::Outgoing::Key(key));
+        if let (Kind::Assistant(_), '0', agent) = (&party.kind, key, party.agent) {
+            self.interrupt().await;
+            self.hand_over(agent, None, HandOver::Asked).await?;
+        }
+        Ok(())
+    }
+
+    fn open_bot(&self, leg: LegId, seat: SeatId, url: &str) -> mpsc::Sender<bot::Outgoing> {
+        let (me, call) = (self.me.clone(), format!("{:032x}", self.log.conversation.0));
+        let parameters = json!({ "conversation": call, "from": self.number, "language": self.language });
+        let (token, line) = (self.line.config.bot_tokens.get(&seat).cloned(), self.line.account.name.clone());
+        let stream = bot::Stream { url: url.to_owned(), token, call, line, parameters, room: self.room.clone(), leg };
+        stream.start(move |event| drop(me.cast(Msg::Bot(leg, event))))
+    }
+
+    pub(super) fn tell_bot(&self, leg: LegId, message: bot::Outgoing) {
+        if let Some(Party { kind: Kind::Bot(sender, _), .. }) =
+            self.parties.iter().find(|party| party.leg == leg && party.is_connected)
+        {
+            let _dropped_when_the_bot_is_behind = sender.try_send(message);
+        }
+    }
+
+    pub(super) async fn on_bot(&mut self, leg: LegId, event: bot::Event) -> Step {
+        match (event, self.party(leg)) {
+            (bot::Event::Connected, _) => self.on_connected(leg).await?,
+            (bot::Event::Failed(error), Some(_)) => {
+                self.line.health.note(error);
+                self.give_up_on(leg).await?;
+            }
+            (last, Some(Party { kind: Kind::Bot(_, wish), .. })) => {
+                *wish = Some(last);
+                self.room.play(leg, vec![Play::Mark(BOT_DONE.to_owned())]).await;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A virtual party's audio has reached a mark.
+    pub(super) async fn on_said(&mut self, leg: LegId, mark: &str) -> Step {
+        match (self.party(leg), mark.strip_prefix(bot::MARK)) {
+            (_, Some(name)) => self.tell_bot(leg, bot::Outgoing::Mark(name.to_owned())),
+            (Some(Party { kind: Kind::Bot(_, wish), agent, .. }), None) => match (wish.take(), *agent) {
+                (Some(bot::Event::HandOver(queue)), agent) => self.hand_over(agent, queue.as_deref(), HandOver::Asked).await?,
+                (_, agent) => drop(self.log.command(agent.seat, SeatAct::End { claim: agent.offer.claim() }).await?),
+            },
+            (Some(Party { kind: Kind::Assistant(speaker), .. }), None) => {
+                speaker.has_said(mark);
+                match self.stage {
+                    Stage::Leaving(cause @ Cause::Agent) if !self.is_assistant_speaking() => self.end(cause).await?,
+                    _ => self.follow_agents().await?,
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

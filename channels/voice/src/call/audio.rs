@@ -1,0 +1,146 @@
+//! Who hears whom, what is recorded, and whose speech is transcribed: derived from the call's state after every message.
+
+use super::agents::{Kind, Party};
+use super::caller::{Dialling, Stage};
+use super::{CUSTOMER, Call, Cause, Step};
+use crate::{prompts, recording};
+use tidegate_media::{Clip, LegId, RATE};
+use tidegate_model::call::CallEvent;
+use tidegate_model::output::Role;
+use tidegate_model::{OfferId, SeatId};
+
+#[derive(Default)]
+pub struct State {
+    pub is_in_intro: bool,
+    /// The customer and an agent are connected, even if on hold.
+    pub is_bridged: bool,
+    pub is_held: bool,
+    pub is_held_by_phone: bool,
+    /// A consulted colleague speaks to the customer too.
+    pub is_merged: bool,
+    /// Nothing is recorded or transcribed.
+    pub is_paused: bool,
+    pub has_recorded: bool,
+    pub announcements: u32,
+    /// The claim whose agent set the hold and the pause.
+    controlled_by: Option<OfferId>,
+    /// What the room was told last.
+    told: Plan,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Background {
+    Music,
+    Ringing,
+}
+
+#[derive(Default, PartialEq, Eq)]
+struct Plan {
+    routes: Vec<(LegId, Vec<LegId>, Option<Background>)>,
+    recorded: Vec<LegId>,
+    transcribed: Vec<LegId>,
+}
+
+impl Call {
+    fn faces_customer(&self, party: &Party) -> bool {
+        let is_there = party.is_connected && (party.agent.has_accepted || matches!(party.kind, Kind::Assistant(_)));
+        is_there && party.agent.role.is_none_or(|role| role.is_open() || role == Role::Consult && self.audio.is_merged)
+    }
+
+    fn plan(&self) -> Plan {
+        let talkers = |which: &dyn Fn(&Party) -> bool| -> Vec<LegId> {
+            let talks = |party: &&Party| party.is_connected && !party.is_muted && party.agent.role != Some(Role::Monitor);
+            self.parties.iter().filter(talks).filter(|party| which(party)).map(|party| party.leg).collect()
+        };
+        let is_live = self.audio.is_bridged && !self.audio.is_held;
+        let heard = talkers(&|party| is_live && self.faces_customer(party));
+        let music = (self.stage == Stage::Queue && !is_live && !self.audio.is_in_intro).then_some(Background::Music);
+        let mut plan = Plan { routes: vec![(CUSTOMER, heard.clone(), music)], ..Plan::default() };
+        for party in self.parties.iter().filter(|party| party.is_connected && party.agent.has_accepted) {
+            let mut hears =
+                talkers(&|other| other.leg != party.leg && (other.agent.has_accepted || other.agent.is_ai) && !party.agent.is_ai);
+            hears.extend((is_live || self.stage == Stage::Dialling(Dialling::EarlyMedia)).then_some(CUSTOMER));
+            plan.routes.push((party.leg, hears, (self.stage == Stage::Dialling(Dialling::Ringing)).then_some(Background::Ringing)));
+        }
+        let is_kept = is_live && !self.audio.is_paused;
+        if self.stage == Stage::Voicemail(true) {
+            plan.recorded = vec![CUSTOMER];
+        } else if is_kept && self.line.config.settings.record {
+            plan.recorded = [&heard[..], &[CUSTOMER]].concat();
+        }
+        let is_assistant = |party: &Party| matches!(party.kind, Kind::Assistant(_));
+        let transcribes = self.line.speech.as_ref().is_some_and(|speech| speech.settings.transcribe_calls);
+        plan.transcribed = talkers(&|party| is_kept && transcribes && self.faces_customer(party) && !is_assistant(party));
+        plan.transcribed.extend((is_kept && (transcribes || self.parties.iter().any(is_assistant))).then_some(CUSTOMER));
+        plan
+    }
+
+    pub(super) async fn route(&mut self) -> Step {
+        if self.is_over {
+            return Ok(());
+        }
+        let is_open = matches!(self.stage, Stage::Queue | Stage::Leaving(Cause::Agent)) && !self.audio.is_in_intro;
+        let is_bridged = is_open && self.parties.iter().any(|party| self.faces_customer(party));
+        if !std::mem::replace(&mut self.audio.is_bridged, is_bridged) && is_bridged {
+            self.hush().await;
+        }
+        if is_bridged {
+            self.introduce_assistant();
+        }
+        let plan = self.plan();
+        for (leg, hears, background) in plan.routes.iter().filter(|route| !self.audio.told.routes.contains(route)) {
+            let clip =
+                |which| if which == Background::Music { self.line.config.prompts.music() } else { Clip::clone(&prompts::RINGING) };
+            self.room.route(*leg, hears.clone(), background.map(clip)).await;
+        }
+        if plan.transcribed != self.audio.told.transcribed {
+            self.room.detect_speech(plan.transcribed.clone()).await;
+        }
+        let voicemail = self.line.config.settings.voicemail.as_ref().filter(|_| self.stage == Stage::Voicemail(true));
+        let voicemail_bytes =
+            voicemail.map(|voicemail| recording::file_bytes(&self.log.host).min(usize::from(voicemail.length_s) * RATE));
+        if plan.recorded != self.audio.told.recorded {
+            // What was recorded of the call so far is no part of a message.
+            if voicemail_bytes.is_some() && self.audio.has_recorded {
+                let audio = self.room.take_recording().await;
+                recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
+            }
+            self.room.record(plan.recorded.clone(), voicemail_bytes.unwrap_or_else(|| recording::part_bytes(&self.log.host))).await;
+        }
+        let is_first = !plan.recorded.is_empty() && !std::mem::replace(&mut self.audio.has_recorded, true);
+        self.audio.told = plan;
+        if is_first && voicemail_bytes.is_none() {
+            self.log.event(CallEvent::RecordingStarted, SeatId::NONE, "").await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn hold(&mut self, by: SeatId, is_held: bool) -> Step {
+        if std::mem::replace(&mut self.audio.is_held, is_held) != is_held {
+            // The audio does not wait for the log.
+            self.route().await?;
+            self.log.event(if is_held { CallEvent::Held } else { CallEvent::Resumed }, by, "").await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn pause(&mut self, by: SeatId, is_paused: bool) -> Step {
+        if std::mem::replace(&mut self.audio.is_paused, is_paused) != is_paused {
+            self.route().await?;
+            self.log.event(if is_paused { CallEvent::RecordingPaused } else { CallEvent::RecordingStarted }, by, "").await?;
+        }
+        Ok(())
+    }
+
+    /// The next agent does not inherit a hold or a pause. A colleague who only leaves changes nothing.
+    pub(super) async fn reset_controls(&mut self) -> Step {
+        let owner =
+            self.parties.iter().find(|party| party.agent.has_accepted && party.agent.role.is_none()).map(|party| party.agent.offer);
+        if std::mem::replace(&mut self.audio.controlled_by, owner) != owner && !self.is_over {
+            (self.audio.is_merged, self.audio.is_held_by_phone) = (false, false);
+            self.hold(SeatId::NONE, false).await?;
+            self.pause(SeatId::NONE, false).await?;
+        }
+        Ok(())
+    }
+}

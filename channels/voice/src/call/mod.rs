@@ -1,0 +1,354 @@
+//! One call as an actor. It owns the call's dialogs and its room, and makes them follow the contact in the log.
+//!
+//! After every message it derives who hears whom from its state (`audio`), so no order of events leaves a wrong bridge.
+//! `caller` is the way through menu and queue, `agents` connects whoever has the contact, `commands` is what desks ask, and `talk`
+//! is speech. The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
+
+mod agents;
+mod audio;
+mod caller;
+mod commands;
+mod end;
+mod talk;
+
+pub use commands::Action;
+pub use end::Cause;
+
+use crate::exchange::{Line, Slot};
+use crate::log::{Log, number};
+use crate::settings::{Choice, Language};
+use crate::{Task, bot, sip};
+use agents::Party;
+use caller::Stage;
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::ids;
+use tidegate_http::Problem;
+use tidegate_media::webrtc::Browser;
+use tidegate_media::{Event, LegId, Link, Port, Room};
+use tidegate_model::call::{CallEvent, CallView};
+use tidegate_model::input::ContactRequest;
+use tidegate_model::limits::NAME_BYTES_MAX;
+use tidegate_model::output::Item;
+use tidegate_model::port::{CustomerGrant, Egress, PortError, TranscriptItem, Watch};
+use tidegate_model::{ConversationId, Millis, SeatId};
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+const CUSTOMER: LegId = LegId(0);
+const TICK: Duration = Duration::from_secs(1);
+/// Ticks between two looks at the contact, in case a notice was lost.
+const LOOK_EVERY: u32 = 10;
+
+pub type Reply<T> = oneshot::Sender<Result<T, Problem>>;
+type Step = Result<(), PortError>;
+
+pub enum Origin {
+    /// With the route of the dialled number.
+    Trunk(Box<sip::Incoming>, Port, Choice),
+    Web(Browser, CustomerGrant),
+    /// `is_new` unless the agent has a contact in the conversation.
+    Agent {
+        seat: SeatId,
+        is_new: bool,
+    },
+}
+
+pub struct Opening {
+    slot: Slot,
+    origin: Origin,
+    number: String,
+    name: String,
+}
+
+pub enum Msg {
+    Begin(Box<Origin>, String, Reply<()>),
+    /// The contact may have changed.
+    Look,
+    /// The transcript has items up to this number.
+    Woken(u32),
+    Tick,
+    Sip(LegId, sip::Event),
+    /// The path to a peer that is to be called.
+    Reached(LegId, std::io::Result<sip::Outgoing>),
+    Media(Event),
+    Bot(LegId, bot::Event),
+    SpeechFailed(String),
+    /// From an agent's desk; with no seat, from the customer's page.
+    Command(SeatId, Action, Reply<Option<String>>),
+    End(Cause),
+}
+
+impl Opening {
+    pub const fn new(slot: Slot, origin: Origin, number: String, name: String) -> Self {
+        Self { slot, origin, number, name }
+    }
+}
+
+pub fn unavailable() -> Problem {
+    Problem::of("busy", "no call can be made now; try again").after(Millis(1_000))
+}
+
+/// Starts a call's actor, and resolves once the call is in the log.
+pub async fn open(opening: Opening) -> Result<(), Problem> {
+    let (supervisor, (reply, begun)) = (opening.slot.exchange.supervisor.get_cell(), oneshot::channel());
+    Actor::spawn_linked(None, CallActor, (opening, reply), supervisor).await.map_err(|_| unavailable())?;
+    begun.await.unwrap_or_else(|_| Err(unavailable()))
+}
+
+struct CallActor;
+
+struct Call {
+    line: Arc<Line>,
+    me: ActorRef<Msg>,
+    log: Log,
+    room: Room,
+    /// The contact as it was seen last, and the last item that was read.
+    view: CallView,
+    n: u32,
+    /// What the caller has asked for so far.
+    request: ContactRequest,
+    number: String,
+    language: Language,
+    dialog: Option<sip::Leg>,
+    is_web: bool,
+    /// Whether the contact ends with the call. A chat's does not, nor does a callback that is still to be made.
+    owns_contact: bool,
+    stage: Stage,
+    /// When the stage's next step is due.
+    due: Option<Instant>,
+    /// Counts prompts, so that only the end of the newest one counts.
+    cue: u32,
+    parties: Vec<Party>,
+    legs: u32,
+    audio: audio::State,
+    talk: talk::State,
+    ticks: u32,
+    is_over: bool,
+    _slot: Slot,
+    _ticker: Task,
+    _watch: Box<dyn Watch>,
+}
+
+struct Waker(ActorRef<Msg>);
+
+impl Egress for Waker {
+    fn wake(&self, _: ConversationId, n: u32) {
+        let _ended = self.0.cast(Msg::Woken(n));
+    }
+}
+
+impl Actor for CallActor {
+    type Msg = Msg;
+    /// Nothing once the call is over.
+    type State = Option<Box<Call>>;
+    type Arguments = (Opening, Reply<()>);
+
+    async fn pre_start(&self, me: ActorRef<Msg>, (opening, reply): Self::Arguments) -> Result<Self::State, ActorProcessingErr> {
+        let Opening { slot, origin, number, name } = opening;
+        let (line, (tenant, conversation)) = (Arc::clone(&slot.line), slot.key);
+        let mut log = Log::new(&slot.exchange, tenant, line.account.account, conversation);
+        match &origin {
+            Origin::Web(_, grant) => (log.account, log.customer) = (grant.account, grant.customer),
+            _ if !number.is_empty() => log.customer = ids::customer(tenant, &number),
+            _ => {}
+        }
+        let is_web = matches!(origin, Origin::Web(..));
+        me.cast(Msg::Begin(Box::new(origin), name, reply))?;
+        slot.fill(me.clone());
+        let (heard, ticked) = (me.clone(), me.clone());
+        let ticker = async move {
+            while ticked.cast(Msg::Tick).is_ok() {
+                tokio::time::sleep(TICK).await;
+            }
+        };
+        Ok(Some(Box::new(Call {
+            room: line.listener.engine.room(move |event| drop(heard.cast(Msg::Media(event)))),
+            _watch: log.host.ports.ingress.watch(tenant, conversation, Arc::new(Waker(me.clone()))),
+            _ticker: Task::spawn(ticker),
+            view: CallView::default(),
+            n: 0,
+            request: ContactRequest { queue: line.config.queue, ..ContactRequest::default() },
+            language: line.config.settings.language,
+            dialog: None,
+            owns_contact: false,
+            stage: Stage::Connecting,
+            due: None,
+            cue: 0,
+            parties: Vec::new(),
+            legs: 0,
+            audio: audio::State::default(),
+            talk: talk::State::default(),
+            ticks: 0,
+            is_over: false,
+            is_web,
+            number,
+            _slot: slot,
+            line,
+            me,
+            log,
+        })))
+    }
+
+    async fn handle(&self, me: ActorRef<Msg>, message: Msg, state: &mut Self::State) -> Result<(), ActorProcessingErr> {
+        // While the handler has the call, a panic or an error drops it, which hangs up.
+        let Some(mut call) = state.take() else { return Ok(()) };
+        Box::pin(call.take(message)).await.map_err(|error| format!("the log did not take an event: {error:?}"))?;
+        if call.is_over {
+            me.stop(None);
+        } else {
+            *state = Some(call);
+        }
+        Ok(())
+    }
+}
+
+impl Call {
+    async fn take(&mut self, message: Msg) -> Step {
+        match message {
+            Msg::Begin(origin, name, reply) => {
+                let begun = self.begin(*origin, &name).await?;
+                self.is_over |= begun.is_err();
+                let _nobody_waits = reply.send(begun);
+            }
+            Msg::Woken(n) if n <= self.n => return Ok(()),
+            Msg::Look | Msg::Woken(_) => self.look(0).await?,
+            Msg::Tick => self.on_tick().await?,
+            Msg::Sip(CUSTOMER, event) => self.on_customer(event).await?,
+            Msg::Sip(leg, event) => self.on_phone(leg, event).await?,
+            Msg::Reached(leg, outgoing) => self.on_reached(leg, outgoing).await?,
+            Msg::Media(Event::Audio(leg, bytes)) => return Ok(self.tell_bot(leg, bot::Outgoing::Audio(bytes))),
+            Msg::Media(event) => self.on_media(event).await?,
+            Msg::Bot(leg, event) => self.on_bot(leg, event).await?,
+            Msg::SpeechFailed(error) => self.on_speech_failed(&error).await?,
+            Msg::Command(seat, action, reply) => {
+                let done = self.command(seat, action).await?;
+                // A desk that is told "paused" may rely on it.
+                self.route().await?;
+                let _nobody_waits = reply.send(done);
+            }
+            Msg::End(cause) => self.end(cause).await?,
+        }
+        self.route().await
+    }
+
+    async fn begin(&mut self, origin: Origin, name: &str) -> Result<Result<(), Problem>, PortError> {
+        let mut route = Choice::default();
+        let (event, seat, count) = match origin {
+            Origin::Trunk(incoming, port, choice) => {
+                route = choice;
+                self.room.add(CUSTOMER, Link::Rtp(port, incoming.host())).await;
+                self.dialog = Some(incoming.start(self.sip_events(CUSTOMER)));
+                (CallEvent::Started, SeatId::NONE, "answered")
+            }
+            Origin::Web(browser, _) => {
+                self.room.add(CUSTOMER, Link::Browser(browser)).await;
+                (CallEvent::Started, SeatId::NONE, "web")
+            }
+            Origin::Agent { seat, is_new } => {
+                self.stage = Stage::Dialling(caller::Dialling::AwaitsAgent);
+                (if is_new { CallEvent::Dialled } else { CallEvent::Started }, seat, "dialled")
+            }
+        };
+        if !self.line.is_supported(&self.log.host).await {
+            self.line.health.note("calls need routing logic version 7; upgrade every node");
+            return Ok(Err(unavailable()));
+        }
+        let shown = [name, &self.number].join(" ");
+        if let Some(shown) = [shown.trim(), name].into_iter().find(|shown| (1..=NAME_BYTES_MAX).contains(&shown.len())) {
+            self.log.host.ports.ingress.introduce(self.log.tenant, self.log.conversation, shown);
+        }
+        let outcome = self.log.event(event, seat, format!("{}\n{name}", self.number).trim_end()).await?;
+        let Some(n) = number(outcome) else { return Ok(Err(Problem::of_outcome(outcome).unwrap_or_else(unavailable))) };
+        (self.n, self.view) = (n, self.log.view(n).await?);
+        self.line.count(count);
+        if self.dialog.is_some() {
+            self.greet(&route).await?;
+        }
+        if let Some(dialog) = &self.dialog {
+            dialog.answer().await;
+        }
+        self.look(n).await.map(Ok)
+    }
+
+    fn sip_events(&self, leg: LegId) -> impl Fn(sip::Event) + Send + Sync + use<> {
+        let me = self.me.clone();
+        move |event| drop(me.cast(Msg::Sip(leg, event)))
+    }
+
+    /// Reads the contact, at least up to item `n`, and follows it.
+    async fn look(&mut self, n: u32) -> Step {
+        if self.is_over {
+            return Ok(());
+        }
+        // Without a leader the call goes on as it is.
+        let Ok(view) = self.log.view(n).await else { return Ok(()) };
+        if view.node != Some(self.log.holder) {
+            // The other nodes have given this one up for dead, and settled the contact.
+            self.is_over = true;
+            return Ok(());
+        }
+        if view.n > self.n {
+            let items = self.log.host.transcript(self.log.tenant, self.log.conversation, self.n).await.unwrap_or_default();
+            if items.last().is_none_or(|last| last.n < view.n) {
+                // An AI agent's last words must be read before it is seen to be gone. The next item or tick tries again.
+                self.ticks = 0;
+                return Ok(());
+            }
+            self.view = view;
+            self.add_agents().await?;
+            for item in items.iter().filter(|item| item.n <= self.view.n).cloned().collect::<Vec<_>>() {
+                self.read(&item).await?;
+            }
+        } else {
+            self.view = view;
+        }
+        self.follow_agents().await
+    }
+
+    async fn read(&mut self, item: &TranscriptItem) -> Step {
+        self.n = item.n;
+        match item.item {
+            Item::FromSeat { seat } => self.speak(seat, &String::from_utf8_lossy(&item.body)),
+            Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
+            Item::Ended { exit } => self.on_contact_ended(exit).await?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    async fn on_tick(&mut self) -> Step {
+        // Nothing tells of an offer's end, and a phone must stop ringing.
+        let is_ringing = self.parties.iter().any(|party| !party.agent.has_accepted);
+        let is_due = is_ringing || self.ticks.is_multiple_of(LOOK_EVERY);
+        self.ticks += 1;
+        if is_due {
+            self.look(0).await?;
+        }
+        self.give_up_on_agents().await?;
+        if !self.is_over && self.due.take_if(|due| *due <= Instant::now()).is_some() {
+            self.on_due().await?;
+        }
+        Ok(())
+    }
+
+    async fn on_media(&mut self, event: Event) -> Step {
+        match event {
+            Event::Connected(CUSTOMER) => self.greet(&Choice::default()).await?,
+            Event::Connected(leg) => self.on_connected(leg).await?,
+            Event::Lost(CUSTOMER) => self.end(if self.is_web { Cause::Customer } else { Cause::Silence }).await?,
+            Event::Lost(leg) => self.on_lost(leg).await?,
+            Event::Key(CUSTOMER, key) => self.on_key(key).await?,
+            Event::Key(leg, key) => self.relay_key(leg, key).await,
+            Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,
+            Event::Mark(leg, name) => self.on_said(leg, &name).await?,
+            Event::Speaking(CUSTOMER) => self.interrupt().await,
+            Event::Utterance(leg, samples) => self.transcribe(leg, samples),
+            Event::Recorded(audio) => self.on_recorded(audio).await?,
+            Event::Closed => self.end(Cause::Failed).await?,
+            Event::Speaking(_) | Event::Audio(..) => {}
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,326 @@
+//! Checks a line's settings, and reads its files, before anything starts.
+
+use crate::prompts::{self, Prompts};
+use crate::settings::{Choice, Listener, Settings, Trunk as TrunkSettings};
+use crate::sip::{Login, Target};
+use ipnet::IpNet;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use tidegate_channels::channel::Check;
+use tidegate_channels::provider::Secret;
+use tidegate_media::Clip;
+use tidegate_model::input::ContactRequest;
+use tidegate_model::limits::{REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
+use tidegate_model::policy::{Closed, Policy};
+use tidegate_model::{ClassName, Level, QueueName, SeatId, SkillName, TagName};
+
+pub const MAIN_MENU: &str = "main";
+const KEYS: &str = "0123456789*#";
+
+/// A checked line.
+#[derive(Clone, PartialEq)]
+pub struct Config {
+    pub(crate) settings: Settings,
+    pub(crate) queue: QueueName,
+    pub(crate) trunks: Vec<Trunk>,
+    pub(crate) prompts: Prompts,
+    /// The prompts of menus that have a file.
+    pub(crate) menus: BTreeMap<String, Clip>,
+    pub(crate) speech_key: Option<Secret>,
+    pub(crate) bot_tokens: BTreeMap<SeatId, Secret>,
+}
+
+#[derive(Clone, PartialEq)]
+pub struct Trunk {
+    pub networks: Vec<IpNet>,
+    pub challenge: bool,
+    pub server: Option<Target>,
+    pub register: bool,
+    pub login: Option<Login>,
+}
+
+/// Whether a number is among the patterns. A leading `+` counts: `+44*` does not allow the national `44…`.
+fn matches(patterns: &[String], number: &str) -> bool {
+    patterns.iter().any(|pattern| pattern.strip_suffix('*').map_or(pattern == number, |start| number.starts_with(start)))
+}
+
+/// As [`matches()`], for an incoming call: carriers send a number with or without its `+`.
+pub fn is_dialled(patterns: &[String], number: &str) -> bool {
+    let bare = number.trim_start_matches('+');
+    matches(patterns, bare) || matches(patterns, &format!("+{bare}"))
+}
+
+pub fn is_number(text: &str) -> bool {
+    let digits = text.strip_prefix('+').unwrap_or(text);
+    (1..=20).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// A number without the separators that people write.
+pub fn without_separators(text: &str) -> String {
+    Some(text.replace([' ', '-', '.', '(', ')'], "")).filter(|bare| is_number(bare)).unwrap_or_else(|| text.to_owned())
+}
+
+impl Choice {
+    /// Adds to what the caller has asked for so far.
+    pub(crate) fn apply(&self, request: &mut ContactRequest) {
+        request.queue = self.queue.as_deref().map_or(request.queue, QueueName::of);
+        request.class = self.class.as_deref().map_or(request.class, ClassName::of);
+        for (skill, level) in self.skills.iter().map(|(skill, level)| (SkillName::of(skill), Level(*level))) {
+            let place = request.skills.iter_mut().find(|(own, _)| own.is_none() || *own == skill);
+            place.into_iter().for_each(|place| *place = (skill, level));
+        }
+        request.tags.iter_mut().filter(|tag| tag.is_none()).zip(&self.tags).for_each(|(place, tag)| *place = TagName::of(tag));
+    }
+}
+
+impl Config {
+    /// A line that loopback callers reach at any number, and the customers of every inbox.
+    pub fn demonstration(check: &mut Check<'_>, listen: SocketAddr) -> Option<Self> {
+        let settings = serde_json::json!({
+            "name": check.account.name, "account": check.account.account.0, "numbers": ["*"], "click_to_call": ["*"],
+            "sip": { "listen": listen, "drain_s": 0 }, "trunk": [{ "addresses": ["127.0.0.0/8", "::1"] }], "voicemail": { "key": "2" },
+        });
+        Some(Self::check(&serde_json::from_value(settings).ok()?, check))
+    }
+
+    pub(crate) fn check(settings: &Settings, check: &mut Check<'_>) -> Self {
+        let mut settings = settings.clone();
+        for numbers in [&mut settings.numbers, &mut settings.dial] {
+            numbers.iter_mut().for_each(|number| *number = without_separators(number));
+        }
+        check_listener(&mut settings.sip, check);
+        let trunks =
+            settings.trunk.iter().enumerate().map(|(at, trunk)| Trunk::check(trunk, &format!("trunk[{at}]"), check)).collect();
+        let mut menus = BTreeMap::new();
+        for (name, file) in settings.menu.iter().filter_map(|(name, menu)| Some((name, menu.prompt.as_ref()?))) {
+            let clip = prompts::read(&check.base.join(file)).map_err(|error| check.error(&format!("menu.{name}.prompt"), error));
+            menus.extend(clip.map(|clip| (name.clone(), clip)));
+        }
+        let prompts = settings.prompts.as_ref().map(|directory| Prompts::read(&check.base.join(directory)));
+        let prompts = prompts.and_then(|read| read.map_err(|error| check.error("prompts", error)).ok()).unwrap_or_default();
+        let key_file = settings.speech.as_ref().and_then(|speech| speech.key_file.as_ref());
+        let speech_key = secret(check, "speech.key_file", key_file);
+        let token = |(at, bot): (usize, &crate::settings::Bot)| {
+            Some((SeatId(bot.seat), secret(check, &format!("bot[{at}].token_file"), bot.token_file.as_ref())?))
+        };
+        let bot_tokens = settings.bot.iter().enumerate().filter_map(token).collect();
+        let queue = settings.queue.as_deref().map_or(QueueName::NONE, QueueName::of);
+        let config = Self { settings, queue, trunks, prompts, menus, speech_key, bot_tokens };
+        config.check_values(check);
+        config.check_menus(check);
+        check.policy.into_iter().for_each(|policy| config.check_names(policy, check));
+        config
+    }
+
+    /// The trunk of outgoing calls.
+    pub(crate) fn outgoing(&self) -> Option<(&Target, Option<&Login>)> {
+        self.trunks.iter().find_map(|trunk| Some((trunk.server.as_ref()?, trunk.login.as_ref())))
+    }
+
+    pub(crate) fn may_dial(&self, number: &str) -> bool {
+        is_number(number) && matches(&self.settings.dial, number)
+    }
+
+    pub(crate) fn caller_id(&self) -> &str {
+        let own = self.settings.caller_id.iter().chain(&self.settings.numbers).find(|number| is_number(number));
+        own.map_or("tidegate", String::as_str)
+    }
+
+    fn check_values(&self, check: &mut Check<'_>) {
+        let settings = &self.settings;
+        let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(key, problem));
+        let is_pattern = |text: &str| !text.is_empty() && !text.trim_end_matches('*').contains(['*', ' ']);
+        require(
+            "numbers",
+            settings.numbers.iter().all(|number| is_pattern(number)),
+            "expected numbers such as \"+15550100\", \"800*\" or \"*\"",
+        );
+        let is_allowed = |text: &String| text == "+*" || text == "*" || is_number(text.strip_suffix('*').unwrap_or(text));
+        require(
+            "dial",
+            settings.dial.iter().all(is_allowed),
+            "expected numbers such as \"+15550100\", or beginnings such as \"+1555*\"",
+        );
+        require("dial", settings.dial.is_empty() || self.outgoing().is_some(), "needs a trunk with a server");
+        require("caller_id", settings.caller_id.as_deref().is_none_or(is_number), "expected digits, with an optional +");
+        require("callback_key", settings.callback_key.is_none() || !settings.dial.is_empty(), "needs the numbers in dial");
+        let voicemail_key = settings.voicemail.as_ref().and_then(|voicemail| voicemail.key);
+        for (name, key) in [("callback_key", settings.callback_key), ("voicemail.key", voicemail_key)] {
+            require(name, key.is_none_or(|key| KEYS.contains(key)), "expected one key: 0 to 9, * or #");
+        }
+        require("voicemail.key", voicemail_key.is_none() || voicemail_key != settings.callback_key, "is also the callback_key");
+        require(
+            "trunk",
+            !settings.trunk.is_empty() || !settings.click_to_call.is_empty(),
+            "nobody can call this line; add a trunk",
+        );
+        for (at, phone) in settings.phone.iter().enumerate() {
+            let is_reached = Target::parse(&phone.address).is_some() || is_number(&phone.address) && self.outgoing().is_some();
+            require(&format!("phone[{at}].address"), is_reached, "expected a SIP URI, or a number and a trunk with a server");
+        }
+        let is_url = |url: &str, scheme: &str| {
+            let uri = url.parse::<axum::http::Uri>().ok().filter(|uri| uri.host().is_some());
+            uri.is_some_and(|uri| uri.scheme_str().is_some_and(|own| own.strip_suffix('s') == Some(scheme) || own == scheme))
+        };
+        for (at, bot) in settings.bot.iter().enumerate() {
+            require(&format!("bot[{at}].url"), is_url(&bot.url, "ws"), "expected a ws:// or wss:// URL");
+        }
+        let mut urls = settings.speech.iter().flat_map(|speech| speech.speech_url.iter().chain([&speech.url]));
+        require("speech.url", urls.all(|url| is_url(url, "http")), "expected an http:// or https:// URL");
+        let mut ranges = vec![
+            ("announce_s", settings.announce_s, 3_600),
+            ("connect_s", settings.connect_s, 120),
+            ("sip.calls_max", settings.sip.calls_max, 15_000),
+            ("sip.media_timeout_s", settings.sip.media_timeout_s, u16::MAX),
+            ("sip.session_min_s", settings.sip.session_min_s, 1_800),
+        ];
+        ranges.extend(settings.voicemail.iter().map(|voicemail| ("voicemail.length_s", voicemail.length_s, 600)));
+        ranges.extend(settings.speech.iter().map(|speech| ("speech.timeout_s", speech.timeout_s, 120)));
+        for (key, found, most) in ranges {
+            require(key, (1..=most).contains(&found), &format!("must be 1 to {most}, found {found}"));
+        }
+    }
+
+    fn check_menus(&self, check: &mut Check<'_>) {
+        let Settings { menu: menus, speech, voicemail, .. } = &self.settings;
+        let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(key, problem));
+        require("menu", menus.is_empty() || menus.contains_key(MAIN_MENU), "one menu must be named main");
+        for (name, menu) in menus {
+            let at = format!("menu.{name}");
+            require(&at, menu.prompt.is_some() != menu.say.is_some(), "needs either prompt or say");
+            require(&format!("{at}.say"), menu.say.is_none() || speech.is_some(), "needs a speech service; or record a prompt");
+            require(
+                &format!("{at}.timeout_s"),
+                (1..=60).contains(&menu.timeout_s),
+                &format!("must be 1 to 60, found {}", menu.timeout_s),
+            );
+            for key in menu.keys.keys() {
+                require(&format!("{at}.keys.{key}"), key.len() == 1 && KEYS.contains(key), "expected one key: 0 to 9, * or #");
+            }
+        }
+        for (at, choice) in self.choices() {
+            require(&at, choice.menu.as_ref().is_none_or(|next| menus.contains_key(next)), "names a menu that does not exist");
+            require(&at, !choice.voicemail || voicemail.is_some(), "needs the line's voicemail table");
+            require(&at, !choice.voicemail || choice.menu.is_none(), "leads either to a menu or to voicemail");
+            require(&at, choice.tags.len() <= REQUEST_TAGS_MAX, "at most 4 tags");
+            let are_levels =
+                choice.skills.len() <= REQUEST_SKILLS_MAX && choice.skills.values().all(|level| (1..=10).contains(level));
+            require(&at, are_levels, "at most 4 skills, with levels from 1 to 10");
+        }
+    }
+
+    /// Each with its key in the table.
+    fn choices(&self) -> Vec<(String, &Choice)> {
+        let menus = self.settings.menu.iter();
+        let keys =
+            menus.flat_map(|(name, menu)| menu.keys.iter().map(move |(key, choice)| (format!("menu.{name}.keys.{key}"), choice)));
+        keys.chain(self.settings.route.iter().map(|(number, choice)| (format!("route.{number}"), choice))).collect()
+    }
+
+    /// The route of a dialled number.
+    pub(crate) fn route(&self, dialled: &str) -> Choice {
+        let matching = self.settings.route.iter().filter(|(pattern, _)| is_dialled(&[without_separators(pattern)], dialled));
+        let longest = matching.max_by_key(|(pattern, _)| (!pattern.ends_with('*'), pattern.len()));
+        longest.map(|(_, choice)| choice.clone()).unwrap_or_default()
+    }
+
+    fn check_names(&self, policy: &Policy, check: &mut Check<'_>) {
+        let settings = &self.settings;
+        let queues: Vec<_> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
+        let classes: Vec<_> = policy.classes.iter().map(|class| class.name.as_str()).collect();
+        let skills: Vec<_> = policy.skills.iter().map(String::as_str).collect();
+        let messages = settings.voicemail.as_ref().map(|voicemail| voicemail.queue.as_ref());
+        let mut named = vec![("people_queue".to_owned(), settings.people_queue.as_ref(), &queues)];
+        named.push(("voicemail.queue".to_owned(), messages.flatten(), &queues));
+        for (at, choice) in self.choices() {
+            named.extend([(at.clone(), choice.queue.as_ref(), &queues), (at.clone(), choice.class.as_ref(), &classes)]);
+            named.extend(choice.skills.keys().map(|skill| (at.clone(), Some(skill), &skills)));
+        }
+        for (key, name, known) in named {
+            if let Some(name) = name.filter(|name| !known.contains(&name.as_str())) {
+                check.error(&key, format!("unknown name {name:?}; expected one of {}", known.join(", ")));
+            }
+        }
+        let find = |name: Option<&String>| {
+            let name = name.or(settings.queue.as_ref()).unwrap_or(&policy.default_queue);
+            policy.queues.iter().find(|queue| queue.name == *name)
+        };
+        match messages.and_then(find) {
+            Some(queue) if queue.hours.is_some() && queue.closed == Closed::Refuse => {
+                check.error(
+                    "voicemail.queue",
+                    "this queue would refuse messages outside its opening hours; set closed = \"wait\" in the policy",
+                );
+            }
+            Some(queue) if queue.gives_up_after.is_some() => {
+                check.warnings.push((
+                    "voicemail.queue".into(),
+                    "a message that waits longer than this queue's gives_up_after is never heard".into(),
+                ));
+            }
+            _ => {}
+        }
+        if settings.weight == 1 && find(None).is_some_and(|queue| !queue.exclusive) {
+            check.warnings.push((
+                "queue".into(),
+                "an agent with free units is offered a second call; set exclusive = true for this queue".into(),
+            ));
+        }
+    }
+}
+
+fn secret(check: &mut Check<'_>, key: &str, file: Option<&PathBuf>) -> Option<Secret> {
+    check.secret_lines(key, file?, "the secret on its first line").first().map(Secret::new)
+}
+
+fn check_listener(listener: &mut Listener, check: &mut Check<'_>) {
+    for file in [&mut listener.certificate_file, &mut listener.key_file].into_iter().flatten() {
+        *file = check.base.join(&*file);
+    }
+    match tidegate_http::tls::server(listener.certificate_file.as_deref(), listener.key_file.as_deref()) {
+        Err(problem) => check.error("sip.certificate_file", problem),
+        Ok(tls) if tls.is_some() != listener.tls_listen.is_some() => {
+            check.error("sip.tls_listen", "TLS needs tls_listen, certificate_file and key_file")
+        }
+        Ok(_) => {}
+    }
+    let ([first, last], wanted) = (listener.rtp_ports, u32::from(listener.calls_max) * 4);
+    if first < 1_024 || u32::from(last) + 1 < u32::from(first) + wanted {
+        check.error("sip.rtp_ports", format!("calls_max needs {wanted} ports or more, from 1024 on"));
+    }
+}
+
+impl Trunk {
+    fn check(trunk: &TrunkSettings, at: &str, check: &mut Check<'_>) -> Self {
+        let password = secret(check, &format!("{at}.password_file"), trunk.password_file.as_ref());
+        let login = trunk.username.clone().zip(password).map(|(username, password)| Login { username, password });
+        let ca_file = trunk.ca_file.as_ref().map(|file| check.base.join(file));
+        if let Some(Err(problem)) = ca_file.as_deref().map(tidegate_http::tls::certificates) {
+            check.error(&format!("{at}.ca_file"), problem);
+        }
+        let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(&format!("{at}{key}"), problem));
+        let network = |text: &String| text.parse().ok().or_else(|| Some(IpNet::from(text.parse::<IpAddr>().ok()?)));
+        let networks: Vec<IpNet> = trunk.addresses.iter().filter_map(network).collect();
+        require(
+            ".addresses",
+            networks.len() == trunk.addresses.len(),
+            "expected addresses such as \"192.0.2.7\" or \"192.0.2.0/24\"",
+        );
+        let server = trunk.server.as_deref().and_then(Target::parse).map(|server| Target { ca_file, ..server });
+        require(".server", server.is_some() == trunk.server.is_some(), "expected a URI such as sip:sip.example.net;transport=tcp");
+        require(
+            "",
+            trunk.challenge || trunk.server.is_some() || !trunk.addresses.is_empty(),
+            "needs addresses, challenge or server",
+        );
+        require(".register", !trunk.register || trunk.server.is_some(), "needs server");
+        let needs_login = trunk.challenge || trunk.register || trunk.username.is_some() || trunk.password_file.is_some();
+        require("", !needs_login || trunk.username.is_some() && trunk.password_file.is_some(), "needs username and password_file");
+        let is_user = |name: &String| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "+-_.".contains(c));
+        require(".username", trunk.username.iter().all(is_user), "expected letters, digits, +, -, _ or .");
+        let is_guessable = trunk.challenge && login.as_ref().is_some_and(|login| login.password.expose().len() < 16);
+        require(".password_file", !is_guessable, "with challenge, the password must have 16 bytes or more");
+        Self { networks, challenge: trunk.challenge, server, register: trunk.register, login }
+    }
+}

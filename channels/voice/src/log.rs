@@ -1,0 +1,85 @@
+//! A call's writes to the log. Each is repeated under one id while the cluster has no leader.
+
+use crate::exchange::Exchange;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::channel::Host;
+use tidegate_channels::host::Node;
+use tidegate_model::call::{Call, CallEvent, CallView};
+use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{BoxFuture, PortError};
+use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, NodeId, SeatId, TenantId};
+use tokio::time::{Instant, sleep};
+
+const PATIENCE: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// An id that nobody has used.
+pub fn fresh() -> u128 {
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).unwrap_or_else(|error| unreachable!("the node started with random numbers: {error}"));
+    u128::from_le_bytes(bytes) | 1
+}
+
+/// The transcript number of an input that was taken.
+pub const fn number(outcome: Outcome) -> Option<u32> {
+    if let Outcome::Done { n, .. } | Outcome::Duplicate { n } = outcome { Some(n) } else { None }
+}
+
+async fn insist<T>(attempt: impl Fn() -> BoxFuture<Result<T, PortError>>) -> Result<T, PortError> {
+    let until = Instant::now() + PATIENCE;
+    loop {
+        match attempt().await {
+            Err(PortError::Busy { .. } | PortError::AskAgain { .. }) if Instant::now() < until => sleep(PAUSE).await,
+            result => return result,
+        }
+    }
+}
+
+/// One conversation.
+#[derive(Clone)]
+pub struct Log {
+    pub host: Arc<Host>,
+    node: Arc<dyn Node>,
+    pub tenant: TenantId,
+    pub account: AccountId,
+    pub conversation: ConversationId,
+    pub customer: CustomerId,
+    /// The node of its call.
+    pub holder: NodeId,
+}
+
+impl Log {
+    pub fn new(exchange: &Exchange, tenant: TenantId, account: AccountId, conversation: ConversationId) -> Self {
+        let (host, node) = (Arc::clone(&exchange.host), Arc::clone(&exchange.node));
+        Self { host, holder: node.id(), node, tenant, account, conversation, customer: CustomerId::NONE }
+    }
+
+    pub async fn inbound(&self, act: InboundAct<'_>) -> Result<Outcome, PortError> {
+        let Self { account, conversation, customer, .. } = *self;
+        let inbound = Inbound { account, conversation, event: EventId(fresh()), customer, known_n: 0, act };
+        insist(|| self.host.ports.ingress.accept(self.tenant, inbound)).await
+    }
+
+    pub async fn event(&self, event: CallEvent, seat: SeatId, text: &str) -> Result<Outcome, PortError> {
+        self.inbound(InboundAct::Call(Call::new(event, self.holder, seat, text.as_bytes()))).await
+    }
+
+    /// A command in an agent's name.
+    pub async fn command(&self, seat: SeatId, act: SeatAct<'_>) -> Result<Outcome, PortError> {
+        let input = SeatInput { seat, command: CommandId(fresh()), act };
+        insist(|| self.host.seats.command(self.tenant, input)).await
+    }
+
+    /// The conversation, once this node has its items up to `n`.
+    pub async fn view(&self, n: u32) -> Result<CallView, PortError> {
+        insist(|| {
+            let view = self.node.call(self.tenant, self.conversation);
+            Box::pin(async move {
+                Some(view.await?.unwrap_or_default()).filter(|view| view.n >= n).ok_or(PortError::AskAgain { leader: None })
+            })
+        })
+        .await
+    }
+}

@@ -1,0 +1,112 @@
+//! A scripted SIP phone on loopback, for the demonstration. It makes and answers calls, and sends silence as RTP.
+
+use crate::sip::{Event, Invite, Leg, Outgoing, Owner, Stack, Target};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_media::{Engine, LegId, Link, Port, Room};
+use tokio::sync::mpsc;
+
+const LEG: LegId = LegId(0);
+const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+/// It answers every call at once, and stays until the other side hangs up.
+pub struct Phone {
+    stack: Arc<Stack>,
+    engine: Engine,
+}
+
+/// Dropping it hangs up.
+pub struct Call {
+    leg: Leg,
+    room: Room,
+    events: mpsc::Receiver<Event>,
+}
+
+impl Phone {
+    /// Listens on a free port.
+    pub async fn start() -> io::Result<Arc<Self>> {
+        let engine = Engine::start(LOOPBACK, LOOPBACK, 10_000..=16_383, Duration::MAX)?;
+        let phone = Arc::new(Self { stack: Stack::start((LOOPBACK, 0).into(), None, None, 90).await?, engine });
+        phone.stack.serve(Arc::downgrade(&phone) as _);
+        Ok(phone)
+    }
+
+    /// Its SIP URI for a user.
+    pub fn uri(&self, user: &str) -> String {
+        format!("sip:{user}@{}", self.stack.bound)
+    }
+
+    /// Calls a number at a server.
+    pub async fn dial(&self, from: &str, number: &str, server: SocketAddr, call_id: String) -> io::Result<Call> {
+        let (to, port) = (format!("sip:{number}@{server}"), self.engine.port()?);
+        let flow = self.stack.connect(&Target::parse(&to).ok_or(io::ErrorKind::InvalidInput)?).await?;
+        let (outgoing, (sender, events)) =
+            (Outgoing { flow, from: self.uri(from), to, login: None, call_id: Some(call_id) }, mpsc::channel(16));
+        let leg = self.stack.dial(outgoing, port.address(), move |event| drop(sender.try_send(event)));
+        Ok(Call { leg, room: self.room(port).await, events })
+    }
+
+    async fn room(&self, port: Port) -> Room {
+        let room = self.engine.room(|_| {});
+        room.add(LEG, Link::Rtp(port, LOOPBACK)).await;
+        room
+    }
+}
+
+impl Drop for Phone {
+    fn drop(&mut self) {
+        self.stack.stop();
+    }
+}
+
+impl Call {
+    /// Whether the call is answered; false once it has ended.
+    pub async fn answered(&mut self) -> bool {
+        loop {
+            match self.events.recv().await {
+                Some(Event::Media(remote)) => self.room.set_remote(LEG, remote).await,
+                Some(Event::Answered) => return true,
+                Some(Event::Key(_)) => {}
+                Some(Event::Ended(_)) | None => return false,
+            }
+        }
+    }
+
+    /// Resolves when the other side has hung up.
+    pub async fn ended(&mut self) {
+        while self.answered().await {}
+    }
+
+    /// Presses a key.
+    pub async fn press(&self, key: char) {
+        self.leg.press(key).await;
+    }
+}
+
+impl Owner for Phone {
+    fn knows(&self, host: IpAddr) -> bool {
+        host.is_loopback()
+    }
+
+    fn lists(&self, _: IpAddr) -> bool {
+        false
+    }
+
+    fn is_available(&self) -> bool {
+        true
+    }
+
+    fn invited(self: Arc<Self>, invite: Invite) {
+        let Ok(port) = self.engine.port() else { return invite.refuse(503, "") };
+        let (Some(incoming), (sender, events)) = (invite.take(port.address()), mpsc::channel(16)) else { return };
+        let leg = incoming.start(move |event| drop(sender.try_send(event)));
+        tokio::spawn(async move {
+            leg.answer().await;
+            let mut call = Call { leg, room: self.room(port).await, events };
+            drop(self);
+            call.ended().await;
+        });
+    }
+}

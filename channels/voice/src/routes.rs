@@ -1,0 +1,216 @@
+//! HTTP routes of desks and customers' pages. A command for a call on another node is passed there; audio goes there directly.
+
+use crate::call::{self, Action, Msg, Opening, Origin, unavailable};
+use crate::config::without_separators;
+use crate::exchange::{Exchange, Line};
+use crate::log::Log;
+use crate::{recording, sweep};
+use axum::extract::{Path, Request, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::{Json, Router, routing};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tidegate_channels::ids;
+use tidegate_http::Problem;
+use tidegate_media::webrtc::Browser;
+use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
+use tidegate_model::{ConversationId, SeatId, TenantId};
+
+pub const BODY_BYTES_MAX: usize = 32 << 10;
+
+type Shared = State<Arc<Exchange>>;
+type Answer = Result<Json<Value>, Problem>;
+
+pub fn routes(exchange: Arc<Exchange>) -> Router {
+    Router::new()
+        .route("/v1/desk/lines", routing::get(lines))
+        .route("/v1/desk/lines/{line}/calls", routing::post(dial))
+        .route("/v1/desk/calls/{conversation}", routing::post(command))
+        .route("/v1/desk/calls/{conversation}/audio/{n}", routing::get(audio))
+        .route("/v1/web/call", routing::get(may_call).post(start_web_call).delete(end_web_call))
+        .with_state(exchange)
+}
+
+fn port(error: PortError) -> Problem {
+    Problem::of_port(&error)
+}
+
+fn unknown() -> Problem {
+    Problem::of("unknown", "no such line, call or recording")
+}
+
+fn no_call() -> Problem {
+    Problem::of("not-open", "this conversation has no call")
+}
+
+fn conversation(text: &str) -> Result<ConversationId, Problem> {
+    u128::from_str_radix(text, 16).map(ConversationId).map_err(|_| unknown())
+}
+
+async fn body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> {
+    let bytes = axum::body::to_bytes(request.into_body(), BODY_BYTES_MAX).await;
+    let bytes = bytes.map_err(|_| Problem::of("too-large", format!("the body may have {BODY_BYTES_MAX} bytes")))?;
+    serde_json::from_slice(&bytes).map_err(|error| Problem::malformed(format!("{:.200}", error.to_string())))
+}
+
+async fn lines(State(exchange): Shared, headers: HeaderMap) -> Answer {
+    let agent = exchange.host.agent(&headers).await?;
+    let describe = |line: &Arc<Line>| {
+        let settings = &line.config.settings;
+        let has_phone = settings.phone.iter().any(|phone| phone.seat == agent.seat.0);
+        let transcribes = settings.speech.as_ref().is_some_and(|speech| speech.transcribe_calls);
+        json!({
+            "name": settings.name, "dials": !settings.dial.is_empty(), "has_phone": has_phone, "records": settings.record || transcribes,
+            "inboxes": settings.click_to_call,
+        })
+    };
+    let own = exchange.lines.iter().filter(|line| line.account.tenant == agent.tenant);
+    Ok(Json(json!({ "lines": own.map(describe).collect::<Vec<_>>() })))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Dial {
+    id: String,
+    number: String,
+}
+
+async fn dial(State(exchange): Shared, Path(name): Path<String>, request: Request) -> Answer {
+    let agent = exchange.host.agent(request.headers()).await?;
+    let line =
+        exchange.lines.iter().find(|line| line.account.tenant == agent.tenant && line.account.name == name).ok_or_else(unknown)?;
+    let Dial { id, number } = body(request).await?;
+    if !(1..=64).contains(&id.len()) {
+        return Err(Problem::field("/id", "expected 1 to 64 bytes"));
+    }
+    let conversation = ids::conversation(line.account.account, &format!("call {} {id}", agent.seat.0), true);
+    if exchange.host.transcript(agent.tenant, conversation, 0).await.map_err(port)?.is_empty() {
+        call_out(&exchange, line, (conversation, true), &agent, without_separators(&number)).await?;
+    }
+    Ok(Json(json!({ "conversation": format!("{:032x}", conversation.0) })))
+}
+
+async fn call_out(
+    exchange: &Arc<Exchange>,
+    line: &Arc<Line>,
+    (conversation, is_new): (ConversationId, bool),
+    agent: &AgentGrant,
+    number: String,
+) -> Result<(), Problem> {
+    if !line.config.may_dial(&number) {
+        return Err(Problem::of("refused-by-rule", "this line may not dial this number; its dial list says which it may"));
+    }
+    for claim in exchange.host.seats.snapshot(agent.tenant, agent.seat).await.map_err(port)?.claims {
+        let view = exchange.node.call(agent.tenant, claim.conversation).await.map_err(port)?;
+        if view.is_some_and(|view| view.node.is_some() && view.agent(agent.seat).is_some()) {
+            return Err(Problem::of("already-open", "this agent is in a call; end it first"));
+        }
+    }
+    let slot = exchange.reserve(line, conversation).ok_or_else(unavailable)?;
+    call::open(Opening::new(slot, Origin::Agent { seat: agent.seat, is_new }, number, String::new())).await
+}
+
+async fn command(State(exchange): Shared, Path(id): Path<String>, request: Request) -> Answer {
+    let agent = exchange.host.agent(request.headers()).await?;
+    let (conversation, action) = (conversation(&id)?, body(request).await?);
+    if !matches!(action, Action::Dial {}) {
+        let sdp = deliver(&exchange, Command { tenant: agent.tenant, conversation, seat: agent.seat, action }).await?;
+        return Ok(Json(sdp.map_or_else(|| json!({}), |sdp| json!({ "sdp": sdp }))));
+    }
+    let view = exchange.node.call(agent.tenant, conversation).await.map_err(port)?;
+    let view = view.filter(|view| view.owner().is_some_and(|owner| owner.seat == agent.seat));
+    let view = view.ok_or_else(|| Problem::of("claim-gone", "this agent does not serve the conversation now"))?;
+    let line = exchange.line(agent.tenant, view.account).ok_or_else(unknown)?;
+    let (number, _) = sweep::last_call(&Log::new(&exchange, agent.tenant, view.account, conversation)).await.map_err(port)?;
+    call_out(&exchange, line, (conversation, false), &agent, number).await.map(|()| Json(json!({})))
+}
+
+/// A command on its way to the node of its call.
+#[derive(Deserialize, Serialize)]
+struct Command {
+    tenant: TenantId,
+    conversation: ConversationId,
+    seat: SeatId,
+    action: Action,
+}
+
+async fn deliver(exchange: &Exchange, command: Command) -> Result<Option<String>, Problem> {
+    if exchange.holds((command.tenant, command.conversation)) {
+        return deliver_here(exchange, command).await;
+    }
+    let view = exchange.node.call(command.tenant, command.conversation).await.map_err(port)?;
+    let holder = view.and_then(|view| view.node).filter(|holder| *holder != exchange.node.id()).ok_or_else(no_call)?;
+    let answer = exchange.node.ask(holder, serde_json::to_vec(&command).unwrap_or_default()).await;
+    let answer = answer.and_then(|answer| serde_json::from_slice::<Result<Option<String>, Value>>(&answer).ok());
+    answer.ok_or_else(unavailable)?.map_err(Problem::told)
+}
+
+async fn deliver_here(exchange: &Exchange, command: Command) -> Result<Option<String>, Problem> {
+    let (actor, (reply, done)) = (exchange.actor((command.tenant, command.conversation)), tokio::sync::oneshot::channel());
+    actor.ok_or_else(no_call)?.cast(Msg::Command(command.seat, command.action, reply)).map_err(|_| no_call())?;
+    done.await.unwrap_or_else(|_| Err(no_call()))
+}
+
+pub async fn answer_node(exchange: Option<Arc<Exchange>>, request: Vec<u8>) -> Vec<u8> {
+    let done = match exchange.zip(serde_json::from_slice(&request).ok()) {
+        Some((exchange, command)) => deliver_here(&exchange, command).await,
+        None => Err(unavailable()),
+    };
+    serde_json::to_vec(&done.map_err(|problem| problem.body())).unwrap_or_default()
+}
+
+async fn audio(State(exchange): Shared, Path((id, n)): Path<(String, String)>, headers: HeaderMap) -> Result<Response, Problem> {
+    let (host, agent) = (&exchange.host, exchange.host.agent(&headers).await?);
+    let (conversation, after) = (conversation(&id)?, n.parse::<u32>().ok().and_then(|n| n.checked_sub(1)).ok_or_else(unknown)?);
+    if !host.serves(&agent, conversation).await.map_err(port)? {
+        return Err(unknown());
+    }
+    let items = host.transcript(agent.tenant, conversation, after).await.map_err(port)?;
+    let file = recording::play(host, agent.tenant, &items).await.map_err(|error| match error {
+        BlobError::Unknown => unknown(),
+        BlobError::Damaged => Problem::of("damaged-file", "the stored recording is corrupt"),
+        _ => unavailable(),
+    })?;
+    let head =
+        [(header::CONTENT_TYPE, "audio/wav"), (header::X_CONTENT_TYPE_OPTIONS, "nosniff"), (header::CACHE_CONTROL, "no-store")];
+    Ok((head, file).into_response())
+}
+
+/// The line that a web customer's inbox may call.
+fn line_of<'a>(exchange: &'a Exchange, customer: &CustomerGrant) -> Option<&'a Arc<Line>> {
+    let inbox = exchange.host.inboxes.get(&(customer.tenant, customer.account))?;
+    let is_called = |line: &&Arc<Line>| line.config.settings.click_to_call.iter().any(|name| name == inbox || name == "*");
+    exchange.lines.iter().filter(|line| line.account.tenant == customer.tenant).find(is_called)
+}
+
+async fn may_call(State(exchange): Shared, headers: HeaderMap) -> Answer {
+    Ok(Json(json!({ "available": line_of(&exchange, &exchange.host.customer(&headers)?).is_some() })))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Offer {
+    sdp: String,
+}
+
+async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
+    let customer = exchange.host.customer(request.headers())?;
+    let (line, Offer { sdp }) = (line_of(&exchange, &customer).ok_or_else(unknown)?, body(request).await?);
+    if exchange.holds((customer.tenant, customer.conversation)) {
+        return Err(Problem::of("already-open", "this conversation has a call"));
+    }
+    let slot = line.listener.has_room_for_web().then(|| exchange.reserve(line, customer.conversation)).flatten();
+    let (slot, port) = slot.and_then(|slot| Some((slot, line.port()?))).ok_or_else(unavailable)?;
+    let (browser, answer) = Browser::answer(port, &sdp).map_err(|error| Problem::field("/sdp", error.to_string()))?;
+    call::open(Opening::new(slot, Origin::Web(browser, customer), String::new(), String::new())).await?;
+    Ok(Json(json!({ "sdp": answer })))
+}
+
+async fn end_web_call(State(exchange): Shared, headers: HeaderMap) -> Result<StatusCode, Problem> {
+    let CustomerGrant { tenant, conversation, .. } = exchange.host.customer(&headers)?;
+    deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Action::HangUp {} }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,258 @@
+//! A SIP message as it came, split into its parts, and the grammar of the headers that we read.
+
+use std::net::SocketAddr;
+
+/// Longest message, and most header lines.
+pub const BYTES_MAX: usize = 32 << 10;
+const HEADERS_MAX: usize = 200;
+/// The headers that we read, under their short and their full name.
+const SHORT: [(&str, &str); 9] = [
+    ("i", "Call-ID"),
+    ("m", "Contact"),
+    ("l", "Content-Length"),
+    ("c", "Content-Type"),
+    ("f", "From"),
+    ("k", "Supported"),
+    ("t", "To"),
+    ("v", "Via"),
+    ("x", "Session-Expires"),
+];
+
+/// A message whose headers are unfolded and have their full names. Nothing else is checked.
+#[derive(Clone, Debug)]
+pub struct Message {
+    /// Its first line.
+    pub start: String,
+    pub(super) headers: Vec<(String, String)>,
+    /// Everything after the empty line.
+    pub body: Vec<u8>,
+}
+
+/// The value of From, To, Contact or Record-Route.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address<'a> {
+    /// Without quotes and escapes.
+    pub name: String,
+    pub uri: &'a str,
+    /// Each with its semicolon, without spaces.
+    pub parameters: String,
+}
+
+pub fn head_length(bytes: &[u8]) -> Option<usize> {
+    bytes.windows(4).position(|window| window == b"\r\n\r\n").map(|at| at + 4)
+}
+
+impl Message {
+    /// Nothing if the lines cannot be told apart.
+    pub fn read(bytes: &[u8]) -> Option<Self> {
+        let bytes = &bytes[bytes.iter().position(|byte| !b"\r\n".contains(byte))?..];
+        // A datagram's head may lack its empty line; the check refuses what else is wrong with it.
+        let (head, body) = bytes.split_at(head_length(bytes).unwrap_or(bytes.len()));
+        let head = String::from_utf8_lossy(head);
+        let mut lines = head.split("\r\n").filter(|line| !line.is_empty());
+        let (start, mut headers) = (lines.next()?.to_owned(), Vec::<(String, String)>::new());
+        for line in lines {
+            if line.contains(['\r', '\n']) || headers.len() >= HEADERS_MAX {
+                return None;
+            } else if line.starts_with([' ', '\t']) {
+                let value = &mut headers.last_mut()?.1;
+                value.extend([if value.is_empty() { "" } else { " " }, trim(line)]);
+            } else {
+                let (name, value) = line.split_once(':').map(|(name, value)| (trim(name), trim(value)))?;
+                let name = SHORT.iter().find(|(short, _)| name.eq_ignore_ascii_case(short)).map_or(name, |(_, full)| full);
+                headers.push((name.to_owned(), value.to_owned()));
+            }
+        }
+        Some(Self { start, headers, body: body.to_vec() })
+    }
+
+    pub(super) fn lines<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        self.headers.iter().filter(move |(own, _)| own.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+    }
+
+    /// The first line of a header; empty if there is none.
+    pub fn header<'a>(&'a self, name: &'a str) -> &'a str {
+        self.lines(name).next().unwrap_or_default()
+    }
+
+    /// The values of a header that is a list.
+    pub(super) fn list<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        self.lines(name).filter(|line| !line.is_empty()).flat_map(|line| split(line, ','))
+    }
+
+    pub(super) fn lists(&self, name: &str, token: &str) -> bool {
+        self.list(name).any(|own| own.eq_ignore_ascii_case(token))
+    }
+
+    pub(crate) fn address<'a>(&'a self, name: &'a str) -> Option<Address<'a>> {
+        Address::parse(self.list(name).next()?)
+    }
+
+    pub(super) fn tag(&self, name: &str) -> Option<String> {
+        parameter(&self.address(name)?.parameters, "tag").map(str::to_owned)
+    }
+
+    /// The status of a response.
+    pub fn status(&self) -> Option<u16> {
+        let code = self.start.strip_prefix("SIP/2.0 ")?.split(' ').next().filter(|code| code.len() == 3)?;
+        code.parse().ok().filter(|code| (100..700).contains(code))
+    }
+
+    pub(super) fn method(&self) -> &str {
+        self.start.split(' ').next().unwrap_or_default()
+    }
+
+    pub(crate) fn uri(&self) -> &str {
+        self.start.split(' ').nth(1).unwrap_or_default()
+    }
+
+    /// The number and the method of CSeq.
+    pub(super) fn sequence(&self) -> Option<(u32, &str)> {
+        let (number, method) = self.header("CSeq").split_once([' ', '\t'])?;
+        Some((decimal(number)?, trim(method)))
+    }
+
+    pub(super) fn media_type(&self) -> String {
+        trim(self.header("Content-Type").split(';').next().unwrap_or_default()).to_ascii_lowercase()
+    }
+
+    /// The session description, also from within a multipart body.
+    pub(super) fn sdp(&self) -> Option<&[u8]> {
+        Some(&self.body[..]).filter(|body| !body.is_empty() && matches!(&*self.media_type(), "application/sdp" | "multipart/mixed"))
+    }
+
+    /// A response that needs no state. `extra` are whole header lines.
+    pub fn refusal(&self, status: u16, extra: &str, from: SocketAddr) -> Vec<u8> {
+        let mut text = format!("SIP/2.0 {status} {}\r\n", rsipstack::sip::StatusCode::from(status).text());
+        for (at, via) in self.list("Via").filter(|via| !via.is_empty()).enumerate() {
+            let mut parts: Vec<_> = split(via, ';').into_iter().map(str::to_owned).collect();
+            if let Some(port) = parts.iter_mut().find(|part| at == 0 && *part == "rport") {
+                *port = format!("rport={};received={}", from.port(), from.ip());
+            }
+            text += &format!("Via: {}\r\n", parts.join(";"));
+        }
+        // The same request gets the same tag.
+        let tag = format!(";tag={:.12}", blake3::hash(self.header("Via").as_bytes()).to_hex());
+        for name in ["From", "To", "Call-ID", "CSeq"].into_iter().filter(|name| !self.header(name).is_empty()) {
+            let tag = if name == "To" && self.tag(name).is_none() { tag.as_str() } else { "" };
+            text += &format!("{name}: {}{tag}\r\n", self.header(name));
+        }
+        format!("{text}{extra}Content-Length: 0\r\n\r\n").into_bytes()
+    }
+}
+
+impl<'a> Address<'a> {
+    pub fn parse(value: &'a str) -> Option<Self> {
+        let (name, rest) = match (value.strip_prefix('"'), value.find('<')) {
+            (Some(quoted), _) => unquote(quoted).filter(|(_, rest)| trim(rest).starts_with('<'))?,
+            // Gateways write names that are not ASCII without quotes.
+            (None, Some(at)) if value[..at].chars().all(|c| is_token_char(c) || " \t".contains(c) || !c.is_ascii()) => {
+                (trim(&value[..at]).to_owned(), &value[at..])
+            }
+            (None, _) => (String::new(), value),
+        };
+        let (uri, rest) = match trim(rest).strip_prefix('<') {
+            Some(bracketed) => bracketed.split_once('>')?,
+            None => Some(rest.split_at(rest.find([';', ' ', '\t']).unwrap_or(rest.len())))
+                .filter(|(uri, _)| !uri.contains(['?', ',']))?,
+        };
+        scheme(uri)?;
+        Some(Self { name, uri, parameters: parameters(rest)? })
+    }
+}
+
+/// The text of a quoted string whose opening quote is gone, and what follows it.
+fn unquote(text: &str) -> Option<(String, &str)> {
+    let (mut inside, mut characters) = (String::new(), text.chars());
+    loop {
+        match characters.next()? {
+            '"' => return Some((inside, characters.as_str())),
+            '\\' => inside.push(characters.next()?),
+            other => inside.push(other),
+        }
+    }
+}
+
+/// `;name=value` as often as it comes, without the spaces that the grammar allows.
+pub(super) fn parameters(text: &str) -> Option<String> {
+    let mut parts = split(text, ';').into_iter();
+    parts.next().filter(|before| before.is_empty())?;
+    let normal = |part: &str| match part.split_once('=').map(|(name, value)| (trim(name), trim(value))) {
+        None => is_token(part).then(|| format!(";{part}")),
+        Some((name, value)) => {
+            let is_quoted = value.strip_prefix('"').and_then(unquote).is_some_and(|(_, rest)| rest.is_empty());
+            let is_plain = !value.is_empty() && value.chars().all(|c| is_token_char(c) || "[]:=/@".contains(c));
+            (is_token(name) && (is_quoted || is_plain)).then(|| format!(";{}={value}", name.to_ascii_lowercase()))
+        }
+    };
+    parts.map(normal).collect()
+}
+
+/// The value of a parameter in a header's text.
+pub fn parameter<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    let pairs = split(text, ';').into_iter().skip(1).filter_map(|part| part.split_once('='));
+    pairs.filter(|(own, _)| trim(own).eq_ignore_ascii_case(name)).map(|(_, value)| trim(value)).next()
+}
+
+/// The scheme of a URI that has only characters that a URI may have.
+pub(super) fn scheme(uri: &str) -> Option<String> {
+    let (scheme, rest) = uri.split_once(':')?;
+    let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
+        && scheme.chars().all(|c| c.is_ascii_alphanumeric() || "+-.".contains(c));
+    let is_rest = !rest.is_empty() && rest.chars().all(|c| c.is_ascii_graphic() && !"<>\"".contains(c));
+    (is_scheme && is_rest).then(|| scheme.to_ascii_lowercase())
+}
+
+/// The user of a SIP URI, or the number of a tel URI, decoded and without parameters.
+pub fn user(uri: &str) -> String {
+    let (scheme, rest) = uri.split_once(':').unwrap_or_default();
+    let user = if scheme.eq_ignore_ascii_case("tel") { rest } else { rest.rsplit_once('@').unwrap_or_default().0 };
+    percent_encoding::percent_decode_str(user.split([';', ':']).next().unwrap_or_default()).decode_utf8_lossy().into_owned()
+}
+
+/// The host and the port of a SIP URI.
+pub fn host(uri: &str) -> Option<(&str, Option<u16>)> {
+    let rest = uri.split_once(':')?.1;
+    host_and_port(rest.rsplit('@').next()?.split([';', '?']).next()?)
+}
+
+pub(super) fn host_and_port(text: &str) -> Option<(&str, Option<u16>)> {
+    let (host, port) = match text.strip_prefix('[') {
+        Some(bracketed) => bracketed.split_once(']').filter(|(host, _)| host.parse::<std::net::Ipv6Addr>().is_ok())?,
+        None => text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric() && !"-._".contains(c)).unwrap_or(text.len())),
+    };
+    let port = if port.is_empty() { None } else { Some(decimal(port.strip_prefix(':')?)?) };
+    (!host.is_empty()).then_some((host, port))
+}
+
+/// Splits outside quotes and angle brackets.
+pub(super) fn split(text: &str, separator: char) -> Vec<&str> {
+    let (mut is_quoted, mut is_escaped, mut is_bracketed) = (false, false, false);
+    let is_separator = |c: char| {
+        match c {
+            _ if std::mem::take(&mut is_escaped) => {}
+            '\\' if is_quoted => is_escaped = true,
+            '"' if !is_bracketed => is_quoted = !is_quoted,
+            '<' | '>' if !is_quoted => is_bracketed = c == '<',
+            _ => return c == separator && !is_quoted && !is_bracketed,
+        }
+        false
+    };
+    text.split(is_separator).map(trim).collect()
+}
+
+pub(super) fn decimal<T: std::str::FromStr>(text: &str) -> Option<T> {
+    text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+pub(super) fn trim(text: &str) -> &str {
+    text.trim_matches([' ', '\t'])
+}
+
+pub(super) fn is_token(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(is_token_char)
+}
+
+fn is_token_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "-.!%*_+`'~".contains(c)
+}

@@ -1,0 +1,90 @@
+//! An OpenAI-compatible speech service: `/audio/transcriptions` and `/audio/speech`.
+
+use crate::settings::{self, Language};
+use axum::http::{Request, header};
+use bytes::Bytes;
+use http_body_util::Full;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use std::collections::HashMap;
+use std::time::Duration;
+use tidegate_channels::provider::Secret;
+use tidegate_http::client::Client;
+use tidegate_media::{Clip, RATE, sound, wav};
+use tidegate_model::limits::BODY_BYTES_MAX;
+
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
+/// What recognisers are trained on. Some take nothing else.
+const UPLOAD_RATE: usize = 16_000;
+
+pub struct Speech {
+    pub settings: settings::Speech,
+    key: Option<Secret>,
+    client: Client,
+    /// The menus' texts.
+    kept: Mutex<HashMap<String, Clip>>,
+}
+
+impl Speech {
+    pub fn new(settings: settings::Speech, key: Option<Secret>) -> Self {
+        Self { settings, key, client: Client::new(Duration::from_secs(5)), kept: Mutex::default() }
+    }
+
+    async fn post(&self, base: &str, path: &str, kind: &str, body: Vec<u8>) -> Result<Bytes, String> {
+        let request = Request::post(format!("{}/audio/{path}", base.trim_end_matches('/'))).header(header::CONTENT_TYPE, kind);
+        let request =
+            self.key.iter().fold(request, |request, key| request.header(header::AUTHORIZATION, format!("Bearer {}", key.expose())));
+        let request = request.body(Full::from(body)).map_err(|error| error.to_string())?;
+        match self.client.fetch(request, RESPONSE_BYTES_MAX, Duration::from_secs(self.settings.timeout_s.into())).await {
+            Ok(response) if response.status().is_success() => Ok(response.into_body()),
+            // Its body may quote what was said.
+            Ok(response) => Err(format!("the speech service answered /audio/{path} with {}", response.status())),
+            Err(error) => Err(format!("the speech service did not answer /audio/{path}: {error}")),
+        }
+    }
+
+    /// Empty if nothing was said.
+    pub async fn transcribe(&self, samples: Vec<i16>, language: Language) -> Result<String, String> {
+        let file = tokio::task::spawn_blocking(move || wav::pcm(&sound::resample(&samples, RATE, UPLOAD_RATE), UPLOAD_RATE)).await;
+        let boundary = format!("{:032x}", crate::log::fresh());
+        let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
+        let fields = [
+            ("model", self.settings.transcription_model.as_str()),
+            ("language", if language == Language::Zh { "zh" } else { "en" }),
+        ];
+        let mut body: String = fields.iter().map(|(name, value)| format!("{}\r\n\r\n{value}\r\n", part(name))).collect();
+        body += &format!("{}; filename=\"speech.wav\"\r\nContent-Type: audio/wav\r\n\r\n", part("file"));
+        let body = [body.into_bytes(), file.unwrap_or_default(), format!("\r\n--{boundary}--\r\n").into_bytes()].concat();
+        let answer =
+            self.post(&self.settings.url, "transcriptions", &format!("multipart/form-data; boundary={boundary}"), body).await?;
+        let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
+        let text = answer["text"].as_str().ok_or("the speech service's transcription has no text")?.trim();
+        // Recognisers describe noise in brackets.
+        let is_noise = text.starts_with(['[', '(']) && text.ends_with([']', ')']) || !text.contains(char::is_alphanumeric);
+        Ok(if is_noise { String::new() } else { text[..text.floor_char_boundary(BODY_BYTES_MAX)].to_owned() })
+    }
+
+    pub async fn synthesise(&self, text: &str) -> Result<Clip, String> {
+        let settings::Speech { url, speech_url, speech_model, voice, .. } = &self.settings;
+        let body = json!({ "model": speech_model, "voice": voice, "input": text, "response_format": "wav" });
+        let file =
+            self.post(speech_url.as_ref().unwrap_or(url), "speech", "application/json", body.to_string().into_bytes()).await?;
+        let samples = tokio::task::spawn_blocking(move || wav::read(&file)).await.map_err(|error| error.to_string())?;
+        samples.map(Clip::from).map_err(|error| format!("the speech service's audio cannot be played: {error}"))
+    }
+
+    /// As [`Self::synthesise`], once for each text.
+    pub async fn prompt(&self, text: &str) -> Result<Clip, String> {
+        if let Some(clip) = self.kept.lock().get(text) {
+            return Ok(Clip::clone(clip));
+        }
+        self.synthesise(text).await.inspect(|clip| drop(self.kept.lock().insert(text.to_owned(), Clip::clone(clip))))
+    }
+}
+
+/// A message as it is spoken: without its label, in sentences, so that the first plays while the next is made.
+pub fn sentences(message: &str) -> Vec<&str> {
+    let text = tidegate_answers::dialogue::LABELS.iter().find_map(|label| message.strip_prefix(label)).unwrap_or(message);
+    let parts = text.split_inclusive(['\n', '。', '！', '？']).flat_map(|line| line.split_inclusive(". ")).map(str::trim);
+    parts.filter(|sentence| sentence.contains(char::is_alphanumeric)).collect()
+}

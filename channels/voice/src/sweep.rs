@@ -1,0 +1,148 @@
+//! What no call's actor does: settles calls whose actor or node is gone, dials callbacks, and keeps the seats of outside bots.
+//!
+//! It works from the log's state alone, so it picks up after any crash.
+
+use crate::call::{self, Cause, Opening, Origin};
+use crate::exchange::{Exchange, Line};
+use crate::log::Log;
+use futures_util::StreamExt;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_model::call::{CallEvent, CallView, party};
+use tidegate_model::input::{ContactRequest, InboundAct, SeatAct};
+use tidegate_model::output::{Item, Presence};
+use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::{ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, TenantId};
+use tokio::time::{Instant, sleep, timeout};
+
+const EVERY: Duration = Duration::from_secs(1);
+/// Between two sweeps, however often offers ring.
+const PAUSE: Duration = Duration::from_millis(100);
+/// How long a node must be silent before its calls count as lost.
+const SILENCE: Duration = Duration::from_secs(3);
+const AT_ONCE: usize = 64;
+
+pub async fn run(exchange: Arc<Exchange>) {
+    let tenants: BTreeSet<_> = exchange.lines.iter().map(|line| line.account.tenant).collect();
+    let mut silent = BTreeMap::new();
+    loop {
+        for tenant in tenants.iter().filter(|tenant| exchange.node.is_ready(**tenant)) {
+            if let Err(error) = sweep(&exchange, *tenant, &mut silent).await {
+                tracing::debug!(%tenant, ?error, "calls will be looked at again");
+            }
+        }
+        sleep(PAUSE).await;
+        let _either = timeout(EVERY, exchange.sweep.notified()).await;
+    }
+}
+
+async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap<NodeId, Instant>) -> Result<(), PortError> {
+    let (node, mut views) = (&exchange.node, exchange.node.calls(tenant).await?);
+    let (me, leads) = (node.id(), node.leads(tenant));
+    for holder in views.iter().filter_map(|view| view.node).filter(|holder| *holder != me).collect::<BTreeSet<_>>() {
+        silent.entry(holder).or_insert_with(Instant::now);
+    }
+    silent.retain(|holder, _| !node.hears(*holder));
+    views.retain(|view| match view.node {
+        _ if exchange.holds((tenant, view.conversation)) => false,
+        Some(holder) => holder == me || leads && silent.get(&holder).is_some_and(|since| since.elapsed() > SILENCE),
+        None => leads && exchange.line(tenant, view.account).is_some(),
+    });
+    let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
+    let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
+    for line in exchange.lines.iter().filter(|line| leads && line.account.tenant == tenant) {
+        for bot in &line.config.settings.bot {
+            keep_seat(exchange, line, SeatId(bot.seat)).await?;
+        }
+    }
+    settled.into_iter().collect()
+}
+
+async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Result<(), PortError> {
+    let mut log = Log::new(&exchange, tenant, seen.account, seen.conversation);
+    // The call may have ended properly since it was seen.
+    let (view, line) = (log.view(0).await?, exchange.line(tenant, seen.account));
+    match (view.node, line) {
+        _ if view.node != seen.node => Ok(()),
+        (Some(holder), _) => {
+            log.holder = holder;
+            let is_own = holder == exchange.node.id();
+            line.iter().for_each(|line| line.count(if is_own { "crashed" } else { "lost" }));
+            rescue(&log, line.map(Arc::as_ref), &view).await?;
+            log.event(CallEvent::Ended, SeatId::NONE, Cause::Failed.slug()).await.map(drop)
+        }
+        (None, Some(line)) if view.is_callback => call_back(&exchange, line, &log, &view).await,
+        (None, _) => Ok(()),
+    }
+}
+
+/// The number of the customer in a conversation's last call, and the items from that call's start on.
+pub async fn last_call(log: &Log) -> Result<(String, Vec<TranscriptItem>), PortError> {
+    let mut items = log.host.transcript(log.tenant, log.conversation, 0).await?;
+    let start = items.iter().rposition(|item| matches!(item.item, Item::Call { event, .. } if event.starts()));
+    let items = items.split_off(start.unwrap_or(items.len()));
+    let text = items.first().and_then(|start| std::str::from_utf8(&start.body).ok()).unwrap_or_default();
+    Ok((party(text).0.to_owned(), items))
+}
+
+/// Settles the contact of a call that was cut. A waiting caller keeps their place as a callback. An agent keeps the contact, and
+/// can call back from the desk. Without a line the call was part of a chat, which goes on.
+pub async fn rescue(log: &Log, line: Option<&Line>, view: &CallView) -> Result<(), PortError> {
+    let Some(line) = line.filter(|_| !view.contact.is_none()) else { return Ok(()) };
+    let (number, items) = last_call(log).await?;
+    let has_message = items.iter().any(|item| item.item == Item::Recording { is_voicemail: true });
+    let act = match view.owner() {
+        Some(agent) if !agent.is_ai => return Ok(()),
+        _ if has_message => InboundAct::RequestAgent { request: voicemail_request(line) },
+        _ if view.is_callback => return Ok(()),
+        None if view.is_waiting && line.config.may_dial(&number) => InboundAct::CallBack { after: Millis(0) },
+        _ => InboundAct::Leave,
+    };
+    log.inbound(act).await.map(drop)
+}
+
+pub fn voicemail_request(line: &Line) -> ContactRequest {
+    let named = line.config.settings.voicemail.as_ref().and_then(|voicemail| voicemail.queue.as_deref());
+    ContactRequest { queue: named.map_or(line.config.queue, QueueName::of), ..ContactRequest::default() }
+}
+
+async fn call_back(exchange: &Arc<Exchange>, line: &Arc<Line>, log: &Log, view: &CallView) -> Result<(), PortError> {
+    let Some(agent) = view.owner().filter(|agent| !agent.is_ai) else { return Ok(()) };
+    let (number, items) = last_call(log).await?;
+    // Once for each assignment. An agent whose call was cut decides whether to dial again.
+    if !items.iter().any(|item| item.item == Item::Assigned { seat: agent.seat }) {
+        return Ok(());
+    }
+    if !line.config.may_dial(&number) {
+        return log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await.map(drop);
+    }
+    if let Some(slot) = exchange.reserve(line, view.conversation) {
+        tokio::spawn(call::open(Opening::new(slot, Origin::Agent { seat: agent.seat, is_new: false }, number, String::new())));
+    }
+    Ok(())
+}
+
+/// A bot's seat is always ready, and declines what is not a call.
+async fn keep_seat(exchange: &Exchange, line: &Line, seat: SeatId) -> Result<(), PortError> {
+    let (tenant, seats) = (line.account.tenant, &exchange.host.seats);
+    let log = Log::new(exchange, tenant, line.account.account, ConversationId::NONE);
+    let Ok(snapshot) = seats.snapshot(tenant, seat).await else {
+        line.health.note(format!("the seat {} of a bot is not in the roster", seat.0));
+        return Ok(());
+    };
+    if snapshot.presence != Presence::Ready || !seats.status(tenant, seat).await?.linked {
+        log.command(seat, SeatAct::SignIn).await?;
+        log.command(seat, SeatAct::Ready).await?;
+    }
+    exchange.node.hold_seat(tenant, seat);
+    for offer in snapshot.offers {
+        if exchange.node.call(tenant, offer.conversation).await?.is_none_or(|view| view.node.is_none()) {
+            log.command(seat, SeatAct::Decline { offer: offer.offer, reason: ReasonName::of("not-a-call") }).await?;
+        }
+    }
+    for claim in snapshot.claims.iter().filter(|claim| claim.wrap_up_until.is_some()) {
+        log.command(seat, SeatAct::WrapUp { claim: claim.claim, code: ReasonName::NONE }).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,164 @@
+//! Calls: which node holds each, calls that agents dial, and agents whose audio fails.
+
+use super::Tenant;
+use super::inbound::Asked;
+use super::state::{NOWHERE, Owner, Stage};
+use crate::policy::capacity::UNITS_MAX;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use tidegate_matcher::market::{SeatSlot, TicketSlot};
+use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
+use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal};
+use tidegate_model::record::{Exit, Face};
+use tidegate_model::{ConversationId, NodeId, SeatId};
+
+/// The node of each call in progress. Such a conversation stays in memory.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Calls(pub(super) BTreeMap<ConversationId, NodeId>);
+
+impl Calls {
+    pub(super) fn has(&self, conversation: ConversationId) -> bool {
+        !self.0.is_empty() && self.0.contains_key(&conversation)
+    }
+
+    pub(super) fn fold(&self, chain: &mut Chain) {
+        for (conversation, node) in &self.0 {
+            chain.wide(conversation.0);
+            chain.word(node.0);
+        }
+    }
+}
+
+/// An event that was checked.
+#[derive(Debug)]
+pub(super) struct Change {
+    event: CallEvent,
+    node: NodeId,
+    seat: SeatId,
+    /// The contact that an agent's dialling begins.
+    begins: Option<Asked>,
+}
+
+impl Change {
+    pub(super) fn is_customer_speech(&self) -> bool {
+        self.event == CallEvent::Speech && self.seat.is_none()
+    }
+}
+
+impl Tenant {
+    /// `request` is the account's own, whatever the opening hours.
+    pub(super) fn plan_call(
+        &self,
+        id: ConversationId,
+        call: &Call<'_>,
+        request: impl FnOnce() -> Result<Asked, Refusal>,
+    ) -> Result<Change, Refusal> {
+        let Call { event, node, seat, .. } = *call;
+        match self.calls.0.get(&id) {
+            Some(_) if event.starts() => return Err(Refusal::AlreadyOpen),
+            // A transcription may come after the end.
+            holder if !event.starts() && event != CallEvent::Speech && holder != Some(&node) => return Err(Refusal::NotOpen),
+            _ => {}
+        }
+        let slot = self.conversation_slot(id);
+        let begins = match event {
+            CallEvent::Dialled if slot.and_then(|s| self.conversations.get(s)).is_some_and(|c| c.owner != Owner::Nobody) => {
+                return Err(Refusal::AlreadyOpen);
+            }
+            CallEvent::Dialled => Some(self.plan_dialling(seat, request()?)?),
+            CallEvent::Unreachable if slot.and_then(|slot| self.claim_in(slot, seat)).is_none() => return Err(Refusal::ClaimGone),
+            _ => None,
+        };
+        Ok(Change { event, node, seat, begins })
+    }
+
+    fn plan_dialling(&self, seat: SeatId, asked: Asked) -> Result<Asked, Refusal> {
+        let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).ok_or(Refusal::UnknownSeat)?;
+        if !agent.signed_in() {
+            Err(Refusal::NotSignedIn)
+        } else if !self.offer_fits() || agent.engaged.len() >= usize::from(UNITS_MAX) {
+            Err(Refusal::Limit(LimitKind::Engagements))
+        } else if self.market.tickets_free() == 0 {
+            Err(Refusal::Limit(LimitKind::Tickets))
+        } else if !self.plan.as_ref().is_some_and(|plan| self.lane_set_fits(plan, &asked)) {
+            Err(Refusal::Limit(LimitKind::Lanes))
+        } else {
+            Ok(Asked { preferred: SeatId::NONE, refused: None, ..asked })
+        }
+    }
+
+    /// The seat's claim in a conversation, in any role.
+    fn claim_in(&self, conversation: u32, seat: SeatId) -> Option<u32> {
+        let is_here =
+            |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.conversation == conversation && e.stage.in_service());
+        self.seats.get(self.seat_slot(seat)?)?.engaged.iter().copied().find(is_here)
+    }
+
+    pub(super) fn commit_call(&mut self, slot: u32, id: ConversationId, change: Change) {
+        let Change { event, node, seat, begins } = change;
+        match event {
+            CallEvent::Speech if seat.is_none() => self.item(slot, Item::FromCustomer),
+            CallEvent::Speech => self.add_item(slot, Item::FromSeat { seat }, false),
+            _ => self.item(slot, Item::Call { event, seat }),
+        }
+        match event {
+            CallEvent::Started | CallEvent::Dialled => drop(self.calls.0.insert(id, node)),
+            CallEvent::Ended => drop(self.calls.0.remove(&id)),
+            CallEvent::Unreachable => {
+                if let Some((claim, agent)) = self.claim_in(slot, seat).zip(self.seat_slot(seat)) {
+                    if self.seats.get(agent).is_some_and(|agent| agent.presence == Presence::Ready) {
+                        self.present(agent, Presence::NotResponding);
+                    }
+                    self.give_back(claim, SeatId::NONE);
+                }
+            }
+            _ => {}
+        }
+        if let Some(asked) = begins {
+            self.begin_for(slot, seat, &asked);
+        }
+        self.rearm(slot);
+    }
+
+    /// Begins a contact and assigns it in one step, so that nobody else is offered it.
+    fn begin_for(&mut self, slot: u32, seat: SeatId, asked: &Asked) {
+        self.begin(slot, tidegate_model::input::FirstOwner::Queue, asked);
+        let ticket = self.conversations.get(slot).map_or(NOWHERE, |c| c.ticket);
+        let market = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).map_or(NOWHERE, |agent| agent.market);
+        match self.market.hand_out(TicketSlot(ticket), SeatSlot(market), self.at) {
+            Some(choice) => drop(self.take_choice(Face::Assigned, &choice)),
+            None => self.exit(slot, Exit::Failed),
+        }
+    }
+
+    /// A conversation in memory, as the node of its call sees it. O(guests of the tenant).
+    pub fn call(&self, conversation: ConversationId) -> Option<CallView> {
+        self.call_at(self.conversation_slot(conversation)?)
+    }
+
+    /// Every conversation with a call in progress, and every callback that an agent has accepted. O(calls + callbacks).
+    pub fn calls(&self) -> Vec<CallView> {
+        let is_due = |slot: &&u32| self.conversations.get(**slot).is_some_and(|c| c.owner == Owner::Seat && !self.calls.has(c.id));
+        let callbacks = self.beside.callbacks.keys().filter(is_due).filter_map(|slot| self.call_at(*slot));
+        self.calls.0.keys().filter_map(|conversation| self.call(*conversation)).chain(callbacks).collect()
+    }
+
+    fn call_at(&self, slot: u32) -> Option<CallView> {
+        let c = self.conversations.get(slot)?;
+        let agent = |engagement: u32| {
+            let e = self.engagements.get(engagement)?;
+            let (seat, mut agent) = (self.seats.get(e.seat)?, CallAgent::default());
+            (agent.seat, agent.offer, agent.is_ai) = (seat.id, e.id, seat.is_ai());
+            (agent.has_accepted, agent.role) = (e.stage != Stage::Offered, self.guest_role(engagement));
+            Some(agent)
+        };
+        let own = matches!(c.owner, Owner::Offer | Owner::Seat).then_some(c.engagement);
+        let mut view = CallView::default();
+        (view.conversation, view.account, view.n, view.contact) = (c.id, c.account, c.n, c.contact);
+        view.node = self.calls.0.get(&c.id).copied();
+        view.is_waiting = matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside | Owner::Manual);
+        view.is_callback = self.is_called_back(slot);
+        view.agents = own.into_iter().chain(self.guests_of(slot)).filter_map(agent).collect();
+        Some(view)
+    }
+}

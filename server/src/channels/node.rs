@@ -1,0 +1,79 @@
+//! The node as channels that hold calls see it.
+
+use std::sync::Arc;
+use tidegate_channels::host::Node;
+use tidegate_model::call::CallView;
+use tidegate_model::port::{BoxFuture, PortError};
+use tidegate_model::wire::{Refused, Request, Service, ServiceId};
+use tidegate_model::{CellId, ConversationId, Millis, NodeId, SeatId, TenantId};
+use tidegate_router::cluster::Transport;
+use tidegate_router::node::Cells;
+
+/// How long another node may take to answer.
+const PATIENCE: Millis = Millis(5_000);
+
+pub struct ThisNode {
+    pub cells: Cells,
+    pub transport: Option<Arc<dyn Transport>>,
+}
+
+struct Answers(Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
+
+impl Service for Answers {
+    fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        let answer = (self.0)(request.body);
+        Box::pin(async move { Ok(answer.await) })
+    }
+}
+
+impl Node for ThisNode {
+    fn id(&self) -> NodeId {
+        self.cells.first().cluster().map_or(NodeId::NONE, |cluster| cluster.me())
+    }
+
+    fn is_ready(&self, tenant: TenantId) -> bool {
+        self.cells.of(tenant).is_ready()
+    }
+
+    fn leads(&self, tenant: TenantId) -> bool {
+        self.cells.of(tenant).cluster().is_none_or(|cluster| cluster.leads())
+    }
+
+    fn hears(&self, node: NodeId) -> bool {
+        let is_heard = |cluster: &tidegate_router::cluster::Cluster| {
+            cluster.standings().iter().any(|standing| standing.node == node) && !cluster.silent().contains(&node)
+        };
+        self.cells.first().cluster().is_some_and(is_heard)
+    }
+
+    fn call(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
+        Box::pin(self.cells.of(tenant).query(tenant, move |machine| machine.call(conversation)))
+    }
+
+    fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
+        Box::pin(self.cells.of(tenant).query(tenant, |machine| machine.calls()))
+    }
+
+    fn on_engaged(&self, engaged: Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>) {
+        for cell in self.cells.all() {
+            let engaged = Arc::clone(&engaged);
+            cell.live().on_engaged(move |tenant, conversation| engaged(tenant, conversation));
+        }
+    }
+
+    fn hold_seat(&self, tenant: TenantId, seat: SeatId) {
+        self.cells.of(tenant).cluster().iter().for_each(|cluster| cluster.hold_without_desk(tenant, seat));
+    }
+
+    fn ask(&self, node: NodeId, body: Vec<u8>) -> BoxFuture<Option<Vec<u8>>> {
+        let request = Request { service: ServiceId::Channel, cell: CellId::NONE, body };
+        let asked = self.transport.as_ref().map(|transport| transport.request(node, request, PATIENCE));
+        Box::pin(async move { asked?.await.ok() })
+    }
+
+    fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>) {
+        if let Some(transport) = &self.transport {
+            transport.serve(ServiceId::Channel, Arc::new(Answers(answer)));
+        }
+    }
+}
