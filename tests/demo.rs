@@ -26,6 +26,17 @@ fn play(hours: &str, dir: &Path, more: &[&str]) -> Ran {
 }
 
 #[test]
+fn an_hour_of_sip_calls_balances_and_replays() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let figures: Value =
+        serde_json::from_str(&slice("10-11", dir.path(), &["--voice"]).ends(0, &["real SIP call"]).out).expect("JSON");
+    let exits = figures["exits"].as_object().expect("exits");
+    assert_eq!(exits.values().filter_map(Value::as_u64).sum::<u64>(), rows_in(10), "{exits:?}");
+    assert_eq!([&figures["lost"], &figures["double_assignments"], &figures["parity"]["mismatches"]], [0; 3]);
+    assert!(exits["served"].as_u64() > Some(rows_in(10) / 3), "{exits:?}");
+}
+
+#[test]
 fn the_storms_first_hour_holds_every_promise() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let ran = slice("20-21", dir.path(), &[]).ends(0, &["generated traffic", &format!("1999-05-23: {} contacts", rows_in(20))]);

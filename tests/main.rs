@@ -23,6 +23,7 @@ mod simulate;
 mod staff;
 mod support;
 mod tutorials;
+mod voice;
 mod whatif;
 mod why;
 mod wording;

@@ -101,7 +101,7 @@ function Chats() {
 }
 
 function Row({ chat }) {
-  const last = chat.items.findLast((item) => item.text || item.file);
+  const last = chat.items.findLast((item) => (item.text || item.file) && !["call", "recording", "voicemail"].includes(item.kind));
   const waited = seat.unanswered(chat);
   const risk = seat.risk(chat);
   const state = chat.ended ? t(leftovers(chat).length ? "unsent" : "item-ended") : chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";

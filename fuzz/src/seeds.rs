@@ -8,6 +8,7 @@ use tidegate_exchange::book::template::template;
 use tidegate_exchange::columns::write_table;
 use tidegate_exchange::problem::Language;
 use tidegate_journal::frame::{self, Seal};
+use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::codec;
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::identity::{Evidence, Witness};
@@ -41,6 +42,11 @@ const MAIL: &[u8] = b"From: =?gb2312?B?zfU=?= <a@b.example>\r\nSubject: =?utf-8?
     --m\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n<div><a href=3Da>b=\r\n</a></div>\r\n\
     --m\r\nContent-Type: message/rfc822; name=a.eml\r\nContent-Transfer-Encoding: base64\r\n\r\nVG86IGEKCmI=\r\n--m--\r\n";
 
+const SIP: &str = "INVITE sip:1@a SIP/2.0\r\nv: SIP / 2.0 / UDP [::1] : 5060 ;branch=z9hG4bK1;rport\r\nf: \"W\\\"\" <sip:w@b>\r\n ;tag=1\r\n\
+    To: sip:1@a\r\ni: c\r\nCSeq: 1 INVITE\r\nm: <sip:w@b;lr>;q=1, <tel:+1>\r\nRequire: timer\r\nc: application/sdp\r\nl: 3\r\n\r\nv=0";
+const SDP: &str = "v=0\r\nc=IN IP4 192.0.2.7\r\nm=video 9 RTP/AVP 31\r\nm=audio 4000 RTP/AVP 96 8 101\r\na=rtpmap:96 PCMU/8000\r\n\
+    a=rtpmap:101 telephone-event/8000\r\na=rtcp:4003\r\na=sendonly\r\n";
+
 const TOOL: &str = r#"{"type":"object","required":["a"],"properties":{"a":{"type":["string","null"],"maxLength":3},"b":{"type":"array","items":{"type":"number","minimum":0},"maxItems":2},"c":{"enum":[1,"x"]}}}
 {"a":"好","b":[1.0,2e0],"c":1}"#;
 
@@ -49,6 +55,16 @@ const TOOL: &str = r#"{"type":"object","required":["a"],"properties":{"a":{"type
 pub fn seeds(target: &str) -> Vec<(String, Vec<u8>)> {
     match target {
         "entry_codec" => entries(),
+        "sip_message" => vec![
+            ("invite".into(), SIP.into()),
+            ("response".into(), SIP.replacen("INVITE sip:1@a SIP/2.0", "SIP/2.0 200 OK", 1).into()),
+        ],
+        "sdp_offer" => vec![("held".into(), SDP.into())],
+        "rtp_packet" => vec![("extended".into(), b"\xb1\x80\0\x01\0\0\0\xa0ssrccsrc\xbe\xde\0\x01wordaudio\0\x02".into())],
+        "wav_file" => vec![
+            ("pcm".into(), tidegate_media::wav::pcm(&[1, -2, 300, -32_768], 16_000)),
+            ("mu-law".into(), tidegate_media::wav::mu_law(b"audio")),
+        ],
         "mail_message" => vec![("mixed".into(), MAIL.into())],
         "mail_post" => vec![
             ("form".into(), b"--x\r\nContent-Disposition: form-data; name=\"email\"\r\n\r\nTo: a\r\n--x--".into()),
@@ -434,6 +450,8 @@ fn entries() -> Vec<(String, Vec<u8>)> {
     let mail = tidegate_model::mail::Mail::new(&encoded, "退款".as_bytes());
     let named: Vec<(&str, Input<'_>)> = vec![
         ("mail", inbound(InboundAct::Mail { mail, origin: tidegate_model::mail::Origin::Program, request, retry_minutes: 60 })),
+        ("call", inbound(InboundAct::Call(Call::new(CallEvent::Started, tidegate_model::NodeId(2), SeatId(77), b"+15550123")))),
+        ("voicemail", inbound(InboundAct::Recording { file, is_voicemail: true })),
         ("send-mail", seat(SeatAct::SendMail { claim: ClaimId(6), mail })),
         ("begin-queue", inbound(InboundAct::Begin { with: FirstOwner::Queue, request })),
         ("begin-bot", inbound(InboundAct::Begin { with: FirstOwner::Bot, request })),

@@ -4,3 +4,4 @@ pub mod golden;
 pub mod mail;
 pub mod node;
 pub mod run;
+pub mod sip;

@@ -75,6 +75,7 @@ pub const PARTS: &[Part] = &[
 
     check("release", Nightly, "the release binary plays the day and the week", checks::release),
     tests("upgrade", Nightly, "a rolling upgrade from the released commit under load", suites::upgrade),
+    tests("speech", Nightly, "a spoken call with piper and whisper-tiny", suites::speech),
     tests("repeat", Nightly, "the cluster and browser tests five times in a row", suites::repeat),
     tests("fuzz-timed", Nightly, "each fuzz target for 30 s with a fresh seed; ten million audited inputs", suites::fuzz_timed),
     tests("fuzz-asan", Nightly, "coverage-guided fuzzing under AddressSanitizer", suites::fuzz_asan),

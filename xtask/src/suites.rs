@@ -20,7 +20,7 @@ const UPGRADE: &str = "(package(tidegate) & test(/^serve::cluster::rolling::nigh
 const MODEL_SERVER: &str = "(package(tidegate-model-client) & test(/^real::/))";
 /// What `--quick` leaves out: whole nodes and long simulations.
 const SLOW: &str =
-    "test(/^(serve|contract|rig|why|plan|apart|live|cell|core_rig|tutorials|calibrate_bands|calibrate_bank|demo)::/)";
+    "test(/^(serve|contract|rig|why|plan|apart|live|cell|core_rig|tutorials|calibrate_bands|calibrate_bank|demo|voice)::/)";
 
 /// `cargo xtask test`. Selecting `tidegate-features` too keeps the dependency features of the workspace build.
 pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
@@ -97,6 +97,16 @@ pub fn seeds_channels() -> Result<()> {
 
 pub fn stale_leader() -> Result<()> {
     nextest(&format!("{CLUSTER} & test(::stale::)"), false)?.args(["--profile", "nightly"]).env("TIDEGATE_ROUNDS", "200").run()
+}
+
+/// The speech server downloads its models on its first run.
+pub fn speech() -> Result<()> {
+    tools::apt("curl", "curl")?;
+    let python =
+        tools::venv("speech", "piper-tts==1.8.0 faster-whisper==1.2.1 ctranslate2==4.9.5 onnxruntime==1.32.0")?.join("python");
+    let mut nextest = nextest("(package(tidegate) & test(/^voice::speech::nightly::/))", false)?;
+    nextest.env("TIDEGATE_SPEECH_PYTHON", python).env("TIDEGATE_SPEECH_MODELS", target("verify").join("speech-models"));
+    nextest.args(["--profile", "nightly"]).run()
 }
 
 /// Builds the released commit, unless `TIDEGATE_OLD_RELEASE` names its binary already.

@@ -36,6 +36,7 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
         apt(program, package)?;
     }
     mail_servers()?;
+    telephones()?;
     let python = venv(
         "peers",
         "oidc-provider-mock==0.3.4 rotel==0.0.1a15 pyarrow==26.0.1 openpyxl==3.1.5 wechatpy[cryptography]==1.8.18 \
@@ -76,8 +77,15 @@ fn mail_servers() -> Result<()> {
     if missing.is_empty() { Ok(()) } else { apt_install(&missing.join(" ")) }
 }
 
+fn telephones() -> Result<()> {
+    [("sipp", "sip-tester"), ("baresip", "baresip-core"), ("kamailio", "kamailio")]
+        .into_iter()
+        .try_for_each(|(program, package)| apt(program, package))
+}
+
 pub fn browser() -> Result<()> {
     mail_servers()?;
+    telephones()?;
     apt("chromium", "chromium")?;
     apt("chromedriver", "chromium-driver")?;
     // No program tells whether the font is there. Without it, Chinese text is drawn as boxes.

@@ -225,6 +225,11 @@ impl Config {
         longest.map(|(_, choice)| choice.clone()).unwrap_or_default()
     }
 
+    /// Whether calls are recorded or transcribed. The customer is then told so.
+    pub(crate) fn keeps_calls(&self) -> bool {
+        self.settings.record || self.settings.speech.as_ref().is_some_and(|speech| speech.transcribe_calls)
+    }
+
     fn check_names(&self, policy: &Policy, check: &mut Check<'_>) {
         let settings = &self.settings;
         let queues: Vec<_> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
@@ -261,11 +266,13 @@ impl Config {
             }
             _ => {}
         }
-        if settings.weight == 1 && find(None).is_some_and(|queue| !queue.exclusive) {
-            check.warnings.push((
-                "queue".into(),
-                "an agent with free units is offered a second call; set exclusive = true for this queue".into(),
-            ));
+        let chosen = self.choices().into_iter().filter_map(|(at, choice)| Some((at, Some(choice.queue.as_ref()?))));
+        for (key, name) in chosen.chain([("queue".to_owned(), None)]) {
+            if settings.weight == 1 && find(name).is_some_and(|queue| !queue.exclusive) {
+                check
+                    .warnings
+                    .push((key, "an agent with free units is offered a second call; set exclusive = true for this queue".into()));
+            }
         }
     }
 }

@@ -61,9 +61,8 @@ async fn lines(State(exchange): Shared, headers: HeaderMap) -> Answer {
     let describe = |line: &Arc<Line>| {
         let settings = &line.config.settings;
         let has_phone = settings.phone.iter().any(|phone| phone.seat == agent.seat.0);
-        let transcribes = settings.speech.as_ref().is_some_and(|speech| speech.transcribe_calls);
         json!({
-            "name": settings.name, "dials": !settings.dial.is_empty(), "has_phone": has_phone, "records": settings.record || transcribes,
+            "name": settings.name, "dials": !settings.dial.is_empty(), "has_phone": has_phone, "records": line.config.keeps_calls(),
             "inboxes": settings.click_to_call,
         })
     };

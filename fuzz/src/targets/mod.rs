@@ -16,5 +16,6 @@ pub mod router;
 pub mod security;
 pub mod sim;
 pub mod tenant;
+pub mod voice;
 pub mod wechat;
 pub mod wire;

@@ -222,10 +222,13 @@ impl Faults<'_> {
     fn add_table(&mut self, tenant_at: &Field, table: &Table, check: &Check<'_>) {
         let (section, name) = (table.kind.section(), &check.account.name);
         let locate = |key: &str| {
-            let (key, index) =
-                key.split_once('[').map_or((key, None), |(key, index)| (key, index.trim_end_matches(']').parse().ok()));
-            let at = key.split('.').fold(tenant_at.then(section).at(table.index), |at, key| at.then(key));
-            (index.into_iter().fold(at, |at, index| at.at(index)), format!("{section} \"{name}\".{key}"))
+            let (mut at, mut field) = (tenant_at.then(section).at(table.index), format!("{section} \"{name}\""));
+            for part in key.split('.') {
+                let (key, index) = part.split_once('[').unwrap_or((part, ""));
+                at = index.trim_end_matches(']').parse().into_iter().fold(at.then(key), |at, index| at.at(index));
+                field = format!("{field}.{key}");
+            }
+            (at, field)
         };
         for ((at, field), problem) in check.errors.iter().map(|(key, problem)| (locate(key), problem)) {
             self.add(&at, &field, problem);

@@ -96,6 +96,11 @@ impl Node {
         self.base().trim_start_matches("http://")
     }
 
+    /// `host:port` of its SIP listener.
+    pub fn sip(&self) -> &str {
+        self.line["sip"].as_str().expect("a line")
+    }
+
     /// The token of an agent, in the order of the configuration.
     pub fn agent(&self, at: usize) -> &str {
         self.line["agents"][at]["token"].as_str().expect("an agent")
@@ -122,10 +127,11 @@ impl Node {
     pub async fn say(&self, method: &str, path: &str, body: &str) -> Value {
         let mut stream = TcpStream::connect(self.address()).await.expect("it listens");
         let request = format!(
-            "{method} {path} HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {}\r\nconnection: close\r\nidempotency-key: browser\r\n\
+            "{method} {path} HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {}\r\nconnection: close\r\nidempotency-key: {}\r\n\
              content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
             self.address(),
             self.admin(),
+            std::time::UNIX_EPOCH.elapsed().expect("a time").as_nanos(),
             body.len()
         );
         stream.write_all(request.as_bytes()).await.expect("it reads");

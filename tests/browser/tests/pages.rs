@@ -19,6 +19,7 @@ mod pixel;
 mod strangers;
 mod support;
 mod talk;
+mod voice;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_customer_is_served_by_an_agent_in_another_window() {

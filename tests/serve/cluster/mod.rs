@@ -21,5 +21,6 @@ mod stale;
 pub mod stand;
 mod tokens;
 mod traces;
+mod voice;
 mod webhooks;
 mod wechat;

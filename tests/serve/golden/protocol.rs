@@ -7,6 +7,7 @@
 use axum::body::Bytes;
 use std::collections::BTreeMap;
 use std::path::Path;
+use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::identity::{Evidence, Witness};
@@ -166,6 +167,8 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     actions.extend(Question::ALL.map(|asked| A::Answer { contact: ContactId(45), word: Word::new(asked, 1).expect("in range") }));
     let origins = [Origin::Person, Origin::Program, Origin::Notice, Origin::Agent];
     actions.extend(origins.map(|origin| A::Mail { mail: mail(), origin, request, retry_minutes: 51 }));
+    actions.extend(CallEvent::ALL.iter().map(|event| A::Call(Call::new(*event, tidegate_model::NodeId(52), SeatId(53), BODY))));
+    actions.extend([false, true].map(|is_voicemail| A::Recording { file: FILE, is_voicemail }));
     actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));

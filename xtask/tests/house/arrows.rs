@@ -69,6 +69,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-model-client", &["tidegate-http"]),
     ("tidegate-channels", &["tidegate-http", "tidegate-model"]),
     ("tidegate-email", &["tidegate-channels", "tidegate-http", "tidegate-model"]),
+    ("tidegate-media", &[]),
+    ("tidegate-voice", &["tidegate-answers", "tidegate-channels", "tidegate-http", "tidegate-media", "tidegate-model"]),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),

@@ -59,13 +59,13 @@ impl Call {
 
     /// Cuts a prompt short, but never the consent announcement.
     pub(super) async fn hush(&self) {
-        if !(self.audio.is_in_intro && self.line.config.settings.record) {
+        if !(self.audio.is_in_intro && self.line.config.keeps_calls()) {
             self.room.clear(CUSTOMER).await;
         }
     }
 
     async fn introduce(&mut self, greeting: &str) {
-        let consent = if self.line.config.settings.record { "consent ." } else { "" };
+        let consent = if self.line.config.keeps_calls() { "consent ." } else { "" };
         let mut entries = self.line.config.prompts.play(self.language, &format!("{greeting} {consent}"));
         self.audio.is_in_intro = !entries.is_empty();
         entries.push(Play::Mark(INTRO.to_owned()));

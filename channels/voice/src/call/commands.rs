@@ -65,7 +65,7 @@ impl Call {
             Action::Mute {} | Action::Unmute {} => self.parties[at].is_muted = matches!(action, Action::Mute {}),
             Action::HangUp {} => self.hang_up(agent).await?,
             Action::Key { key } if sound::KEYS.contains(key) => self.relay_key(leg, key).await,
-            Action::Key { .. } => return Ok(Err(Problem::field("/key", "expected 0 to 9, * or #"))),
+            Action::Key { .. } => return Ok(Err(Problem::field("/key", "expected 0 to 9, A to D, * or #"))),
             Action::Dial {} => return Ok(Err(Problem::of("already-open", "this conversation has a call"))),
             _ if agent.role.is_some() => return unfit("only the agent who has the contact can do this"),
             Action::Hold {} | Action::Resume {} => self.hold(seat, matches!(action, Action::Hold {})).await?,

@@ -151,7 +151,8 @@ impl Actor for CallActor {
         let mut log = Log::new(&slot.exchange, tenant, line.account.account, conversation);
         match &origin {
             Origin::Web(_, grant) => (log.account, log.customer) = (grant.account, grant.customer),
-            _ if !number.is_empty() => log.customer = ids::customer(tenant, &number),
+            // Anybody can claim a caller ID, so it must never name a customer who has signed in.
+            _ if !number.is_empty() => log.customer = ids::customer(tenant, &format!("tel:{number}")),
             _ => {}
         }
         let is_web = matches!(origin, Origin::Web(..));

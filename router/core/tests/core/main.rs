@@ -8,6 +8,7 @@ mod answerable;
 mod burst;
 mod callbacks;
 
+mod calls;
 mod effects;
 mod explain;
 mod files;

@@ -1,0 +1,78 @@
+//! Calls in the deciding code: their node, silence, dialling out, and an agent whose audio fails.
+
+use crate::scenario::{Floor, PLAIN, WEB};
+use crate::support::guard;
+use tidegate_core::Tenant;
+use tidegate_model::call::{CALLS_SINCE, Call, CallEvent};
+use tidegate_model::input::{Admin, InboundAct, Input, SeatAct};
+use tidegate_model::output::{Outcome, Presence, Refusal};
+use tidegate_model::record::Exit;
+use tidegate_model::{ConversationId, NodeId, SeatId};
+
+const WEEK: u64 = 7 * 86_400_000;
+
+fn floor(seats: u64) -> Floor {
+    let mut floor = Floor::new(PLAIN, seats);
+    floor.send(&Input::Admin(Admin::Version(CALLS_SINCE)));
+    floor
+}
+
+fn event(floor: &mut Floor, event: CallEvent, node: u64, seat: u64) -> Option<Refusal> {
+    let outcome = floor.customer(WEB, 1, InboundAct::Call(Call::new(event, NodeId(node), SeatId(seat), b"text")));
+    assert_eq!(floor.tenant.check(), Ok(()));
+    if let Outcome::Refused(refusal) = outcome { Some(refusal) } else { None }
+}
+
+#[test]
+fn a_call_is_one_nodes_and_silence_ends_its_contact_only_after_it() {
+    let mut floor = floor(1);
+    assert_eq!(event(&mut floor, CallEvent::Started, 2, 0), None);
+    floor.begin(1);
+    floor.accept(1);
+    let mut snapshot = Vec::new();
+    floor.tenant.snapshot(&mut snapshot);
+    floor.tenant = Tenant::restore(&snapshot, guard()).expect("its own snapshot");
+    assert_eq!(event(&mut floor, CallEvent::Started, 3, 0), Some(Refusal::AlreadyOpen));
+    assert_eq!(event(&mut floor, CallEvent::Ended, 3, 0), Some(Refusal::NotOpen));
+    floor.pass(WEEK);
+    let calls = floor.tenant.calls();
+    assert_eq!((calls.len(), calls[0].node, calls[0].owner().map(|agent| agent.seat)), (1, Some(NodeId(2)), Some(SeatId(1))));
+    assert_eq!(event(&mut floor, CallEvent::Ended, 2, 0), None);
+    floor.pass(WEEK);
+    assert_eq!((floor.exits()[0].exit, floor.tenant.calls().len(), floor.tenant.conversations()), (Exit::TimedOut, 0, 0));
+}
+
+#[test]
+fn late_speech_begins_no_contact_and_older_versions_refuse_calls() {
+    let mut floor = floor(1);
+    assert_eq!((event(&mut floor, CallEvent::Speech, 1, 0), floor.tenant.ledger().offered), (None, 0));
+    let mut older = Floor::new(PLAIN, 1);
+    older.send(&Input::Admin(Admin::Version(CALLS_SINCE - 1)));
+    assert_eq!(event(&mut older, CallEvent::Started, 1, 0), Some(Refusal::Malformed));
+}
+
+#[test]
+fn a_dialled_contact_is_its_agents_even_in_a_pause_and_is_offered_to_nobody() {
+    let mut floor = floor(2);
+    assert_eq!(event(&mut floor, CallEvent::Dialled, 1, 7), Some(Refusal::UnknownSeat));
+    floor.seat(2, SeatAct::Pause { reason: tidegate_model::ReasonName::NONE });
+    assert_eq!(event(&mut floor, CallEvent::Dialled, 1, 2), None);
+    let view = floor.tenant.call(ConversationId(1)).expect("in memory");
+    assert_eq!((view.owner().map(|agent| agent.seat), floor.told(1).len()), (Some(SeatId(2)), self::floor(2).told(1).len()));
+}
+
+#[test]
+fn an_unreachable_agent_loses_the_claim_and_the_caller_stays_ahead() {
+    let mut floor = floor(1);
+    event(&mut floor, CallEvent::Started, 1, 0);
+    let first = floor.begin(1);
+    assert_eq!(event(&mut floor, CallEvent::Unreachable, 1, 1), Some(Refusal::ClaimGone));
+    floor.accept(1);
+    floor.pass(1_000);
+    floor.begin(2);
+    assert_eq!(event(&mut floor, CallEvent::Unreachable, 1, 1), None);
+    let seat = floor.tenant.seat_snapshot(SeatId(1)).expect("in the roster");
+    assert_eq!((seat.presence, seat.claims.len(), seat.offers.len()), (Presence::NotResponding, 0, 0));
+    floor.seat(1, SeatAct::Ready);
+    assert_eq!(floor.open_offers(1)[0].1, first);
+}

@@ -1,0 +1,173 @@
+//! Calls in Chromium, whose fake microphone plays a tone: the desk's softphone, and click-to-call.
+
+#[path = "../../support/sip.rs"]
+mod sip;
+
+use crate::support::{ALT, AWAKE, LIVE, chat, desk, pictures, says, write};
+use serde_json::json;
+use sip::{AGENT, Baresip, CALLER, COLLEAGUE, Listener, SippCaller, tone, wav};
+use tidegate_browser::{Browser, CONFIG, Node, patient};
+
+/// Sends what the page plays through an analyser, and keeps the microphones that it opens.
+const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.prototype, 'srcObject');
+    Object.defineProperty(HTMLMediaElement.prototype, 'srcObject', { ...own, set(stream) {
+        own.set.call(this, stream);
+        if (!stream) return;
+        const context = new AudioContext({ sampleRate: 8000 }), analyser = new AnalyserNode(context, { fftSize: 512, smoothingTimeConstant: 0 });
+        context.createMediaStreamSource(stream).connect(analyser);
+        window.hears = (hertz) => {
+            const levels = new Float32Array(256);
+            analyser.getFloatFrequencyData(levels);
+            return !this.paused && levels[Math.round(hertz * 512 / 8000)] > -55;
+        };
+    } });";
+
+async fn start(keys: &str, tables: &str) -> Node {
+    let line = format!(
+        "\n[[tenant.voice]]\nname = 'hotline'\naccount = 50\nweight = 3\nnumbers = ['+1 555 0100']\nsip.listen = '127.0.0.1:0'\n{keys}\n\
+         [[tenant.voice.trunk]]\naddresses = ['127.0.0.1']\n{tables}\n"
+    );
+    Node::with("127.0.0.1:0", &format!("{CONFIG}{line}"), &patient(), &[]).await
+}
+
+async fn with_microphone(node: &Node, hertz: f32, width: u32) -> Browser {
+    // The tone rises and falls, or Chromium would remove it as noise.
+    let swell = |(at, sample): (usize, i16)| if at % 4_000 < 3_400 { sample } else { 0 };
+    let samples: Vec<_> = tone(hertz, 0..8_000).into_iter().enumerate().map(swell).collect();
+    let file = format!("--use-file-for-fake-audio-capture={}", node.file(&format!("{hertz}.wav"), &wav(&samples)));
+    let flags =
+        ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", "--allow-loopback-in-peer-connection", &file];
+    Browser::start(width, 860, &[AWAKE, &flags, &["--autoplay-policy=no-user-gesture-required"]].concat()).await
+}
+
+async fn ready_desk(node: &Node) -> Browser {
+    let browser = with_microphone(node, AGENT, 1440).await;
+    desk(&browser, node.base(), node.agent(0)).await;
+    browser.run(TAP, vec![]).await;
+    browser.press("#ready").await;
+    browser
+}
+
+async fn accept(browser: &Browser) {
+    browser.until("document.querySelector('.offer .accept:not(:disabled)')").await;
+    browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
+}
+
+async fn hears(browser: &Browser, hertz: f32) {
+    browser.until(&format!("window.hears?.({hertz})")).await;
+}
+
+async fn act(node: &Node, seat: u64, command: serde_json::Value) {
+    let answer = node.say("POST", &format!("/v1/tenants/1/seats/{seat}/commands"), &command.to_string()).await;
+    assert!(answer.get("type").is_none(), "{command}: {answer}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_and_transfer() {
+    let (colleague, dir) = (Baresip::start(COLLEAGUE), tempfile::tempdir().expect("a directory"));
+    let menu = dir.path().join("menu.wav");
+    sip::write_wav(&menu, &tone(300.0, 0..8_000));
+    let tables = format!(
+        "[tenant.voice.menu.main]\nprompt = {menu:?}\ntimeout_s = 60\nkeys.1.queue = 'sales'\n\
+         [[tenant.voice.phone]]\nseat = 2\naddress = 'sip:agent@127.0.0.1:{}'",
+        colleague.port
+    );
+    let node = start("queue = 'support'\nrecord = true", &tables).await;
+    let caller = SippCaller::call(node.sip(), '1');
+    caller.audio.hears_music();
+    let browser = ready_desk(&node).await;
+    browser.until(&says(".offer", "Sales")).await;
+    pictures(&browser, "desk-call-offer").await;
+    accept(&browser).await;
+    let both_hear = async || {
+        browser.until("document.querySelector('.call[data-state=live]')").await;
+        hears(&browser, CALLER).await;
+        caller.audio.hears(&[AGENT]);
+    };
+    both_hear().await;
+    browser.until(&says(".log", "+15550123 Wei")).await;
+    browser.press("#call-keypad").await;
+    pictures(&browser, "desk-call").await;
+
+    browser.press("#call-hold").await;
+    browser.until(&format!("document.querySelector('.call[data-state=held]') && !window.hears({CALLER})")).await;
+    caller.audio.hears_music();
+    browser.press("#call-hold").await;
+    both_hear().await;
+    browser.press("#call-mute").await;
+    caller.audio.hears(&[]);
+    browser.reload().await;
+    browser.until(&format!("{LIVE} && document.querySelector('.call[data-state=live]')")).await;
+    caller.audio.hears(&[AGENT]);
+    browser.run(TAP, vec![]).await;
+
+    act(&node, 2, json!({ "act": "sign_in" })).await;
+    act(&node, 2, json!({ "act": "ready" })).await;
+    browser.keys("body", &format!("{ALT}t")).await;
+    browser.press(".sheet .choices li:nth-child(2) button").await;
+    caller.audio.hears(&[COLLEAGUE]);
+    colleague.hears(&[CALLER]);
+    browser.press(".wrapup button").await;
+    let claim = &node.ask("/v1/tenants/1/seats/2").await["claims"][0]["claim"];
+    act(&node, 2, json!({ "act": "transfer", "claim": claim, "to": { "seat": "1" } })).await;
+    accept(&browser).await;
+    both_hear().await;
+
+    browser.press("#call-hang-up").await;
+    caller.is_hung_up_on();
+    browser.until("document.querySelector('.wrapup')").await;
+    browser.press(".log .play").await;
+    browser.until("document.querySelector('.log audio')?.currentTime > 0").await;
+    pictures(&browser, "desk-call-recording").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_customer_calls_from_the_chat_in_the_same_conversation() {
+    let node = start("click_to_call = ['shop']", "").await;
+    let (agent, customer) = (ready_desk(&node).await, with_microphone(&node, CALLER, 390).await);
+    chat(&customer, node.base()).await;
+    customer.run(TAP, vec![]).await;
+    write(&customer, "May I call?").await;
+    accept(&agent).await;
+    agent.until(&says(".log", "May I call?")).await;
+    customer.press("#call").await;
+    customer.until("document.querySelector('.calling[data-state=live]')").await;
+    agent.until("document.querySelector('#call-answer')").await;
+    assert_eq!(agent.ask("Boolean(window.hears)").await, false, "the agent's microphone stays closed until they answer");
+    pictures(&agent, "desk-call-incoming").await;
+    agent.press("#call-answer").await;
+    hears(&agent, CALLER).await;
+    hears(&customer, AGENT).await;
+    pictures(&customer, "chat-call").await;
+    customer.press("#hang-up").await;
+    agent.until("document.querySelector('.log [data-event=ended]') && !document.querySelector('#call-hang-up')").await;
+    write(&customer, "Thank you.").await;
+    agent.until(&says(".log", "Thank you.")).await;
+    assert_eq!(node.ask("/v1/tenants/1/conversations").await["conversations"].as_array().map(Vec::len), Some(1));
+    agent.end().await;
+    customer.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_desk_that_has_lost_its_microphone_says_so_and_the_call_goes_to_a_colleague() {
+    let colleague = Baresip::start(COLLEAGUE);
+    let node = start("", &format!("[[tenant.voice.phone]]\nseat = 2\naddress = 'sip:agent@127.0.0.1:{}'", colleague.port)).await;
+    let browser = ready_desk(&node).await;
+    browser
+        .until("document.querySelector('main').dataset.presence === 'ready' && !document.querySelector('[data-microphone]')")
+        .await;
+    browser
+        .run("navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotReadableError'))", vec![])
+        .await;
+    let caller = SippCaller::call(node.sip(), '1');
+    browser.until("document.querySelector('.banner[data-microphone=broken]') && !document.querySelector('.offer')").await;
+    pictures(&browser, "desk-no-microphone").await;
+    act(&node, 2, json!({ "act": "sign_in" })).await;
+    act(&node, 2, json!({ "act": "ready" })).await;
+    caller.audio.hears(&[COLLEAGUE]);
+    browser.run("delete navigator.mediaDevices.getUserMedia", vec![]).await;
+    browser.press("#microphone").await;
+    browser.until("!document.querySelector('[data-microphone]')").await;
+    browser.end().await;
+}

@@ -1,0 +1,67 @@
+//! Calls and three nodes: a call stays on its node, whoever leads and wherever its agent's desk is.
+
+use super::stand::Stand;
+use crate::serve::mail::rows;
+use crate::serve::talk::soon;
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, until};
+use crate::voice::phone::Phone;
+use crate::voice::{carrier, dial, line, metric, phones, story};
+use serde_json::json;
+use tidegate_channels::client::DeskEvent;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_outlives_the_leader_and_the_leaders_waiting_caller_is_called_back() {
+    let (mut agent, mut customer) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let mut stand = Stand::with(&line("weight = 3\ndial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri()]))), &[]);
+    let leader = stand.leader();
+    let (second, third) = ((leader + 1) % 3, (leader + 2) % 3);
+    let call = |stand: &Stand, at| {
+        until("a call", || Some(dial(stand.node(at), Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200)).0
+    };
+    let mut desk = stand.node(third).desk("Lin").await;
+    let mut caller = call(&stand, second);
+    agent.answers();
+    caller.hears(&[AGENT]);
+    let _cut = call(&stand, leader);
+    let contacts = |stand: &Stand| rows(|path| stand.get(third, path), "contacts", "contacts");
+    let before = until("both contacts", || Some(contacts(&stand)).filter(|all| all.len() == 2));
+    stand.kill(leader);
+    caller.hears(&[AGENT]);
+    agent.hears(&[CALLER]);
+    let [talking, waiting] = [0, 1].map(|at| before[at]["conversation"].as_str().expect("an id"));
+    let told = |conversation: &str| {
+        story(&rows(|path| stand.get(third, path), &format!("conversations/{conversation}/messages"), "items"))
+    };
+    until("the callback", || (told(waiting)[3..] == ["callback_asked", "ended failed"]).then_some(()));
+    assert_eq!(contacts(&stand)[1]["waiting_since_ms"], before[1]["waiting_since_ms"].as_u64().expect("a time"));
+    // The desk's node passes the command on.
+    let token = stand.node(third).line["agents"][0]["token"].as_str().expect("a token");
+    let command = |action: &str| {
+        let body = json!({ "action": action }).to_string();
+        stand.node(third).admin_request("POST", &format!("/v1/desk/calls/{talking}"), token, "application/json", &body)
+    };
+    assert_eq!(command("hold").status, 200);
+    caller.hears_music();
+    command("merge").problem(409, "unfit");
+    assert_eq!(command("hang_up").status, 200);
+    caller.is_hung_up_on();
+    agent.is_hung_up_on();
+    loop {
+        match soon("the callback's offer", desk.next_event()).await {
+            DeskEvent::WrapUp { claim, .. } => drop(desk.wrap_up(&claim, "sold").await),
+            DeskEvent::Offered(offer) if offer.conversation == waiting => {
+                let _ = soon("accept", desk.accept(&offer.offer)).await;
+                break;
+            }
+            _ => {}
+        }
+    }
+    agent.answers();
+    customer.answers();
+    customer.hears(&[AGENT]);
+    customer.hangs_up();
+    agent.is_hung_up_on();
+    until("the end", || contacts(&stand).is_empty().then_some(()));
+    assert_eq!(metric(&stand.metrics(third), "tidegate_contacts_exited_total{tenant=\"1\",exit=\"served\""), 2);
+    assert_eq!(metric(&stand.metrics(third), "tidegate_contacts_offered_total"), 2);
+}

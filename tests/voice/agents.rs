@@ -1,0 +1,161 @@
+//! What agents and supervisors do in a call, judged by who hears whose tone.
+
+use super::path::played;
+use super::phone::Phone;
+use super::{Centre, phones, prompt, site};
+use crate::serve::configured::Site;
+use crate::serve::talk::{soon, take};
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, compress, frames_with, tone, until};
+use serde_json::json;
+
+#[test]
+fn a_consultation_becomes_a_three_way_call_and_then_a_transfer_without_a_cut() {
+    let mut colleague = Phone::new(COLLEAGUE);
+    let (centre, mut caller, mut agent) = Centre::talking("", Phone::new(AGENT), &[&colleague]);
+    centre.ready(2);
+    centre.act(1, &json!({ "act": "invite", "claim": centre.first(1, "claims")["claim"], "seat": "2", "role": "consult" }));
+    colleague.answers();
+    caller.hears_music();
+    agent.hears(&[COLLEAGUE]);
+    colleague.hears(&[AGENT]);
+    centre.desk(2, &format!("calls/{}", centre.conversation()), &json!({ "action": "resume" })).problem(409, "unfit");
+    centre.desk(3, &format!("calls/{}", centre.conversation()), &json!({ "action": "hang_up" })).problem(409, "claim-gone");
+    centre.control(1, "merge");
+    caller.hears(&[AGENT, COLLEAGUE]);
+    colleague.hears(&[AGENT, CALLER]);
+    centre.control(1, "mute");
+    caller.hears(&[COLLEAGUE]);
+    centre.control(1, "transfer");
+    agent.is_hung_up_on();
+    colleague.hears(&[CALLER]);
+    assert!(!colleague.has("BYE") && !colleague.has("INVITE"));
+    // The phone's own hold key, and its keypad.
+    colleague.invite("", "sendonly");
+    caller.hears_music();
+    colleague.invite("", "sendrecv");
+    caller.hears(&[COLLEAGUE]);
+    colleague.presses("55#");
+    until("three keys", || (caller.keys() == [5, 5, 11]).then_some(()));
+    caller.hangs_up();
+    colleague.is_hung_up_on();
+    let story = [
+        "assigned",
+        "joined",
+        "held",
+        "resumed",
+        "transferred",
+        "queued",
+        "assigned",
+        "held",
+        "resumed",
+        "ended served",
+        "ended customer",
+    ];
+    assert_eq!(centre.told("ended customer")[3..], story);
+    centre.is_clean();
+}
+
+#[test]
+fn a_supervisor_listens_whispers_and_barges_in() {
+    let mut supervisor = Phone::new(SUPERVISOR);
+    let (centre, caller, agent) = Centre::talking("", Phone::new(AGENT), &[&supervisor]);
+    centre.act(2, &json!({ "act": "sign_in" }));
+    for (role, agent_hears, caller_hears) in [
+        ("monitor", &[CALLER][..], &[AGENT][..]),
+        ("whisper", &[CALLER, SUPERVISOR], &[AGENT]),
+        ("barge", &[CALLER, SUPERVISOR], &[AGENT, SUPERVISOR]),
+    ] {
+        centre.act(2, &json!({ "act": "join", "conversation": centre.conversation(), "role": role }));
+        supervisor.answers();
+        supervisor.hears(&[CALLER, AGENT]);
+        agent.hears(agent_hears);
+        caller.hears(caller_hears);
+        assert_eq!(frames_with(&caller.samples(), SUPERVISOR).contains(&true), role == "barge");
+        supervisor.hangs_up();
+        until("the supervisor's leaving", || (centre.seat(2)["claims"] == json!([])).then_some(()));
+    }
+}
+
+#[test]
+fn a_recording_follows_the_consent_leaves_out_the_pause_and_is_encrypted_and_erased() {
+    let mut agent = Phone::new(AGENT);
+    let site = site("record = true\nroute.'*'.queue = 'billing'", &phones(&[agent.uri()]));
+    prompt(&site, "prompts/en/consent", 1_900.0, 1_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    let mut caller = centre.call();
+    agent.answers();
+    caller.hears(&[AGENT]);
+    let (consent, voice) = (frames_with(&caller.samples(), 1_900.0), frames_with(&caller.samples(), AGENT));
+    assert!(
+        consent.iter().filter(|has| **has).count() >= 45
+            && consent.iter().rposition(|has| *has) < voice.iter().position(|has| *has)
+    );
+    centre.control(1, "pause_recording");
+    for hertz in [SUPERVISOR, COLLEAGUE] {
+        caller.audio.wire().hertz = hertz;
+        agent.hears(&[hertz]);
+    }
+    centre.control(1, "resume_recording");
+    agent.hears(&[COLLEAGUE]);
+    caller.hangs_up();
+    agent.is_hung_up_on();
+    let story =
+        ["assigned", "recording_started", "recording_paused", "recording_started", "recording", "ended served", "ended customer"];
+    assert_eq!(centre.told("ended customer")[3..], story);
+    let audio = played(&centre, 1, "recording_started").expect("it is played during the wrap-up");
+    assert_eq!(
+        [CALLER, AGENT, COLLEAGUE, SUPERVISOR].map(|hertz| frames_with(&audio, hertz).contains(&true)),
+        [true, true, true, false]
+    );
+    assert_eq!(played(&centre, 2, "recording_started"), None);
+    let (sound, mut directories) = (compress(0, &audio[audio.len() - 400..][..32]), vec![centre.site.path("data")]);
+    assert!(sound != compress(0, &tone(0.0, 0..32)));
+    while let Some(path) = directories.pop() {
+        directories.extend(std::fs::read_dir(&path).into_iter().flatten().map(|entry| entry.expect("an entry").path()));
+        let bytes = std::fs::read(&path).unwrap_or_default();
+        assert!(
+            ![&sound[..], b"15550123"].iter().any(|secret| bytes.windows(secret.len()).any(|window| window == *secret)),
+            "{path:?}"
+        );
+    }
+    let customer = tidegate_channels::ids::customer(tidegate_model::TenantId(1), "tel:+15550123").0;
+    let erased = centre.node.admin_request(
+        "POST",
+        &format!("/v1/tenants/1/customers/{customer:x}/erase"),
+        Site::ADMIN,
+        "application/json",
+        "{}",
+    );
+    assert_eq!(erased.status, 200, "{}", erased.text);
+    assert_eq!(played(&centre, 1, "recording_started"), None);
+    assert_eq!(centre.items(&centre.conversation())[0]["erased"], true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_parks_the_agents_chat_and_a_busy_phone_passes_it_on() {
+    let (mut agent, mut busy) = (Phone::new(AGENT), Phone::new(0.0));
+    let site = site("", &phones(&[agent.uri(), busy.uri()]));
+    site.edit("policy.toml", "name = \"sales\"", "name = \"sales\"\ninterrupted_by = [\"phone\"]");
+    let centre = Centre::of(site);
+    centre.ready(2);
+    let (caller, invite) = (centre.call(), busy.rings());
+    centre.act(2, &json!({ "act": "pause", "reason": "break" }));
+    let (mut desk, mut customer) = (centre.node.desk("Lin").await, centre.node.customer().await);
+    soon("a message", customer.send_text("Hello")).await;
+    take(&mut desk).await;
+    busy.reply(&invite, "486 Busy Here", "");
+    agent.answers();
+    caller.hears(&[AGENT]);
+    assert_eq!(centre.first(1, "claims")["parked"], "interrupted");
+    agent.hangs_up();
+    until("the chat's return", || centre.first(1, "claims")["parked"].is_null().then_some(()));
+}
+
+#[test]
+fn a_call_that_is_only_transcribed_is_announced_too() {
+    let site = site("speech.url = 'http://127.0.0.1:1/v1'", "");
+    prompt(&site, "prompts/en/consent", 1_900.0, 2_000);
+    let centre = Centre::of(site);
+    centre.call().hears(&[1_900.0]);
+}

@@ -1,0 +1,182 @@
+//! The caller's way: menu, announcements, callback, voicemail, closed hours, and a node that stops.
+
+use super::phone::Phone;
+use super::{Centre, MENU, append, carrier, dial, phones, prompt, site};
+use crate::support::node::signal;
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, expand, frames_with, until};
+use serde_json::json;
+use std::io::{Read, Write};
+use std::time::SystemTime;
+
+const CALLBACK: &str = "dial = ['+1555*']\ncallback_key = '1'";
+
+/// The audio of an item, as an agent's desk gets it.
+pub(super) fn played(centre: &Centre, seat: u64, kind: &str) -> Option<Vec<i16>> {
+    let conversation = centre.conversation();
+    let item = centre.items(&conversation).into_iter().find(|item| item["item"] == kind || item["event"] == kind).expect(kind);
+    let mut stream = std::net::TcpStream::connect(centre.node.address()).expect("connected");
+    let head = format!("host: node\r\nconnection: close\r\nauthorization: Bearer {}", centre.token(seat));
+    write!(stream, "GET /v1/desk/calls/{conversation}/audio/{} HTTP/1.1\r\n{head}\r\n\r\n", item["n"]).expect("sent");
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).expect("read");
+    let start = response.windows(4).position(|window| window == b"RIFF").filter(|_| response.starts_with(b"HTTP/1.1 200"))?;
+    Some(response[start + 58..].iter().map(|byte| expand(0, *byte)).collect())
+}
+
+#[test]
+fn a_key_chooses_language_and_queue_and_the_position_is_announced_in_it() {
+    let menu = "[tenant.voice.menu.main]\nprompt = 'menu.wav'\nkeys.9 = { language = 'zh', queue = 'billing' }";
+    let site = site("route.'1555*'.class = 'gold'", menu);
+    std::fs::create_dir(site.path("prompts/zh")).expect("a directory");
+    let tones = [
+        ("zh/hold", 0.0, 20),
+        ("en/invalid", 3_100.0, 1_000),
+        ("zh/1", 1_900.0, 1_000),
+        ("zh/2", 2_300.0, 1_000),
+        ("zh/position", 0.0, 20),
+    ];
+    tones.into_iter().for_each(|(name, hertz, ms)| prompt(&site, &format!("prompts/{name}"), hertz, ms));
+    let centre = Centre::of(site);
+    let callers = [centre.call(), centre.call()];
+    callers[0].hears(&[MENU]);
+    callers[0].presses("4");
+    callers[0].hears(&[3_100.0]);
+    callers[0].hears(&[MENU]);
+    for (caller, position) in callers.iter().zip([1_900.0, 2_300.0]) {
+        caller.presses("9");
+        caller.hears(&[position]);
+    }
+    callers[0].hears_music();
+    let contact = &centre.contacts()[0];
+    assert_eq!((&contact["queue"], &contact["class"]), (&json!("billing"), &json!("gold")));
+}
+
+#[test]
+fn a_caller_who_presses_nothing_reaches_the_lines_queue() {
+    let site = site("", "[tenant.voice.menu.main]\nprompt = 'menu.wav'\ntimeout_s = 1\nkeys.1.queue = 'billing'");
+    prompt(&site, "menu", MENU, 100);
+    let centre = Centre::of(site);
+    let _caller = centre.call();
+    centre.told("queued");
+    assert_eq!(centre.contacts()[0]["queue"], "phone");
+}
+
+#[test]
+fn a_callback_keeps_its_place_and_is_dialled_until_somebody_answers() {
+    let (mut agent, mut customer) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let centre = Centre::open(CALLBACK, &(carrier(&customer) + &phones(&[agent.uri()])));
+    let mut caller = centre.call();
+    caller.presses("1");
+    caller.is_hung_up_on();
+    let (first, _later) =
+        (centre.conversation(), centre.call_from(Phone { local: "<sip:+44207946@x>;tag=1".into(), ..Phone::new(SUPERVISOR) }));
+    centre.ready(1);
+    let offer = centre.first(1, "offers");
+    assert_eq!(offer["conversation"], first);
+    centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
+    centre.act(1, &json!({ "act": "pause", "reason": "break" }));
+    let ringing = agent.rings();
+    assert!(!customer.has("INVITE"), "the customer is not called before the agent is there");
+    agent.picks_up(&ringing);
+    let invite = customer.rings();
+    assert!(
+        invite.0.starts_with("INVITE sip:+15550123@127.0.0.1") && invite.header("From").starts_with("<sip:+15550100@"),
+        "{}",
+        invite.0
+    );
+    agent.hears(&[425.0]);
+    customer.reply(&invite, "486 Busy Here", "");
+    agent.is_hung_up_on();
+    until("the next attempt", || centre.contacts().iter().all(|contact| contact["state"] == "waiting").then_some(()));
+    centre.ready(1);
+    centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
+    agent.answers();
+    customer.answers();
+    customer.hears(&[AGENT]);
+    agent.hears(&[COLLEAGUE]);
+    agent.hangs_up();
+    customer.is_hung_up_on();
+    let attempt = ["assigned", "started +15550123"];
+    let rest = [
+        &["callback_asked", "ended callback"][..],
+        &attempt,
+        &["callback_missed", "ended busy", "queued"],
+        &attempt,
+        &["answered", "ended served", "ended agent"],
+    ];
+    until("the end", || (super::story(&centre.items(&first))[3..] == rest.concat()).then_some(()));
+}
+
+/// Hours that are closed for the next twelve.
+fn closed(queue: &str) -> String {
+    let hour = (SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_secs() / 3_600 + 13) % 24;
+    format!(
+        "\n[[hours]]\nname = 'night'\nzone = 'UTC'\nopen = {{ mon-sun = '{hour:02}:00-{hour:02}:30' }}\n[[queue]]\nname = 'office'\nhours = 'night'\n{queue}\n"
+    )
+}
+
+#[test]
+fn outside_opening_hours_a_caller_is_told_so_and_counted() {
+    let site = site("route.'*'.queue = 'office'", "[tenant.voice.menu.main]\nprompt = 'menu.wav'\nkeys.1 = {}");
+    append(&site, "policy.toml", &closed("closed = 'refuse'"));
+    prompt(&site, "prompts/en/closed", 1_900.0, 1_000);
+    let centre = Centre::of(site);
+    let mut caller = centre.call();
+    caller.is_hung_up_on();
+    assert!(frames_with(&caller.samples(), 1_900.0).contains(&true) && !frames_with(&caller.samples(), MENU).contains(&true));
+    assert_eq!(centre.told("ended closed")[1..], ["began", "ended refused", "ended closed"]);
+}
+
+#[test]
+fn a_voicemail_becomes_a_contact_that_its_agent_plays_and_calls_back() {
+    let (mut agent, mut customer) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let keys = "route.'*'.queue = 'office'\ndial = ['+1555*']\nvoicemail = { queue = 'billing', length_s = 2 }";
+    let site = site(keys, &(carrier(&customer) + &phones(&[agent.uri()])));
+    append(&site, "policy.toml", &closed("closed = 'refuse'"));
+    ["closed", "voicemail-start", "voicemail-done"].iter().for_each(|name| prompt(&site, &format!("prompts/en/{name}"), 0.0, 20));
+    let centre = Centre::of(site);
+    // One hangs up before the tone.
+    centre.call().hangs_up();
+    assert_eq!(centre.told("ended customer")[1..], ["began", "ended abandoned_with_bot", "ended customer"]);
+    centre.call().is_hung_up_on();
+    assert_eq!(centre.told("ended voicemail")[1..], ["began", "voicemail", "queued", "ended voicemail"]);
+    centre.ready(1);
+    assert_eq!(played(&centre, 1, "voicemail"), None, "not before it is theirs");
+    centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
+    let message = frames_with(&played(&centre, 1, "voicemail").expect("audio"), CALLER);
+    assert!(message.len() == 100 && message.iter().filter(|has| **has).count() > 50, "{message:?}");
+    centre.control(1, "dial");
+    agent.answers();
+    customer.answers();
+    customer.hears(&[AGENT]);
+}
+
+#[test]
+fn after_a_crash_or_a_drain_a_waiting_caller_is_a_callback_and_a_drain_waits_for_calls() {
+    let (mut agent, carrier_side) = (Phone::new(AGENT), Phone::new(0.0));
+    let centre = Centre::open(CALLBACK, &(carrier(&carrier_side) + &phones(&[agent.uri()])));
+    let (_killed, _anonymous) = (centre.call(), dial(&centre.node, Phone::new(0.0), "Privacy: id\r\n"));
+    let since = centre.contacts()[0]["waiting_since_ms"].as_u64().expect("a time");
+    centre.node.kill();
+    let centre = Centre::of(centre.site);
+    assert_eq!(centre.told("ended failed")[3..], ["ended abandoned_waiting", "ended failed"]);
+    let first = centre.conversations().remove(0);
+    until("the callback", || (super::story(&centre.items(&first))[3..] == ["callback_asked", "ended failed"]).then_some(()));
+    assert_eq!(centre.contacts()[0]["waiting_since_ms"], since);
+
+    let (talking, waiting) = (centre.call(), centre.conversation());
+    centre.act(1, &json!({ "act": "sign_in" }));
+    centre.act(1, &json!({ "act": "assign", "conversation": waiting }));
+    agent.answers();
+    let mut waiting = centre.call();
+    signal("TERM", &centre.node.pid());
+    centre.node.says("waits for calls");
+    let (mut late, refusal) = dial(&centre.node, Phone::new(0.0), "");
+    assert_eq!((refusal.status(), late.ask("OPTIONS", "", "").status()), (503, 503));
+    talking.hears(&[AGENT]);
+    agent.hangs_up();
+    signal("TERM", &centre.node.pid());
+    waiting.is_hung_up_on();
+    assert!(centre.node.wait().0.success());
+    assert_eq!(Centre::of(centre.site).told("ended shutdown")[3..], ["callback_asked", "ended shutdown"]);
+}
