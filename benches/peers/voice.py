@@ -302,7 +302,9 @@ def sustains(binary: Path, rate: int, seconds: int) -> bool:
         if sipp.returncode not in (0, 1):
             sys.exit(f"SIPp failed:\n{sipp.stderr}")
         # The node's work after the last response counts too, or a backlog would pass for speed.
-        until("the end of every call", lambda: node.metric('tidegate_queue_length{queue="voice_actors"') == 0, 0.05)
+        # A call that SIPp gave up has no BYE, and ends only at the media timeout.
+        if sipp.returncode == 0:
+            until("the end of every call", lambda: node.metric('tidegate_queue_length{queue="voice_actors"') == 0, 0.05)
         elapsed_s = time.monotonic() - began
         stats = list(csv.DictReader((node.directory / "stats.csv").read_text().splitlines(), delimiter=";"))[-1]
         failed, retransmitted = calls - int(stats["SuccessfulCall(C)"]), int(stats["Retransmissions(C)"])

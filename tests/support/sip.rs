@@ -275,7 +275,7 @@ impl SippCaller {
     }
 
     /// Waits until the node has hung up, and asserts that SIPp saw nothing unexpected.
-    pub fn is_hung_up_on(mut self) {
+    pub fn ends_well(mut self) {
         assert!(until("SIPp's end", || self.sipp.child.try_wait().expect("a status")).success(), "{}", self.sipp.read("messages"));
     }
 }

@@ -56,7 +56,7 @@ fn talk_hold_and_transfer(centre: &Centre, server: &str, [agent, colleague]: &[B
     caller.audio.hears(&[COLLEAGUE]);
     colleague.hears(&[CALLER]);
     centre.control(2, "hang_up");
-    caller.is_hung_up_on();
+    caller.ends_well();
     centre.is_clean();
     centre.told("ended served");
 }

@@ -122,7 +122,7 @@ fn linters() -> Result<[Linter; 5]> {
             checks_types: true,
             command: Box::new(move || {
                 let mut tsc = command(&tsc, "--allowJs --checkJs --strict --noEmit --skipLibCheck --pretty false");
-                tsc.args(["--target", "es2022", "--module", "preserve", "--typeRoots"]).arg(&types);
+                tsc.args(["--target", "es2023", "--module", "preserve", "--typeRoots"]).arg(&types);
                 tsc
             }),
             planted: ("planted.js", "/** @type {number} */\nexport const a = \"text\";\n", "TS2322"),

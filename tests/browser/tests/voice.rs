@@ -114,7 +114,7 @@ async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_
     both_hear().await;
 
     browser.press("#call-hang-up").await;
-    caller.is_hung_up_on();
+    caller.ends_well();
     browser.until("document.querySelector('.wrapup')").await;
     browser.press(".log .play").await;
     browser.until("document.querySelector('.log audio')?.currentTime > 0").await;

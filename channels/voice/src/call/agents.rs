@@ -137,7 +137,7 @@ impl Call {
                 let from = target.with_user(&from).split(';').next().unwrap_or_default().to_owned();
                 Ok(sip::Outgoing { flow: stack.connect(&target).await?, from, to, login, call_id: None })
             };
-            let _ended = me.cast(Msg::Reached(leg, outgoing.await));
+            let _ended = me.cast(Msg::Reached(leg, Box::new(outgoing.await)));
         });
     }
 

@@ -248,7 +248,10 @@ impl Call {
     pub(super) async fn on_due(&mut self) -> Step {
         match self.stage.clone() {
             Stage::Menu(name, tries) => self.enter_menu(name, tries + 1, "").await,
-            Stage::Queue => Ok(self.announce().await),
+            Stage::Queue => {
+                self.announce().await;
+                Ok(())
+            }
             Stage::Dialling(_) => self.end(Cause::NoAnswer).await,
             Stage::Leaving(cause) => self.end(cause).await,
             Stage::Connecting | Stage::Voicemail(_) => Ok(()),

@@ -71,7 +71,7 @@ pub enum Msg {
     Tick,
     Sip(LegId, sip::Event),
     /// The path to a peer that is to be called.
-    Reached(LegId, std::io::Result<sip::Outgoing>),
+    Reached(LegId, Box<std::io::Result<sip::Outgoing>>),
     Media(Event),
     Bot(LegId, bot::Event),
     SpeechFailed(String),
@@ -218,8 +218,11 @@ impl Call {
             Msg::Tick => self.on_tick().await?,
             Msg::Sip(CUSTOMER, event) => self.on_customer(event).await?,
             Msg::Sip(leg, event) => self.on_phone(leg, event).await?,
-            Msg::Reached(leg, outgoing) => self.on_reached(leg, outgoing).await?,
-            Msg::Media(Event::Audio(leg, bytes)) => return Ok(self.tell_bot(leg, bot::Outgoing::Audio(bytes))),
+            Msg::Reached(leg, outgoing) => self.on_reached(leg, *outgoing).await?,
+            Msg::Media(Event::Audio(leg, bytes)) => {
+                self.tell_bot(leg, bot::Outgoing::Audio(bytes));
+                return Ok(());
+            }
             Msg::Media(event) => self.on_media(event).await?,
             Msg::Bot(leg, event) => self.on_bot(leg, event).await?,
             Msg::SpeechFailed(error) => self.on_speech_failed(&error).await?,

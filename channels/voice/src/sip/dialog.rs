@@ -508,7 +508,7 @@ impl Dialog {
     fn stop_serving(&mut self) {
         if let Some(served) = self.served.take() {
             let key = TransactionKey::from_request(&served.request, TransactionRole::Server);
-            let _ended_already = key.map(|key| served.transaction.send(TransactionEvent::Terminate(key)));
+            let _ended_already = key.map(|key| served.transaction.send(TransactionEvent::Terminate(key)).is_err());
         }
     }
 
