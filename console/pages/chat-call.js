@@ -1,4 +1,4 @@
-// Click-to-call on the customer's page. The page loads it only if its inbox has a line.
+// Click-to-call on the customer's page. The page loads it with the first call.
 
 /// <reference path="../types.d.ts" />
 import { html } from "./htm-preact.js";
@@ -12,7 +12,8 @@ let phone;
 let isMuted = false;
 
 /** @param {Page} page */
-async function call({ url, headers, update, note }) {
+export async function call({ url, headers, update, note }) {
+  if (phone && phone.state !== "closed") return;
   /** @param {string} sdp @returns {Promise<string>} */
   const exchange = async (sdp) => {
     const response = await fetch(url, { method: "POST", headers: headers(), body: JSON.stringify({ sdp }) });
@@ -32,9 +33,9 @@ function hangUp({ url, headers }) {
   phone?.close();
 }
 
-/** @param {{ page: Page }} props */
-export function CallButtons({ page }) {
-  if (!phone || phone.state === "closed") return html`<button class="plain" id="call" onClick=${() => call(page)}>${t("call")}</button>`;
+/** @param {Page} page The controls of a call in progress. */
+export function buttons(page) {
+  if (!phone || phone.state === "closed") return undefined;
   const mute = () => (phone?.mute((isMuted = !isMuted)), page.update());
   return html`<span class="calling" role="status" data-state=${phone.state}>${t(`call-${phone.state}`)}</span>
     <button class="plain" id="mute" aria-pressed=${isMuted} onClick=${mute}>${t(isMuted ? "call-unmute" : "call-mute")}</button>

@@ -228,11 +228,17 @@ function item(said) {
 }
 
 const caller = { url: api("call"), headers: bearer, update, note };
-/** Loads the call button, if the inbox has a line. */
+/** Shows the call button, if the inbox has a line. */
 async function offerCall() {
   const said = await fetch(caller.url, { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
-  if (said.available) state.CallButtons = (await import("./chat-call.js")).CallButtons;
+  state.mayCall = said.available;
   update();
+}
+
+/** Most visitors never call, so the softphone is loaded only now. */
+async function startCall() {
+  state.calls = await import("./chat-call.js");
+  state.calls.call(caller);
 }
 
 let hoursTimer;
@@ -390,7 +396,7 @@ function Page() {
     ${first && human_button}
     <header>
       <h1><bdi>${heading()}</bdi></h1>
-      ${state.CallButtons && html`<${state.CallButtons} page=${caller} />`}
+      ${state.calls?.buttons(caller) ?? (state.mayCall && html`<button class="plain" id="call" onClick=${startCall}>${t("call")}</button>`)}
       ${state.facts.elder_mode !== false && html`<button class="plain" id="elder" aria-pressed=${state.elder} onClick=${elder}>${state.elder ? t("elder-off") : t("elder")}</button>`}
       ${bilingual && html`<button class="plain" id="language" onClick=${() => speakNow(language() === "zh" ? "en" : "zh")}>${t("language")}</button>`}
       ${open && html`<button class="plain" id="leave" onClick=${() => ((state.leaving = true), update())}>${t("leave")}</button>`}

@@ -99,8 +99,11 @@ fn weight(page: &str) -> usize {
 
 #[test]
 fn pages_stay_within_their_budget() {
+    // A visitor loads these only by starting a call.
+    let call: usize = ["chat-call.js", "softphone.js"].iter().map(|name| packed(&file(name).served())).sum();
+    assert!(call <= 2_048 && !text("chat.js").contains("from \"./chat-call.js\""), "a call loads {call} bytes");
     for (page, most) in [("chat", CHAT_BYTES_MAX), ("desk", DESK_BYTES_MAX), ("wall", WALL_BYTES_MAX), ("start", WALL_BYTES_MAX)] {
-        let bytes = weight(page);
+        let bytes = weight(page) - if page == "chat" { call } else { 0 };
         println!("{page}: {bytes} bytes packed, both languages; {:?}", loaded(page));
         assert!(bytes <= most, "{page} weighs {bytes} bytes packed with all that it loads; at most {most}");
     }

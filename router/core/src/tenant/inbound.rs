@@ -4,6 +4,7 @@
 //! `Refused(reason)` and is never offered. Bodies are hashed to tell a repeat from a conflict and are otherwise not read.
 
 use super::callback::AGAIN_AFTER;
+use super::content::content_of;
 use super::state::{Conversation, Customer, Extra, NOWHERE, Owner, Step};
 use super::{Delta, Tenant};
 use crate::dedup::Kept;
@@ -13,10 +14,9 @@ use crate::policy::wait;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
 use tidegate_model::call::CALLS_SINCE;
-use tidegate_model::identity::Witness;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::mail::{MAIL_SINCE, Origin};
-use tidegate_model::output::{About, Chain, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
+use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
 use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{ContactRecord, Exit};
@@ -628,8 +628,8 @@ impl Tenant {
         let keeps_live = self.keeps_live();
         let Some(plan) = &self.plan else { return };
         let Some(c) = self.conversations.get_mut(slot) else { return };
-        // Silence ends no order, and no call.
-        let on_call = self.calls.has(c.id).then_some(Timestamp::NEVER);
+        // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
+        let on_call = self.calls.has(c.id).then(|| self.at + Millis(3_600_000));
         let idle = order.or(on_call).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
         let patient = callback.is_some() || order.is_some();
         let deadline = match c.owner {
@@ -728,88 +728,4 @@ pub(super) fn idle_close_after(plan: &Plan, c: &Conversation) -> Millis {
         Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside => plan.classes[usize::from(c.class)].idle_close_after,
         Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.idle_close_after,
     }
-}
-
-/// A hash of what the customer did, bodies included: a repeat has the same, a conflict another.
-/// The thread is part of the content: an id that was used in one conversation is no repetition in another.
-fn content_of(inbound: &Inbound<'_>) -> u32 {
-    let mut chain = Chain::default();
-    chain.word(u64::from(inbound.account.0));
-    chain.wide(inbound.conversation.0);
-    let mut request = |tag: u64, r: &ContactRequest| {
-        chain.word(tag);
-        chain.word(r.queue.0);
-        chain.word(r.class.0);
-        chain.word(r.preferred.0);
-        for t in r.tags {
-            chain.word(t.0);
-        }
-        for (skill, level) in r.skills {
-            chain.word(skill.0);
-            chain.word(u64::from(level.0));
-        }
-    };
-    match &inbound.act {
-        InboundAct::Begin { with: FirstOwner::Bot, request: r } => request(1, r),
-        InboundAct::Begin { with: FirstOwner::Queue, request: r } => request(2, r),
-        InboundAct::RequestAgent { request: r } => request(3, r),
-        // However late it is when it comes again, it is the same message.
-        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => {
-            chain.word(4);
-            chain.bytes(body);
-        }
-        InboundAct::File { file, .. } => {
-            chain.word(6);
-            file.fold(&mut chain);
-        }
-        InboundAct::CallBack { after } => {
-            chain.word(7);
-            chain.word(after.0);
-        }
-        InboundAct::Address { address } => {
-            chain.word(8);
-            chain.bytes(address);
-        }
-        InboundAct::Answer { contact, word } => {
-            chain.word(9);
-            chain.word(contact.0);
-            chain.word(u64::from(word.code()));
-        }
-        InboundAct::Prove { identity, by, witness } => {
-            chain.word(20);
-            chain.wide(identity.0);
-            chain.word((*by as u64) << 1 | u64::from(*witness == Witness::Platform));
-        }
-        InboundAct::Undelivered { n, why } => {
-            chain.word(22);
-            chain.word(u64::from(*n) << 8 | *why as u64);
-        }
-        InboundAct::Flag { rule, gravity, shows: [first, second] } => {
-            chain.word(24);
-            chain.word(rule.0);
-            chain.word(*gravity as u64);
-            chain.word(u64::from(*first) << 32 | u64::from(*second));
-        }
-        InboundAct::Explain { of, about, body } => {
-            chain.word(23);
-            chain.word(u64::from(*of) << 8 | *about as u64);
-            chain.bytes(body);
-        }
-        InboundAct::Disprove { identity } => {
-            chain.word(21);
-            chain.wide(identity.0);
-        }
-        // The event id covers the message. Its stored file and its request differ from one delivery to the next.
-        InboundAct::Mail { .. } => chain.word(30),
-        InboundAct::Call(call) => {
-            chain.word(31 | (call.event as u64) << 8);
-            chain.word(call.seat.0);
-        }
-        InboundAct::Recording { file, .. } => {
-            chain.word(32);
-            chain.bytes(&file.hash.0);
-        }
-        _ => chain.word(5),
-    }
-    (chain.0 >> 32) as u32
 }

@@ -17,6 +17,7 @@ mod browse;
 mod call;
 mod callback;
 mod capacity;
+mod content;
 mod digest;
 mod explain;
 mod guests;
