@@ -15,7 +15,8 @@ use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
 const QUESTION: &str = "When will my order ship?";
-const SENTENCES: [(f32, &str); 3] = [(CALLER, QUESTION), (SUPERVISOR, "Agent, please."), (AGENT, "Hello, this is Lin.")];
+const SENTENCES: [(f32, &str); 4] =
+    [(1_100.0, "Is Jupiter striped?"), (CALLER, QUESTION), (SUPERVISOR, "Agent, please."), (AGENT, "Hello, this is Lin.")];
 const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n\
                          [[queue]]\nname = 'people'\noffer_timeout = '60s'\n[[queue.step]]\nname = 'people'\nwho = 'not ai'\n";
 
@@ -71,11 +72,14 @@ async fn the_ai_agent_answers_aloud_is_interrupted_and_hands_over_with_the_trans
     centre.ready(1);
     let caller = centre.call_from(Phone::new(0.0));
     caller.hears(&[1_900.0]);
+    says(&caller, 1_100.0);
+    until("the advice", || said.lock().expect("not poisoned").concat().contains("Or say \"agent\"").then_some(()));
+    let first = std::mem::take(&mut *said.lock().expect("not poisoned"));
+    assert_eq!(first[0], "I am not sure about that.", "no label, and no second greeting");
     says(&caller, CALLER);
-    caller.hears(&[COLLEAGUE]);
     let answer = "Orders leave within 48 hours of payment; pre-orders on the date shown on their page.";
     until("the answer", || said.lock().expect("not poisoned").contains(&answer.to_owned()).then_some(()));
-    assert!(!said.lock().expect("not poisoned").concat().contains("[Assistant]"));
+    caller.hears(&[COLLEAGUE]);
     // Several seconds of speech are queued. The caller's own samples are the clock.
     let before = caller.samples().len();
     says(&caller, SUPERVISOR);
@@ -89,7 +93,7 @@ async fn the_ai_agent_answers_aloud_is_interrupted_and_hands_over_with_the_trans
     });
     let story = centre.told("from_seat Hello, this is Lin.");
     let heard: Vec<_> = story.iter().filter_map(|line| line.strip_prefix("from_customer ")).collect();
-    assert!(heard == [QUESTION, "Agent, please."] && story.contains(&"handed_over".to_owned()), "{story:?}");
+    assert!(heard[1..] == [QUESTION, "Agent, please."] && story.contains(&"handed_over".to_owned()), "{story:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -224,18 +228,19 @@ mod nightly {
         };
         listen(0);
         let before = caller.samples().len();
-        caller.audio.wire().speech = spoken(QUESTION);
+        caller.audio.wire().speech = spoken("How much is delivery?");
         let file = server.dir.path().join("heard.wav");
-        let heard = until("the answer", || {
+        until("the answer", || {
             std::fs::write(&file, wav(&listen(before))).expect("written");
             let text =
                 ask(&["-F", &format!("file=@{}", file.display()), "-F", "model=tiny", "-F", "language=en"], "transcriptions");
-            Some(String::from_utf8_lossy(&text).into_owned()).filter(|text| text.contains("48 hours"))
+            let text = String::from_utf8_lossy(&text);
+            println!("the caller heard {text} of {:?}", crate::voice::story(&centre.items(&centre.conversation())));
+            text.contains("is free from").then_some(())
         });
-        println!("the caller heard {heard}");
         caller.audio.wire().speech = spoken("Agent, please.");
         agent.answers();
         let story = centre.told("handed_over").join("\n").to_lowercase();
-        assert!(story.contains("from_customer when will my order ship") && story.contains("from_customer agent"), "{story}");
+        assert!(story.contains("from_customer how much is delivery") && story.contains("from_customer agent"), "{story}");
     }
 }

@@ -10,6 +10,7 @@ use crate::mind::{BEFORE_MAX, Fault, Line, Modes, Question, Reply, Speaker};
 use std::collections::VecDeque;
 use tidegate_answers::dialogue::{Dialogue, LABELS, Patience, Reason, Turn, handed_over};
 use tidegate_answers::signals::{Language, Signals};
+use tidegate_model::call::CallEvent;
 use tidegate_model::output::{HandOver, Item};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, SeatId, Timestamp};
@@ -82,6 +83,7 @@ pub(crate) struct Talk {
     mail_is_automatic: Option<bool>,
     /// The conversation has had a call.
     has_called: bool,
+    is_on_call: bool,
     /// The caller has hung up and expects a call, which only a person makes.
     awaits_call: bool,
     /// Messages without an answer.
@@ -117,6 +119,7 @@ impl Talk {
             marked: None,
             mail_is_automatic: None,
             has_called: false,
+            is_on_call: false,
             awaits_call: false,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
@@ -176,7 +179,8 @@ impl Talk {
                 self.lost();
             }
             Item::Mail { seat: SeatId::NONE, automatic } => self.mail_is_automatic = Some(automatic),
-            Item::Call { event, .. } if event.starts() => self.has_called = true,
+            Item::Call { event, .. } if event.starts() => (self.has_called, self.is_on_call) = (true, true),
+            Item::Call { event: CallEvent::Ended, .. } => self.is_on_call = false,
             Item::Recording { is_voicemail: true } => self.awaits_call = true,
             Item::CallbackAsked { .. } => self.awaits_call = self.has_called,
             Item::FromCustomer => {
@@ -294,7 +298,7 @@ impl Talk {
             return match self.greeting.take_if(|_| self.is_back) {
                 Some(greeting) => {
                     self.is_back = false;
-                    self.deeds.push_back(Deed::Say(greeting));
+                    self.say(greeting);
                     self.next()
                 }
                 None => Wants::Nothing,
@@ -375,10 +379,19 @@ impl Talk {
         }
     }
 
+    /// A caller cannot type.
+    fn say(&mut self, mut text: String) {
+        if self.is_on_call {
+            text = text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”");
+        }
+        self.deeds.push_back(Deed::Say(text));
+    }
+
     fn turn(&mut self, turn: Turn) {
         match turn {
             Turn::Say { text, .. } => {
-                let text = match self.greeting.take() {
+                // On a call, the line has introduced the AI agent already.
+                let text = match self.greeting.take().filter(|_| !self.is_on_call) {
                     // One message has one label.
                     Some(greeting) => {
                         let bare = LABELS.iter().find_map(|label| text.strip_prefix(label)).unwrap_or(&text);
@@ -387,7 +400,7 @@ impl Talk {
                     None => text,
                 };
                 self.is_back = false;
-                self.deeds.push_back(Deed::Say(text));
+                self.say(text);
             }
             Turn::HandOver { reason, skill, text, summary } => {
                 self.deeds.push_back(Deed::Summary(summary));
