@@ -38,7 +38,7 @@ fn a_check_names_the_cause_of_each_failure() {
 #[test]
 fn faults_in_the_configuration_name_their_key() {
     for (more, key) in [
-        ("route = [{ queue = 'nope' }]", "route: unknown name"),
+        ("route = [{ queue = 'nope' }]", "route.queue: unknown name"),
         ("imap.server = 'imaps://a.example'", "password_file"),
         ("send.retry_hours = 9000", "retry_hours"),
     ] {
