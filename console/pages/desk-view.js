@@ -41,9 +41,12 @@ export function SignIn() {
 export function Desk() {
   const state = seat.link.state;
   if (state === "replaced" || state === "refused") return html`<${Gone} state=${state} />`;
+  // Each banner has a place of its own. If they shared one, its siblings would be moved and the text field would lose the focus.
+  const isCut = ["reconnecting", "offline", "stale"].includes(state);
   return html`<main class="desk" data-link=${state} data-presence=${seat.presence} data-chats=${seat.chats.size}>
     <${Top} state=${state} />
-    ${["reconnecting", "offline", "stale"].includes(state) ? html`<div class="banner" data-state=${state} role="alert">${t(`banner-${state}`)}</div>` : html`<${MicrophoneBanner} />`}
+    ${isCut && html`<div class="banner" data-state=${state} role="alert">${t(`banner-${state}`)}</div>`}
+    ${!isCut && html`<${MicrophoneBanner} />`}
     <${Chats} />
     <section class="middle">
       <${Offers} />
