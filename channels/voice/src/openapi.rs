@@ -20,7 +20,8 @@ fn route(method: HttpMethod, path: &'static str, id: &'static str, summary: &'st
 
 /// Adds the routes to the channels' document.
 pub fn describe(document: &mut OpenApi) {
-    let sdp = || ("sdp", true, prose(1, BODY_BYTES_MAX));
+    // The rest of the body is for the other fields, and for escaped line ends.
+    let sdp = || ("sdp", true, prose(1, BODY_BYTES_MAX / 2));
     let plain = ["mute", "unmute", "hold", "resume", "merge", "transfer", "pause_recording", "resume_recording", "hang_up", "dial"];
     let action = one_of(vec![
         object(&[("action", true, words(&["connect"])), sdp()]),
