@@ -71,6 +71,16 @@ pub trait Ingress: Send + Sync + 'static {
         Box::pin(async move { accepted.await.map(drop) })
     }
 
+    /// Admission control: call it before doing any work for a customer who may be new, and only once for each attempt.
+    /// A conversation with an open contact is always admitted; pass `ConversationId::NONE` if it is not known yet. Must not block.
+    ///
+    /// # Errors
+    /// The node is overloaded; the customer should retry after this delay.
+    fn admit(&self, tenant: TenantId, account: AccountId, conversation: ConversationId) -> Result<(), Millis> {
+        let _ = (tenant, account, conversation);
+        Ok(())
+    }
+
     /// Transcript items after number `after`, at most `max`, oldest first, with bodies.
     fn transcript(
         &self,

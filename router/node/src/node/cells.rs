@@ -20,6 +20,7 @@ use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
     SeatSnapshot, SeatStatus, Standing, TranscriptItem, Watch,
 };
+use tidegate_model::time::Millis;
 
 /// See the module head. Cheap to clone.
 #[derive(Clone)]
@@ -121,6 +122,7 @@ macro_rules! by_tenant {
 by_tenant!(Ingress {
     accept(inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>>;
     commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
+    admit(account: AccountId, conversation: ConversationId) -> Result<(), Millis>;
     transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
     catch_up() -> BoxFuture<Result<(), PortError>>;
     logic_version() -> BoxFuture<Result<u32, PortError>>;
