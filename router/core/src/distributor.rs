@@ -12,9 +12,10 @@
 
 use crate::liveness::{self, Agents, Holds};
 use crate::policy::capacity::{Capacity, Doing, Held};
+use crate::policy::peak::Peak;
 use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
-use crate::policy::{Options, PolicyFault};
+use crate::policy::{Options, PeakAction, PeakOffer, PeakPlan, PolicyFault};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use thiserror::Error;
@@ -22,7 +23,7 @@ use tidegate_matcher::market::{
     Choice, Exclusions, LaneId, Market, MarketLimits, Place, SeatSlot, Selected, Skill, TicketSlot, TicketSpec,
 };
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy};
-use tidegate_model::{ClassName, ContactId, Level, QueueName, SeatId, SkillName, Timestamp};
+use tidegate_model::{ClassName, ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
 
 /// A kind of request: queue, class, weight and extra skills, with its lanes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -71,6 +72,9 @@ struct Lanes {
     lanes: Vec<[u16; 2]>,
     /// The same request in its queue's overflow.
     overflow: Option<u32>,
+    extra: Vec<(SkillName, Level)>,
+    /// The same request in the queues that peak plans have diverted it to.
+    diverted: Vec<Kind>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -111,6 +115,7 @@ pub struct Distributor {
     exclusions: liveness::Exclusions,
     holds: Holds,
     looks: VecDeque<Look>,
+    peak: Peak,
 }
 
 impl Agents for Distributor {
@@ -144,13 +149,65 @@ impl Distributor {
         let mut market = Market::new(limits);
         market.set_rule(plan::rule_of(&plan.policy));
         let queue_lengths = alloc::vec![0; plan.queues.len()];
-        let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks) = Default::default();
-        Ok(Self { plan, market, kinds, standing, queue_lengths, desks, seat_units, ai_agents, exclusions, holds, looks })
+        let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks, peak) = Default::default();
+        Ok(Self { plan, market, kinds, standing, queue_lengths, desks, seat_units, ai_agents, exclusions, holds, looks, peak })
     }
 
     /// Replaces the default options of the policy.
     pub fn set_options(&mut self, options: Options) {
         self.plan.set_options(options);
+    }
+
+    /// Gives it the policy's peak plans. They start switched off.
+    pub fn set_peak_plans(&mut self, plans: Vec<PeakPlan>, now: Timestamp) {
+        self.peak.replace(plans, now);
+    }
+
+    /// Switches a peak plan on for this long, or off for zero. An unknown name changes nothing.
+    pub fn switch_peak_plan(&mut self, name: &str, lasts: Millis, now: Timestamp) {
+        if let Some(plan) = self.peak.find(tidegate_model::name::symbol(name)) {
+            self.peak.switch(plan, lasts, now);
+        }
+    }
+
+    /// The kind to [`enqueue`](Self::enqueue) a new contact as, if a peak plan diverts it. Transfers are not diverted.
+    pub fn divert(&mut self, kind: Kind, now: Timestamp) -> Option<(Kind, PeakAction)> {
+        let queue = self.entered(kind, now)?;
+        let own = &self.kinds[kind.0 as usize];
+        let needs_skills = own.extra.iter().any(|(skill, _)| !skill.is_none());
+        let (to, action) = self.peak.divert(&self.plan, (queue, own.class), needs_skills, &self.queue_lengths, now)?;
+        if let Some(known) = own.diverted.iter().find(|other| self.kinds[other.0 as usize].queue == to) {
+            return Some((*known, action));
+        }
+        let (class, weight, extra) = (own.class, own.weight, own.extra.clone());
+        let new = self.kind_of(to, class, weight, &extra).ok()?;
+        self.kinds[kind.0 as usize].diverted.push(new);
+        Some((new, action))
+    }
+
+    /// What peak plans offer a contact of this kind. Ask just before it is enqueued.
+    #[inline]
+    pub fn peak_offer(&self, kind: Kind, now: Timestamp) -> Option<PeakOffer> {
+        if self.peak.is_empty() {
+            return None;
+        }
+        let queue = usize::from(self.entered(kind, now)?);
+        self.peak.offer(self.plan.queues[queue].name, self.queue_lengths[queue], now)
+    }
+
+    /// The queue that a request enters now: its own, or an overflow.
+    #[inline(always)]
+    fn entered(&self, kind: Kind, now: Timestamp) -> Option<u16> {
+        self.plan.door(self.kinds[kind.0 as usize].queue, now, |q| self.queue_lengths[usize::from(q)]).ok()
+    }
+
+    /// Counts an offer towards the pace of its queue.
+    #[inline]
+    fn count_offer(&mut self, ticket: TicketSlot, now: Timestamp) {
+        if !self.peak.is_empty() {
+            let queue = self.kinds[self.standing[ticket.0 as usize].kind as usize].queue;
+            self.peak.offered(self.plan.queues[usize::from(queue)].name, now);
+        }
     }
 
     /// Makes a kind of request known; the class is the policy's default for [`ClassName::NONE`]. Call it before contacts come:
@@ -187,7 +244,7 @@ impl Distributor {
             };
             lanes.push([pinned(&normal).ok_or(KindError::Lanes)?, pinned(&overdue).ok_or(KindError::Lanes)?]);
         }
-        self.kinds.push(Lanes { queue, class, weight, lanes, overflow });
+        self.kinds.push(Lanes { queue, class, weight, lanes, overflow, extra: extra.to_vec(), diverted: Vec::new() });
         Ok(Kind((self.kinds.len() - 1) as u32))
     }
 
@@ -382,13 +439,14 @@ impl Distributor {
         excluded: Option<SeatId>,
         now: Timestamp,
     ) -> Option<TicketSlot> {
-        let entered = self.plan.door(self.kinds[kind.0 as usize].queue, now, |q| self.queue_lengths[usize::from(q)]).ok()?;
+        let entered = self.entered(kind, now)?;
         let mut kind = kind.0;
         while self.kinds[kind as usize].queue != entered {
             kind = self.kinds[kind as usize].overflow?;
         }
         let lanes = &self.kinds[kind as usize];
         let queue = &self.plan.queues[usize::from(lanes.queue)];
+        self.peak.enters(queue.name, self.queue_lengths[usize::from(lanes.queue)], now);
         self.queue_lengths[usize::from(lanes.queue)] += 1;
         let step = wait::step_from(&queue.steps, &lanes.lanes, &self.market, 0, |lender| self.spares(lender, now));
         let ticket = self.market.ticket_insert(TicketSpec {
@@ -484,6 +542,7 @@ impl Distributor {
 
     /// The offer of a choice goes out: the contact stands in no lane, the seat's units are taken.
     pub fn offer(&mut self, choice: &Choice, now: Timestamp) {
+        self.count_offer(choice.ticket, now);
         let units = self.units(choice.ticket);
         self.market.ticket_hold(choice.ticket);
         self.market.seat_take(choice.seat, units, now);
@@ -509,6 +568,7 @@ impl Distributor {
     /// An offer that is accepted at once.
     #[inline]
     pub fn assign(&mut self, choice: &Choice, now: Timestamp) {
+        self.count_offer(choice.ticket, now);
         let units = self.units(choice.ticket);
         if self.parks() {
             self.market.seat_take(choice.seat, units, now);

@@ -6,7 +6,7 @@
 pub(crate) mod v1;
 pub(crate) mod v2;
 
-use crate::policy::Options;
+use crate::policy::{Options, PeakPlan, peak};
 use alloc::vec::Vec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -22,6 +22,8 @@ const POLICY: u8 = 3;
 const POLICY_WITH_OPTIONS: u8 = 4;
 /// The same form, for a policy with deadlines in opening hours.
 const POLICY_IN_OPENING_HOURS: u8 = 5;
+/// Version 4, then whether deadlines run in opening hours, then the peak plans. Written only when there are any.
+const POLICY_WITH_PEAK_PLANS: u8 = 6;
 /// Longest payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
 
@@ -58,6 +60,13 @@ pub(crate) fn policy_with_options(policy: &Policy, options: Options) -> Vec<u8> 
     if options == Options::default() { encode(POLICY, policy) } else { encode(version, &(policy, options)) }
 }
 
+pub(crate) fn policy_with_peak_plans(policy: &Policy, options: Options, plans: &[PeakPlan]) -> Vec<u8> {
+    if plans.is_empty() {
+        return policy_with_options(policy, options);
+    }
+    encode(POLICY_WITH_PEAK_PLANS, &(policy, options, options.deadlines_in_opening_hours, plans))
+}
+
 /// Reads `Admin::Agent`; `None` for anything that is not one.
 pub fn read_agent(bytes: &[u8]) -> Option<AgentProfile> {
     decode(AGENT, bytes)
@@ -91,7 +100,19 @@ pub fn read_policy_with_options(bytes: &[u8]) -> Option<(Policy, Options)> {
             let (policy, options): (Policy, Options) = decode(POLICY_IN_OPENING_HOURS, bytes)?;
             return options.is_valid().then_some((policy, Options { deadlines_in_opening_hours: true, ..options }));
         }
+        POLICY_WITH_PEAK_PLANS => return read_policy_with_peak_plans(bytes).map(|(policy, options, _)| (policy, options)),
         _ => decode(POLICY, bytes),
     };
     Some((policy?, Options::default()))
+}
+
+/// Reads `Admin::Policy` with its options and peak plans.
+pub fn read_policy_with_peak_plans(bytes: &[u8]) -> Option<(Policy, Options, Vec<PeakPlan>)> {
+    if bytes.first() != Some(&POLICY_WITH_PEAK_PLANS) {
+        return read_policy_with_options(bytes).map(|(policy, options)| (policy, options, Vec::new()));
+    }
+    let (policy, options, deadlines_in_opening_hours, plans): (Policy, Options, bool, Vec<PeakPlan>) =
+        decode(POLICY_WITH_PEAK_PLANS, bytes)?;
+    let is_valid = options.is_valid() && !plans.is_empty() && peak::check(&plans, &policy).is_ok();
+    is_valid.then_some((policy, Options { deadlines_in_opening_hours, ..options }, plans))
 }

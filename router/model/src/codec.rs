@@ -138,6 +138,7 @@ mod kind {
     pub const ACCOUNT: u8 = 50;
     pub const LIMITS: u8 = 51;
     pub const VERSION: u8 = 52;
+    pub const PEAK_PLAN: u8 = 54;
     pub const NAMES: u8 = 55;
     // Seats' acts go on here.
     pub const TIME_OUT: u8 = 56;
@@ -431,6 +432,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 }
             }
             Admin::Version(version) => w.head(tenant, kind::VERSION, 0, 0, 0, u64::from(*version)),
+            Admin::PeakPlan { name, lasts } => w.head(tenant, kind::PEAK_PLAN, 0, u128::from(name.0), 0, lasts.0),
             Admin::Names { names } => {
                 w.head(tenant, kind::NAMES, 0, 0, 0, 0);
                 w.out.extend_from_slice(names);
@@ -592,6 +594,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             pending_inputs: r.u32()?,
             fuel: r.u32()?,
         })),
+        kind::PEAK_PLAN => Input::Admin(Admin::PeakPlan { name: ReasonName(narrow(key)?), lasts: Millis(argument) }),
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

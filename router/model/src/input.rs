@@ -468,6 +468,13 @@ pub enum Admin<'a> {
         /// At most [`REQUEST_SKILLS_MAX`] names in UTF-8, separated by the byte `0xff`.
         names: &'a [u8],
     },
+    /// Switches one of the policy's peak plans on or off. From version 7 on.
+    PeakPlan {
+        /// The plan's name.
+        name: ReasonName,
+        /// For how long from this entry's log time; zero switches it off.
+        lasts: Millis,
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

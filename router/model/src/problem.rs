@@ -675,6 +675,13 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Remove it; `detail` lists the valid parameters.", "删除该参数；可用参数见 `detail`。"],
     ),
     row(
+        "unknown-peak-plan",
+        404,
+        ["No such peak plan", "没有该预案"],
+        ["The active policy has no peak plan of this name.", "生效策略中没有该名称的预案。"],
+        ["List the peak plans, or add this one to the policy.", "请查看预案列表，或在策略中添加该预案。"],
+    ),
+    row(
         "unknown-policy",
         404,
         ["No policy to show", "没有可显示的策略"],

@@ -8,7 +8,7 @@ use super::play::{Floor, Happened, kind};
 use crate::kernel::EntryId;
 use crate::report::Passage;
 use crate::workload::whole_ms;
-use tidegate_core::distributor::{Look, Waits};
+use tidegate_core::distributor::{Kind, Look, Waits};
 use tidegate_matcher::market::{Choice, TicketSlot};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp};
@@ -61,7 +61,12 @@ impl Floor<'_> {
 
     #[inline]
     fn begins(&mut self, slot: u32, now: u64) {
-        if self.takes_trunk(slot, now) && (self.setup.pools.is_empty() || !self.bot_takes(slot, now)) {
+        if !self.takes_trunk(slot, now) {
+            return;
+        }
+        if !self.setup.peak_plans.is_empty() {
+            self.begins_with_plans(slot, now);
+        } else if self.setup.pools.is_empty() || !self.bot_takes(slot, now) {
             self.asks(slot, None, now);
         }
     }
@@ -69,13 +74,19 @@ impl Floor<'_> {
     /// A contact asks for an agent, or asks anew after a transfer.
     #[inline]
     pub(super) fn asks(&mut self, slot: u32, excluded: Option<SeatId>, now: u64) {
+        self.asks_as(slot, self.coming[usize::from(self.contacts[slot as usize].demand)].kind, excluded, now);
+    }
+
+    #[inline]
+    pub(super) fn asks_as(&mut self, slot: u32, request: Kind, excluded: Option<SeatId>, now: u64) {
         let contact = &mut self.contacts[slot as usize];
         if contact.asked == u64::MAX {
             contact.asked = now;
         }
         let (asked, number, d) = (Timestamp(contact.asked), ContactId(contact.number), usize::from(contact.demand));
         self.tell(Happened::Asks { at_ms: now, contact: number.0, demand: d as u32 });
-        let Some(ticket) = self.distributor.enqueue(self.coming[d].kind, number, asked, excluded, Timestamp(now)) else {
+        let offer = self.distributor.peak_offer(request, Timestamp(now));
+        let Some(ticket) = self.distributor.enqueue(request, number, asked, excluded, Timestamp(now)) else {
             self.contacts[slot as usize].left_queue = now;
             self.exits(slot, Exit::Refused(QUEUE_FULL), now);
             return self.forget(slot);
@@ -90,6 +101,9 @@ impl Floor<'_> {
         if self.finds_seat(ticket, now) {
             return;
         }
+        if offer.is_some() {
+            self.hears_offer(slot, ticket, now);
+        }
         let contact = &mut self.contacts[slot as usize];
         contact.waits_in_area = true;
         self.queues[usize::from(contact.came_as)].up(now);
@@ -100,6 +114,7 @@ impl Floor<'_> {
         if let Some(callback) = &self.setup.demands[d].callback
             && contact.fate.takes_callback
             && !contact.had_agent
+            && !contact.called_back
         {
             contact.call = self.agenda.schedule_later(Timestamp(now), Timestamp(now + callback.after_ms), kind::CALLBACK, slot);
         }

@@ -8,7 +8,7 @@
 //! - `roster`: who comes and goes when; `people`: seats as agents hold them;
 //! - `contact`: one customer's state and the draws that came with it;
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
-//!   agents; `trunks`: limited lines;
+//!   agents; `trunks`: limited lines; `peak`: peak plans;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
 //! It refuses to know threads, clocks, files and intervals: [`crate::run`] makes figures of replications.
@@ -19,6 +19,7 @@ mod contact;
 mod fair;
 mod hours;
 mod outcome;
+mod peak;
 mod people;
 mod play;
 mod pools;

@@ -84,6 +84,20 @@ pub enum Happened {
         /// Who.
         agent: u32,
     },
+    /// A peak plan is switched on.
+    SwitchesPlan {
+        /// When.
+        at_ms: u64,
+        /// The place of its period in [`Setup::peak_periods`].
+        period: u32,
+    },
+    /// A waiting customer accepts a peak plan's offer.
+    AcceptsOffer {
+        /// When.
+        at_ms: u64,
+        /// Who.
+        contact: u64,
+    },
 }
 
 /// Kinds of entries in the agenda.
@@ -128,6 +142,9 @@ pub(super) struct Floor<'s> {
     pub reaction: Stream,
     pub hidden: Stream,
     pub latency: Stream,
+    /// Decides who accepts a peak plan's offer, and the share who do.
+    pub offers: Stream,
+    pub accepts_offer: f64,
     pub queues: Vec<Area>,
     pub demands: Vec<DemandOutcome>,
     pub waits: Vec<WaitCounts>,
@@ -178,6 +195,7 @@ impl<'s> Floor<'s> {
         let mut distributor = Distributor::new(setup.limits, super::hours::on_run_clock(&setup.policy, &setup.scenario))
             .expect("the policy was checked when it was read");
         distributor.set_options(setup.options);
+        distributor.set_peak_plans(setup.peak_plans.clone(), Timestamp(0));
         let coming: Vec<Coming> = setup
             .demands
             .iter()
@@ -230,6 +248,8 @@ impl<'s> Floor<'s> {
             reaction: stream(Purpose::OfferReaction, 0),
             hidden: stream(Purpose::HiddenIdle, 0),
             latency: stream(Purpose::Latency, 0),
+            offers: stream(Purpose::Fate, super::peak::OFFERS),
+            accepts_offer: 0.0,
             queues: vec![Area::default(); setup.demands.len()],
             demands: vec![DemandOutcome::default(); setup.demands.len()],
             waits: vec![WaitCounts::default(); setup.demands.len()],
@@ -398,6 +418,7 @@ impl<'s> Floor<'s> {
             }
             Change::Fails { pool } => self.pool_fails(pool as usize, now),
             Change::Works { pool } => self.pools[pool as usize].away -= 1,
+            Change::Peak { period } => self.switches_plan(period, now),
             Change::Count => {
                 self.from = self.sums(now);
                 self.windows.begin(&mut self.agents, now);

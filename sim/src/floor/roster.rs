@@ -38,6 +38,10 @@ pub(super) enum Change {
     Works {
         pool: u32,
     },
+    /// A period of a peak plan begins.
+    Peak {
+        period: u32,
+    },
     /// The counted part begins.
     Count,
     /// An interval of the grid ends; the counted part ends.
@@ -99,6 +103,12 @@ impl Roster {
         }
         changes.sort_by_key(|(at, _)| *at);
         Ok(Self { first, changes, absences, length_ms })
+    }
+
+    /// Adds changes, behind those of the same moment.
+    pub(super) fn add(&mut self, changes: impl Iterator<Item = (u64, Change)>) {
+        self.changes.extend(changes);
+        self.changes.sort_by_key(|(at, _)| *at);
     }
 
     /// Agents in all.

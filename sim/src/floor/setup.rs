@@ -9,11 +9,11 @@ use super::roster::Roster;
 use crate::kernel::sample::{SampleError, Uniform, normal_quantile};
 use crate::kernel::{Mrg32k3a, Purpose, Stream, Streams};
 use crate::report::Tally;
-use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread};
+use crate::scenario::{AtEnd, Busyness, Demand, PeakPeriod, Profile, Repeat, Scenario, Spread, peak_periods};
 use crate::workload::Sampler;
 use std::collections::BTreeSet;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, Options, parse_with_options};
+use tidegate_core::policy::{FileFaults, Options, PeakPlan, parse_with_peak_plans};
 use tidegate_matcher::market::MarketLimits;
 use tidegate_model::allowance::Allowances;
 use tidegate_model::policy::{AgentProfile, Policy, Requirement};
@@ -95,6 +95,8 @@ pub(super) struct DemandSetup {
     pub trunks: Option<usize>,
     /// The AI pool that takes it first, and the share that it contains.
     pub pool: Option<(usize, f64)>,
+    /// Whether that pool takes it only while an `ai-first` rule applies.
+    pub pool_at_peak: bool,
     /// How sure that pool is of its answers: one value a contact, each as likely.
     pub confidence: Option<Vec<f64>>,
     /// Whether any of the above asks for a draw of a customer's fate.
@@ -143,6 +145,8 @@ pub struct Setup {
     pub(super) scenario: Scenario,
     pub(super) policy: Policy,
     pub(super) options: Options,
+    pub(super) peak_plans: Vec<PeakPlan>,
+    pub(super) peak_periods: Vec<PeakPeriod>,
     pub(super) demands: Vec<DemandSetup>,
     pub(super) groups: Vec<GroupSetup>,
     pub(super) pools: Vec<PoolSetup>,
@@ -165,8 +169,13 @@ impl Setup {
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
     pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
-        let (policy, options) = parse_with_options(policy_file, policy_text).map_err(SetupError::Policy)?;
-        Ok(Self::with_policy(scenario, file, text, policy)?.with_options(options))
+        let (policy, options, plans) = parse_with_peak_plans(policy_file, policy_text).map_err(SetupError::Policy)?;
+        Self::with_policy(scenario, file, text, policy)?.with_options(options).with_peak_plans_in(
+            plans,
+            peak_periods(text),
+            file,
+            text,
+        )
     }
 
     /// The same under these policy options. [`Self::with_policy`] starts with the defaults.
@@ -209,6 +218,8 @@ impl Setup {
             scenario,
             policy,
             options: Options::default(),
+            peak_plans: Vec::new(),
+            peak_periods: Vec::new(),
             demands,
             groups,
             pools,
@@ -355,6 +366,7 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
         trunks,
         confidence: pool.and_then(|(at, _)| scenario.ai[at].confidence.get(&demand.name)).map(|sure| ranked(sure)),
         pool,
+        pool_at_peak: false,
         has_fate: pool.is_some()
             || demand.redial.is_some()
             || demand.repeat.is_some()

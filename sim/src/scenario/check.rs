@@ -49,8 +49,8 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
         faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
         return Err(FileFaults(faults.found));
     }
-    let scenario: Scenario = match toml::from_str(text) {
-        Ok(scenario) => scenario,
+    let (scenario, periods) = match super::peak_plans::split(text) {
+        Ok(parts) => parts,
         Err(error) => {
             let (line, column) = place::of_offset(text, error.span().map_or(0, |span| span.start));
             let found = FileFault {
@@ -66,6 +66,7 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
     };
     whole(&scenario, &mut faults);
     trunks::check_used(&scenario, &mut faults);
+    super::peak_plans::check(&periods, &mut faults);
     faults.done().map(|()| scenario)
 }
 
@@ -151,7 +152,7 @@ pub(super) struct Faults<'a> {
 }
 
 impl<'a> Faults<'a> {
-    fn new(file: &'a str, text: &'a str) -> Self {
+    pub(super) fn new(file: &'a str, text: &'a str) -> Self {
         Self { file, text, found: Vec::new() }
     }
 
@@ -206,7 +207,7 @@ impl<'a> Faults<'a> {
         }
     }
 
-    fn done(mut self) -> Result<(), FileFaults> {
+    pub(super) fn done(mut self) -> Result<(), FileFaults> {
         if self.found.is_empty() {
             return Ok(());
         }

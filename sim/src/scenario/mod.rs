@@ -16,6 +16,7 @@ mod machines;
 mod mean;
 mod moment;
 mod peak;
+mod peak_plans;
 mod place;
 mod plan;
 mod quantity;
@@ -32,6 +33,7 @@ pub use groups::{AiPool, Group, Learning, Outage, Pause, Shift, Shrinkage, Shrin
 pub use machines::QUESTIONS_MAX;
 pub use moment::{Moment, MomentError};
 pub use peak::{PEAK_MAX, PeakError};
+pub use peak_plans::{PeakPeriod, peak_periods};
 pub use plan::{Over, Plan, Slots, Target};
 pub use quantity::{ClockTime, QuantityError, Rate, SPAN_MAX_S, Span};
 pub use rules::{BreakRule, Cover, People, ShiftRule};
@@ -41,7 +43,9 @@ pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 
 /// The JSON Schema of a scenario file.
 pub fn schema() -> serde_json::Value {
-    schemars::schema_for!(Scenario).to_value()
+    let mut schema = schemars::schema_for!(Scenario).to_value();
+    peak_plans::add_to_schema(&mut schema);
+    schema
 }
 
 impl Scenario {

@@ -3,6 +3,7 @@
 //! - `exact`, `published`: intervals cover exact values at their rate and meet published ones;
 //! - `peers`: limited trunks, uniform distributions and random choice of agent, against closed forms;
 //! - `parity`: the fast mode decides as the whole tenant does;
+//! - `peak_plans`: a scenario switches the policy's peak plans on;
 //! - `away`: agents who leave their desk are passed over and come back;
 //! - `digest`: one result whoever plays, and pairs that pay;
 //! - `pairs`: intervals of mirrored replications cover at their rate;
@@ -29,6 +30,7 @@ mod kit;
 mod machines;
 mod pairs;
 mod parity;
+mod peak_plans;
 mod peers;
 mod percentiles;
 mod published;

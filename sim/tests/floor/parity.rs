@@ -9,11 +9,11 @@ use tidegate_core::guard::Guard;
 use tidegate_core::{SEM_VERSION, Tenant, payload};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
-use tidegate_model::output::{Output, SeatNotice};
+use tidegate_model::output::{Item, Output, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
 use tidegate_model::{
-    AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, OfferId, QueueName, ReasonName, SeatId,
-    Seq, TenantId, Timestamp,
+    AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, Millis, OfferId, QueueName, ReasonName,
+    SeatId, Seq, TenantId, Timestamp,
 };
 use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::scenario::parse;
@@ -163,12 +163,15 @@ struct Twin {
     /// By contact of the floor: what the tenant decided, (agent, when, offer).
     met: std::collections::BTreeMap<u64, (u32, u64, OfferId)>,
     inner: std::collections::BTreeMap<u64, AccountId>,
+    /// Contacts that got a peak plan's offer.
+    offered: std::collections::BTreeSet<u64>,
 }
 
 impl Twin {
     fn new(setup: &Setup, policy: &Policy) -> Self {
         let tenant = Tenant::new(TenantId(1), Limits::SMALL, Guard::none());
-        let mut twin = Self { tenant, seq: 0, command: 0, met: Default::default(), inner: Default::default() };
+        let mut twin =
+            Self { tenant, seq: 0, command: 0, met: Default::default(), inner: Default::default(), offered: Default::default() };
         twin.put(0, Input::Admin(Admin::Version(SEM_VERSION)));
         // An account's number is the weight of its contacts.
         for weight in [1, 2] {
@@ -179,7 +182,7 @@ impl Twin {
             0,
             Input::Admin(Admin::Policy {
                 hash: [7; 32],
-                plan: &tidegate_core::policy::encode_with_options(policy, setup.options()),
+                plan: &tidegate_core::policy::encode_with_peak_plans(policy, setup.options(), setup.peak_plans()),
             }),
         );
         let mut agent = 0;
@@ -209,6 +212,8 @@ impl Twin {
             while let Some(output) = self.tenant.poll_output() {
                 if let Output::Seat { seat, notice: SeatNotice::Offered { offer, conversation, .. } } = output {
                     offers.push((seat, offer, conversation));
+                } else if let Output::Transcript { conversation, item: Item::PeakOffer { .. }, .. } = output {
+                    self.offered.insert(conversation.0 as u64);
                 }
             }
             let Some((seat, offer, conversation)) = offers.first().copied() else { return };
@@ -294,6 +299,16 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
                     twin.seat(at_ms, agent, SeatAct::WrapUp { claim, code: ReasonName::NONE });
                 }
             }
+            Happened::SwitchesPlan { at_ms, period } => {
+                twin.until(at_ms);
+                let period = &setup.peak_periods()[period as usize];
+                let switch = Admin::PeakPlan { name: ReasonName::of(&period.name), lasts: Millis(period.lasts.whole_ms()) };
+                twin.put(at_ms, Input::Admin(switch));
+            }
+            Happened::AcceptsOffer { at_ms, contact } => {
+                differences += usize::from(!twin.offered.contains(&contact));
+                twin.inbound(at_ms, contact, InboundAct::CallBack { after: Millis(0) });
+            }
             Happened::Opens { at_ms, agent } => {
                 twin.until(at_ms);
                 twin.seat(at_ms, agent, SeatAct::SignIn);
@@ -371,10 +386,51 @@ fn capacity_is_held_alike() {
 }
 
 #[test]
+fn peak_plans_divert_and_offer_alike() {
+    let plans = r#"
+[[queue]]
+name = "spare"
+offer_timeout = "10min"
+wrap_up = "10h"
+overdue_after = "1s"
+weight = "1h"
+step = [{ name = "english", requires = { english = 1 } }]
+[[peak_plan]]
+name = "rush"
+rule = [
+  { queue = "sales", wait_over = "30s", action = "overflow", to = "spare" },
+  { queue = "sales", wait_over = "20s", action = "callback" },
+  { queue = "support", wait_over = "40s", action = "message" },
+]
+"#;
+    let policy = format!("{POLICY}{plans}");
+    let busy = SCENARIO.replace("\"12/min\"", "\"16/min\"").replace("\"3h\"", "\"90min\"").replace(", 10, 4, 9]", "]");
+    let busy = busy
+        .replace("{ from = \"1h\", lasts = \"2h\"", "{ from = \"1h\", lasts = \"30min\"")
+        .replace("lasts = \"2h\"", "lasts = \"90min\"");
+    let text = format!("{busy}[[peak_plan]]\nname = \"rush\"\nfrom = \"10min\"\nlasts = \"1h\"\n");
+    let setup = super::kit::setup(&text, &policy);
+    let (differences, decisions) = compare(&setup, setup.policy());
+    assert!(decisions > 1_000 && differences == 0, "{differences} of {decisions} decisions differ");
+
+    // The helpers are the last three agents, and get sales contacts only from the plan.
+    let (mut sales, mut diverted, mut accepted) = (std::collections::BTreeMap::new(), Vec::new(), Vec::new());
+    setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| match h {
+        Happened::Asks { at_ms, contact, demand: 0 } => _ = sales.insert(contact, at_ms),
+        Happened::Meets { contact, agent: 21.., .. } => diverted.extend(sales.get(&contact).copied()),
+        Happened::AcceptsOffer { at_ms, .. } => accepted.push(at_ms),
+        _ => {}
+    });
+    for times in [diverted, accepted] {
+        assert!(times.len() > 10 && times.iter().all(|at| (600_000..4_200_000).contains(at)), "{times:?}");
+    }
+}
+
+#[test]
 fn another_rule_would_be_seen() {
     let (setup, policy) = setup();
     let mut other = policy;
-    other.classes[1].head_start = tidegate_model::Millis(29_000);
+    other.classes[1].head_start = Millis(29_000);
     let (differences, decisions) = compare(&setup, &other);
     assert!(differences > 0, "a head start of 29 s instead of 30 s changed none of {decisions} decisions");
 }

@@ -256,6 +256,7 @@ fn log_entries() {
         ("limits", Input::Admin(Admin::Limits(limits))),
         ("version", Input::Admin(Admin::Version(6))),
         ("names", Input::Admin(Admin::Names { names: BODY })),
+        ("peak plan", Input::Admin(Admin::PeakPlan { name: ReasonName(21), lasts: Millis(22) })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader started", Input::LeaderStarted { term: Term(21), gap: Millis(22) }),

@@ -34,11 +34,11 @@ pub struct PolicyFault {
     pub problem: String,
 }
 
-fn fault(field: String, problem: impl ToString) -> PolicyFault {
+pub(super) fn fault(field: String, problem: impl ToString) -> PolicyFault {
     PolicyFault { field, problem: problem.to_string() }
 }
 
-fn names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), PolicyFault> {
+pub(super) fn names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), PolicyFault> {
     let mut seen: BTreeMap<u64, &str> = BTreeMap::new();
     for name in names {
         let field = alloc::format!("{what} \"{name}\"");
@@ -60,7 +60,7 @@ fn names<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Result<(), 
     Ok(())
 }
 
-fn span(field: String, span: Millis, least: Millis) -> Result<(), PolicyFault> {
+pub(super) fn span(field: String, span: Millis, least: Millis) -> Result<(), PolicyFault> {
     if span < least || span > SPAN_MAX {
         return Err(fault(field, alloc::format!("expected {} ms to {} ms, found {} ms", least.0, SPAN_MAX.0, span.0)));
     }

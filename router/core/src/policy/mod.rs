@@ -9,6 +9,7 @@ mod desk;
 mod duration;
 mod nearest;
 mod options;
+pub(crate) mod peak;
 mod place;
 mod places;
 pub(crate) mod plan;
@@ -18,7 +19,8 @@ pub(crate) mod wait;
 pub use check::{PolicyFault, check};
 pub use nearest::nearest;
 pub use options::Options;
-pub use text::{FileFault, FileFaults, parse, parse_whole, parse_with_options};
+pub use peak::{PEAK_PLANS_MAX, PEAK_RULES_MAX, PeakAction, PeakOffer, PeakPlan, PeakRule};
+pub use text::{FileFault, FileFaults, parse, parse_whole, parse_with_options, parse_with_peak_plans};
 
 use alloc::vec::Vec;
 use tidegate_model::policy::Policy;
@@ -31,4 +33,9 @@ pub fn encode(policy: &Policy) -> Vec<u8> {
 /// Payload of `Admin::Policy.plan`. A tenant below version 7 refuses it unless the options are the defaults.
 pub fn encode_with_options(policy: &Policy, options: Options) -> Vec<u8> {
     crate::payload::policy_with_options(policy, options)
+}
+
+/// Payload of `Admin::Policy.plan`. Without plans it is that of [`encode_with_options`]; with any, a tenant below version 7 refuses it.
+pub fn encode_with_peak_plans(policy: &Policy, options: Options, plans: &[PeakPlan]) -> Vec<u8> {
+    crate::payload::policy_with_peak_plans(policy, options, plans)
 }

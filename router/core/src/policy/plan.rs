@@ -108,6 +108,10 @@ pub(crate) struct Plan {
 }
 
 impl QueuePlan {
+    pub(crate) fn is_open(&self, policy: &Policy, at: Timestamp) -> bool {
+        self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at))
+    }
+
     /// When `span` has passed since `from`, on this queue's clock.
     #[inline]
     pub(crate) fn after(&self, from: Timestamp, span: Millis) -> Timestamp {
@@ -240,7 +244,7 @@ impl Plan {
     pub(crate) fn door(&self, mut queue: u16, at: Timestamp, length: impl Fn(u16) -> u32) -> Result<u16, ReasonName> {
         loop {
             let q = &self.queues[usize::from(queue)];
-            let open = q.hours.is_none_or(|h| self.policy.hours[usize::from(h)].is_open(at));
+            let open = q.is_open(&self.policy, at);
             let full = length(queue) >= q.length_max;
             match (q.overflow, q.closed) {
                 (_, Closed::Refuse) if !open => return Err(CLOSED),

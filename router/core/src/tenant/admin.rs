@@ -5,8 +5,9 @@
 
 use super::names::NAMES_SINCE;
 use super::state::{ACCOUNTS_MAX, Account, NOWHERE, Seat, Step};
-use super::{Delta, Tenant};
+use super::{Delta, PEAK_PLANS_SINCE, Tenant};
 use crate::payload;
+use crate::policy::PeakPlan;
 use crate::policy::capacity::UNITS_MAX;
 use crate::policy::plan::{Plan, rule_of};
 use alloc::boxed::Box;
@@ -17,11 +18,12 @@ use tidegate_model::input::Admin;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use tidegate_model::output::{LimitKind, Outcome, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile};
-use tidegate_model::{AccountId, ContactId, Level, QueueName, SeatId, SkillName};
+use tidegate_model::{AccountId, ContactId, Level, Millis, QueueName, SeatId, SkillName};
 
 #[derive(Debug)]
 pub(super) enum Change {
-    Policy(Box<Plan>),
+    Policy(Box<Plan>, Vec<PeakPlan>),
+    PeakPlan { plan: usize, lasts: Millis },
     Agent { seat: SeatId, profile: AgentProfile },
     Access { seat: SeatId, change: super::AccessChange },
     Account { account: AccountId, profile: AccountProfile },
@@ -45,13 +47,14 @@ impl Tenant {
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
             Admin::Names { names } if self.version >= NAMES_SINCE => plan_names(names),
+            Admin::PeakPlan { name, lasts } if self.version >= PEAK_PLANS_SINCE => self.plan_peak_switch(*name, *lasts),
             _ => Err(Refusal::Malformed),
         };
         change.map_or_else(Delta::Refuse, |change| Delta::Admin(Box::new(change)))
     }
 
     fn plan_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Result<Change, Refusal> {
-        let plan = self.compile_policy(hash, bytes).ok_or(Refusal::Malformed)?;
+        let (plan, peak_plans) = self.compile_policy(hash, bytes).ok_or(Refusal::Malformed)?;
         if plan.policy.is_random() && self.version < 7 {
             return Err(Refusal::Malformed);
         }
@@ -64,7 +67,7 @@ impl Tenant {
         if !self.swap_lanes_fit(&plan) {
             return Err(Refusal::Limit(LimitKind::Lanes));
         }
-        Ok(Change::Policy(Box::new(plan)))
+        Ok(Change::Policy(Box::new(plan), peak_plans))
     }
 
     fn plan_agent(&self, seat: SeatId, bytes: &[u8]) -> Result<Change, Refusal> {
@@ -111,7 +114,11 @@ impl Tenant {
 
     pub(super) fn commit_admin(&mut self, change: Change) -> Outcome {
         match change {
-            Change::Policy(plan) => self.activate(plan),
+            Change::Policy(plan, peak_plans) => {
+                self.peak.replace(peak_plans, self.at);
+                self.activate(plan);
+            }
+            Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
             Change::Agent { seat, profile } => self.put_agent(seat, &profile),
             Change::Access { seat, change } => self.commit_access(seat, change),
             Change::Account { account, profile } => {

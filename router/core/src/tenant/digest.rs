@@ -68,6 +68,7 @@ impl Tenant {
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
+        self.fold_peak(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -136,6 +137,7 @@ impl Tenant {
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
+        self.fold_peak(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

@@ -245,7 +245,7 @@ impl Tenant {
         if asked.refused.is_none() && waits {
             let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
             match plan.door(queue, self.at, length) {
-                Ok(queue) => asked.queue = queue,
+                Ok(queue) => asked.queue = self.peak_queue(plan, &Asked { queue, ..asked }),
                 Err(reason) => asked.refused = Some(reason),
             }
         }
@@ -304,7 +304,7 @@ impl Tenant {
             }
             Act::Ask { asked } => match asked.refused {
                 Some(reason) => self.exit(slot, Exit::Refused(reason)),
-                None => self.enqueue(slot, &asked, self.at, None),
+                None => self.enqueue_with_offer(slot, &asked, self.at, None),
             },
             Act::Say { item } => {
                 self.said(slot, item, change.late);
@@ -394,7 +394,7 @@ impl Tenant {
         match (asked.refused, with) {
             (Some(reason), _) => self.exit(slot, Exit::Refused(reason)),
             (None, FirstOwner::Bot) => self.rearm(slot),
-            (None, FirstOwner::Queue) => self.enqueue(slot, asked, self.at, None),
+            (None, FirstOwner::Queue) => self.enqueue_with_offer(slot, asked, self.at, None),
         }
     }
 
@@ -434,6 +434,7 @@ impl Tenant {
             c.ticket = ticket;
         }
         self.ledger.waiting += 1;
+        self.peak.enters(name, self.queue_lengths[usize::from(asked.queue)], self.at);
         self.queue_lengths[usize::from(asked.queue)] += 1;
         self.item(slot, Item::Queued { queue: name });
         self.enter_step(slot, 0);

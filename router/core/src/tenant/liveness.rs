@@ -5,9 +5,9 @@ use super::state::{NOWHERE, Owner, Seat, Step};
 use super::{Delta, Tenant};
 use crate::liveness::{self, Agents, Exclusions, Holds};
 use crate::payload;
-use crate::policy::Options;
 use crate::policy::capacity::{Capacity, Held};
 use crate::policy::plan::Plan;
+use crate::policy::{Options, PeakPlan};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
@@ -73,11 +73,12 @@ impl Tenant {
     }
 
     /// The plan in a policy entry, if the tenant's version can use it.
-    pub(super) fn compile_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Option<Plan> {
-        let (policy, options) = payload::read_policy_with_options(bytes)?;
+    pub(super) fn compile_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Option<(Plan, Vec<PeakPlan>)> {
+        let (policy, options, peak_plans) = payload::read_policy_with_peak_plans(bytes)?;
         let mut plan = Plan::compile(hash, policy).ok()?;
         plan.set_options(options);
-        (self.keeps_live() || options == Options::default()).then_some(plan)
+        let has_plans_too_early = !peak_plans.is_empty() && self.version < super::PEAK_PLANS_SINCE;
+        ((self.keeps_live() || options == Options::default()) && !has_plans_too_early).then_some((plan, peak_plans))
     }
 
     fn seat_in(&self, market: SeatSlot) -> Option<(u32, &Seat)> {

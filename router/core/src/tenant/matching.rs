@@ -209,6 +209,7 @@ impl Tenant {
         let slot = self.engagements.next_slot();
         let offer = OfferId(self.next_offer << 24 | u64::from(slot));
         self.next_offer += 1;
+        self.peak.offered(queue_name, self.at);
         self.market.ticket_hold(choice.ticket);
         if self.market.seat_free_units(choice.seat) < units {
             self.market.seat_resize(choice.seat, self.market.seat_used_units(choice.seat) + units);

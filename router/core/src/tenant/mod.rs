@@ -30,6 +30,7 @@ mod matching;
 mod names;
 mod order;
 mod outbox;
+mod peak;
 mod residence;
 mod room;
 mod seat;
@@ -45,6 +46,7 @@ pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
 pub use names::NAMES_SINCE;
 pub use order::{ORDERS_MAX, OrderStage, OrderView};
+pub use peak::PEAK_PLANS_SINCE;
 pub use residence::{Abode, MOVES_MAX, MOVES_SINCE, Move};
 pub use snapshot::RestoreError;
 pub use views::{ClassTable, OpenContact, OpenStage, QueueView, SeatView};
@@ -55,6 +57,7 @@ use crate::explain::Onlooker;
 use crate::guard::Guard;
 use crate::index::Index;
 use crate::ledger::Ledger;
+use crate::policy::peak::Peak;
 use crate::policy::plan::Plan;
 use crate::slab::Slab;
 use crate::timers::{Due, Timed, Timers};
@@ -125,6 +128,7 @@ pub struct Tenant {
     access: access::AccessTable,
     mailboxes: mail::Mailboxes,
     calls: call::Calls,
+    peak: Peak,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -214,6 +218,7 @@ impl Tenant {
             access: access::AccessTable::default(),
             mailboxes: mail::Mailboxes::default(),
             calls: call::Calls::default(),
+            peak: Peak::default(),
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),

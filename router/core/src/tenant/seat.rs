@@ -530,7 +530,7 @@ impl Tenant {
         }
         self.item(conversation, Item::Transferred);
         let seniority = self.conversations.get(conversation).map_or(self.at, |c| c.requested_at);
-        self.enqueue(conversation, asked, seniority, from);
+        self.enqueue_with_offer(conversation, asked, seniority, from);
         if let Some(from) = from {
             self.transferred(conversation, from, asked.preferred, why.is_some());
         }

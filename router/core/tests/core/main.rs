@@ -28,6 +28,7 @@ mod names;
 mod offers;
 mod order;
 mod orders;
+mod peak_plans;
 mod poison;
 mod policy_size;
 mod policy_text;

@@ -95,7 +95,8 @@ impl Floor {
     }
 
     pub fn policy(&mut self, text: &str, mark: u8) -> Outcome {
-        let plan = policy::encode(&policy::parse("story.toml", text).expect("the story's policy"));
+        let (parsed, _, peak_plans) = policy::parse_with_peak_plans("story.toml", text).expect("the story's policy");
+        let plan = policy::encode_with_peak_plans(&parsed, policy::Options::default(), &peak_plans);
         self.send(&Input::Admin(Admin::Policy { hash: [mark; 32], plan: &plan }))
     }
 

@@ -193,6 +193,13 @@ pub enum Item {
         /// Whether it is a message that the caller left.
         is_voicemail: bool,
     },
+    /// The wait is long, and a peak plan offers the customer something else. It follows [`Self::Queued`].
+    PeakOffer {
+        /// Whether a callback is offered.
+        callback: bool,
+        /// Whether the customer is invited to leave a message.
+        message: bool,
+    },
 }
 
 impl Item {
@@ -212,6 +219,12 @@ impl Item {
     /// Whether it is a file.
     pub const fn is_file(self) -> bool {
         matches!(self, Self::FileFromCustomer | Self::FileFromSeat { .. } | Self::Mail { .. } | Self::Recording { .. })
+    }
+
+    /// The names of what a [`Self::PeakOffer`] offers; none for any other item.
+    pub fn offers(self) -> impl Iterator<Item = &'static str> {
+        let callback = matches!(self, Self::PeakOffer { callback: true, .. }).then_some("callback");
+        callback.into_iter().chain(matches!(self, Self::PeakOffer { message: true, .. }).then_some("message"))
     }
 
     pub(super) fn fold<W: Words>(self, chain: &mut W) {
@@ -284,6 +297,7 @@ impl Item {
                 chain.word(seat.0);
             }
             Self::Recording { is_voicemail } => chain.word(39 + u64::from(is_voicemail)),
+            Self::PeakOffer { callback, message } => chain.word(41 | u64::from(callback) << 8 | u64::from(message) << 9),
             Self::Sent { n } => {
                 chain.word(37);
                 chain.word(u64::from(n));

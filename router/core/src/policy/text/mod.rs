@@ -29,16 +29,17 @@
 mod after;
 mod faults;
 mod hours;
+mod peak;
 mod queue;
 pub(crate) mod who;
 
 pub(super) use faults::{Declared, Faults};
 pub use faults::{FileFault, FileFaults};
 
-use super::Options;
 use super::check::{PolicyFault, SPAN_MAX, check};
 use super::desk::{self, RawDesk};
 use super::nearest::nearest;
+use super::{Options, PeakPlan};
 use alloc::string::String;
 use alloc::vec::Vec;
 use faults::Number;
@@ -96,6 +97,8 @@ struct RawPolicy {
     #[serde(default)]
     order_kind: Vec<after::RawOrder>,
     #[serde(default)]
+    peak_plan: Vec<peak::RawPlan>,
+    #[serde(default)]
     desk: RawDesk,
 }
 
@@ -134,8 +137,8 @@ struct RawRefusal {
     reason: String,
 }
 
-/// Reads and checks a policy file. `file` is only named in errors. To activate the file, use [`parse_with_options`]: this function
-/// checks the [`Options`] but does not return them.
+/// Reads and checks a policy file. `file` is only named in errors. To activate the file, use [`parse_with_peak_plans`]: this function
+/// checks the [`Options`] and the peak plans but does not return them.
 ///
 /// # Errors
 /// Every fault found, with line, column, field and remedy.
@@ -148,7 +151,7 @@ pub fn parse(file: &str, text: &str) -> Result<Policy, FileFaults> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults> {
-    parse_all(file, text).map(|(policy, _, desk)| (policy, desk))
+    parse_all(file, text).map(|(policy, _, _, desk)| (policy, desk))
 }
 
 /// As [`parse`], with the settings that [`Policy`] has no field for.
@@ -156,10 +159,18 @@ pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults>
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_options(file: &str, text: &str) -> Result<(Policy, Options), FileFaults> {
-    parse_all(file, text).map(|(policy, options, _)| (policy, options))
+    parse_all(file, text).map(|(policy, options, ..)| (policy, options))
 }
 
-fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Desk), FileFaults> {
+/// As [`parse_with_options`], with the peak plans.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_with_peak_plans(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>), FileFaults> {
+    parse_all(file, text).map(|(policy, options, plans, _)| (policy, options, plans))
+}
+
+fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>, Desk), FileFaults> {
     let mut faults = Faults::new(file, text);
     if text.len() > POLICY_TEXT_BYTES_MAX {
         let problem = alloc::format!("the file has {} bytes; the limit is {POLICY_TEXT_BYTES_MAX}", text.len());
@@ -179,14 +190,16 @@ fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Desk), FileFaul
     let queue_names: Vec<String> = raw.queue.iter().map(|queue| queue.name.get_ref().clone()).collect();
     let desk = desk::build(core::mem::take(&mut raw.desk), &queue_names, &mut faults);
     let options = options(&raw, &mut faults);
+    let queues: Declared<'_> = queue_names.iter().map(String::as_str).collect();
+    let plans: Vec<PeakPlan> = raw.peak_plan.iter().map(|plan| peak::build(plan, &queues, &mut faults)).collect();
     let policy = build(raw, &mut faults);
-    let checked = if faults.found.is_empty() { check(&policy) } else { Ok(()) };
+    let checked = if faults.found.is_empty() { check(&policy).and_then(|()| super::peak::check(&plans, &policy)) } else { Ok(()) };
     if let Err(PolicyFault { field, problem }) = checked {
         let offset = super::place::offset_of(text, &field);
         faults.add(offset, &field, problem, String::new());
     }
     if faults.found.is_empty() {
-        return Ok((policy, options, desk));
+        return Ok((policy, options, plans, desk));
     }
     faults.found.sort_by_key(|e| (e.line, e.column));
     Err(FileFaults(faults.found))

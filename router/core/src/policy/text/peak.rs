@@ -1,0 +1,54 @@
+//! The `[[peak_plan]]` tables of a policy file.
+
+use super::faults::{Declared, Faults};
+use super::queue::known;
+use crate::policy::peak::{PeakAction, PeakPlan, PeakRule};
+use alloc::string::String;
+use alloc::vec::Vec;
+use serde::Deserialize;
+use tidegate_model::Millis;
+use toml::Spanned;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RawPlan {
+    name: String,
+    #[serde(default)]
+    rule: Vec<RawRule>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawRule {
+    queue: Spanned<String>,
+    wait_over: Spanned<String>,
+    action: Spanned<String>,
+    #[serde(default)]
+    to: Option<Spanned<String>>,
+}
+
+pub(super) fn build(raw: &RawPlan, queues: &Declared<'_>, faults: &mut Faults<'_>) -> PeakPlan {
+    PeakPlan { name: raw.name.clone(), rules: raw.rule.iter().map(|raw| rule(raw, queues, faults)).collect() }
+}
+
+fn rule(raw: &RawRule, queues: &Declared<'_>, faults: &mut Faults<'_>) -> PeakRule {
+    let actions: Vec<_> = PeakAction::ALL.iter().map(|action| (action.slug(), Some(*action))).collect();
+    let action = faults.one_of("peak_plan.rule.action", Some(&raw.action), &actions, None);
+    let wrong = match (action.map(PeakAction::diverts), &raw.to) {
+        (Some(true), None) => Some((&raw.action, "this action needs a target queue", "name one with to")),
+        (Some(true), Some(to)) if to.get_ref() == raw.queue.get_ref() => {
+            Some((to, "a queue cannot be its own target", "name another queue"))
+        }
+        (Some(false), Some(to)) => Some((to, "only ai-first and overflow have a target queue", "remove this key")),
+        _ => None,
+    };
+    if let Some((at, problem, remedy)) = wrong {
+        faults.add(at.span().start, "peak_plan.rule.to", problem.into(), remedy.into());
+    }
+    PeakRule {
+        queue: known("peak_plan.rule.queue", Some(&raw.queue), queues, faults).unwrap_or_default(),
+        wait_over: faults.span("peak_plan.rule.wait_over", Some(&raw.wait_over), Millis(0)),
+        action: action.unwrap_or(PeakAction::Callback),
+        to: known("peak_plan.rule.to", raw.to.as_ref(), queues, faults),
+    }
+}
