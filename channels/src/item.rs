@@ -51,6 +51,9 @@ struct Frame<'a> {
     /// What happened to a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<&'static str>,
+    /// What a peak plan offers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    offers: Option<Vec<&'static str>>,
     /// What is asked after a contact.
     #[serde(skip_serializing_if = "Option::is_none")]
     asks: Option<Vec<&'static str>>,
@@ -98,6 +101,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         of: None,
         why: None,
         event: None,
+        offers: None,
         asks: None,
         question: None,
         value: None,
@@ -203,6 +207,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         }
         Item::OrderWarned { due } if conversation.is_some() => (frame.kind, frame.due) = ("order_warned", Some(due.0)),
         Item::OrderLate { due } if conversation.is_some() => (frame.kind, frame.due) = ("order_late", Some(due.0)),
+        Item::PeakOffer { .. } => (frame.kind, frame.offers) = ("peak_offer", Some(item.item.offers().collect())),
         Item::CallbackAsked { due } => (frame.kind, frame.due) = ("callback_asked", Some(due.0)),
         Item::CallbackMissed { due } => (frame.kind, frame.due) = ("callback_missed", Some(due.0)),
         Item::Ended { exit } => {

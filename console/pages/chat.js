@@ -140,8 +140,9 @@ async function hello() {
       headers: { "content-type": "application/json" },
       body: JSON.stringify(identity ? { inbox, identity } : { inbox, visitor }),
     });
+    if ([429, 503].includes(answer.status)) throw { state: "busy", after: answer.headers.get("retry-after") * 1000 };
+    if (!answer.ok) throw { final: answer.status < 500 };
     const said = await answer.json();
-    if (!answer.ok) throw { final: answer.status < 500 && answer.status !== 429 };
     if (said.visitor) store(`${mine}.visitor`, said.visitor);
     state.token = said.token;
     state.tokenUntil = performance.now() + said.expires_in_s * 800;
@@ -331,6 +332,7 @@ function eventText(said) {
   if (said.exit === "refused") return t(said.reason === "closed" ? "ended-closed" : said.reason === "queue full" ? "ended-full" : "ended-refused");
   if (said.kind === "ended") return t(said.exit === "served" ? "ended-served" : /left|abandoned/.test(said.exit) ? "ended-left" : "ended-other");
   if (said.kind === "call") return t(`call-${said.event}`);
+  if (said.offers) return t(`offer-${said.offers.at(-1)}`);
   if (said.kind === "order_made") return t("order-made", { due: dueText(said.due) });
   if (said.kind === "assigned" && said.ai) return t("assigned-ai");
   return known(said.kind) ? t(said.kind) : null;
@@ -473,6 +475,9 @@ function submit() {
   // Elders say so before their first words.
   if (asks().class && ["none", "ended"].includes(stage())) say("begin", asks());
   say("message", { text });
+  // A message that a peak plan asked for is answered later: the customer need not stay.
+  const last = state.items.findLast((one) => ["queued", "peak_offer", "callback_asked"].includes(one.kind));
+  if (stage() === "waiting" && last?.offers?.includes("message")) say("call_back", {});
 }
 
 /** Whether an AI agent has the customer: it is asked for a person in words. */

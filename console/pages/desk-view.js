@@ -239,7 +239,7 @@ export function Item({ item }) {
     const words = t(`item-${item.kind}`, { kind: visibleName(item.reason ?? ""), due: item.due ? dueText(item.due) : "" });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
-  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "assigned", "transferred", "callback_asked", "callback_missed", "joined", "gone", "ended", "in_doubt", "linked", "unlinked"].includes(item.kind) ? t(`item-${item.kind}`) : "";
+  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "assigned", "transferred", "peak_offer", "callback_asked", "callback_missed", "joined", "gone", "ended", "in_doubt", "linked", "unlinked"].includes(item.kind) ? t(`item-${item.kind}`) : "";
   return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
 }
 

@@ -1,7 +1,7 @@
 // A connection that comes back: WebSocket with back-off, a pulse, and honest states.
 //
 // `hooks.hello()` gives the first frame, `hooks.frame(frame)` takes what comes, `hooks.change()` hears of a new state: connecting,
-// live, reconnecting, offline, stale, replaced, refused.
+// live, reconnecting, offline, stale, replaced, refused, or the `state` that `hello` throws.
 
 const PULSE_MS = 12_000;
 const SILENCE_MS = 25_000;
@@ -30,7 +30,7 @@ export class Link {
     try {
       hello = await this.hooks.hello();
     } catch (problem) {
-      if (turn === this.turn) problem?.final ? this.finish("refused") : this.again();
+      if (turn === this.turn) problem?.final ? this.finish("refused") : this.again(problem?.state, problem?.after);
       return;
     }
     if (turn !== this.turn || this.stopped) return;
@@ -83,14 +83,15 @@ export class Link {
     if (!this.stopped) this.again();
   }
 
-  again() {
+  /** @param {string} [state] What to show meanwhile. @param {number} [after] Milliseconds, if the node named a delay. */
+  again(state, after) {
     this.failures += 1;
     this.since ??= performance.now();
     const stale = performance.now() - this.since > this.staleAfter;
-    this.become(navigator.onLine === false ? "offline" : stale ? "stale" : "reconnecting");
+    this.become(state ?? (navigator.onLine === false ? "offline" : stale ? "stale" : "reconnecting"));
     const wait = Math.min(RETRY_MOST_MS, RETRY_FIRST_MS * 2 ** Math.min(this.failures - 1, 10));
     // Half of it at random: pages that were cut together must not come back together.
-    const pause = this.retryAt ?? wait * (0.5 + Math.random() / 2);
+    const pause = after || (this.retryAt ?? wait * (0.5 + Math.random() / 2));
     this.retryAt = undefined;
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.start(), pause);

@@ -18,6 +18,7 @@
 //! | `webhooks.rs` | the guide's own provider, connected by a profile: signed messages in, answers out, over a `kill -9` |
 //! | `mail/` | e-mail in and out, with Postfix, Dovecot, swaks and dkimpy |
 //! | `providers.rs` | a provider account's health is in status and metrics; its customers are surveyed |
+//! | `peak_plans.rs` | peak plans are switched over the API, expire, and are read back from stored data |
 //! | `traces.rs` | traces to somebody else's collector; its secret is in no log |
 //! | `monitoring.rs` | dashboards, alerts, the unit and the packages fit the node |
 //! | `answers.rs` | every message that was said is reviewed, and tried with a FAQ |
@@ -56,6 +57,7 @@ pub mod mail;
 mod models;
 mod monitoring;
 mod outcomes;
+mod peak_plans;
 mod providers;
 mod reload;
 pub mod talk;

@@ -4,6 +4,7 @@ use crate::serve::talk::{soon, take};
 use crate::serve::wechat::{Platform, SECRETS, account, introduced};
 use crate::support::node::{PATIENCE, Serve};
 use crate::support::run::tidegate;
+use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
@@ -70,6 +71,36 @@ async fn a_wechat_customer_is_told_once_that_we_are_closed_and_until_when() {
         let until = format!("We are closed until {}, 09:00 (UTC+00:00).", opening.strftime("%A %-d %B"));
         assert!(ann[0].starts_with(&until) && ann[0].ends_with(ending), "{ann:?}");
     }
+}
+
+#[tokio::test]
+async fn a_wechat_customer_gets_a_peak_plans_offer_and_accepts_it() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let platform = Platform::start(&[]);
+    let plan = "\n[[peak_plan]]\nname = 'rush'\nrule = [{ queue = 'sales', wait_over = '0s', action = 'callback' }]\n";
+    let node = serve(dir.path(), &platform, plan).start();
+    introduced(&platform, &node).await;
+    let on =
+        node.admin_request("POST", "/v1/tenants/1/peak-plans/rush/on", &node.admin(), "application/json", r#"{"lasts_s":600}"#);
+    assert_eq!(on.status, 200, "{}", on.text);
+    let told = async |count| {
+        while platform.phone("wang").await.len() < count {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        platform.phone("wang").await.remove(count - 1)
+    };
+    assert!(platform.say("ann", "Where is my order, please?").await);
+    until("a wait", || {
+        (node.get("/v1/tenants/1/peak-plans").json()["plans"][0]["rules"][0]["expected_wait_ms"] != 0).then_some(())
+    });
+    assert!(platform.say("wang", "订单到哪了").await);
+    assert!(tokio::time::timeout(PATIENCE, told(1)).await.expect("the offer").contains("回复 1"));
+    assert!(platform.say("wang", "1").await);
+    assert!(tokio::time::timeout(PATIENCE, told(2)).await.expect("the confirmation").contains("您的位置会保留"));
+    let contacts = node.get("/v1/tenants/1/contacts").json();
+    let conversation = contacts["contacts"][1]["conversation"].as_str().expect("the second contact");
+    assert!(node.get(&format!("/v1/tenants/1/conversations/{conversation}/transcript")).text.contains("callback_asked"));
+    assert!(platform.phone("ann").await.is_empty(), "the first customer met an empty queue");
 }
 
 #[tokio::test]

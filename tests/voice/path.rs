@@ -107,6 +107,33 @@ fn a_callback_keeps_its_place_and_is_dialled_until_somebody_answers() {
     until("the end", || (super::story(&centre.items(&first))[3..] == rest.concat()).then_some(()));
 }
 
+#[test]
+fn a_peak_plan_offers_a_callback_on_a_line_that_has_no_key_for_it() {
+    let site = site("dial = ['+1555*']", &carrier(&Phone::new(COLLEAGUE)));
+    append(
+        &site,
+        "policy.toml",
+        "[[peak_plan]]\nname = 'rush'\nrule = [{ queue = 'phone', wait_over = '0s', action = 'callback' }]\n",
+    );
+    for (name, hertz, ms) in
+        [("hold", 0.0, 20), ("position", 0.0, 20), ("position-end", 0.0, 20), ("callback-offer", 1_900.0, 1_000)]
+    {
+        prompt(&site, &format!("prompts/en/{name}"), hertz, ms);
+    }
+    let centre = Centre::of(site);
+    let path = "/v1/tenants/1/peak-plans/rush/on";
+    assert_eq!(centre.node.admin_request("POST", path, super::Site::ADMIN, "application/json", r#"{"lasts_s":600}"#).status, 200);
+    let first = centre.call_from(Phone { local: "<sip:+15550177@x>;tag=1".into(), ..Phone::new(SUPERVISOR) });
+    first.hears_music();
+    let mut second = centre.call();
+    second.hears(&[1_900.0]);
+    second.presses("1");
+    second.is_hung_up_on();
+    assert!(!frames_with(&first.samples(), 1_900.0).contains(&true), "the first caller met an empty queue");
+    let conversation = centre.contacts()[1]["conversation"].as_str().expect("an id").to_owned();
+    assert_eq!(super::story(&centre.items(&conversation))[2..5], ["queued", "peak_offer", "callback_asked"]);
+}
+
 /// Hours that are closed for the next twelve.
 fn closed(queue: &str) -> String {
     let hour = (SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_secs() / 3_600 + 13) % 24;

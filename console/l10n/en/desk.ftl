@@ -122,6 +122,7 @@ draft-dismiss = Dismiss
 alert-angry = The customer is angry
 alert-unhappy = The customer is unhappy
 alert-topic = Sensitive topic: { $topic }
+item-peak_offer = Long wait: offered a callback or to leave a message
 item-callback_asked = Callback requested
 item-callback_missed = Callback not answered; it will be retried
 item-transferred = Transferred

@@ -122,6 +122,7 @@ draft-dismiss = 忽略
 alert-angry = 客户很生气
 alert-unhappy = 客户不满意
 alert-topic = 敏感话题：{ $topic }
+item-peak_offer = 等待较长：已提示客户回呼或留言
 item-callback_asked = 客户要求回呼
 item-callback_missed = 未接通，稍后再呼
 item-transferred = 已转接

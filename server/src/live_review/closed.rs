@@ -1,4 +1,4 @@
-//! Automatic replies on provider channels when the queue is closed or full.
+//! Automatic replies on provider channels when the queue is closed, full or slow.
 //!
 //! The chat page reads both from the transcript. A provider's customer sees only messages, so the notice is logged as an automatic
 //! answer and goes through the outbox. A customer gets the same notice once an hour at most, so two auto-responders cannot loop.
@@ -20,8 +20,12 @@ const REPEAT_AFTER: Millis = Millis(3_600_000);
 
 /// Why no agent will answer now.
 #[derive(Clone, Copy)]
-enum Notice {
+pub(super) enum Notice {
     Full,
+    /// A peak plan's offers, and the answer to a customer who accepts one.
+    OffersCallback,
+    OffersMessage,
+    PlaceKept,
     /// The opening is unknown if the contact was refused by another queue than its account's.
     Closed(Option<Closure>),
 }
@@ -75,7 +79,7 @@ impl Notices {
 }
 
 /// Answers the customer's last message, unless an agent has it or the same notice was sent lately.
-async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp, notice: Notice) {
+pub(super) async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp, notice: Notice) {
     let Some((view, now)) = ear.view(conversation).await else { return };
     let is_served = view.contact.is_some() && ear.has(&view).is_none_or(|has| has == super::Has::Machine);
     if is_served || now.since(at) >= OLD || ear.senders.get(OutboxKey { tenant: ear.tenant, account: view.account }).is_none() {
@@ -102,9 +106,23 @@ async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp, notice: No
 impl Notice {
     /// In English and in Chinese.
     fn texts(self) -> [String; 2] {
-        let Self::Closed(closure) = self else {
-            return ["Our queue is full. Please write again later.".into(), "当前排队人数已满，请稍后再联系我们。".into()];
+        let texts = match self {
+            Self::Closed(closure) => return Self::closed(closure),
+            Self::Full => ["Our queue is full. Please write again later.", "当前排队人数已满，请稍后再联系我们。"],
+            Self::OffersCallback => [
+                "The wait is long at the moment. Reply 1 to keep your place without waiting, and we will get back to you here.",
+                "当前等待时间较长。回复 1 可保留排队位置，无需在线等待，我们会在这里回复您。",
+            ],
+            Self::OffersMessage => [
+                "The wait is long at the moment. Leave a message, and we will get back to you here.",
+                "当前等待时间较长。您可以直接留言，我们会在这里回复您。",
+            ],
+            Self::PlaceKept => ["You keep your place, and we will reply here.", "您的位置会保留，我们会在这里回复。"],
         };
+        texts.map(String::from)
+    }
+
+    fn closed(closure: Option<Closure>) -> [String; 2] {
         let [english, chinese] = match closure.and_then(opening) {
             Some([english, chinese]) => {
                 [format!("We are closed until {english}."), format!("现在是非服务时间，{chinese}恢复服务。")]

@@ -7,6 +7,7 @@
 
 mod alerts;
 mod closed;
+mod peak;
 mod surveys;
 
 use crate::channels::Senders;
@@ -145,6 +146,7 @@ impl Ear {
         let mut cursor = Cursor::after(from.max(self.events.floor()));
         let mut alerts = Alerts::of(&self);
         let mut notices = closed::Notices::default();
+        let mut offers = peak::Offers::default();
         let mut look_at = Instant::now() + LOOK;
         loop {
             // Seen before the read, so that what comes during it wakes us.
@@ -158,6 +160,7 @@ impl Ear {
             };
             for event in &page.events {
                 notices.on_event(&self, event).await;
+                offers.on_event(&self, event).await;
                 match event.fact {
                     Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
                     // Not for entries that are read again: nothing records that a survey was sent.

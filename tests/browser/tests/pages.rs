@@ -15,6 +15,7 @@ mod floor;
 mod keys;
 mod mail;
 mod past;
+mod peak;
 mod pixel;
 mod strangers;
 mod support;

@@ -22,6 +22,8 @@ pub struct State {
     pub is_paused: bool,
     pub has_recorded: bool,
     pub announcements: u32,
+    /// Whether a peak plan offers this caller a callback, and to leave a message.
+    pub peak_offer: [bool; 2],
     /// The claim whose agent set the hold and the pause.
     controlled_by: Option<OfferId>,
     /// What the room was told last.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use tidegate_media::{Play, RATE};
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{FirstOwner, InboundAct};
+use tidegate_model::output::Item;
 use tidegate_model::record::Exit;
 use tidegate_model::{Millis, SeatId};
 use tokio::time::Instant;
@@ -17,6 +18,8 @@ use tokio::time::Instant;
 /// The mark after the greeting and the consent announcement. No agent is connected before it.
 const INTRO: &str = "intro";
 const MENU_TRIES: u8 = 3;
+/// Items that are searched for a peak plan's offer.
+const OFFER_LOOK_BACK: u32 = 16;
 /// How long a customer's phone rings.
 const RINGING_MAX: Duration = Duration::from_secs(45);
 /// A shorter voicemail is the sound of hanging up.
@@ -261,8 +264,25 @@ impl Call {
     /// The keys for a callback and for voicemail, if this caller can use them.
     fn queue_keys(&self) -> [Option<char>; 2] {
         let (config, can_press) = (&self.line.config, !self.is_web && self.view.is_waiting && !self.view.is_callback);
-        let callback = config.settings.callback_key.filter(|_| config.may_dial(&self.number));
-        [callback, config.settings.voicemail.as_ref().and_then(|voicemail| voicemail.key)].map(|key| key.filter(|_| can_press))
+        let voicemail = config.settings.voicemail.as_ref();
+        let (callback_key, voicemail_key) = (config.settings.callback_key, voicemail.and_then(|voicemail| voicemail.key));
+        // What has no key of its own gets one from a peak plan's offer.
+        let spare = |is_offered: bool, keys: [char; 2], taken| keys.into_iter().find(|key| is_offered && Some(*key) != taken);
+        let callback = callback_key.or(spare(self.audio.peak_offer[0], ['1', '2'], voicemail_key));
+        let message = voicemail_key.or(spare(self.audio.peak_offer[1] && voicemail.is_some(), ['2', '1'], callback));
+        [callback.filter(|_| config.may_dial(&self.number)), message].map(|key| key.filter(|_| can_press))
+    }
+
+    /// Looks for a peak plan's offer, which follows the item that queued the caller.
+    async fn read_peak_offer(&mut self) {
+        let items = self.log.host.transcript(self.log.tenant, self.log.conversation, self.n.saturating_sub(OFFER_LOOK_BACK)).await;
+        for item in items.unwrap_or_default() {
+            match item.item {
+                Item::Queued { .. } => self.audio.peak_offer = [false; 2],
+                Item::PeakOffer { callback, message } => self.audio.peak_offer = [callback, message],
+                _ => {}
+            }
+        }
     }
 
     async fn announce(&mut self) {
@@ -271,6 +291,7 @@ impl Call {
             self.due = Some(Instant::now() + Duration::from_secs(5));
             return;
         }
+        self.read_peak_offer().await;
         let standing = self.log.host.ports.ingress.standing(self.log.tenant, self.log.conversation);
         let mut script = if self.audio.announcements == 0 || standing.is_none() { "hold . " } else { ". " }.to_owned();
         script.extend(standing.map(|standing| prompts::standing(self.language, &standing)));

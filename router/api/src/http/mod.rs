@@ -23,6 +23,7 @@ mod names;
 mod op;
 mod operations;
 mod pages;
+mod peak_plans;
 mod policy;
 mod rates;
 mod request;

@@ -43,6 +43,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(contacts());
     ops.extend(people());
     ops.extend(policies());
+    ops.extend(super::peak_plans::operations());
     ops.extend(events());
     ops.extend(guarded());
     ops

@@ -33,6 +33,7 @@ pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
         "id" => (pattern(decimal(u64::from(u32::MAX))), "The webhook."),
         "cell" => (pattern(decimal(u64::from(u32::MAX))), "The cell."),
         "event" => (event(), "The event."),
+        "plan" => (any_text(), "The name of a peak plan of the active policy."),
         "slug" => (pattern("^[a-z-]{1,64}$"), "The problem's slug."),
         _ => (any_text(), "An id."),
     }

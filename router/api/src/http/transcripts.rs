@@ -46,6 +46,9 @@ pub(super) struct TranscriptRow {
     /// True in place of `text` and `file` when the customer was erased.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     erased: bool,
+    /// With `peak_offer`: `callback`, `message` or both.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    offers: Option<Vec<&'static str>>,
     /// With `ended`: how the contact ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     exit: Option<String>,
@@ -174,6 +177,8 @@ pub(super) enum RowKind {
     Recording,
     /// A message that a caller left, as a `file`.
     Voicemail,
+    /// A peak plan made the customer the `offers`.
+    PeakOffer,
     /// An item type from a later release.
     Other,
 }
@@ -253,6 +258,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         seat: None,
         file: None,
         erased: item.is_erased(),
+        offers: None,
         exit: None,
         due_ms: None,
         role: None,
@@ -305,6 +311,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Recording { is_voicemail } => {
             TranscriptRow { file: file(), ..row(if is_voicemail { RowKind::Voicemail } else { RowKind::Recording }) }
         }
+        Item::PeakOffer { .. } => TranscriptRow { offers: Some(item.item.offers().collect()), ..row(RowKind::PeakOffer) },
         Item::Sent { n } => TranscriptRow { of: Some(n), ..row(RowKind::Sent) },
         Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },
         Item::Surveyed { contact, questions } => {

@@ -78,6 +78,7 @@ const AUTOMATIC_MAIL: u8 = 37;
 const SENT: u8 = 38;
 const CALL: u8 = 39;
 const RECORDING: u8 = 40;
+const PEAK_OFFER: u8 = 41;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -178,6 +179,7 @@ impl Thread {
                 self.position(added.body);
                 self.items.push(u8::from(is_voicemail));
             }
+            Item::PeakOffer { callback, message } => self.tagged(PEAK_OFFER, u64::from(callback) | u64::from(message) << 1),
             Item::Sent { n } => self.tagged(SENT, u64::from(n)),
             Item::InDoubt { n } => self.tagged(IN_DOUBT, u64::from(n)),
             Item::Surveyed { contact, questions } => {
@@ -386,6 +388,7 @@ impl Walk<'_> {
                 position = self.position()?;
                 Item::Recording { is_voicemail: self.byte()? == 1 }
             }
+            PEAK_OFFER => self.byte().map(|bits| Item::PeakOffer { callback: bits & 1 != 0, message: bits & 2 != 0 })?,
             SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
             SURVEYED => Item::Surveyed { contact: ContactId(self.varint()?), questions: Questions::of_code(self.byte()?)? },
@@ -496,6 +499,7 @@ mod tests {
             any::<u32>().prop_map(|n| Item::Sent { n }),
             (0..super::CallEvent::ALL.len(), any::<u64>())
                 .prop_map(|(event, seat)| Item::Call { event: super::CallEvent::ALL[event], seat: SeatId(seat) }),
+            any::<(bool, bool)>().prop_map(|(callback, message)| Item::PeakOffer { callback, message }),
             any::<bool>().prop_map(|is_voicemail| Item::Recording { is_voicemail }),
             any::<(u64, bool)>().prop_map(|(seat, automatic)| Item::Mail { seat: SeatId(seat), automatic }),
             (any::<u64>(), 1_u8..8).prop_map(|(c, set)| {

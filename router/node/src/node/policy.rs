@@ -217,7 +217,8 @@ impl NodeHandle {
             under_way.push(tenant);
             Activation { texts, tenant }
         };
-        let (parsed, options) = policy::parse_with_options(&source.file, &source.text).map_err(ActivateError::Invalid)?;
+        let (parsed, options, peak_plans) =
+            policy::parse_with_peak_plans(&source.file, &source.text).map_err(ActivateError::Invalid)?;
         let hash = *blake3::hash(source.text.as_bytes()).as_bytes();
         let active = self.policy_hash(tenant).await.map_err(ActivateError::Port)?;
         let holds = match expected {
@@ -233,6 +234,8 @@ impl NodeHandle {
             self.await_options(tenant, &source.file, "exclude_for").await?;
         } else if parsed.is_random() {
             self.await_options(tenant, &source.file, "selection").await?;
+        } else if !peak_plans.is_empty() {
+            self.await_options(tenant, &source.file, "peak_plan").await?;
         }
         let checked = ActivePolicy { hash, name: parsed.name.clone(), activated: !dry_run };
         if dry_run {
@@ -245,7 +248,7 @@ impl NodeHandle {
         }
         // Kept first: an active policy whose text was lost in a crash between the two could not be shown.
         let _kept = self.inner.runtime.spawn_blocking(move || node.inner.texts.keep(hash, &text)).await;
-        let plan = policy::encode_with_options(&parsed, options);
+        let plan = policy::encode_with_peak_plans(&parsed, options, &peak_plans);
         match self.submit(tenant, &Input::Admin(Admin::Policy { hash, plan: &plan })).await {
             Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => Ok(checked),
             Ok(outcome) => Err(ActivateError::Refused(outcome)),

@@ -43,7 +43,9 @@ impl View<'_> {
     /// Deadlines that were missed and callbacks that were taken; nothing where the scenario has neither.
     fn promises(&self) -> Html {
         let words = self.words;
-        if self.scenario.demand.iter().all(|demand| demand.deadline.is_none() && demand.callback.is_none()) {
+        // A peak plan offers callbacks too.
+        let has_callbacks = self.outcome.report.demands.iter().any(|demand| demand.callbacks.mean.is_some_and(|mean| mean > 0.0));
+        if !has_callbacks && self.scenario.demand.iter().all(|demand| demand.deadline.is_none() && demand.callback.is_none()) {
             return Html::new();
         }
         let cells = |demand: &DemandReport| {
