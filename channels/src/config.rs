@@ -118,7 +118,7 @@ pub struct WebLimits {
     pub stall: Millis,
     /// Longest wait of a long poll.
     pub poll: Millis,
-    /// Sessions opened a second, over all clients.
+    /// Sessions opened a second, for each tenant.
     pub sessions_per_second: u32,
     /// Life of a session token.
     pub token: Duration,

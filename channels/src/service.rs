@@ -17,7 +17,7 @@ use axum::routing::{get, post};
 use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, Millis, SeatId, TenantId, Timestamp};
@@ -47,7 +47,9 @@ pub(crate) struct Shared {
     by_name: HashMap<String, usize>,
     by_account: HashMap<(TenantId, AccountId), usize>,
     allow_lists: RwLock<BTreeMap<(TenantId, AccountId), AllowList>>,
-    sessions: Mutex<Bucket>,
+    /// By tenant; `None` is for requests that name no inbox.
+    sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
+    sessions_limited: AtomicU64,
     started: Instant,
 }
 
@@ -172,9 +174,15 @@ impl Shared {
         }
     }
 
-    /// Takes one opening of a session.
-    pub fn take_session(&self) -> Result<(), Problem> {
-        self.sessions.lock().take(self.now()).map_err(Problem::rate)
+    /// Takes one opening of a session from the tenant's rate.
+    pub fn take_session(&self, tenant: Option<TenantId>) -> Result<(), Problem> {
+        let (now, rate) = (self.now(), self.config.web.sessions_per_second);
+        let taken = self.sessions.lock().entry(tenant).or_insert_with(|| Bucket::new(rate, rate, now)).take(now);
+        taken.map_err(|wait| {
+            // Spreads the retries over two seconds.
+            let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
+            Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
+        })
     }
 }
 
@@ -254,6 +262,11 @@ impl Handle {
         self.shared.counters.all()
     }
 
+    /// Sessions that were refused because a tenant exceeded its rate.
+    pub fn sessions_limited(&self) -> u64 {
+        self.shared.sessions_limited.load(Ordering::Relaxed)
+    }
+
     /// One count by name; 0 for an unknown name.
     pub fn count(&self, name: &str) -> u64 {
         self.counters().into_iter().find_map(|(known, value)| (known == name).then_some(value)).unwrap_or(0)
@@ -296,7 +309,8 @@ pub fn router(
         by_name,
         by_account,
         allow_lists: RwLock::default(),
-        sessions: Mutex::new(Bucket::new(web.sessions_per_second, web.sessions_per_second, Timestamp(0))),
+        sessions: Mutex::default(),
+        sessions_limited: AtomicU64::new(0),
         started: Instant::now(),
         config,
     });

@@ -12,11 +12,12 @@ use futures_util::{SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use std::future::Future;
+use std::pin::Pin;
 use std::time::Duration;
 use tidegate_model::Millis;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{Instant, Sleep, sleep_until, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Utf8Bytes;
 use tokio_tungstenite::tungstenite::error::{Error, ProtocolError};
@@ -87,6 +88,22 @@ pub(crate) trait Pipe: Send + Sized {
     fn flush(&mut self, stall: Millis) -> impl Future<Output = Result<(), Cut>> + Send;
     /// Says why and ends.
     fn finish(self, code: u16, reason: &'static str) -> impl Future<Output = ()> + Send;
+}
+
+/// A connection's timer. Moving one that is registered costs less than registering a new one in each round of the loop.
+pub(crate) struct Alarm(Pin<Box<Sleep>>);
+
+impl Alarm {
+    pub(crate) fn new() -> Self {
+        Self(Box::pin(sleep_until(Instant::now())))
+    }
+
+    pub(crate) async fn until(&mut self, deadline: Instant) {
+        if self.0.deadline() != deadline {
+            self.0.as_mut().reset(deadline);
+        }
+        self.0.as_mut().await;
+    }
 }
 
 /// A server's end of a WebSocket.

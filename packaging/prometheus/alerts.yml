@@ -41,6 +41,13 @@ groups:
         annotations:
           summary: "tenant {{ $labels.tenant }}: {{ $value }} contacts need manual routing"
           action: "Assign them from the console; see TidegatePoisonedInput."
+      - alert: TidegateOverloaded
+        expr: rate(tidegate_admission_refused_total[1m]) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded and refuses new customers of tenant {{ $labels.tenant }}"
+          action: "Admitted customers and agents are served. Do not restart the node; add gateways (docs/operating/peak.md)."
       - alert: TidegateRefusing
         expr: rate(tidegate_inputs_refused_total[1m]) > 0
         for: 1m

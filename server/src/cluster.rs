@@ -5,44 +5,95 @@
 
 use crate::config::Membership;
 use anyhow::{Context, anyhow, ensure};
+use parking_lot::RwLock;
+use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
+use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
 use tidegate_router::cluster::{ClusterConfig, Transport};
 use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
+use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::task::JoinSet;
 
-/// The transport as the router knows it.
-pub struct Carrier(pub NodeWire);
+/// The transport as the router knows it. It runs, with Raft, on a runtime of its own, so that clients cannot delay a heartbeat.
+pub struct Carrier {
+    wire: NodeWire,
+    consensus: Handle,
+    clients: Handle,
+    gateways: RwLock<BTreeSet<NodeId>>,
+}
+
+/// A node's connection to its cluster. Dropping it stops the consensus runtime.
+pub struct Link {
+    pub carrier: Arc<Carrier>,
+    _runtime: Consensus,
+}
+
+struct Consensus(Option<Runtime>);
+
+impl Drop for Consensus {
+    fn drop(&mut self) {
+        // A plain drop would wait for its threads, which is not allowed in async code.
+        self.0.take().into_iter().for_each(Runtime::shutdown_background);
+    }
+}
+
+impl Link {
+    /// Tells the other nodes that this one leaves.
+    pub async fn leave(self) {
+        self.carrier.wire.leave().await;
+    }
+}
 
 impl Wire for Carrier {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {
-        self.0.request(peer, request, deadline)
+        self.wire.request(peer, request, deadline)
     }
 }
 
 impl Transport for Carrier {
     fn serve(&self, id: ServiceId, service: Arc<dyn Service>) {
-        self.0.serve(id, service);
+        let is_brief = matches!(id, ServiceId::Raft | ServiceId::Control | ServiceId::Cell | ServiceId::Blob);
+        self.wire.serve(id, if is_brief { service } else { Arc::new(OnRuntime(self.clients.clone(), service)) });
+    }
+
+    fn consensus_runtime(&self) -> Option<Handle> {
+        Some(self.consensus.clone())
+    }
+
+    fn is_gateway(&self, node: NodeId) -> bool {
+        self.gateways.read().contains(&node)
+    }
+}
+
+/// A service that does a channel's work, such as a forwarded callback, and so belongs on the clients' runtime.
+struct OnRuntime(Handle, Arc<dyn Service>);
+
+impl Service for OnRuntime {
+    fn serve(&self, from: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        // The set aborts the task when the request is given up.
+        let (mut task, service) = (JoinSet::new(), Arc::clone(&self.1));
+        task.spawn_on(async move { service.serve(from, request).await }, &self.0);
+        Box::pin(async move { task.join_next().await.and_then(Result::ok).unwrap_or(Err(Refused::Closing)) })
     }
 }
 
 /// Starts the node's transport and its cells on it; `dir` is its data directory.
-pub async fn join(membership: &Membership, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, NodeWire)> {
+pub async fn join(membership: &Membership, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, Link)> {
     let (first, _) = cells.first().context("a node without a cell")?;
-    let wire = transport(membership).await?;
+    let link = connect(membership).await?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
     let mut cluster = ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
-    let runtime = tokio::runtime::Handle::current();
-    let joined = Node::join_cells(cells, cluster, Arc::new(Carrier(wire.clone())), &runtime).await;
-    Ok((joined.context("the node did not join its cluster")?, wire))
+    let joined = Node::join_cells(cells, cluster, link.carrier.clone(), &Handle::current()).await;
+    Ok((joined.context("the node did not join its cluster")?, link))
 }
 
 /// Where the log lies. A node alone and one of several write it differently, so each has a place of its own, and a node that finds the
@@ -75,29 +126,45 @@ async fn addresses(membership: &Membership) -> anyhow::Result<Vec<(NodeId, Socke
 }
 
 /// Has a running node know another list: whom it trusts and calls, and who is to vote.
-pub async fn list(membership: &Membership, wire: &NodeWire, cells: &Cells) -> anyhow::Result<()> {
-    let addresses = addresses(membership).await?;
-    wire.allow(allowed(membership));
-    let gone =
-        wire.peers().into_iter().map(|peer| peer.node).filter(|node| !membership.nodes.iter().any(|member| member.id == *node));
-    gone.for_each(|node| wire.forget(node));
-    addresses.into_iter().for_each(|(node, address)| wire.meet(node, address));
+pub async fn list(membership: &Membership, link: &Link, cells: &Cells) -> anyhow::Result<()> {
+    link.carrier.meet(membership).await?;
     for cluster in cells.all().iter().filter_map(NodeHandle::cluster) {
         cluster.list(membership.nodes.iter().map(|member| member.id).collect());
     }
     Ok(())
 }
 
-async fn transport(membership: &Membership) -> anyhow::Result<NodeWire> {
+impl Carrier {
+    /// Trusts and calls the listed nodes, and no others.
+    async fn meet(&self, membership: &Membership) -> anyhow::Result<()> {
+        let (addresses, wire) = (addresses(membership).await?, &self.wire);
+        let is_listed = |node: &NodeId| membership.nodes.iter().any(|member| member.id == *node);
+        let _entered = self.consensus.enter();
+        wire.allow(allowed(membership));
+        wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
+        addresses.into_iter().for_each(|(node, address)| wire.meet(node, address));
+        // A removed gateway stays in the set: until the cells have the new list, it would pass for a voter.
+        let mut gateways = self.gateways.write();
+        gateways.retain(|node| !is_listed(node));
+        gateways.extend(membership.nodes.iter().filter(|member| member.is_gateway).map(|member| member.id));
+        Ok(())
+    }
+}
+
+async fn connect(membership: &Membership) -> anyhow::Result<Link> {
     let identity = Identity::read(&membership.key_files.0, &membership.key_files.1).context("this node's key")?;
-    let allow = allowed(membership);
     let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the system clock is set before 1970")?;
     let incarnation = u64::try_from(now.as_millis())?;
-    let config = Config::new(membership.cluster, membership.me, incarnation, identity, allow);
+    let config = Config::new(membership.cluster, membership.me, incarnation, identity, allowed(membership));
     let listen = resolve(&membership.listen).await?;
-    let wire = NodeWire::start(config, listen).context("the cluster port")?;
-    addresses(membership).await?.into_iter().for_each(|(node, address)| wire.meet(node, address));
-    Ok(wire)
+    let threads = std::thread::available_parallelism().map_or(1, |cores| (cores.get() / 4).clamp(1, 4));
+    let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name("consensus").enable_all().build();
+    let runtime = runtime.context("the runtime did not start")?;
+    let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
+    let wire = consensus.spawn(async move { NodeWire::start(config, listen) }).await?.context("the cluster port")?;
+    let carrier = Arc::new(Carrier { wire, consensus, clients: Handle::current(), gateways: RwLock::default() });
+    carrier.meet(membership).await?;
+    Ok(Link { carrier, _runtime: runtime })
 }
 
 /// The first address behind a name.

@@ -56,6 +56,9 @@ pub enum Cluster {
         /// Its key fingerprint, as printed by `cluster keys`.
         #[arg(long)]
         key: String,
+        /// List it as a gateway, which serves clients but does not vote.
+        #[arg(long)]
+        gateway: bool,
         #[command(flatten)]
         files: Listed,
     },

@@ -29,6 +29,7 @@
 //! | `trust.rs` | what an AI agent is trusted with follows from its outcomes, without a restart |
 //! | `breaker.rs` | an AI agent whose provider is down: the seat pauses, and no offer comes after that input; silence is no success |
 //! | `connections.rs` | a small open-file limit: surplus connections are refused and the log goes on; idle clients are closed |
+//! | `overload/` | a late node refuses new customers on every channel, fairly, and keeps serving the others |
 //! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
 //!
@@ -58,6 +59,7 @@ mod models;
 mod monitoring;
 mod outcomes;
 mod peak_plans;
+mod overload;
 mod providers;
 mod reload;
 pub mod talk;

@@ -20,7 +20,7 @@ const GUIDE: &str = include_str!("../../docs/guides/channels/webhooks.md");
 const KEYS: &str = "the-new-key\nthe-old-key\n";
 
 /// The provider's API: what it was asked, in order.
-async fn provider() -> (String, mpsc::Receiver<(String, Value)>) {
+pub async fn provider() -> (String, mpsc::Receiver<(String, Value)>) {
     let (seen, calls) = mpsc::channel(16);
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let api = format!("http://{}", listener.local_addr().expect("an address"));
@@ -34,7 +34,7 @@ async fn provider() -> (String, mpsc::Receiver<(String, Value)>) {
 }
 
 /// The example node with the guide's profile and an account under it.
-fn configured(dir: &Path, api: &str) {
+pub fn configured(dir: &Path, api: &str) {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/serve");
     std::fs::copy(example.join("policy.toml"), dir.join("policy.toml")).expect("copied");
     let text = std::fs::read_to_string(example.join("tidegate.toml")).expect("the example");
@@ -54,7 +54,7 @@ fn node(dir: &Path, listen: &str) -> Node {
 }
 
 /// A callback as the provider documents it: status and body of the answer.
-async fn call(node: &str, key: &str, body: &str) -> (u16, String) {
+pub async fn call(node: &str, key: &str, body: &str) -> (u16, String) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let mac = Hmac::<Sha256>::new_from_slice(key.as_bytes()).expect("any key").chain_update(format!("{now}.{body}"));
     let mut sign = String::new();

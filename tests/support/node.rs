@@ -45,7 +45,8 @@ impl Serve {
 
     /// As [`Self::on`], at an address.
     pub fn at(dir: &Path, listen: &str) -> Self {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tidegate"));
+        let binary = std::env::var_os("TIDEGATE_BINARY");
+        let mut command = Command::new(binary.as_deref().unwrap_or(env!("CARGO_BIN_EXE_tidegate").as_ref()));
         command.env_remove("TIDEGATE_LANG").env_remove("TIDEGATE_LOG");
         command.args(["serve", "--json", "--listen", listen, "--dir"]).arg(dir);
         Self { command }

@@ -13,6 +13,7 @@ use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_model::ConversationId;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -101,6 +102,17 @@ impl Session {
         !self.is_encrypted && self.endpoint.settings.certificate_file.is_some()
     }
 
+    /// Asks admission control. The thread is not known before the message is read, so a reply is deferred like a first message.
+    fn admits(&self, place: usize) -> bool {
+        let mailbox = &self.endpoint.mailboxes[place];
+        let is_admitted = self.recipients.iter().any(|(own, _)| *own == place)
+            || mailbox.host.ports.ingress.admit(mailbox.account.tenant, mailbox.account.account, ConversationId::NONE).is_ok();
+        if !is_admitted {
+            mailbox.count_inbound("deferred");
+        }
+        is_admitted
+    }
+
     async fn reply(&mut self, text: &str) -> io::Result<()> {
         let written = async {
             self.stream.write_all(format!("{text}\r\n").as_bytes()).await?;
@@ -186,6 +198,7 @@ impl Session {
             Request::Rcpt { .. } if self.sender.is_none() => "503 5.5.1 Send MAIL first",
             Request::Rcpt { .. } if self.recipients.len() >= RECIPIENTS_MAX => "452 4.5.3 Too many recipients",
             Request::Rcpt { to } => match self.endpoint.mailboxes.iter().position(|mailbox| mailbox.settings.owns(&to.address)) {
+                Some(place) if !self.admits(place) => "451 4.3.2 The server is overloaded; try again later",
                 Some(place) => {
                     self.recipients.push((place, to.address.to_string()));
                     "250 2.1.5 OK"

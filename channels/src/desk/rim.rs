@@ -12,12 +12,14 @@ use crate::gauges::{Part, Slot, bump};
 use crate::ids;
 use crate::problem::Problem;
 use crate::service::Shared;
-use crate::socket::{self, Cut, Heard, Out, Pipe, ROUNDS_MAX};
+use crate::socket::{self, Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
 use crate::web::http::{Reply, place};
 use crate::web::rim::{Ending, close_code, maybe};
 use axum::extract::{Request, State};
+use futures_util::FutureExt;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{SeatAct, SeatInput};
@@ -26,7 +28,7 @@ use tidegate_model::port::{AgentGrant, BoxFuture, Catalogue, PortError, SeatSink
 use tidegate_model::{ConversationId, Millis, SeatId, TenantId};
 use tokio::sync::OwnedMutexGuard;
 use tokio::task::yield_now;
-use tokio::time::{sleep, sleep_until, timeout};
+use tokio::time::{sleep, timeout};
 
 use super::seats::Link;
 
@@ -92,6 +94,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
+    let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
     let mut unwritten = 0;
     loop {
         let mut fed = false;
@@ -245,8 +248,8 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                     machine.on_replies(conversation, replies);
                 }
             }
-            _ = drain.changed() => {
-                let retry_after = drain.borrow_and_update().unwrap_or_default();
+            _ = &mut draining => {
+                let retry_after = shared.drain.borrow().unwrap_or_default();
                 machine.on_drain(retry_after);
             }
             heard = pipe.recv(), if wants_input => match heard {
@@ -264,7 +267,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 unwritten = 0;
                 pipe.flush(limits.stall).await?;
             }
-            () = sleep_until(shared.instant(deadline)) => machine.on_time(shared.now()),
+            () = alarm.until(shared.instant(deadline)) => machine.on_time(shared.now()),
         }
     }
 }

@@ -209,7 +209,7 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
     };
     let counts = shared.counts(&**provider);
     let place = shared.callbacks.slot().filter(|_| !*shared.drain.borrow());
-    let Some(_place) = place else { return again(counts) };
+    let Some(_place) = place else { return again(counts, None) };
     // A tenth is left for the way back.
     let until = Instant::now() + provider.patience() * 9 / 10;
     let (head, body) = request.into_parts();
@@ -235,7 +235,8 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
             bump(if taken { &counts.callbacks_answered } else { &counts.callbacks_refused });
             respond(answer)
         }
-        Received::Taken { events, kept, answer } => {
+        Received::Taken { mut events, kept, answer } => {
+            let retry_after = keep_admitted(&shared.ports, provider.account(), &mut events);
             let all = async {
                 for event in events {
                     if !take(&shared, provider, event, until).await {
@@ -243,12 +244,13 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
                     }
                 }
                 match kept {
+                    _ if retry_after.is_some() => false,
                     Some(kept) => kept.await,
                     None => true,
                 }
             };
             if !timeout_at(until, all).await.unwrap_or(false) {
-                return again(counts);
+                return again(counts, retry_after);
             }
             bump(&counts.callbacks_taken);
             respond(answer)
@@ -264,10 +266,22 @@ async fn read(body: Body, bytes_max: usize) -> Result<Bytes, StatusCode> {
     }
 }
 
-fn again(counts: &Counts) -> Response {
+/// Removes the events of new customers whom the node refuses, and returns when the provider should send them again.
+fn keep_admitted(ports: &Ports, account: &Account, events: &mut Vec<Event>) -> Option<Millis> {
+    let mut answers = HashMap::new();
+    for event in events.iter().filter(|event| event.said.is_there()) {
+        answers
+            .entry(event.conversation)
+            .or_insert_with(|| ports.ingress.admit(account.tenant, account.account, event.conversation));
+    }
+    events.retain(|event| answers.get(&event.conversation).is_none_or(Result::is_ok));
+    answers.into_values().find_map(Result::err)
+}
+
+fn again(counts: &Counts, retry_after: Option<Millis>) -> Response {
     bump(&counts.callbacks_busy);
     let mut response = respond(Answer::bare(StatusCode::SERVICE_UNAVAILABLE));
-    response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
+    response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(retry_after.map_or(1, |delay| delay.0.div_ceil(1_000))));
     response
 }
 

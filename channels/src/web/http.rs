@@ -15,7 +15,7 @@ use crate::problem::Problem;
 use crate::service::Shared;
 use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
-use crate::web::machine::{Admission, Machine, STANDING_EVERY};
+use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
 use axum::body::{Body, to_bytes};
 use axum::extract::{RawQuery, Request, State};
@@ -121,10 +121,10 @@ struct SessionMade<'a> {
 pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
     let origin = shared.any_inbox_allows(&headers)?;
     let _slot = place(&shared, &shared.web_connections)?;
-    shared.take_session()?;
     let bytes = body(request).await?;
-    let mut object = Object::parse(&bytes)?;
-    let name = object.text("inbox", SHORT_BYTES_MAX)?;
+    let named = Object::parse(&bytes).and_then(|mut object| Ok((object.text("inbox", SHORT_BYTES_MAX)?, object)));
+    shared.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inbox(name)).map(|inbox| inbox.tenant))?;
+    let (name, mut object) = named?;
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
     let called = object.opt_text("name", SHORT_BYTES_MAX)?;
@@ -151,6 +151,7 @@ pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: Hea
         None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
     };
     let conversation = ids::conversation(inbox.account, &visitor, verified);
+    shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(Problem::busy)?;
     let grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
     let life = shared.config.web.token.as_secs();
     let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
@@ -343,7 +344,8 @@ pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: Heade
         return Err(Problem::of("resume-ahead", detail).at("after"));
     }
     let before = shared.ingress.standing(grant.tenant, grant.conversation);
-    let mut look_at = shared.instant(shared.now() + STANDING_EVERY);
+    let interval = standing_interval(before.as_ref());
+    let mut look_at = shared.instant(shared.now() + interval);
     while items.is_empty() {
         tokio::select! {
             n = timeout_at(until.min(look_at), bell.rung()) => match n {
@@ -351,7 +353,7 @@ pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: Heade
                 Ok(_) => items = page(&shared, &grant, query.after, shared.config.web.page).await?,
                 Err(_) if until <= look_at => break,
                 Err(_) => {
-                    look_at += Duration::from_millis(STANDING_EVERY.0);
+                    look_at += Duration::from_millis(interval.0);
                     let at = before.map(|standing| standing.at).unwrap_or_default();
                     let now = shared.ingress.standing(grant.tenant, grant.conversation);
                     if now.map(|standing| Standing { at, ..standing }) != before {

@@ -28,6 +28,14 @@ const AGAIN: Millis = Millis(50);
 pub const STANDING_EVERY: Millis = Millis(2_000);
 /// Connections look up at moments of their own within this span, so that many that opened at once drift apart.
 const STANDING_SPREAD_MS: u64 = 256;
+
+/// The time until the next look at a queue position. Far back in a long queue, updates cost the most and matter the least:
+/// each place adds 20 ms, up to 30 s or a tenth of the expected wait.
+pub(crate) fn standing_interval(standing: Option<&Standing>) -> Millis {
+    let by_place =
+        |standing: &Standing| (u64::from(standing.position) * 20).min(standing.wait.map_or(u64::MAX, |wait| wait.p50.0 / 10));
+    Millis(standing.map_or(0, by_place).clamp(STANDING_EVERY.0, 30_000))
+}
 /// A sign of typing goes on at most once in this span, either way.
 pub const TYPING_EVERY: Millis = Millis(2_000);
 /// Frames that may wait to be sent, items apart, before the machine stops reading.
@@ -391,7 +399,7 @@ impl Machine {
             return;
         };
         watch.waits = true;
-        watch.look_at = Some(now + STANDING_EVERY + spread);
+        watch.look_at = Some(now + standing_interval(Some(&found)) + spread);
         let same = |told: &Standing| Standing { at: found.at, ..*told } == found;
         if !watch.told.as_ref().is_some_and(same) {
             watch.told = Some(found);

@@ -6,16 +6,17 @@
 
 use crate::gauges::{Part, Slot, bump};
 use crate::service::Shared;
-use crate::socket::{Cut, Heard, Out, Pipe, ROUNDS_MAX};
+use crate::socket::{Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
 use crate::web::machine::{Act, Machine, close};
+use futures_util::FutureExt;
 use std::future::pending;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use tidegate_model::port::{BoxFuture, CustomerGrant, Egress, PortError, TranscriptItem, Watch};
 use tidegate_model::{ConversationId, SeatId};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
-use tokio::time::sleep_until;
 
 /// The close code and reason that a machine chose, or why the transport ended first.
 pub(crate) type Ending = Result<(u16, &'static str), Cut>;
@@ -110,6 +111,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
+    let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
     let mut unwritten = 0;
     loop {
         let mut fed = false;
@@ -190,8 +192,8 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                     machine.on_typing(shared.now(), seat);
                 }
             }
-            _ = drain.changed() => {
-                let retry_after = drain.borrow_and_update().unwrap_or_default();
+            _ = &mut draining => {
+                let retry_after = shared.drain.borrow().unwrap_or_default();
                 machine.on_drain(retry_after);
             }
             heard = pipe.recv(), if wants_input => match heard {
@@ -209,7 +211,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
                 unwritten = 0;
                 pipe.flush(stall).await?;
             }
-            () = sleep_until(shared.instant(deadline)) => machine.on_time(shared.now()),
+            () = alarm.until(shared.instant(deadline)) => machine.on_time(shared.now()),
         }
     }
 }

@@ -72,6 +72,10 @@ impl Owner for Admission {
             };
         };
         let conversation = Host::conversation(&line.account, invite.message.header("Call-ID"));
+        if exchange.host.ports.ingress.admit(line.account.tenant, line.account.account, conversation).is_err() {
+            line.count("refused_overload");
+            return invite.refuse(503, "");
+        }
         let Some((slot, port)) = exchange.reserve(line, conversation).and_then(|slot| Some((slot, line.port()?))) else {
             line.count("refused_full");
             // With Retry-After, a carrier would send us no calls at all for that long.

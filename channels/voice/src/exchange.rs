@@ -26,7 +26,8 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep};
 
 /// What a line counts.
-const COUNTS: [&str; 8] = ["answered", "dialled", "web", "refused_full", "refused_login", "refused_offer", "crashed", "lost"];
+const COUNTS: [&str; 9] =
+    ["answered", "dialled", "web", "refused_full", "refused_overload", "refused_login", "refused_offer", "crashed", "lost"];
 /// For the last entries and BYEs of calls that a drain ends.
 const GRACE: Duration = Duration::from_secs(5);
 

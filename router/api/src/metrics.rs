@@ -19,6 +19,7 @@ use tidegate_model::ids::TenantId;
 use tidegate_model::name::{ClassName, QueueName};
 use tidegate_model::output::Gravity;
 use tidegate_node::actors::Census;
+use tidegate_node::admission::Admission;
 use tidegate_node::node::{Cells, GLANCE, NodeHandle};
 use tokio::time::Instant;
 
@@ -41,7 +42,22 @@ pub async fn render(cells: &Cells) -> String {
         let labels = (cells.all().len() > 1).then(|| Label::new("cell", number.to_string())).into_iter().collect();
         metrics::with_local_recorder(&Labelled(&recorder, labels), || record(node, &tenants));
     }
+    if let Some(control) = cells.first().admission() {
+        metrics::with_local_recorder(&recorder, || admission(control));
+    }
     recorder.handle().render()
+}
+
+fn admission(admission: &Admission) {
+    describe_counter!("tidegate_admission_admitted_total", "New customers who were admitted, on all channels");
+    describe_counter!("tidegate_admission_refused_total", "Attempts of new customers that were refused because of overload");
+    describe_gauge!("tidegate_admission_limit_per_second", "New customers that the tenant may bring each second; 0 for no limit");
+    for (tenant, counts) in admission.counts() {
+        let labels = [("tenant", tenant.0.to_string())];
+        counter!("tidegate_admission_admitted_total", &labels).absolute(counts.admitted);
+        counter!("tidegate_admission_refused_total", &labels).absolute(counts.refused);
+        gauge!("tidegate_admission_limit_per_second", &labels).set(counts.limit_per_second.unwrap_or(0.0));
+    }
 }
 
 /// Adds labels to whatever is recorded.

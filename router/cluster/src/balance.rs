@@ -50,7 +50,7 @@ pub async fn spread(all: Vec<Cluster>) {
         let looks = |node| {
             if all.iter().all(|cell| cell.is_well(node)) { well.get(&node).map_or(1, |looks| looks.saturating_add(1)) } else { 0 }
         };
-        well = first.others().into_iter().map(|node| (node, looks(node))).collect();
+        well = first.other_voting().into_iter().map(|node| (node, looks(node))).collect();
         let heirs: Vec<NodeId> = well.iter().filter(|(_, looks)| **looks >= WELL).map(|(node, _)| *node).collect();
         let is_inhabited = |cluster: &&Cluster| cluster.inner.cell.get().is_some_and(|cell| !cell.tenants().is_empty());
         let inhabited: Vec<&Cluster> = all.iter().filter(is_inhabited).collect();

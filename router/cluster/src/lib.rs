@@ -93,6 +93,17 @@ const HAND_OVER: Duration = Duration::from_secs(3);
 pub trait Transport: Wire {
     /// Who answers the others' requests to a service from now on.
     fn serve(&self, id: ServiceId, service: Arc<dyn Service>);
+
+    /// The runtime for Raft and the nodes' heartbeats, if they have their own. Clients' load then cannot cause an election.
+    fn consensus_runtime(&self) -> Option<tokio::runtime::Handle> {
+        None
+    }
+
+    /// Whether a listed node is a gateway: it serves clients and follows the log, but never votes.
+    fn is_gateway(&self, node: NodeId) -> bool {
+        let _ = node;
+        false
+    }
 }
 
 /// A node's place among others.
@@ -217,9 +228,11 @@ impl Cluster {
         served: &OnceLock<Self>,
     ) -> Result<Self, JoinError> {
         let me = site.log.id();
-        let founds = nodes.first() == Some(&me) && (has_log || nobody_is_member(&*site.transport, cell, me, &nodes).await);
+        let voting = site.voting(&nodes);
+        let founds = voting.first() == Some(&me) && (has_log || nobody_is_member(&*site.transport, cell, me, &voting).await);
         let otherwise = if founds { Otherwise::Found } else { Otherwise::Wait };
-        let group = site.log.start(cell, otherwise, Arc::new(Shelf::new(disk))).await?;
+        let starting = site.consensus.spawn(site.log.start(cell, otherwise, Arc::new(Shelf::new(disk))));
+        let group = starting.await.map_err(|_| JoinError::Runtime)??;
         let inner = Inner {
             me,
             nodes: ArcSwap::from_pointee(nodes),
@@ -253,10 +266,10 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Makes all nodes voters, before anything is acknowledged by one of them alone.
+    /// Makes all nodes but the gateways voters, before anything is acknowledged by one of them alone.
     async fn form(&self) {
         let Inner { me, group, .. } = &*self.inner;
-        let nodes = self.inner.nodes.load_full();
+        let nodes = self.voting();
         let mut told: Option<Instant> = None;
         loop {
             let status = group.status();
@@ -280,6 +293,19 @@ impl Cluster {
 
     fn others(&self) -> Vec<NodeId> {
         self.inner.nodes.load().iter().copied().filter(|node| *node != self.inner.me).collect()
+    }
+
+    /// The listed nodes that are meant to vote.
+    fn voting(&self) -> Vec<NodeId> {
+        self.inner.site.voting(&self.inner.nodes.load())
+    }
+
+    fn other_voting(&self) -> Vec<NodeId> {
+        self.voting().into_iter().filter(|node| *node != self.inner.me).collect()
+    }
+
+    fn is_gateway(&self, node: NodeId) -> bool {
+        self.inner.transport.is_gateway(node)
     }
 
     /// This node.
@@ -331,7 +357,7 @@ impl Cluster {
         let silent = self.silent();
         let heirs = match to {
             Some(heir) => vec![heir],
-            None => self.others().into_iter().filter(|node| !silent.contains(node)).collect(),
+            None => self.other_voting().into_iter().filter(|node| !silent.contains(node)).collect(),
         };
         for heir in heirs {
             match self.inner.group.transfer(heir).await {
@@ -360,10 +386,10 @@ impl Cluster {
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
-        let Inner { me, site, group, runtime, .. } = &*self.inner;
+        let Inner { me, site, group, .. } = &*self.inner;
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
-        let (place, runtime) = ((*me, group.clone()), runtime.clone());
+        let (place, runtime) = ((*me, group.clone()), site.consensus.clone());
         Cell::start_replica(config, *me, disk, sink, files, move |after| {
             Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
         })
@@ -377,12 +403,12 @@ impl Cluster {
         // Once, by the node that starts.
         let _first = (self.inner.cell.set(cell).is_ok(), self.inner.desks.set(desks).is_ok(), self.inner.texts.set(texts).is_ok());
         for peer in self.others() {
-            self.inner.runtime.spawn(self.clone().keep_telling(peer));
+            self.inner.site.consensus.spawn(self.clone().keep_telling(peer));
         }
         self.inner.runtime.spawn(self.clone().keep_ringing());
         self.inner.runtime.spawn(self.clone().keep_comparing());
         self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
-        self.inner.runtime.spawn(self.clone().keep_looking());
+        self.inner.site.consensus.spawn(self.clone().keep_looking());
         self.inner.runtime.spawn(self.clone().keep_members());
         self.inner.runtime.spawn(self.clone().keep_versions());
     }
@@ -451,7 +477,7 @@ impl Cluster {
     /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
     /// a release that does not know the question fetches it later.
     pub async fn spread_text(&self, text: &str) {
-        let (others, question) = (self.others(), Question::Text(text.to_owned()));
+        let (others, question) = (self.other_voting(), Question::Text(text.to_owned()));
         let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();
         let kept = answers.filter(|answer| std::future::ready(*answer == Some(Answer::Noted)));
         kept.take(others.len().div_ceil(2)).count().await;

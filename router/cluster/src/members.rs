@@ -3,7 +3,7 @@
 //! The list stands in every node's configuration and may change while they run. Whoever leads brings the group to it: a new node is given the
 //! log first, then compares its shelves with a majority, and only then has a vote; a node that is listed no more loses its vote once all the
 //! others have compared theirs with each other since the last change, so that what a majority held is held by one of the smaller group, too.
-//! Nothing changes while nodes that answer have different lists. It refuses to know how a list comes to a node.
+//! A gateway is given the log and never a vote. Nothing changes while nodes that answer have different lists. It refuses to know how a list comes to a node.
 
 use super::{Cluster, Peers};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +28,8 @@ pub(super) fn number_of(nodes: &[NodeId]) -> u64 {
 enum Step {
     /// Gives a new node the log.
     Learner(NodeId),
+    /// Stops giving the log to a node that has no vote and is not listed.
+    Forget(NodeId),
     /// Makes these the voters: one more, or one less, than before.
     Voters(BTreeSet<NodeId>),
     Wait,
@@ -41,7 +43,7 @@ impl Cluster {
     pub fn list(&self, nodes: Vec<NodeId>) {
         let before = self.inner.nodes.swap(nodes.into());
         for peer in self.others().into_iter().filter(|peer| !before.contains(peer)) {
-            self.inner.runtime.spawn(self.clone().keep_telling(peer));
+            self.inner.site.consensus.spawn(self.clone().keep_telling(peer));
         }
         let nodes = self.inner.nodes.load();
         self.inner.peers.lock().retain(|peer, _| nodes.contains(peer));
@@ -64,11 +66,16 @@ impl Cluster {
                 // Whoever began this change died over it.
                 Step::Voters(status.voters.iter().copied().collect())
             } else {
-                next(&self.inner.nodes.load(), (&status.voters, &status.learners), &peers, own, &mut seen)
+                let (voting, members) = (self.voting(), (&status.voters[..], &status.learners[..]));
+                match next(&voting, members, &peers, own, &mut seen) {
+                    Step::Wait => next_gateway(&self.inner.nodes.load(), &voting, members, &peers),
+                    step => step,
+                }
             };
             let changed = match &step {
                 Step::Wait => continue,
                 Step::Learner(node) => self.inner.group.add_learner(*node).await,
+                Step::Forget(node) => self.inner.group.remove_learner(*node).await,
                 Step::Voters(voters) => self.inner.group.change_members(voters.clone()).await,
             };
             match changed {
@@ -118,6 +125,14 @@ fn next(
     Step::Voters(voters.into_iter().filter(|node| *node != surplus).collect())
 }
 
+/// Gateways are part of no majority, so they need no agreement on the list: each leader serves those that it lists.
+fn next_gateway(listed: &[NodeId], voting: &[NodeId], (voters, learners): (&[NodeId], &[NodeId]), peers: &Peers) -> Step {
+    let is_new = |node: &&NodeId| ![voting, voters, learners].iter().any(|nodes| nodes.contains(node));
+    let new = listed.iter().filter(is_new).find(|node| peers.get(node).is_some_and(|peer| peer.is_there()));
+    let gone = learners.iter().find(|node| !listed.contains(node) && !voters.contains(node));
+    gone.copied().map(Step::Forget).or(new.copied().map(Step::Learner)).unwrap_or(Step::Wait)
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::messages::News;
@@ -149,6 +164,19 @@ mod tests {
         let mut stale = peers(&[2, 4], &list, 1);
         stale.extend(peers(&[3], &voters, 1));
         assert_eq!(next(&stale, &nodes([4])), Step::Wait, "one has not read the new list");
+    }
+
+    #[test]
+    fn a_gateway_gets_the_log_while_it_is_listed() {
+        let (voters, list) = (nodes([1, 2, 3]), nodes([1, 2, 3, 4]));
+        let next = |list: &[NodeId], heard: &[u64], learners: &[NodeId]| {
+            next_gateway(list, &voters, (&voters, learners), &peers(heard, &voters, 1))
+        };
+        assert_eq!(next(&list, &[2, 3], &[]), Step::Wait, "it is not there");
+        assert_eq!(next(&list, &[2, 4], &[]), Step::Learner(NodeId(4)));
+        assert_eq!(next(&list, &[2, 3, 4], &nodes([4])), Step::Wait, "it never gets a vote");
+        assert_eq!(next(&list, &[2, 3], &nodes([4])), Step::Wait, "it may come back");
+        assert_eq!(next(&voters, &[2, 3], &nodes([4])), Step::Forget(NodeId(4)));
     }
 
     #[test]

@@ -93,11 +93,12 @@ impl Cluster {
         self.inner.nodes.load().iter().map(of).collect()
     }
 
-    /// Whether this node has a vote and has once decided everything that a leader had when the two first spoke since this start. Whatever was
+    /// Whether this node is a member and has once decided everything that a leader had when the two first spoke since this start. Whatever was
     /// acknowledged before the start is among it.
     pub(super) fn has_caught_up(&self, cell: &CellHandle) -> bool {
         // Whoever lost his vote is no member any more, or is given everything anew.
-        if !matches!(self.inner.group.status().role, Role::Leader | Role::Follower) {
+        let role = self.inner.group.status().role;
+        if !(matches!(role, Role::Leader | Role::Follower) || role == Role::Learner && self.is_gateway(self.inner.me)) {
             return false;
         }
         if self.inner.caught_up.load(Ordering::Acquire) {
@@ -124,6 +125,7 @@ impl Cluster {
         let role = match status.role {
             Role::Leader => "leader",
             Role::Follower => "follower",
+            Role::Learner if self.is_gateway(self.inner.me) => "gateway",
             Role::Learner => "learner",
             Role::Waiting => "waiting",
             _ => "failed",
@@ -139,7 +141,7 @@ impl Cluster {
             committed: cell.filter(|_| leads).map(|cell| cell.status().committed.0),
             log_time: cell.filter(|_| leads).map(|cell| cell.log_time().0),
             wall_ms: tidegate_store::wall_ms(),
-            list: members::number_of(&self.inner.nodes.load()),
+            list: members::number_of(&self.voting()),
             current: self.inner.depot.is_current(),
             compared: self.inner.depot.compared(),
             decides: self.inner.decides,

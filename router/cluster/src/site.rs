@@ -28,6 +28,8 @@ pub(super) struct Site {
     pub transport: Arc<dyn Transport>,
     pub log: tidegate_replica::Node,
     pub runtime: tokio::runtime::Handle,
+    /// Runs Raft and the heartbeats; the same as `runtime` unless the transport has its own.
+    pub consensus: tokio::runtime::Handle,
     began: Instant,
     /// One a cell.
     pub lookouts: Arc<[Arc<Lookout>]>,
@@ -65,7 +67,8 @@ pub async fn open<D: Disk + Clone>(
     }
     let lookouts: Arc<[Arc<Lookout>]> = disks.iter().map(|_| Arc::default()).collect();
     let (wire, disk) = (Arc::new(Way(Arc::clone(&transport), Arc::clone(&lookouts))), disks[0].clone());
-    let opened = runtime.spawn_blocking(move || tidegate_replica::Node::open(disk, wire, log));
+    let consensus = transport.consensus_runtime().unwrap_or_else(|| runtime.clone());
+    let opened = consensus.spawn_blocking(move || tidegate_replica::Node::open(disk, wire, log));
     let (log, opened) = opened.await.map_err(|_| JoinError::Runtime)??;
     for damage in &opened.damage {
         tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is being repaired from the other nodes: {}", damage.what);
@@ -75,7 +78,21 @@ pub async fn open<D: Disk + Clone>(
     let (cells, moved) = (disks.iter().map(|_| OnceLock::new()).collect(), Mutex::default());
     let atlas = Arc::new(Atlas::new(placement.homes()));
     let deskless = Mutex::default();
-    let site = Arc::new(Site { transport, log, runtime, began, lookouts, cells, atlas, moved, deskless, doors, shedding, staying });
+    let site = Arc::new(Site {
+        transport,
+        log,
+        runtime,
+        consensus,
+        began,
+        lookouts,
+        cells,
+        atlas,
+        moved,
+        deskless,
+        doors,
+        shedding,
+        staying,
+    });
     let started = async {
         let register = Arc::new(Register::open(file, &placement)?);
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();
@@ -84,7 +101,7 @@ pub async fn open<D: Disk + Clone>(
         for service in [ServiceId::Control, ServiceId::Cell, ServiceId::Blob, ServiceId::Live] {
             site.transport.serve(service, switch.clone());
         }
-        register.agree(&placement, &*site.transport, me, &nodes).await?;
+        register.agree(&placement, &*site.transport, me, &site.voting(&nodes)).await?;
         let start = |(cell, (disk, served)): (u32, (&D, _))| {
             let has_log = opened.cells.contains(&CellId(cell));
             Cluster::start(Arc::clone(&site), CellId(cell), (nodes.clone(), decides), has_log, disk.clone(), served)
@@ -99,6 +116,11 @@ pub async fn open<D: Disk + Clone>(
 }
 
 impl Site {
+    /// Those of `nodes` that are not gateways.
+    pub fn voting(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        nodes.iter().copied().filter(|node| !self.transport.is_gateway(*node)).collect()
+    }
+
     /// A cell's replica has started.
     pub fn note(&self, cluster: &Cluster) {
         if let Some(noted) = place_of(cluster.cell()).and_then(|place| self.cells.get(place)) {

@@ -13,11 +13,13 @@ use tidegate_model::{NodeId, TenantId};
 const LOOK: Duration = Duration::from_millis(250);
 
 impl Cluster {
-    /// The newest version that every node has said to know; nothing while one was never heard.
+    /// The newest version that every node has said to know; nothing while a voter was never heard. A spare gateway that is
+    /// listed but has not run holds nothing back.
     fn known_by_all(&self) -> Option<u32> {
         let others = self.others();
         let peers = self.inner.peers.lock();
         let known = |node: &NodeId| peers.get(node).filter(|peer| peer.was_heard()).map(|peer| peer.news.decides);
+        let known = |node: &NodeId| known(node).or(self.is_gateway(*node).then_some(u32::MAX));
         others.iter().try_fold(self.inner.decides, |least, node| Some(least.min(known(node)?)))
     }
 

@@ -1,4 +1,4 @@
-//! A running node: its cells, the actors around them, queue positions, statistics, attachments, webhooks and traces.
+//! A running node: its cells, the actors around them, admission control, queue positions, statistics, attachments, webhooks and traces.
 //!
 //! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
 
@@ -7,6 +7,7 @@
 mod retry;
 
 pub mod actors;
+pub mod admission;
 pub mod blobs;
 mod gauges;
 pub mod node;

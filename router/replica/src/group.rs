@@ -36,6 +36,7 @@ pub(crate) struct Core {
 pub(crate) trait Engine: Send + Sync + 'static {
     fn transfer(&self, to: NodeId) -> BoxFuture<Result<(), ChangeError>>;
     fn add_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>>;
+    fn remove_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>>;
     fn change_members(&self, voters: BTreeSet<NodeId>) -> BoxFuture<Result<(), ChangeError>>;
     fn barrier(&self) -> BoxFuture<Result<Index, BarrierError>>;
     fn set_eligible(&self, eligible: bool);
@@ -191,6 +192,14 @@ impl Group {
     /// [`ChangeError`].
     pub fn add_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>> {
         self.engine.add_learner(node)
+    }
+
+    /// Stops sending records to a node that has no vote.
+    ///
+    /// # Errors
+    /// [`ChangeError`], also when the node is a voter.
+    pub fn remove_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>> {
+        self.engine.remove_learner(node)
     }
 
     /// Makes these nodes the voters, by way of a joint majority of the old and the new ones; whoever is not among them leaves the group.

@@ -48,6 +48,9 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     differs("[files]", old.files != new.files);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("[http]", old.http != new.http);
+    // A new tenant is named as such below.
+    let has_same_tenants = old.admission.weights.keys().eq(new.admission.weights.keys());
+    differs("[admission], admission_weight or priority_accounts", has_same_tenants && old.admission != new.admission);
     differs("[events]", old.events != new.events);
     differs("[webhooks]", old.webhooks != new.webhooks);
     differs("log.format", old.log.1 != new.log.1);

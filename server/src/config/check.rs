@@ -45,6 +45,8 @@ pub struct Checked {
     pub prefault_bytes: u64,
     /// Connection limits and timeouts.
     pub http: super::HttpSettings,
+    /// Admission control.
+    pub admission: tidegate_router::admission::AdmissionConfig,
     /// The journal of events.
     pub events: EventSettings,
     /// Webhooks.
@@ -182,6 +184,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         faults.add(&Field::key("tenant"), "tenant", problem);
     }
     Checked {
+        admission: super::admission::read_admission(&file, &accounts, faults),
         listen: file.listen,
         data_dir: base.join(file.data_dir),
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),

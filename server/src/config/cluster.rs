@@ -5,7 +5,7 @@
 //! network.
 
 use super::check::Faults;
-use super::file::{Cluster, File};
+use super::file::{Cluster, File, NodeRole};
 use super::layers::Path as Field;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,8 +15,10 @@ use tidegate_model::{CellId, NodeId, TenantId};
 use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::{Identity, KeyId};
 
-/// Nodes of a cluster at most.
+/// Voters of a cluster at most.
 const NODES_MAX: usize = 7;
+/// Gateways at most: the leader sends the whole log to each.
+const GATEWAYS_MAX: usize = 24;
 /// The shortest secret.
 const SECRET_BYTES_MIN: usize = 32;
 
@@ -52,6 +54,8 @@ pub struct Member {
     pub address: String,
     /// Keys that prove it.
     pub keys: Vec<KeyId>,
+    /// Whether it follows the log without a vote.
+    pub is_gateway: bool,
 }
 
 /// The cell of each tenant.
@@ -94,7 +98,8 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
                 if !ids.insert(id) {
                     faults.add(&at.then("keys"), "cluster.node.keys", "another node has the same first key");
                 }
-                nodes.push(Member { name: node.name.clone(), id, address: node.address.clone(), keys });
+                let is_gateway = node.role == NodeRole::Gateway;
+                nodes.push(Member { name: node.name.clone(), id, address: node.address.clone(), keys, is_gateway });
             }
             Ok(_) => faults.add(
                 &at.then("keys"),
@@ -104,11 +109,15 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
             Err(error) => faults.add(&at.then("keys"), "cluster.node.keys", error),
         }
     }
-    if cluster.node.is_empty() || cluster.node.len() > NODES_MAX {
+    let gateways = cluster.node.iter().filter(|node| node.role == NodeRole::Gateway).count();
+    if gateways > GATEWAYS_MAX {
+        faults.add(&at.then("node"), "cluster.node", format!("expected at most {GATEWAYS_MAX} gateways, found {gateways}"));
+    }
+    if !(1..=NODES_MAX).contains(&(cluster.node.len() - gateways)) {
         faults.add(
             &at.then("node"),
             "cluster.node",
-            format!("expected 1 to {NODES_MAX} nodes, including this one; three nodes survive the loss of one"),
+            format!("expected 1 to {NODES_MAX} nodes that vote; three nodes survive the loss of one"),
         );
     }
     if !(1..=CELLS_MAX).contains(&cluster.cells) {

@@ -39,6 +39,9 @@ pub struct File {
     /// Connection limits and timeouts.
     #[serde(default)]
     pub http: super::HttpSettings,
+    /// When the node counts as overloaded and refuses new customers.
+    #[serde(default)]
+    pub admission: super::AdmissionSettings,
     /// Limits of customers on the web.
     #[serde(default)]
     pub web: WebSettings,
@@ -100,6 +103,10 @@ const fn one_cell() -> u32 {
     1
 }
 
+const fn admission_weight() -> u32 {
+    1
+}
+
 const fn retain_gib() -> u64 {
     8
 }
@@ -145,6 +152,21 @@ pub struct ClusterNode {
     /// Key fingerprints, as printed by `tidegate cluster keys`. The first is the node's permanent identity. To replace a key, first
     /// add the new one on every node.
     pub keys: Vec<String>,
+    /// Whether it votes.
+    #[serde(default)]
+    pub role: NodeRole,
+}
+
+/// What a node does in its cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum NodeRole {
+    /// Serves clients, counts towards the majority and may lead.
+    #[default]
+    Voter,
+    /// Serves clients and follows the log. No commit waits for it, and it never leads.
+    Gateway,
 }
 
 /// The journal of platform events.
@@ -369,6 +391,13 @@ pub struct Tenant {
     /// Rules for the live quality review, in the format of `tidegate review`; relative to this file.
     #[serde(default)]
     pub review: Option<PathBuf>,
+    /// Its share of new customers while the node is overloaded, relative to the other tenants: 1 to 1000.
+    #[serde(default = "admission_weight")]
+    #[schemars(range(min = 1, max = 1000))]
+    pub admission_weight: u32,
+    /// Names of its inboxes, provider accounts, mailboxes and lines whose customers an overloaded node admits first.
+    #[serde(default)]
+    pub priority_accounts: Vec<String>,
     /// The sections of channels. `layers` reads them, and refuses any other key.
     #[serde(flatten)]
     #[schemars(skip)]

@@ -7,6 +7,7 @@
 //! from; `change` says what a reload would do. Policies, accounts and agents are compared with what is in force by
 //! `crate::server`, so that a restart never undoes a change made over the API. Relative paths are relative to the file.
 
+mod admission;
 mod ai;
 mod change;
 mod check;
@@ -22,6 +23,7 @@ mod traces;
 mod warnings;
 mod web;
 
+pub use admission::AdmissionSettings;
 pub(crate) use change::{Change, change};
 pub use check::{Checked, address, read_for, read_text, read_with};
 pub use cluster::Membership;

@@ -1,9 +1,12 @@
 //! The HTTP listener: limits the number of connections, and closes those of idle and stalled clients.
 //!
 //! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
-//! away. `connection` times the accepted ones. [`serve`] runs a router behind both.
+//! away. [`Screen`] refuses new visitors under overload. `connection` times the accepted ones. [`serve`] runs a router behind them.
 
 mod connection;
+mod screen;
+
+pub use screen::Screen;
 
 use crate::config::HttpSettings;
 use anyhow::ensure;
@@ -141,11 +144,12 @@ async fn keep_counting(admission: Weak<Admission>) {
 pub async fn serve(
     listener: TcpListener,
     admission: Arc<Admission>,
+    screen: Screen,
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
     let routes = routes.layer(middleware::from_fn(handle)).into_make_service_with_connect_info::<Client>();
-    axum::serve(Limited { listener, admission, warned: None }, routes).with_graceful_shutdown(shutdown).await
+    axum::serve(Limited { listener, admission, screen, warned: None }, routes).with_graceful_shutdown(shutdown).await
 }
 
 async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, next: Next) -> Response {
@@ -166,6 +170,7 @@ async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, 
 struct Limited {
     listener: TcpListener,
     admission: Arc<Admission>,
+    screen: Screen,
     warned: Option<Instant>,
 }
 
@@ -187,6 +192,7 @@ impl Listener for Limited {
         let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
         loop {
             let (stream, address) = Listener::accept(&mut self.listener).await;
+            let Some(stream) = self.screen.pass(stream) else { continue };
             let limit = self.admission.limit.load(Relaxed);
             let is_surplus = self.admission.open.load(Relaxed) >= limit;
             let mut timeouts =

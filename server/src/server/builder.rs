@@ -9,6 +9,7 @@ use crate::data_dir::{self, inventory, secret};
 use crate::{backup, cluster};
 use anyhow::Context;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tidegate_channels::channel::Channel;
 use tidegate_model::{CellId, Millis};
 use tidegate_router::actors::LiveConfig;
@@ -19,6 +20,11 @@ use tidegate_router::http::RateLimits;
 use tidegate_router::log_time::ClockSource;
 use tidegate_router::node::NodeConfig;
 use tidegate_router::webhook::WebhooksConfig;
+
+/// The most time between two batches of a busy log. Nobody on a network notices it, and it saves most syncs and wake-ups.
+const BATCH_SPACING: Duration = Duration::from_millis(2);
+/// A conversation's actor stops after this long without an event, so that a waiting customer does not hold its memory.
+const ACTOR_IDLE: Duration = Duration::from_secs(4);
 
 /// Builds a [`Server`]. Only [`Self::config_file`] is required.
 #[derive(Default)]
@@ -129,6 +135,7 @@ impl Builder {
             admins: checked.tokens.iter().chain(&tokens).cloned().collect(),
             rates: self.rates,
             http: checked.http,
+            admission: checked.admission.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
         if let Some(clock) = &self.clock {
@@ -158,9 +165,10 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
             segment_bytes: checked.segment_bytes,
             retain: checked.retain,
             prefault_bytes: checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64,
+            company: BATCH_SPACING,
             ..CellConfig::default()
         },
-        live: LiveConfig::default(),
+        live: LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() },
         tenants,
         push: Vec::new(),
         policy_texts: Some(dir.join("policies")),

@@ -19,7 +19,7 @@ use crate::cluster;
 use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
-use crate::listener::{self, Admission};
+use crate::listener::{self, Admission, Screen};
 use crate::live_review::LiveReview;
 use crate::system::{random, wall_ms};
 use anyhow::Context;
@@ -35,12 +35,12 @@ use tidegate_channels::{Config, Key, KeyRing, NameTable, TokenAuthority};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
+use tidegate_router::admission::{self, AdmissionConfig};
 use tidegate_router::audit::{Audit, AuditError};
 use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
-use tidegate_wire::NodeWire;
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
@@ -87,6 +87,8 @@ pub struct Parts {
     pub rates: http::RateLimits,
     /// Connection limits and timeouts.
     pub http: HttpSettings,
+    /// Admission control. By default it lists no tenant, and so refuses nobody.
+    pub admission: AdmissionConfig,
     /// What comes from a configuration file; none for a built-in demonstration.
     pub file: Option<FromFile>,
 }
@@ -110,7 +112,7 @@ pub struct Server {
     reviews: Vec<LiveReview>,
     learning: Option<JoinHandle<()>>,
     /// The way to the other nodes; the last to go.
-    wire: Option<NodeWire>,
+    wire: Option<cluster::Link>,
     stop: oneshot::Sender<()>,
     server: JoinHandle<std::io::Result<()>>,
 }
@@ -138,6 +140,9 @@ impl Server {
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir).await?;
+        let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
+            .context("admission control did not start")?;
+        cells.admit_with(&control);
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
         let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
@@ -146,7 +151,8 @@ impl Server {
         host.ai_seats.clone_from(&machines);
         host.inboxes =
             parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
-        let transport = wire.clone().map(|wire| Arc::new(cluster::Carrier(wire)) as _);
+        let screen = Screen::new(control, host.inboxes.iter().map(|(account, name)| (name.clone(), *account)).collect());
+        let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
         let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
         let adjust = move |config: &mut Config| {
@@ -208,10 +214,16 @@ impl Server {
         let routes = routes.merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
+        let limited = Arc::downgrade(&sockets);
+        cells.first().gauges().export(
+            "tidegate_web_sessions_limited_total",
+            "Sessions refused by web.sessions_per_second",
+            move || limited.upgrade().map_or(0, |sockets| sockets.sessions_limited()),
+        );
         let shutdown = async {
             let _ = stopped.await;
         };
-        let server = tokio::spawn(listener::serve(listener, admission, routes, shutdown));
+        let server = tokio::spawn(listener::serve(listener, admission, screen, routes, shutdown));
         Ok(Self {
             cells,
             authority,
@@ -293,7 +305,7 @@ async fn start_cells(
     membership: Option<&Membership>,
     sealed: bool,
     dir: &Path,
-) -> anyhow::Result<(Cells, Option<NodeWire>)> {
+) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
     for (cell, mut config) in (1..).map(CellId).zip(configs) {
         let home = data_dir::of(dir, cell);

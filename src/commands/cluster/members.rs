@@ -9,7 +9,7 @@ use crate::cli::{Listed, Waits};
 use crate::commands::print_json;
 use crate::failure::Failure;
 use crate::say::Lang;
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow, bail, ensure};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::os::unix::fs::MetadataExt;
@@ -26,6 +26,7 @@ const AGAIN: Duration = Duration::from_millis(HEARD_MS + 100);
 pub fn join(
     name: &str,
     (address, key): (&str, &str),
+    is_gateway: bool,
     files: &Listed,
     environment: &Environment,
     lang: Lang,
@@ -35,18 +36,25 @@ pub fn join(
             let has_key =
                 known.get("keys").and_then(Item::as_array).is_some_and(|keys| keys.iter().any(|k| k.as_str() == Some(key)));
             if has_key && known.get("address").and_then(Item::as_str) == Some(address) {
+                let was_gateway = known.get("role").and_then(Item::as_str) == Some("gateway");
+                ensure!(was_gateway == is_gateway, "\"{name}\" is already listed with another role; remove it first");
                 return Ok(());
             }
             bail!("\"{name}\" is already listed with another address or key; a node with a new key needs a new name");
         }
         let fields = [("name", value(name)), ("address", value(address)), ("keys", value(Array::from_iter([key])))];
-        nodes.push(Table::from_iter(fields));
+        nodes.push(Table::from_iter(fields.into_iter().chain(is_gateway.then(|| ("role", value("gateway"))))));
         Ok(())
     };
     let drafts = drafts(files, environment, add)?;
     write(&drafts, files.json, lang)?;
     if files.json {
         return Ok(());
+    }
+    if is_gateway {
+        return say(
+            lang.say("then start the gateway: it copies all data and then serves", "然后启动网关：它会获得全部数据，随后开始服务")
+        );
     }
     say(lang.say(
         "then start the new node: it copies all data and then becomes a voter",

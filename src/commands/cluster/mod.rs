@@ -31,7 +31,9 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
         Cluster::Init { dir, nodes, cells, port, json } => init(dir, (*nodes, *cells), *port, *json, lang),
         Cluster::Keys { dir, name, days, json } => keys(dir, name, *days, *json, lang),
         Cluster::Status { at, json } => status(at, *json, lang),
-        Cluster::Join { name, address, key, files } => members::join(name, (address, key), files, environment, lang),
+        Cluster::Join { name, address, key, gateway, files } => {
+            members::join(name, (address, key), *gateway, files, environment, lang)
+        }
         Cluster::Remove { name, files, others } => members::remove(name, files, others, environment, lang),
         Cluster::Upgrade { others, json } => members::upgrade(others, *json, lang),
         Cluster::Move { cell, tenant: Some(tenant), at, json } => {

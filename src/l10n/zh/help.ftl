@@ -141,6 +141,7 @@ tidegate-cluster-join = 在配置文件（包括新节点自己的）的节点�
     .name = 新节点的名称
     .address = 其他节点访问它的 UDP 地址
     .key = 其密钥指纹，即 `cluster keys` 的输出
+    .gateway = 列为网关：服务客户端，但不参与投票
     .config = 要修改的配置文件；本机的每个节点各指定一次
 tidegate-cluster-remove = 等到其余节点可以独立服务后，从它们的配置中移除某个节点
     .name = 要移除的节点名称

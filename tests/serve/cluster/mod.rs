@@ -8,6 +8,7 @@ mod disks;
 mod erased;
 mod failover;
 mod files;
+mod gateways;
 mod mail;
 mod members;
 mod moves;

@@ -259,6 +259,18 @@ impl Stand {
         (at, [name, "--address".into(), format!("127.0.0.1:{port}"), "--key".into(), key])
     }
 
+    /// Lists a gateway on every node, starts it and waits until it serves.
+    pub fn add_gateway(&mut self) -> usize {
+        let (at, told) = self.draft();
+        let join: Vec<&str> = ["join", "--gateway"].into_iter().chain(told.iter().map(String::as_str)).collect();
+        let all: Vec<usize> = (0..=at).collect();
+        self.cluster(&join, &all, None).ends(0, &[]);
+        self.reload(&all[..at]);
+        self.restart(at);
+        self.until(at, "the gateway to serve", |status| status["ready"] == true);
+        at
+    }
+
     /// What stands in a node's file.
     pub fn configuration(&self, at: usize) -> String {
         std::fs::read_to_string(&self.files[at]).expect("a configuration")

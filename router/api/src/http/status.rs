@@ -276,6 +276,7 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
         "term": log.term.0,
         "acknowledged_on_disks": log.disks,
         "voters": log.voters.iter().copied().map(hex_id).collect::<Vec<_>>(),
+        "learners": log.learners.iter().copied().map(hex_id).collect::<Vec<_>>(),
         "nodes": nodes,
         "repair": log.repair,
         "failure": log.failure,

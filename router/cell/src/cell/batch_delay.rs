@@ -1,7 +1,7 @@
 //! How long a batch gathers: the faster entries come, the more a wait is worth.
 //!
 //! A sync costs much the same whatever it carries, and so does each hand-over behind it. Natural batching alone syncs without a pause
-//! from some ten thousand entries a second on, a handful at a time. So two batches begin a span apart that grows with the rate, up to
+//! from a few thousand entries a second on, a handful at a time. So two batches begin a span apart that grows with the rate, up to
 //! the configured company. Whoever comes alone never waits. Lineage: the group commit timers of Helland et al., 1987. It refuses to know
 //! what an entry is, and reads no clock.
 
@@ -10,8 +10,8 @@ use std::time::Duration;
 
 /// How long the rate is watched before it is judged.
 const WINDOW: Duration = Duration::from_millis(10);
-/// Seconds between two batches for each entry a second: 0.2 ms at 10,000.
-const SPAN_BY_RATE: f64 = 20e-9;
+/// Seconds between two batches for each entry a second: 1 ms at 1,000.
+const SPAN_BY_RATE: f64 = 1e-6;
 
 /// See the module head.
 pub(super) struct Pace {
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn the_span_follows_the_rate_up_to_the_company_and_down_again() {
-        assert_eq!(spans(COMPANY, [(2, 2_000), (2, 200), (25, 500), (1_024, 1_000), (2, 20_000)]), [20, 200, 500, 500, 2]);
+        assert_eq!(spans(COMPANY, [(2, 20_000), (2, 10_000), (25, 500), (1_024, 1_000), (2, 50_000)]), [100, 200, 500, 500, 40]);
         assert_eq!(spans(Duration::ZERO, [(25, 500)]), [0]);
     }
 

@@ -54,7 +54,7 @@ pub struct CellConfig {
     pub batch_bytes: usize,
     /// Batches between commit and apply, and between apply and egress. 1 to 1,024.
     pub batches_ahead: usize,
-    /// How long a batch gathers at most, from the beginning of the one before, while entries come fast: 25,000 a second reach the default. 0 to 1 ms.
+    /// How long a batch gathers at most, from the beginning of the one before, while entries come fast: 500 a second reach the default. 0 to 5 ms.
     pub company: Duration,
     /// New customer contacts are refused while the age from commit to apply is above this.
     pub apply_age_max: Duration,
@@ -172,7 +172,7 @@ impl CellConfig {
         range("batch_entries", self.batch_entries as u64, 16, 4_096, "16 to 4096 entries")?;
         range("batch_bytes", self.batch_bytes as u64, 64 << 10, 16 << 20, "65536 to 16777216 bytes")?;
         range("batches_ahead", self.batches_ahead as u64, 1, 1_024, "1 to 1024 batches")?;
-        range("company", self.company.as_micros() as u64, 0, 1_000, "0 to 1000 microseconds")?;
+        range("company", self.company.as_micros() as u64, 0, 5_000, "0 to 5000 microseconds")?;
         range("apply_age_max", self.apply_age_max.as_millis() as u64, 1, 60_000, "1 to 60000 ms")?;
         range("apply_backlog_max", self.apply_backlog_max, 1, 1 << 24, "1 to 16777216 entries")?;
         range("hash_every", self.hash_every, 16, 1 << 24, "16 to 16777216 entries")?;

@@ -192,11 +192,10 @@ impl Cluster {
         let _first = self.inner.depot.hooks.set(hooks).is_ok();
     }
 
-    /// Whose answers count, and how many are enough: those who vote in the log's group, and all that are listed before that is known.
+    /// Whose answers count, and how many are enough: those who vote in the log's group, and all that are listed to vote before that is known.
     fn voters(&self) -> (BTreeSet<NodeId>, usize) {
         let voters = self.inner.group.status().voters;
-        let voters: BTreeSet<NodeId> =
-            if voters.is_empty() { self.inner.nodes.load().to_vec() } else { voters }.into_iter().collect();
+        let voters: BTreeSet<NodeId> = if voters.is_empty() { self.voting() } else { voters }.into_iter().collect();
         let majority = voters.len() / 2 + 1;
         (voters, majority)
     }
@@ -219,20 +218,24 @@ impl Cluster {
     /// without this node's own. What was asked goes on at the others.
     pub(crate) async fn ask_all(&self, asked: Asked, of_all: bool) -> Option<Vec<Told>> {
         let (voters, majority) = self.voters();
+        // This node's own answer is needed, but is no part of a majority unless it votes.
+        let needed = majority + usize::from(!voters.contains(&self.inner.me));
+        let is_read = matches!(asked, Asked::Newest(..) | Asked::Owned(..) | Asked::Look(..));
         let patience = if let Asked::File(asked) = &asked { self.patience_with(asked) } else { PATIENCE };
         let ask = |peer| {
             let (cluster, asked, counts) = (self.clone(), asked.clone(), voters.contains(&peer));
             self.inner.runtime.spawn(async move { cluster.ask_depot(peer, &asked, patience).await.filter(|_| counts) })
         };
-        let mut others: FuturesUnordered<_> = self.others().into_iter().map(ask).collect();
+        let mut others: FuturesUnordered<_> =
+            self.others().into_iter().filter(|peer| !is_read || voters.contains(peer)).map(ask).collect();
         let mut told = vec![self.own(asked.clone()).await?];
-        while of_all || told.len() < majority {
+        while of_all || told.len() < needed {
             match others.next().await {
                 Some(answer) => told.extend(answer.ok().flatten()),
                 None => break,
             }
         }
-        (told.len() >= majority).then_some(told)
+        (told.len() >= needed).then_some(told)
     }
 
     /// The newest objects of these names that a majority knows, for whoever leads in `term`.
@@ -292,7 +295,7 @@ impl Cluster {
         while !self.has_ended() {
             let (voters, majority) = self.voters();
             let (mut alike, mut all) = (usize::from(voters.contains(&self.inner.me)), true);
-            for peer in self.others() {
+            for peer in self.other_voting() {
                 let mut both = true;
                 for kind in Kind::ALL {
                     if let Some(shelf) = self.inner.depot.shelf(kind) {

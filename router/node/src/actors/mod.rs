@@ -309,6 +309,11 @@ impl Live {
         self.inner.standings.standing(tenant, conversation)
     }
 
+    /// Whether a conversation has an open contact, as of a moment ago.
+    pub(crate) fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        self.inner.standings.has_contact(tenant, conversation)
+    }
+
     /// The seat that serves a conversation, as of everything that was told before the question.
     pub fn served_by(
         &self,

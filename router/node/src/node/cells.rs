@@ -7,6 +7,7 @@
 use super::NodeHandle;
 use super::watchers::Watchers;
 use crate::actors::{DeskMemory, SeatKey};
+use crate::admission::Admission;
 use futures_util::future::join_all;
 use std::sync::Arc;
 use tidegate_cell::cell::DrainError;
@@ -82,6 +83,11 @@ impl Cells {
     /// The cell that decides for a tenant. O(1).
     pub fn of(&self, tenant: TenantId) -> &NodeHandle {
         &self.parts[self.place_of(tenant)]
+    }
+
+    /// Has `admission` decide about new customers in all cells. The first one given stays.
+    pub fn admit_with(&self, admission: &Arc<Admission>) {
+        self.parts.iter().for_each(|part| drop(part.inner.admission.set(Arc::clone(admission))));
     }
 
     /// Whether the node takes inputs for all of them.

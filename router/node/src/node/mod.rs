@@ -33,6 +33,7 @@ pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
 pub use events::News;
 
 use crate::actors::{Live, LiveConfig, LiveError, OutboxKey, PushChannel};
+use crate::admission::Admission;
 use crate::traces::{Leads, Traces, TracesConfig, TracesError};
 use crate::webhook::{HookError, Webhooks, WebhooksConfig};
 use arc_swap::ArcSwapOption;
@@ -177,6 +178,7 @@ struct Inner {
     keys: Option<Keys>,
     forget_files: OnceLock<ForgetFiles>,
     accounts: OnceLock<accounts::Reporter>,
+    admission: OnceLock<Arc<Admission>>,
     draining: AtomicBool,
     started: Instant,
     recovery: RecoveryReport,
@@ -312,6 +314,7 @@ where
             keys,
             forget_files: OnceLock::new(),
             accounts: OnceLock::new(),
+            admission: OnceLock::new(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,
@@ -368,6 +371,11 @@ impl NodeHandle {
     /// The node's traces, if it sends any.
     pub fn traces(&self) -> Option<&Traces> {
         self.inner.traces.as_ref()
+    }
+
+    /// The node's admission control, if it has one.
+    pub fn admission(&self) -> Option<&Arc<Admission>> {
+        self.inner.admission.get()
     }
 
     /// A view of the node that does not keep it alive.

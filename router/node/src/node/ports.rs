@@ -23,10 +23,28 @@ use tidegate_model::time::Millis;
 /// What a read of transcripts is told when too many are under way.
 const READ_AGAIN: Millis = Millis(50);
 
+impl NodeHandle {
+    /// Lets admission control see how long an answer takes.
+    fn timed<T: 'static>(&self, answer: BoxFuture<T>) -> BoxFuture<T> {
+        let Some(timing) = self.admission().and_then(|admission| admission.time_input()) else { return answer };
+        Box::pin(async move {
+            let _timing = timing;
+            answer.await
+        })
+    }
+}
+
 impl Ingress for NodeHandle {
+    fn admit(&self, tenant: TenantId, account: AccountId, conversation: ConversationId) -> Result<(), Millis> {
+        match self.admission() {
+            Some(admission) if !self.inner.live.has_contact(tenant, conversation) => admission.admit(tenant, account),
+            _ => Ok(()),
+        }
+    }
+
     fn accept(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         match check_inbound(&inbound) {
-            Ok(()) => self.submit(tenant, &Input::Inbound(inbound)),
+            Ok(()) => self.timed(self.submit(tenant, &Input::Inbound(inbound))),
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
     }
@@ -122,10 +140,10 @@ impl Ingress for NodeHandle {
 impl SeatPort for NodeHandle {
     fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         match check_seat(&input) {
-            Ok(()) => match self.cluster() {
+            Ok(()) => self.timed(match self.cluster() {
                 Some(cluster) => cluster.command(tenant, input),
                 None => self.submit(tenant, &Input::Seat(input)),
-            },
+            }),
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
     }

@@ -160,6 +160,11 @@ impl Standings {
         self.inner.view(tenant).map(|view| view.lock().oldest()).unwrap_or_default()
     }
 
+    /// Whether a conversation has an open contact.
+    pub(crate) fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        self.inner.view(tenant).is_some_and(|view| view.lock().asked(conversation).is_some())
+    }
+
     /// The seat that serves a conversation.
     pub(crate) fn served_by(&self, tenant: TenantId, conversation: ConversationId) -> Option<SeatId> {
         self.inner.view(tenant)?.lock().served_by(conversation)

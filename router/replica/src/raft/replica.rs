@@ -501,6 +501,10 @@ impl<R: Runtime> Engine for Arc<Replica<R>> {
         Box::pin(super::steward::transfer(Arc::clone(self), to))
     }
 
+    fn remove_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>> {
+        Box::pin(super::steward::remove_learner(Arc::clone(self), node))
+    }
+
     fn add_learner(&self, node: NodeId) -> BoxFuture<Result<(), ChangeError>> {
         Box::pin(super::steward::add_learner(Arc::clone(self), node))
     }

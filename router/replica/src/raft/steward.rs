@@ -208,6 +208,14 @@ pub async fn add_learner<R: Runtime>(replica: Arc<Replica<R>>, node: NodeId) -> 
     Ok(())
 }
 
+/// Takes every life of a node out of the group. The engine refuses if one of them votes.
+pub async fn remove_learner<R: Runtime>(replica: Arc<Replica<R>>, node: NodeId) -> Result<(), ChangeError> {
+    let raft = leading(&replica)?;
+    let (seen, known) = look_at(&raft);
+    let lives = known.all.iter().filter(|member| member.node == node).copied().collect();
+    change_from(&raft, seen, ChangeMembers::RemoveNodes(lives)).await?.then_some(()).ok_or(ChangeError::Busy)
+}
+
 /// Which life a node's replica is.
 async fn identify<R: Runtime>(replica: &Arc<Replica<R>>, node: NodeId) -> Result<Member, ChangeError> {
     ask_who(replica, node).await.map(|(member, _)| member)

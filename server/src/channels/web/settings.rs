@@ -17,7 +17,7 @@ pub struct WebSettings {
     /// Frames or requests that may come at once.
     #[schemars(range(min = 1, max = 1_000_000))]
     pub frames_burst: u32,
-    /// New sessions per second, of all inboxes together.
+    /// New sessions per second, for each tenant.
     #[schemars(range(min = 1, max = 1_000_000))]
     pub sessions_per_second: u32,
     /// Lifetime of a session token, in seconds: 60 to 604800.

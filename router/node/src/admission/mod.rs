@@ -1,0 +1,172 @@
+//! Admission control: refuses new customers while the node is late, so that agents and admitted customers keep their service.
+//!
+//! A thread measures how long a task waits for the runtime, and the ports measure how long an input waits for its answer. The
+//! limiter turns both into a rate for each tenant. [`Admission::start`] starts it, and `Cells::admit_with` puts it behind
+//! `Ingress::admit`. Nothing here is logged or reaches a routing decision.
+
+mod limiter;
+mod probe;
+
+pub use limiter::TenantCounts;
+
+use limiter::Limiter;
+use parking_lot::Mutex;
+use probe::{Probe, Timing};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+use tidegate_cell::gauge::Gauges;
+use tidegate_model::{AccountId, Millis, TenantId};
+use tokio::runtime::Handle;
+
+/// The time between two probes of the runtime.
+const PROBE_EVERY: Duration = Duration::from_millis(25);
+/// The time between two adjustments of the limit.
+const TICK: Duration = Duration::from_millis(100);
+
+/// The settings of admission control.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AdmissionConfig {
+    /// Without it, delays and admissions are measured but nobody is refused.
+    pub enabled: bool,
+    /// How long a task may wait for the runtime.
+    pub runtime_delay: Duration,
+    /// How long an input may wait for its answer.
+    pub input_delay: Duration,
+    /// New customers that each tenant may always bring in a second.
+    pub min_per_second: u32,
+    /// Each tenant's weight. A tenant that is not listed is never refused.
+    pub weights: BTreeMap<TenantId, u32>,
+    /// Accounts whose customers go before the tenant's others.
+    pub priority_accounts: BTreeSet<(TenantId, AccountId)>,
+}
+
+impl Default for AdmissionConfig {
+    fn default() -> Self {
+        Self {
+            enabled: true,
+            runtime_delay: Duration::from_millis(20),
+            input_delay: Duration::from_millis(100),
+            min_per_second: 5,
+            weights: BTreeMap::new(),
+            priority_accounts: BTreeSet::new(),
+        }
+    }
+}
+
+/// One node's admission control. Its thread ends when it is dropped.
+#[derive(Debug)]
+pub struct Admission {
+    config: AdmissionConfig,
+    limiter: Mutex<Limiter>,
+    is_limiting: AtomicBool,
+    inputs: Arc<Probe>,
+    runtime_delay_us: AtomicU64,
+    input_delay_us: AtomicU64,
+}
+
+impl Admission {
+    /// Starts watching `runtime`, and adds its metrics to `gauges`.
+    ///
+    /// # Errors
+    /// Its thread could not be started.
+    pub fn start(config: AdmissionConfig, runtime: Handle, gauges: &Gauges) -> std::io::Result<Arc<Self>> {
+        let limiter = Limiter::new(config.weights.iter().map(|(tenant, weight)| (*tenant, *weight)), config.min_per_second).into();
+        let (is_limiting, inputs, runtime_delay_us, input_delay_us) = Default::default();
+        let admission = Arc::new(Self { config, limiter, is_limiting, inputs, runtime_delay_us, input_delay_us });
+        let export = |name, help, read: fn(&Self) -> u64| {
+            let admission = Arc::downgrade(&admission);
+            gauges.export(name, help, move || admission.upgrade().map_or(0, |admission| read(&admission)));
+        };
+        export("tidegate_admission_limiting", "1 while the node limits the rate of new customers", |it| it.is_limiting().into());
+        export("tidegate_admission_runtime_delay_microseconds", "How long a task waits for the network runtime", |it| {
+            it.runtime_delay_us.load(Relaxed)
+        });
+        export(
+            "tidegate_admission_runtime_delay_limit_microseconds",
+            "The runtime delay above which the node is overloaded",
+            |it| it.config.runtime_delay.as_micros() as u64,
+        );
+        export("tidegate_admission_input_delay_microseconds", "How long an input waits for its answer", |it| {
+            it.input_delay_us.load(Relaxed)
+        });
+        export("tidegate_admission_input_delay_limit_microseconds", "The input delay above which the node is overloaded", |it| {
+            it.config.input_delay.as_micros() as u64
+        });
+        let watched = Arc::downgrade(&admission);
+        std::thread::Builder::new().name("admission".into()).spawn(move || watch(&watched, &runtime))?;
+        Ok(admission)
+    }
+
+    /// Whether the rate of new customers is limited now.
+    pub fn is_limiting(&self) -> bool {
+        self.is_limiting.load(Relaxed)
+    }
+
+    /// Admits one new customer.
+    ///
+    /// # Errors
+    /// The customer is refused, and should retry after this delay.
+    pub fn admit(&self, tenant: TenantId, account: AccountId) -> Result<(), Millis> {
+        self.limiter.lock().admit(tenant, self.has_priority(tenant, account))
+    }
+
+    /// Refuses a new customer if [`Self::admit`] would. Otherwise it changes nothing, and the caller must still ask that.
+    pub fn refuse_early(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
+        self.limiter.lock().refuse(tenant, self.has_priority(tenant, account))
+    }
+
+    /// Every tenant's counts.
+    pub fn counts(&self) -> Vec<(TenantId, TenantCounts)> {
+        self.limiter.lock().counts()
+    }
+
+    /// Times an input until the result is dropped, unless another one is timed.
+    pub(crate) fn time_input(&self) -> Option<Timing> {
+        self.inputs.start()
+    }
+
+    fn has_priority(&self, tenant: TenantId, account: AccountId) -> bool {
+        self.config.priority_accounts.contains(&(tenant, account))
+    }
+
+    fn tick(&self, elapsed: Duration, runtime_delay: Duration) {
+        let input_delay = self.inputs.take();
+        self.runtime_delay_us.store(runtime_delay.as_micros() as u64, Relaxed);
+        self.input_delay_us.store(input_delay.as_micros() as u64, Relaxed);
+        let load =
+            runtime_delay.div_duration_f64(self.config.runtime_delay).max(input_delay.div_duration_f64(self.config.input_delay));
+        let is_limiting = {
+            let mut limiter = self.limiter.lock();
+            limiter.tick(elapsed, if self.config.enabled { load } else { 0.0 });
+            limiter.is_limiting()
+        };
+        match (self.is_limiting.swap(is_limiting, Relaxed), is_limiting) {
+            (false, true) => tracing::info!(?runtime_delay, ?input_delay, "the node is late: new customers are limited"),
+            (true, false) => tracing::info!("new customers are no longer limited"),
+            _ => {}
+        }
+    }
+}
+
+/// The probe is spawned from outside the runtime, because that is how the routing threads wake connections.
+fn watch(admission: &Weak<Admission>, runtime: &Handle) {
+    let (probe, mut ticked) = (Arc::<Probe>::default(), Instant::now());
+    loop {
+        if let Some(timing) = probe.start() {
+            runtime.spawn(async move {
+                // Behind the tasks that sockets have woken, too.
+                tokio::task::yield_now().await;
+                drop(timing);
+            });
+        }
+        std::thread::park_timeout(PROBE_EVERY);
+        let Some(admission) = admission.upgrade() else { return };
+        if ticked.elapsed() >= TICK {
+            let elapsed = std::mem::replace(&mut ticked, Instant::now()).elapsed();
+            admission.tick(elapsed, probe.take());
+        }
+    }
+}

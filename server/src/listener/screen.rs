@@ -1,0 +1,99 @@
+//! The cheapest refusal: an overloaded node answers a new visitor's first request right after `accept`.
+//!
+//! No task or HTTP state is created for it. Only a whole, anonymous `POST /v1/web/sessions` qualifies. Anything else is left unread
+//! for the router, whose handler asks admission control too.
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use std::collections::HashMap;
+use std::io::{Read, Write};
+use std::sync::Arc;
+use tidegate_channels::problem::Problem;
+use tidegate_model::{AccountId, TenantId};
+use tidegate_router::admission::Admission;
+use tokio::net::TcpStream;
+
+/// A longer request takes the usual way.
+const REQUEST_BYTES_MAX: usize = 4_096;
+
+/// A request for a session that cannot belong to an open contact.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewVisitor<'a> {
+    inbox: &'a str,
+    #[serde(rename = "name")]
+    _name: Option<IgnoredAny>,
+}
+
+/// See the module head.
+pub struct Screen {
+    admission: Arc<Admission>,
+    inboxes: HashMap<String, (TenantId, AccountId)>,
+}
+
+impl Screen {
+    pub fn new(admission: Arc<Admission>, inboxes: HashMap<String, (TenantId, AccountId)>) -> Self {
+        Self { admission, inboxes }
+    }
+
+    /// The connection, unless it was refused or has failed.
+    pub(super) fn pass(&self, stream: TcpStream) -> Option<TcpStream> {
+        if !self.admission.is_limiting() {
+            return Some(stream);
+        }
+        let (mut stream, mut bytes) = (stream.into_std().ok()?, [0; REQUEST_BYTES_MAX]);
+        let length = stream.peek(&mut bytes).unwrap_or(0);
+        let inbox = inbox_of(&bytes[..length]).and_then(|name| self.inboxes.get(name));
+        let Some(retry_after) = inbox.and_then(|(tenant, account)| self.admission.refuse_early(*tenant, *account)) else {
+            return TcpStream::from_std(stream).ok();
+        };
+        let body = serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default();
+        // Any origin may read this: it holds nothing but the delay.
+        let response = format!(
+            "HTTP/1.1 503 Service Unavailable\r\ncontent-type: {}\r\nretry-after: {}\r\naccess-control-allow-origin: *\r\n\
+             cache-control: no-store\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+            super::PROBLEM_JSON,
+            retry_after.0.div_ceil(1_000),
+            body.len()
+        );
+        // Closing a socket with unread bytes would reset it.
+        drop(stream.read_exact(&mut bytes[..length]).and_then(|()| stream.write_all(response.as_bytes())));
+        None
+    }
+}
+
+/// The inbox, if these bytes are exactly one request of a new visitor.
+fn inbox_of(bytes: &[u8]) -> Option<&str> {
+    let mut headers = [httparse::EMPTY_HEADER; 48];
+    let mut request = httparse::Request::new(&mut headers);
+    let httparse::Status::Complete(head) = request.parse(bytes).ok()? else { return None };
+    let length = request.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length"))?;
+    let length: usize = std::str::from_utf8(length.value).ok()?.parse().ok()?;
+    let is_session = (request.method, request.path) == (Some("POST"), Some("/v1/web/sessions")) && bytes.len() - head == length;
+    is_session.then(|| serde_json::from_slice::<NewVisitor<'_>>(&bytes[head..]).ok()).flatten().map(|visitor| visitor.inbox)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::inbox_of;
+
+    fn request(line: &str, body: &str) -> String {
+        format!("{line} HTTP/1.1\r\nhost: a\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+    }
+
+    #[test]
+    fn only_a_whole_request_of_a_new_visitor_is_screened() {
+        let whole = request("POST /v1/web/sessions", r#"{"name":"王","inbox":"shop"}"#);
+        assert_eq!(inbox_of(whole.as_bytes()), Some("shop"));
+        assert!((0..whole.len()).all(|cut| inbox_of(&whole.as_bytes()[..cut]).is_none()));
+        for other in [
+            whole.repeat(2),
+            request("POST /v1/web/messages", r#"{"inbox":"shop"}"#),
+            request("PUT /v1/web/sessions", r#"{"inbox":"shop"}"#),
+            request("POST /v1/web/sessions", r#"{"inbox":"shop","visitor":"0123456789abcdef"}"#),
+            request("POST /v1/web/sessions", r#"{"inbox":"shop","identity":"a.b.c"}"#),
+        ] {
+            assert_eq!(inbox_of(other.as_bytes()), None, "{other}");
+        }
+    }
+}

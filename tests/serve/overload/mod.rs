@@ -1,0 +1,189 @@
+//! Admission control. The tests here keep an embedded server's runtime late with a task that hogs it, so they depend on no speed.
+//! `nightly` overloads real processes.
+
+mod load;
+mod nightly;
+
+use crate::serve::configured::Site;
+use crate::serve::talk::soon;
+use crate::serve::webhooks;
+use crate::support::node::Answer;
+use crate::support::run::tidegate;
+use crate::support::sip::until;
+use crate::voice::{line, metric, phone::Phone};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+use tidegate_channels::client::{Begin, NewVisitor, WebClient, open_session};
+use tidegate_router::auth::Role;
+use tidegate_server::Server;
+use tokio::runtime::{Builder, Runtime};
+use tokio::task::JoinHandle;
+
+const MORE: &str = "[[tenant.inbox]]\nname = 'vip'\naccount = 2\n\
+                    [[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\n\
+                    smtp.listen = '127.0.0.1:0'\nsend.directory = 'sent'\n\
+                    [[tenant]]\nid = 2\npolicy = 'policy.toml'\n[[tenant.inbox]]\nname = 'quiet'\naccount = 3\n\
+                    [admission]\nruntime_delay_ms = 1\nmin_per_second = 1\n";
+
+/// A server with all four channels and a second tenant, on a runtime with one thread.
+struct Shop {
+    server: Server,
+    runtime: Runtime,
+    _dir: tempfile::TempDir,
+}
+
+impl Shop {
+    fn start() -> Self {
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        webhooks::configured(dir.path(), &runtime.block_on(webhooks::provider()).0);
+        let file = dir.path().join("tidegate.toml");
+        let text = std::fs::read_to_string(&file).expect("read").replacen("id = 1", "id = 1\npriority_accounts = ['vip']", 1);
+        std::fs::write(&file, format!("segment_mib = 1\n{text}{}{MORE}", line("", ""))).expect("written");
+        let builder = Server::builder().config_file(file).listen("127.0.0.1:0").admin_token("ops", Role::Admin, Site::ADMIN);
+        Self { server: runtime.block_on(builder.start()).expect("it starts"), runtime, _dir: dir }
+    }
+
+    fn address(&self) -> String {
+        self.server.base().trim_start_matches("http://").to_owned()
+    }
+
+    fn metric(&self, name: &str) -> u64 {
+        metric(&Answer::of(&self.address(), "GET", "/metrics", Site::ADMIN, "", "").text, &format!("tidegate_admission_{name}"))
+    }
+
+    /// Keeps the runtime late until the task is aborted.
+    fn hog(&self) -> JoinHandle<()> {
+        let hog = self.runtime.spawn(async {
+            loop {
+                std::thread::park_timeout(Duration::from_millis(3));
+                tokio::task::yield_now().await;
+            }
+        });
+        until("the node to limit", || (self.metric("limiting") == 1).then_some(()));
+        hog
+    }
+
+    fn session(&self, body: &serde_json::Value) -> Answer {
+        Answer::of(&self.address(), "POST", "/v1/web/sessions", "", "application/json", &body.to_string())
+    }
+
+    /// The reply to RCPT.
+    fn recipient(&self) -> String {
+        let mut stream = TcpStream::connect(self.server.listener("smtp").expect("a listener")).expect("it listens");
+        stream.write_all(b"HELO a\r\nMAIL FROM:<wei@example.com>\r\nRCPT TO:<support@shop.example>\r\n").expect("sent");
+        BufReader::new(stream).lines().nth(3).expect("four replies").expect("text")
+    }
+}
+
+#[test]
+fn a_late_node_refuses_the_floods_newcomers_and_nobody_else() {
+    let shop = Shop::start();
+    let base = shop.server.base();
+    let (known, mut page) = shop.runtime.block_on(async {
+        let session = open_session(&base, &NewVisitor { inbox: "shop".into(), ..NewVisitor::default() }).await.expect("a session");
+        let mut page = WebClient::connect(&base, &session.token, 0).await.expect("a page");
+        soon("begin", page.begin(&Begin::default())).await;
+        (session.visitor, page)
+    });
+    let hog = shop.hog();
+
+    // Refused both before and inside the HTTP server: a visitor's id takes a request past the first.
+    let (mut delays, mut refused, mut attempts) = (BTreeSet::new(), [0, 0], 0);
+    until("refusals", || {
+        attempts += 1;
+        let visitor = json!({"inbox": "shop", "visitor": format!("{attempts:016}")});
+        for (count, body) in refused.iter_mut().zip([json!({"inbox": "shop"}), visitor]) {
+            let answer = shop.session(&body);
+            if answer.status != 201 {
+                let delay = answer.problem(503, "busy")["retry_after_ms"].as_u64().expect("a delay");
+                assert!(answer.headers.contains(&format!("retry-after: {}\r", delay.div_ceil(1_000))), "{}", answer.headers);
+                assert!((1_000..=30_000).contains(&delay) && delays.insert(delay), "{delay} after {delays:?}");
+                *count += 1;
+            }
+        }
+        refused.iter().all(|count| *count >= 3).then_some(())
+    });
+    for _ in 0..5 {
+        for body in [json!({"inbox": "quiet"}), json!({"inbox": "vip"}), json!({"inbox": "shop", "visitor": known})] {
+            assert_eq!(shop.session(&body).status, 201, "{body}");
+        }
+    }
+    shop.runtime.block_on(soon("an admitted customer's message", page.send_text("still here")));
+    assert_eq!(shop.metric("refused_total{tenant=\"1\"}"), refused[0] + refused[1]);
+    assert_eq!([shop.metric("refused_total{tenant=\"2\"}"), shop.metric("admitted_total{tenant=\"2\"}")], [0, 5]);
+
+    hog.abort();
+    until("the node to recover", || (shop.metric("limiting") == 0).then_some(()));
+    assert_eq!(shop.session(&json!({"inbox": "shop"})).status, 201);
+}
+
+#[test]
+fn each_channel_refuses_in_its_own_terms() {
+    let shop = Shop::start();
+    let write = |customer: u32, id: u32| {
+        let body = json!({"event": "message", "id": id.to_string(), "user": {"phone": customer.to_string()}, "body": "hello"});
+        shop.runtime.block_on(webhooks::call(&shop.address(), "the-new-key", &body.to_string())).0
+    };
+    assert_eq!(write(0, 0), 200);
+    let _hog = shop.hog();
+    // Priority customers leave the tenant's bucket in debt, so the next ordinary ones are refused for some seconds.
+    let exhaust = || until("a refusal", || (shop.session(&json!({"inbox": "vip"})).status == 503).then_some(()));
+    exhaust();
+    assert_eq!([write(1, 1), write(0, 2)], [503, 200], "a new customer, and one with an open contact");
+    exhaust();
+    assert_eq!(shop.recipient(), "451 4.3.2 The server is overloaded; try again later");
+    exhaust();
+    let mut phone = Phone { peer: shop.server.listener("sip").expect("a listener"), ..Phone::new(0.0) };
+    assert_eq!(phone.invite("", "sendrecv").status(), 503);
+    assert_eq!(shop.metric("refused_total"), 6);
+}
+
+#[test]
+fn a_refusal_before_the_http_server_ends_the_connection_cleanly() {
+    let shop = Shop::start();
+    let _hog = shop.hog();
+    let request = "POST /v1/web/sessions HTTP/1.1\r\nhost: a\r\norigin: https://shop.example\r\ncontent-length: 16\r\n\r\n{\"inbox\":\"shop\"}";
+    let mut stream = until("an early refusal", || {
+        let mut stream = TcpStream::connect(shop.address()).expect("it listens");
+        stream.write_all(request.as_bytes()).expect("sent");
+        let mut head = [0; 1_024];
+        let length = stream.peek(&mut head).expect("an answer");
+        String::from_utf8_lossy(&head[..length]).contains("access-control-allow-origin: *").then_some(stream)
+    });
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).expect("closed, not reset");
+    assert!(answer.starts_with("HTTP/1.1 503 ") && answer.ends_with('}'), "{answer}");
+}
+
+#[test]
+fn one_tenants_session_rate_is_not_anothers() {
+    let site = Site::new();
+    site.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = 'data'\nweb.sessions_per_second = 3");
+    site.edit(
+        "tidegate.toml",
+        "[[tenant]]",
+        "[[tenant]]\nid = 2\npolicy = 'policy.toml'\n[[tenant.inbox]]\nname = 'quiet'\naccount = 3\n[[tenant]]",
+    );
+    let node = site.start();
+    let open = |inbox: &str| node.admin_request("POST", "/v1/web/sessions", "", "", &json!({"inbox": inbox}).to_string()).status;
+    assert!((0..500).any(|_| open("shop") == 429));
+    assert_eq!([open("quiet"), open("quiet"), open("quiet")], [201; 3]);
+    assert_eq!(metric(&node.admin_request("GET", "/metrics", Site::ADMIN, "", "").text, "tidegate_web_sessions_limited_total"), 1);
+}
+
+#[test]
+fn wrong_settings_are_named() {
+    let site = Site::new();
+    site.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = 'data'\nadmission.input_delay_ms = 0");
+    site.edit("tidegate.toml", "id = 1", "id = 1\nadmission_weight = 1001\npriority_accounts = ['shpo']");
+    let faults = [
+        "admission.input_delay_ms: must be 1 to 10000, found 0",
+        "tenant.admission_weight: must be 1 to 1000, found 1001",
+        "tenant.priority_accounts: unknown name \"shpo\"",
+    ];
+    tidegate(["config", "check", site.path("tidegate.toml").to_str().expect("UTF-8")]).ends(3, &faults);
+}
