@@ -27,6 +27,7 @@ pub mod data_dir;
 #[doc(hidden)]
 pub mod listener;
 mod live_review;
+mod look_ahead;
 #[doc(hidden)]
 pub mod server;
 #[doc(hidden)]

@@ -23,6 +23,8 @@ pub mod kernel;
 pub mod scenario;
 pub mod workload;
 
+#[doc(hidden)]
+pub mod ahead;
 pub mod floor;
 pub mod run;
 

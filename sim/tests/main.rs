@@ -16,6 +16,7 @@ mod erlang_units;
 mod erlang_varying;
 mod floor;
 mod forecast_accuracy;
+mod look_ahead;
 mod output_coverage;
 mod output_student;
 mod output_sums;

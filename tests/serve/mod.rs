@@ -19,6 +19,7 @@
 //! | `mail/` | e-mail in and out, with Postfix, Dovecot, swaks and dkimpy |
 //! | `providers.rs` | a provider account's health is in status and metrics; its customers are surveyed |
 //! | `peak_plans.rs` | peak plans are switched over the API, expire, and are read back from stored data |
+//! | `look_ahead.rs` | a forecast starts from the live state, and bad requests are refused |
 //! | `traces.rs` | traces to somebody else's collector; its secret is in no log |
 //! | `monitoring.rs` | dashboards, alerts, the unit and the packages fit the node |
 //! | `answers.rs` | every message that was said is reviewed, and tried with a FAQ |
@@ -54,6 +55,7 @@ mod golden;
 mod identity;
 mod kill;
 mod life;
+mod look_ahead;
 pub mod mail;
 mod models;
 mod monitoring;

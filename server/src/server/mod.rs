@@ -201,6 +201,7 @@ impl Server {
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
+        let api = api.forecasting(crate::look_ahead::forecast);
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,

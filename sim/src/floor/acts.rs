@@ -306,7 +306,7 @@ impl Floor<'_> {
     }
 
     #[inline(always)]
-    fn serves(&mut self, slot: u32, now: u64) {
+    pub(super) fn serves(&mut self, slot: u32, now: u64) {
         self.waits_no_more(slot, now);
         let contact = &mut self.contacts[slot as usize];
         let (id, d) = (contact.agent, usize::from(contact.demand));

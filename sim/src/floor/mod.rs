@@ -9,6 +9,7 @@
 //! - `contact`: one customer's state and the draws that came with it;
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
 //!   agents; `trunks`: limited lines; `peak`: peak plans;
+//! - `resume`: a run that starts from a live state;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
 //! It refuses to know threads, clocks, files and intervals: [`crate::run`] makes figures of replications.
@@ -23,6 +24,7 @@ mod peak;
 mod people;
 mod play;
 mod pools;
+mod resume;
 mod roster;
 mod setup;
 mod trunks;
@@ -30,5 +32,6 @@ mod waits;
 
 pub use outcome::{DemandOutcome, FairnessOutcome, GroupOutcome, IntervalOutcome, Replication};
 pub use play::Happened;
+pub(crate) use resume::{Resumed, Stopped};
 pub use setup::{Setup, SetupError};
 pub use waits::{STEPS, WaitCounts};

@@ -287,12 +287,18 @@ impl<'s> Floor<'s> {
 
     pub(super) fn run(mut self) -> Replication {
         let stop = if self.setup.scenario.at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
-        let mut now = 0;
         for d in 0..self.setup.demands.len() {
             let backlog = self.setup.scenario.demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
             // Those who waited overnight stand before anybody answers: staff comes with the first changes, behind them.
             (0..backlog).for_each(|_| self.arrives(d, 0));
         }
+        let now = self.play_until(stop);
+        self.finish(now)
+    }
+
+    /// Plays on to `stop`, and gives the time of the last event.
+    pub(super) fn play_until(&mut self, stop: u64) -> u64 {
+        let mut now = 0;
         let (mut coming, mut at_coming) = self.next_arrival();
         loop {
             let at_change = self.changes.get(self.changed).map_or(u64::MAX, |(at, _)| *at);
@@ -326,7 +332,7 @@ impl<'s> Floor<'s> {
             }
             self.others_look(now);
         }
-        self.finish(now)
+        now
     }
 
     /// The demand that comes next, and when. Few demands: a scan beats any structure.

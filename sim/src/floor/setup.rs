@@ -196,6 +196,10 @@ impl Setup {
     pub fn with_policy(scenario: Scenario, file: &str, text: &str, policy: Policy) -> Result<Self, SetupError> {
         scenario.check().map_err(SetupError::Scenario)?;
         scenario.check_against(&policy, file, text).map_err(SetupError::Scenario)?;
+        Self::unchecked(scenario, policy)
+    }
+
+    pub(super) fn unchecked(scenario: Scenario, policy: Policy) -> Result<Self, SetupError> {
         let demands = (0..scenario.demand.len()).map(|i| demand(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
         let groups = (0..scenario.group.len()).map(|i| group(&scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
         let pools = (0..scenario.ai.len()).map(|i| pool(&scenario, i)).collect::<Result<Vec<_>, _>>()?;

@@ -9,6 +9,7 @@ mod erased;
 mod failover;
 mod files;
 mod gateways;
+mod look_ahead;
 mod mail;
 mod members;
 mod moves;

@@ -161,6 +161,17 @@ impl Fields {
         }
     }
 
+    /// As [`Self::object`]; an empty one when missing.
+    pub(super) fn object_or_empty(&self, name: &'static str) -> Result<Self, Problem> {
+        self.members.borrow_mut().entry(name).or_insert_with(|| Map::new().into());
+        self.object(name)
+    }
+
+    /// As [`Self::prose`]; none when missing.
+    pub(super) fn optional_prose(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<Option<String>, Problem> {
+        if self.has(name) { self.prose(name, bytes).map(Some) } else { self.optional_text(name, bytes) }
+    }
+
     /// Whether a field is there.
     pub fn has(&self, name: &str) -> bool {
         self.members.borrow().contains_key(name)

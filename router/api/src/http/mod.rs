@@ -38,6 +38,7 @@ mod tokens;
 mod transcripts;
 mod wall;
 mod webhooks;
+mod what_if;
 
 pub use access::AccessError;
 pub use audit::{ACTS, Act, REFUSED_MAX, REFUSED_WINDOW, Security, UNRECORDED, audited_routes};
@@ -56,6 +57,8 @@ pub use tidegate_http::Problem;
 pub use tokens::DESK_LIFE_S_MAX;
 pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
+#[doc(hidden)]
+pub use what_if::{Forecaster, WhatIf, WhatIfError};
 
 use arc_swap::ArcSwap;
 use axum::Router;
@@ -88,6 +91,7 @@ struct Inner {
     others: Option<OpenApi>,
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
+    look_ahead: OnceLock<what_if::LookAhead>,
 }
 
 impl Api {
@@ -119,6 +123,7 @@ impl Api {
             others,
             texts: OnceLock::new(),
             security: OnceLock::new(),
+            look_ahead: OnceLock::new(),
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));

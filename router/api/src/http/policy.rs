@@ -120,7 +120,7 @@ fn problem(error: &ActivateError) -> Problem {
     }
 }
 
-fn invalid(errors: &FileFaults) -> Problem {
+pub(super) fn invalid(errors: &FileFaults) -> Problem {
     let detail = errors.0.first().map_or_else(|| "no cause was given".to_owned(), ToString::to_string);
     let field = errors.0.first().map(|error| error.field.clone()).unwrap_or_default();
     Problem::of("policy-invalid", detail).at(field).with("faults", json!(errors.0.len())).with("errors", json!(faults(errors)))

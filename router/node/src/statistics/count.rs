@@ -5,6 +5,7 @@
 //! refuses to know where records come from.
 
 use super::fair::{AgentTally, ClassTally, ClassWaits, Turn};
+use super::recent::Recent;
 use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_core::tenant::SeatView;
@@ -103,6 +104,7 @@ pub struct Tally {
     rules: HashMap<ReasonName, String>,
     /// In the order of [`REFUSALS`].
     refused: [u64; REFUSALS.len()],
+    pub(super) recent: Recent,
 }
 
 impl Evenness {
@@ -142,6 +144,7 @@ impl Tally {
     /// A contact left.
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
+        self.recent.left(record);
         match record.exit {
             Exit::Refused(CLOSED) => self.refused[0] += 1,
             Exit::Refused(QUEUE_FULL) => self.refused[1] += 1,
@@ -261,6 +264,11 @@ impl Tally {
     /// Codes and how often each was chosen.
     pub fn codes(&self) -> impl Iterator<Item = (ReasonName, u64)> {
         self.codes.iter().map(|(code, count)| (*code, *count))
+    }
+
+    /// The last hour's waits and handle times.
+    pub fn recent(&self) -> &Recent {
+        &self.recent
     }
 
     /// The table that is shown from.

@@ -11,6 +11,8 @@
 
 mod count;
 mod fair;
+#[doc(hidden)]
+pub mod recent;
 
 pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
 #[doc(hidden)]
@@ -21,6 +23,7 @@ pub use fair::ClassWaits;
 use dashmap::DashMap;
 use fair::Turn;
 use parking_lot::Mutex;
+use recent::Change;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tidegate_cell::gauge::Gauges;
@@ -67,6 +70,8 @@ enum Event {
     Seat(SeatId, Turn),
     Flagged(ReasonName, Gravity, Timestamp),
     Policy,
+    /// Without a time if no output after it has one.
+    Recent(Change, Option<Timestamp>),
 }
 
 /// The egress' end.
@@ -83,13 +88,24 @@ impl Feed {
 
     /// Hands over what the outputs of one tenant say. Never waits.
     pub(crate) fn outputs(&mut self, tenant: TenantId, outputs: &[Output]) {
-        self.pending.extend(outputs.iter().filter_map(|output| match output {
-            Output::Contact(record) => Some(Event::Left(*record)),
-            Output::PolicyActive { .. } | Output::Moved(Moved::Came) => Some(Event::Policy),
-            Output::Transcript { item: Item::Flagged { rule, gravity, .. }, at, .. } => Some(Event::Flagged(*rule, *gravity, *at)),
-            Output::Seat { seat, notice } => Turn::of(notice).map(|turn| Event::Seat(*seat, turn)),
-            _ => None,
-        }));
+        // Notices to seats carry no time. They get that of the next transcript item, so the outputs are read backwards.
+        let (first, mut time) = (self.pending.len(), None);
+        for output in outputs.iter().rev() {
+            if let Output::Transcript { at, .. } = output {
+                time = Some(*at);
+            }
+            self.pending.extend(Change::of(output).map(|change| Event::Recent(change, time)));
+            self.pending.extend(match output {
+                Output::Contact(record) => Some(Event::Left(*record)),
+                Output::PolicyActive { .. } | Output::Moved(Moved::Came) => Some(Event::Policy),
+                Output::Transcript { item: Item::Flagged { rule, gravity, .. }, at, .. } => {
+                    Some(Event::Flagged(*rule, *gravity, *at))
+                }
+                Output::Seat { seat, notice } => Turn::of(notice).map(|turn| Event::Seat(*seat, turn)),
+                _ => None,
+            });
+        }
+        self.pending[first..].reverse();
         if self.pending.is_empty() {
             return;
         }
@@ -157,6 +173,7 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
                 Event::WrappedUp(code) => tally.lock().wrapped_up(code),
                 Event::Flagged(rule, gravity, at) => tally.lock().flagged(rule, gravity, at),
                 Event::Seat(seat, turn) => tally.lock().turned(seat, turn, log_time()),
+                Event::Recent(change, at) => tally.lock().recent.change(change, at.unwrap_or_else(&log_time)),
                 Event::Policy => {}
             }
         }

@@ -69,7 +69,7 @@ pub enum Permission {
     ReadAudit,
     /// Drains the node.
     Drain,
-    /// Runs simulations on the node's records.
+    /// Forecasts the next hour from the live state.
     Simulate,
 }
 
@@ -97,7 +97,7 @@ pub const TABLE: [(Permission, &[Role]); Permission::COUNT] = [
     (P::ManageTokens, &[R::Admin]),
     (P::ReadAudit, &[R::Admin]),
     (P::Drain, &[R::Admin]),
-    (P::Simulate, &[R::Planner, R::Admin]),
+    (P::Simulate, &[R::Supervisor, R::Operator, R::Planner, R::Admin]),
 ];
 
 /// Why a word is no role.

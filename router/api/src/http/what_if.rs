@@ -1,0 +1,252 @@
+//! POST what-if: the next hour of a tenant, as things are and under a proposal.
+//!
+//! This crate may not use the simulator, so the server supplies a [`Forecaster`]. Here are the request's limits, the shape of the
+//! response, and the rule that a node runs one forecast at a time.
+
+use super::op::{Declare, Op, post};
+use super::request::Sent;
+use super::{Api, Fields, POLICY_BYTES_MAX, shape};
+use axum::Json;
+use axum::extract::Path;
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use tidegate_core::policy::FileFaults;
+use tidegate_http::Problem;
+use tidegate_model::ids::TenantId;
+use tidegate_model::limits::NAME_BYTES_MAX;
+use tidegate_model::port::BoxFuture;
+use tidegate_model::time::Millis;
+use tidegate_node::node::NodeHandle;
+use tidegate_store::auth::Permission;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use utoipa::ToSchema;
+use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
+
+/// Room for a policy in which every byte is escaped.
+const BODY_BYTES_MAX: usize = 8 * POLICY_BYTES_MAX;
+/// Queues that one map of a request may name.
+const QUEUES_MAX: usize = 256;
+const PERCENT: RangeInclusive<i64> = 0..=10_000;
+const FROM_MINUTE: RangeInclusive<i64> = 0..=59;
+const UNCERTAINTY_PERCENT: RangeInclusive<i64> = 0..=50;
+const PER_HOUR: RangeInclusive<i64> = 0..=300_000;
+const AGENTS: RangeInclusive<i64> = -20_000..=20_000;
+
+/// Computes a forecast in the shape of the response's `forecast`. It keeps the permit for as long as it works.
+pub type Forecaster = fn(NodeHandle, TenantId, WhatIf, OwnedSemaphorePermit) -> BoxFuture<Result<serde_json::Value, WhatIfError>>;
+
+pub(super) struct LookAhead {
+    forecaster: Forecaster,
+    turn: Arc<Semaphore>,
+}
+
+/// A request whose fields are within their limits.
+#[derive(Clone, Debug)]
+pub struct WhatIf {
+    /// Expected traffic, in percent of the recent rates.
+    pub percent: i64,
+    /// Expected contacts an hour, by queue.
+    pub per_hour: Vec<(String, i64)>,
+    /// When those two begin to apply.
+    pub from_minute: i64,
+    /// How far the hour's volume may be from the expected one.
+    pub uncertainty_percent: i64,
+    /// Whether there is a second variant.
+    pub has_proposal: bool,
+    /// The text of a proposed policy.
+    pub policy: Option<String>,
+    /// Agents more or fewer, by queue.
+    pub agents: Vec<(String, i64)>,
+}
+
+/// Why there is no forecast.
+#[derive(Debug)]
+pub enum WhatIfError {
+    /// What the node has yet to see.
+    TooLittleHistory(String),
+    /// The proposed policy has errors.
+    Policy(FileFaults),
+    /// Anything else.
+    Problem(Problem),
+}
+
+impl From<Problem> for WhatIfError {
+    fn from(problem: Problem) -> Self {
+        Self::Problem(problem)
+    }
+}
+
+impl Api {
+    /// With the what-if route. Only the first call counts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn forecasting(self, forecaster: Forecaster) -> Self {
+        let _ = self.inner.look_ahead.set(LookAhead { forecaster, turn: Arc::new(Semaphore::new(1)) });
+        self
+    }
+}
+
+pub(super) fn operation() -> Op {
+    let within = |range: RangeInclusive<i64>| shape::signed(*range.start(), *range.end());
+    let by_queue = |range| -> RefOr<Schema> {
+        let names = match shape::line(1, NAME_BYTES_MAX) {
+            RefOr::T(names) => Some(names),
+            RefOr::Ref(_) => None,
+        };
+        let map = ObjectBuilder::new().property_names(names).additional_properties(Some(within(range)));
+        map.max_properties(Some(QUEUES_MAX)).build().into()
+    };
+    let traffic = shape::object(&[
+        ("percent", false, within(PERCENT)),
+        ("per_hour", false, by_queue(PER_HOUR)),
+        ("from_minute", false, within(FROM_MINUTE)),
+        ("uncertainty_percent", false, within(UNCERTAINTY_PERCENT)),
+    ]);
+    let proposal = shape::object(&[("policy", false, shape::prose(1, POLICY_BYTES_MAX)), ("agents", false, by_queue(AGENTS))]);
+    post("/v1/tenants/{tenant}/what-if", what_if)
+        .unaudited("a forecast changes nothing")
+        .named("policies", "whatIf", "Forecast the next hour, as things are and under a proposal")
+        .says(
+            "Copies the live state into the simulator and changes nothing. `traffic` states what you expect: from `from_minute` on, \
+             `per_hour` contacts in the queues that it names, and `percent` of the recent rate in the others. `proposal` gives a \
+             policy's text, or `agents` more or fewer by queue. A node runs one forecast at a time, for at most 20 s.",
+        )
+        .needs(Permission::Simulate)
+        .reads("WhatIf", shape::object(&[("traffic", false, traffic), ("proposal", false, proposal)]))
+        .answers::<WhatIfResult>(200, "The forecast, or what the node has yet to see.")
+        .problems(&["unknown-parameter", "no-policy", "policy-invalid", "limit-reached", "too-long", "busy", "closed"])
+}
+
+async fn what_if(Path(tenant): Path<String>, sent: Sent) -> Result<Json<WhatIfResult>, Problem> {
+    let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
+    let request = read(&ready.body)?;
+    let Some(LookAhead { forecaster, turn }) = ready.api.inner.look_ahead.get() else {
+        return Err(Problem::of("no-such-route", "this embedded router has no simulator; use tidegate-server"));
+    };
+    let busy = |_| Problem::of("busy", "this node is running another forecast").after(Millis(2_000));
+    let permit = Arc::clone(turn).try_acquire_owned().map_err(busy)?;
+    let result = match forecaster(ready.api.node(tenant).clone(), tenant, request, permit).await {
+        Ok(forecast) => {
+            let forecast = serde_json::from_value(forecast).map_err(|_| Problem::internal("the forecast cannot be read"))?;
+            WhatIfResult { status: WhatIfStatus::Ok, detail: None, forecast: Some(forecast) }
+        }
+        Err(WhatIfError::TooLittleHistory(detail)) => {
+            WhatIfResult { status: WhatIfStatus::TooLittleHistory, detail: Some(detail), forecast: None }
+        }
+        Err(WhatIfError::Policy(faults)) => return Err(super::policy::invalid(&faults)),
+        Err(WhatIfError::Problem(problem)) => return Err(problem),
+    };
+    Ok(Json(result))
+}
+
+fn read(body: &[u8]) -> Result<WhatIf, Problem> {
+    let fields = Fields::read(body)?;
+    let has_proposal = fields.has("proposal");
+    let (traffic, proposal) = (fields.object_or_empty("traffic")?, fields.object_or_empty("proposal")?);
+    let request = WhatIf {
+        percent: traffic.integer("percent", PERCENT, Some(100))?,
+        per_hour: traffic.levels("per_hour", QUEUES_MAX, NAME_BYTES_MAX, PER_HOUR)?,
+        from_minute: traffic.integer("from_minute", FROM_MINUTE, Some(0))?,
+        uncertainty_percent: traffic.integer("uncertainty_percent", UNCERTAINTY_PERCENT, Some(10))?,
+        has_proposal,
+        policy: proposal.optional_prose("policy", 1..=POLICY_BYTES_MAX)?,
+        agents: proposal.levels("agents", QUEUES_MAX, NAME_BYTES_MAX, AGENTS)?,
+    };
+    [fields, traffic, proposal].iter().try_for_each(Fields::end)?;
+    Ok(request)
+}
+
+/// A forecast, or why there is none yet.
+#[derive(Serialize, ToSchema)]
+struct WhatIfResult {
+    status: WhatIfStatus,
+    /// What the node has yet to see; null with a forecast.
+    detail: Option<String>,
+    forecast: Option<Forecast>,
+}
+
+/// Whether there is a forecast.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+enum WhatIfStatus {
+    Ok,
+    TooLittleHistory,
+}
+
+/// The next hour. `proposed` and `change` are null without a proposal; `change` is proposed minus current, on identical traffic.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct Forecast {
+    /// Simulated hours of each variant, 19 to 99.
+    runs: u32,
+    basis: ForecastBasis,
+    current: ForecastVariant,
+    proposed: Option<ForecastVariant>,
+    change: Option<ForecastVariant>,
+}
+
+/// What the forecast starts from.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastBasis {
+    /// Length of this node's history, at most an hour.
+    history_s: u64,
+    /// The queues with traffic.
+    queues: Vec<ForecastQueueBasis>,
+}
+
+/// The state and estimates of one queue.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastQueueBasis {
+    name: String,
+    /// The service level threshold, from the active policy.
+    within_s: f64,
+    /// Contacts waiting now.
+    waiting: u64,
+    /// Contacts that ready agents are handling or wrapping up now.
+    in_service: u64,
+    /// The recent arrival rate.
+    per_hour: f64,
+    /// Mean handle time, with wrap-up.
+    handle_s: f64,
+    /// Whether the queue had too few contacts, so that the handle time is that of all queues.
+    handle_pooled: bool,
+    /// Finished contacts in the history.
+    handled: u64,
+    /// Abandoned contacts in the history. With few, patience is largely assumed.
+    abandoned: u64,
+}
+
+/// One variant, or the difference of two.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastVariant {
+    /// Ready human agents.
+    agents: i64,
+    total: ForecastMetrics,
+    queues: Vec<ForecastQueue>,
+}
+
+/// The metrics of one queue.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastQueue {
+    name: String,
+    #[serde(flatten)]
+    metrics: ForecastMetrics,
+}
+
+/// Metrics of the contacts that wait now or ask for a human agent within the hour. Shares are 0 to 1, and null without contacts.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastMetrics {
+    contacts: ForecastRange,
+    service_level: Option<ForecastRange>,
+    abandonment: Option<ForecastRange>,
+    mean_wait_s: Option<ForecastRange>,
+    waiting_at_end: ForecastRange,
+}
+
+/// A median with its 90 % prediction interval.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastRange {
+    low: f64,
+    median: f64,
+    high: f64,
+}

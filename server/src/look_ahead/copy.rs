@@ -1,0 +1,182 @@
+//! A tenant's live state and recent history, copied in short queries and then put into the simulator's terms.
+//!
+//! The tenant says what is open; the node's history says since when. AI agents and what they answer are left out, so that the
+//! forecast is of the work that reaches people.
+
+use std::collections::{HashMap, HashSet};
+use tidegate_core::tenant::SeatView;
+use tidegate_core::{AgentView, ConversationView, OwnerRole, Tenant};
+use tidegate_model::output::Presence;
+use tidegate_model::policy::{AI_SKILL, AgentProfile, Requirement};
+use tidegate_model::{AccountId, ClassName, Millis, QueueName, SeatId, SkillName, TenantId, Timestamp};
+use tidegate_router::http::Problem;
+use tidegate_router::node::NodeHandle;
+use tidegate_router::statistics::WINDOW;
+use tidegate_router::statistics::recent::{Recent, Spells};
+use tidegate_sim::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Rules, Snapshot, Spell};
+
+/// Conversation slots that one query looks at.
+const SLOTS: u32 = 2_048;
+
+/// What was copied, as it was found.
+pub(super) struct Copied {
+    now: Timestamp,
+    setup: Setup,
+    /// Conversations that wait or are in service.
+    open: Vec<ConversationView>,
+    recent: Recent,
+    /// Service level thresholds, in the order of the policy's queues.
+    within: Vec<Millis>,
+}
+
+struct Setup {
+    rules: Rules,
+    agents: Vec<AgentView>,
+    seats: Vec<SeatView>,
+    weights: HashMap<AccountId, u16>,
+    /// Skills that the policy does not declare.
+    names: Vec<String>,
+}
+
+impl Setup {
+    fn of(tenant: &Tenant) -> Option<Self> {
+        Some(Self {
+            rules: Rules { policy: tenant.policy()?.clone(), options: tenant.policy_options() },
+            agents: tenant.agents(),
+            seats: tenant.seats(),
+            weights: tenant.accounts().iter().map(|account| (account.account, account.weight)).collect(),
+            names: tenant.kept_names().map(|(_, name)| name.to_owned()).collect(),
+        })
+    }
+}
+
+impl Copied {
+    pub(super) async fn take(node: &NodeHandle, tenant: TenantId) -> Result<Self, Problem> {
+        let setup = node.query(tenant, Setup::of).await.map_err(|error| Problem::of_port(&error))?;
+        let setup = setup.ok_or_else(|| Problem::of("no-policy", "a forecast needs an active policy"))?;
+        let (mut open, mut next) = (Vec::new(), Some(0));
+        while let Some(from) = next {
+            let page = node.query(tenant, move |tenant| {
+                let mut page = Vec::new();
+                let next = tenant.browse(from, SLOTS, |view| {
+                    let counts = |role| matches!(role, OwnerRole::Waiting | OwnerRole::Offered | OwnerRole::InService);
+                    page.extend(view.contact.filter(|contact| counts(contact.role)).map(|_| view));
+                    true
+                });
+                (page, next)
+            });
+            let (page, after) = page.await.map_err(|error| Problem::of_port(&error))?;
+            open.extend(page);
+            next = after;
+            if open.len() > CONTACTS_MAX {
+                return Err(Problem::of("limit-reached", format!("a forecast takes at most {CONTACTS_MAX} open contacts")));
+            }
+        }
+        let queues = || setup.rules.policy.queues.iter().map(|queue| QueueName::of(&queue.name));
+        let history = node
+            .live()
+            .tallies()
+            .read(tenant, |tally| (tally.recent().clone(), queues().map(|queue| tally.target(queue).within).collect()));
+        let (recent, within) = history.unwrap_or_default();
+        Ok(Self { now: node.cell().log_time(), setup, open, recent, within })
+    }
+
+    pub(super) fn snapshot(self) -> Snapshot {
+        let Self { now, setup, recent, .. } = &self;
+        let is_ai = |agent: &&AgentView| agent.skills.iter().any(|(skill, _)| *skill == SkillName::of(AI_SKILL));
+        let ai: HashSet<SeatId> = setup.agents.iter().filter(is_ai).map(|agent| agent.seat).collect();
+        let ready = setup.seats.iter().filter(|seat| seat.presence == Presence::Ready && seat.linked);
+        let ready: HashSet<SeatId> = ready.map(|seat| seat.seat).collect();
+        let people: Vec<&AgentView> = setup.agents.iter().filter(|agent| ready.contains(&agent.seat) && !is_ai(agent)).collect();
+        let since = recent.since.unwrap_or(*now).max(now.before(WINDOW));
+        let queues = setup.rules.policy.queues.iter().enumerate();
+        let within_ms = |at: usize| self.within.get(at).copied().unwrap_or(tidegate_model::policy::Target::default().within).0;
+        let mut queues: Vec<_> = queues.map(|(at, queue)| self.ended(&queue.name, within_ms(at), since, &ai)).collect();
+        self.add_open(&mut queues, &people, &ai);
+        Snapshot {
+            now: *now,
+            observed_ms: now.since(since).0,
+            agents: self.profiles(&people),
+            accept_ms: recent.accepts.iter().filter(|(seat, _)| !ai.contains(seat)).map(|(_, after)| after.0).collect(),
+            queues,
+            rules: self.setup.rules,
+        }
+    }
+
+    fn kind(&self, class: ClassName, account: AccountId) -> Kind {
+        Kind { class, weight: self.setup.weights.get(&account).copied().unwrap_or(1).max(1) }
+    }
+
+    fn profiles(&self, agents: &[&AgentView]) -> Vec<AgentProfile> {
+        let names = self.setup.rules.policy.skills.iter().chain(&self.setup.names);
+        let names: HashMap<SkillName, &String> = names.map(|name| (SkillName::of(name), name)).collect();
+        let profile = |agent: &&AgentView| {
+            let skills = agent.skills.iter();
+            let skills =
+                skills.filter_map(|(skill, level)| Some(Requirement { skill: (*names.get(skill)?).clone(), level: *level }));
+            AgentProfile { name: String::new(), skills: skills.collect(), units: agent.units, cost_ms: agent.cost_ms }
+        };
+        agents.iter().map(profile).collect()
+    }
+
+    /// A queue with what has ended in it.
+    fn ended(&self, name: &str, within_ms: u64, since: Timestamp, ai: &HashSet<SeatId>) -> QueueState {
+        let history = |spells: &Spells| {
+            let since = since.max(spells.dropped_until);
+            let kept = spells.ended.iter().filter(|spell| spell.ended >= since && !ai.contains(&spell.seat));
+            let kept = kept.map(|spell| Spell {
+                began_ago_ms: self.now.since(spell.began).0,
+                lasted_ms: spell.ended.since(spell.began).0,
+                is_complete: spell.is_complete,
+            });
+            History { observed_ms: self.now.since(since).0, spells: kept.collect() }
+        };
+        let empty = Default::default();
+        let past = self.recent.queues.get(&QueueName::of(name)).unwrap_or(&empty);
+        let mix = past.mix.iter().map(|(class, account)| self.kind(*class, *account)).collect();
+        QueueState {
+            name: name.to_owned(),
+            within_ms,
+            waits: history(&past.waits),
+            work: history(&past.work),
+            mix,
+            open: Vec::new(),
+        }
+    }
+
+    /// Adds the open contacts. Those whose start this node saw also enter the history, as censored durations.
+    fn add_open(&self, queues: &mut [QueueState], people: &[&AgentView], ai: &HashSet<SeatId>) {
+        let places: HashMap<QueueName, usize> = queues.iter().map(|queue| QueueName::of(&queue.name)).zip(0..).collect();
+        let agents: HashMap<SeatId, usize> = people.iter().map(|agent| agent.seat).zip(0..).collect();
+        let age_ms = |began: Timestamp| self.now.since(began).0;
+        let censored = |began| Spell { began_ago_ms: age_ms(began), lasted_ms: age_ms(began), is_complete: false };
+        let mut hold = |queue: QueueName, seat: SeatId, kind: Option<Kind>, began: Timestamp, is_seen: bool| {
+            let Some(queue) = places.get(&queue).map(|at| &mut queues[*at]).filter(|_| !ai.contains(&seat)) else { return };
+            let history = if seat.is_none() { &mut queue.waits } else { &mut queue.work };
+            history.spells.extend(is_seen.then(|| censored(began)));
+            let agent = agents.get(&seat).copied();
+            if seat.is_none() || agent.is_some() {
+                let kind = kind.or(queue.mix.last().copied()).unwrap_or(Kind { class: ClassName::NONE, weight: 1 });
+                queue.open.push(Open { kind, age_ms: age_ms(began), agent });
+            }
+        };
+        let serving = self.recent.claims.values().filter(|claim| claim.wrap_up_until.is_none());
+        let serving: HashMap<_, _> = serving.map(|claim| ((claim.conversation, claim.seat), claim)).collect();
+        for (view, contact) in self.open.iter().filter_map(|view| Some((view, view.contact?))) {
+            let (seat, seen, recorded) = if contact.role == OwnerRole::InService {
+                let claim = serving.get(&(view.conversation, contact.seat));
+                if claim.is_some_and(|claim| claim.parked.is_some()) {
+                    continue;
+                }
+                (contact.seat, claim.map(|claim| claim.began), contact.assigned_at)
+            } else {
+                (SeatId::NONE, self.recent.waiting.get(&view.conversation).map(|(_, began)| *began), contact.requested_at)
+            };
+            let kind = self.kind(contact.class, view.account);
+            hold(contact.queue, seat, Some(kind), seen.or(recorded).unwrap_or(self.now), seen.is_some());
+        }
+        for claim in self.recent.claims.values().filter(|claim| claim.wrap_up_until.is_some_and(|until| until > self.now)) {
+            hold(claim.queue, claim.seat, None, claim.began, true);
+        }
+    }
+}

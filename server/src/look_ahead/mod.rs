@@ -1,0 +1,64 @@
+//! The what-if route's work: copies a tenant's state (`copy`), and runs the simulator on a low-priority thread of its own.
+
+mod copy;
+
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use tidegate_model::TenantId;
+use tidegate_model::port::BoxFuture;
+use tidegate_router::http::{Problem, WhatIf, WhatIfError};
+use tidegate_router::node::NodeHandle;
+use tidegate_sim::ahead::{self, ForecastError, Proposal, Question, Rules, Traffic};
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+
+/// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
+const NICE: i32 = 10;
+/// After this long the finished runs make the answer.
+const TIME_MAX: Duration = Duration::from_secs(20);
+/// Fixed, so that two forecasts differ only by what they were asked.
+const SEED: u64 = 1;
+
+/// The API's [`Forecaster`](tidegate_router::http::Forecaster).
+pub(crate) fn forecast(
+    node: NodeHandle,
+    tenant: TenantId,
+    request: WhatIf,
+    permit: OwnedSemaphorePermit,
+) -> BoxFuture<Result<Value, WhatIfError>> {
+    Box::pin(async move {
+        let until = Instant::now() + TIME_MAX;
+        let copy = copy::Copied::take(&node, tenant).await?;
+        let (sender, receiver) = oneshot::channel();
+        let work = move || {
+            // On Linux this affects the calling thread only.
+            let _unchanged = rustix::process::setpriority_process(None, NICE);
+            let result = run(copy, request, &|| !sender.is_closed() && Instant::now() < until);
+            drop(permit);
+            let _caller_gone = sender.send(result);
+        };
+        let thread = std::thread::Builder::new().name("what-if".to_owned()).spawn(work);
+        thread.map_err(|_| Problem::of("busy", "the node cannot start another thread"))?;
+        receiver.await.map_err(|_| Problem::internal("the forecast failed: see the node's log"))?
+    })
+}
+
+fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Result<Value, WhatIfError> {
+    let traffic = Traffic {
+        from_ms: request.from_minute as u64 * 60_000,
+        factor: request.percent as f64 / 100.0,
+        per_hour: request.per_hour.into_iter().map(|(queue, contacts)| (queue, contacts as f64)).collect(),
+        uncertainty: request.uncertainty_percent as f64 / 100.0,
+    };
+    let rules = request.policy.map(|text| Rules::parse(&text)).transpose().map_err(WhatIfError::Policy)?;
+    let proposal = request.has_proposal.then(|| Proposal { rules, agents: BTreeMap::from_iter(request.agents) });
+    match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, seed: SEED }, goes_on) {
+        Ok(forecast) => Ok(serde_json::json!(forecast)),
+        Err(ForecastError::TooLittleHistory(detail)) => Err(WhatIfError::TooLittleHistory(detail)),
+        Err(ForecastError::Question { field, problem }) => Err(Problem::field(field, problem).into()),
+        Err(error @ ForecastError::TooLarge { .. }) => Err(Problem::of("limit-reached", error.to_string()).into()),
+        Err(ForecastError::Stopped) => {
+            Err(Problem::of("timeout", "this node has too little spare CPU for the forecast; ask a less busy one").into())
+        }
+    }
+}

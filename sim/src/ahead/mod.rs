@@ -1,0 +1,235 @@
+//! The look-ahead: a live tenant's next hour, as things are and under a proposal, with 90 % prediction intervals.
+//!
+//! [`forecast`] takes a [`Snapshot`] and a [`Question`]. Every run first draws arrival rates, handle times and patience from what the
+//! history allows (`estimate`), and then plays the hour from the copied state (`variant`). So the spread of the runs holds both chance and
+//! the error of the estimates (`summary`). Both variants of a run meet the same customers.
+
+mod estimate;
+mod summary;
+mod variant;
+
+pub use summary::{Basis, Figures, Forecast, Outlook, QueueBasis, QueueFigures, Range};
+
+use estimate::Model;
+use std::collections::BTreeMap;
+use thiserror::Error;
+use tidegate_core::policy::{FileFaults, Options, parse_with_options};
+use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::{ClassName, Timestamp};
+use variant::Variant;
+
+/// How far a forecast looks.
+pub const HORIZON_MS: u64 = 3_600_000;
+/// Most agents of a variant.
+pub const AGENTS_MAX: usize = 20_000;
+/// Most combinations of queue, class and weight.
+pub const KINDS_MAX: usize = 256;
+/// Most contacts of one run: those that are open and those that are expected.
+pub const CONTACTS_MAX: usize = 300_000;
+/// Fewest finished contacts that handle times are estimated from.
+pub const HANDLED_MIN: usize = 30;
+/// Shortest history that arrival rates are estimated from.
+pub const OBSERVED_MS_MIN: u64 = 60_000;
+/// The least and the greatest of 19 runs are a 90 % prediction interval.
+const RUNS_MIN: usize = 19;
+const RUNS_MAX: usize = 99;
+/// Contacts in all runs together, unless [`RUNS_MIN`] needs more.
+const BUDGET: f64 = 3e6;
+
+/// What a node knows of a tenant at one instant.
+#[derive(Clone, Debug)]
+pub struct Snapshot {
+    /// Log time, for opening hours.
+    pub now: Timestamp,
+    /// For how long the node has watched the tenant.
+    pub observed_ms: u64,
+    /// The active policy.
+    pub rules: Rules,
+    /// The people who are ready for contacts.
+    pub agents: Vec<AgentProfile>,
+    /// Recent times from an offer to its acceptance.
+    pub accept_ms: Vec<u64>,
+    /// The queues of the active policy.
+    pub queues: Vec<QueueState>,
+}
+
+/// A policy with all that belongs to it.
+#[derive(Clone, Debug)]
+pub struct Rules {
+    /// The policy.
+    pub policy: Policy,
+    /// Its options.
+    pub options: Options,
+}
+
+impl Rules {
+    /// Reads a policy's text.
+    ///
+    /// # Errors
+    /// Its faults.
+    pub fn parse(text: &str) -> Result<Self, FileFaults> {
+        parse_with_options("policy.toml", text).map(|(policy, options)| Self { policy, options })
+    }
+}
+
+/// One queue's present and recent past.
+#[derive(Clone, Debug, Default)]
+pub struct QueueState {
+    /// Its name.
+    pub name: String,
+    /// The threshold of its service level.
+    pub within_ms: u64,
+    /// Waits for an agent. One is complete if the customer abandoned.
+    pub waits: History,
+    /// Times from acceptance to the end of wrap-up.
+    pub work: History,
+    /// The kinds of recent contacts.
+    pub mix: Vec<Kind>,
+    /// Contacts that wait or are being handled.
+    pub open: Vec<Open>,
+}
+
+/// Every duration that was under way at some time in the last `observed_ms`.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// How far back the list is complete.
+    pub observed_ms: u64,
+    /// In any order.
+    pub spells: Vec<Spell>,
+}
+
+/// One observed duration.
+#[derive(Clone, Copy, Debug)]
+pub struct Spell {
+    /// How long ago it began.
+    pub began_ago_ms: u64,
+    /// How long it lasted, or has lasted so far.
+    pub lasted_ms: u64,
+    /// Otherwise it is censored: the true duration is longer.
+    pub is_complete: bool,
+}
+
+/// What routing knows of a contact besides its queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Kind {
+    /// Its priority class.
+    pub class: ClassName,
+    /// Units of an agent that it takes.
+    pub weight: u16,
+}
+
+/// An open contact.
+#[derive(Clone, Copy, Debug)]
+pub struct Open {
+    /// Its kind.
+    pub kind: Kind,
+    /// How long it has waited, or has been with its agent.
+    pub age_ms: u64,
+    /// Its agent's index in [`Snapshot::agents`]; none while it waits.
+    pub agent: Option<usize>,
+}
+
+/// What the caller expects and proposes.
+#[derive(Clone, Debug, Default)]
+pub struct Question {
+    /// Applies to both variants.
+    pub traffic: Traffic,
+    /// The second variant.
+    pub proposal: Option<Proposal>,
+    /// The same seed gives the same forecast.
+    pub seed: u64,
+}
+
+/// Expected traffic. The recent rates hold until `from_ms`.
+#[derive(Clone, Debug)]
+pub struct Traffic {
+    /// When `factor` and `per_hour` begin to apply.
+    pub from_ms: u64,
+    /// Multiplies the recent rate of the queues that `per_hour` does not name.
+    pub factor: f64,
+    /// Contacts an hour, by queue.
+    pub per_hour: BTreeMap<String, f64>,
+    /// Coefficient of variation of the hour's volume around the expected one, shared by all queues.
+    pub uncertainty: f64,
+}
+
+impl Default for Traffic {
+    fn default() -> Self {
+        Self { from_ms: 0, factor: 1.0, per_hour: BTreeMap::new(), uncertainty: 0.1 }
+    }
+}
+
+/// Changes that take effect at once.
+#[derive(Clone, Debug, Default)]
+pub struct Proposal {
+    /// Another policy.
+    pub rules: Option<Rules>,
+    /// Agents more or fewer, by the queue that they serve.
+    pub agents: BTreeMap<String, i64>,
+}
+
+/// Why there is no forecast.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum ForecastError {
+    /// The node has seen too little.
+    #[error("{0}")]
+    TooLittleHistory(String),
+    /// The question does not fit the tenant.
+    #[error("{problem}")]
+    Question {
+        /// The part that is wrong, as a JSON pointer into the request.
+        field: &'static str,
+        /// What is wrong.
+        problem: String,
+    },
+    /// A limit is exceeded.
+    #[error("{found} {what}; a forecast takes at most {most}")]
+    TooLarge {
+        /// What was counted.
+        what: &'static str,
+        /// How many there are.
+        found: usize,
+        /// The limit.
+        most: usize,
+    },
+    /// The caller stopped it before there were enough runs.
+    #[error("the forecast was stopped before it had {RUNS_MIN} runs")]
+    Stopped,
+}
+
+fn at_most(what: &'static str, found: usize, most: usize) -> Result<(), ForecastError> {
+    if found > most { Err(ForecastError::TooLarge { what, found, most }) } else { Ok(()) }
+}
+
+fn unknown_queue(field: &'static str, name: &str, policy: &Policy) -> ForecastError {
+    let nearest = tidegate_core::policy::nearest(name, policy.queues.iter().map(|queue| queue.name.as_str()));
+    let remedy = nearest.map(|meant| format!("; did you mean \"{meant}\"?")).unwrap_or_default();
+    ForecastError::Question { field, problem: format!("the policy has no queue \"{name}\"{remedy}") }
+}
+
+/// Forecasts the next hour. `goes_on` is asked often; once it says no, the runs that are finished make the answer.
+///
+/// # Errors
+/// [`ForecastError`]. All but `Stopped` come before the first run.
+pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> bool) -> Result<Forecast, ForecastError> {
+    let model = Model::new(snapshot, &question.traffic)?;
+    let mut variants = vec![Variant::new(snapshot, &model, &Proposal::default())?];
+    variants.extend(question.proposal.as_ref().map(|proposal| Variant::new(snapshot, &model, proposal)).transpose()?);
+    model.check_history(snapshot)?;
+    let contacts = model.expected_contacts();
+    at_most("open and expected contacts", contacts as usize, CONTACTS_MAX)?;
+    // Every agent signs in anew in each run, and intervals are exact for one run less than a multiple of 20.
+    let affordable = BUDGET / ((contacts + snapshot.agents.len() as f64 + 1.0) * variants.len() as f64);
+    let runs = (affordable as usize / 20 * 20).clamp(RUNS_MIN + 1, RUNS_MAX + 1) - 1;
+    let mut played = Vec::with_capacity(runs);
+    for run in 0..runs as u64 {
+        let drawn = model.draw(question.seed, run);
+        let outcomes = variants.iter_mut().map(|variant| variant.play(&model, &drawn, question.seed, run, goes_on));
+        let Some(outcomes) = outcomes.collect::<Option<Vec<_>>>() else { break };
+        played.push(outcomes);
+    }
+    if played.len() < RUNS_MIN {
+        return Err(ForecastError::Stopped);
+    }
+    Ok(Forecast::new(snapshot, &model, &variants, &played))
+}

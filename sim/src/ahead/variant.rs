@@ -1,0 +1,159 @@
+//! One side of a comparison: a policy and a head count, as a scenario that starts from the copied state.
+//!
+//! The clock starts when the oldest open contact did, so that waiting contacts pass through their steps. Agents start work, and new
+//! contacts start to arrive, at the time of the snapshot.
+
+use super::estimate::{Drawn, Model, span};
+use super::{AGENTS_MAX, ForecastError, HORIZON_MS, Proposal, Snapshot, at_most, unknown_queue};
+use crate::floor::{Resumed, Setup, Stopped};
+use crate::report::Tally;
+use crate::scenario::{Arrivals, Phase, Rate, Scenario, Spread};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use tidegate_model::ClassName;
+use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
+
+/// An agent, with the index in the snapshot unless the proposal adds them.
+type Member = (AgentProfile, Option<usize>);
+
+pub(super) struct Variant {
+    setup: Setup,
+    tallies: Vec<Tally>,
+    /// The time of the snapshot on the run's clock.
+    now_ms: u64,
+    /// Open contacts, each with its index in the model.
+    open: Vec<(usize, Resumed)>,
+    pub agents: usize,
+}
+
+impl Variant {
+    pub(super) fn new(snapshot: &Snapshot, model: &Model<'_>, proposal: &Proposal) -> Result<Self, ForecastError> {
+        let rules = proposal.rules.as_ref().unwrap_or(&snapshot.rules);
+        let queues = model.queues.iter().map(|queue| successor(&rules.policy, &queue.state.name));
+        let queues = queues.collect::<Result<Vec<_>, _>>()?;
+        let mut staff: Vec<Member> = snapshot.agents.iter().cloned().zip((0..).map(Some)).collect();
+        for (name, change) in &proposal.agents {
+            change_staff(&mut staff, &rules.policy, name, *change)?;
+        }
+        at_most("ready agents", staff.len(), AGENTS_MAX)?;
+        staff.sort_by_cached_key(|(agent, _)| format!("{:?}", (&agent.skills, agent.units, agent.cost_ms)));
+        let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
+        let scenario = scenario(snapshot, model, &rules.policy, &queues, &staff, now_ms);
+        let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
+        let scenario: Scenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
+        let profiles = staff.chunk_by(is_alike).map(|group| group[0].0.clone());
+        let setup = Setup::for_resuming(scenario, rules.policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
+        let setup = setup.with_options(rules.options);
+        let open = place(model, &queues, &staff, now_ms);
+        Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents: staff.len() })
+    }
+
+    /// One run's outcome by queue; none if it was stopped.
+    pub(super) fn play(
+        &mut self,
+        model: &Model<'_>,
+        drawn: &Drawn,
+        seed: u64,
+        run: u64,
+        goes_on: &dyn Fn() -> bool,
+    ) -> Option<Vec<Stopped>> {
+        let change_ms = self.now_ms + model.traffic.from_ms.min(HORIZON_MS);
+        let spreads: Vec<[Spread; 2]> = drawn.queues.iter().map(|queue| [queue.work.spread(), queue.patience.spread()]).collect();
+        for (d, demand) in model.demands.iter().enumerate() {
+            let [before, after] = drawn.queues[demand.queue].rates.map(|per_ms| per_ms * 1_000.0 * demand.share);
+            let phase = |(from, until, factor): (u64, u64, f64)| {
+                let (from, lasts) = (span(from as f64), span((until - from) as f64));
+                Phase { name: String::new(), from, lasts, factor, contacts: 0.0 }
+            };
+            let phases = [(0, self.now_ms, 0.0), (self.now_ms, change_ms, before), (change_ms, self.now_ms + HORIZON_MS, after)];
+            let arrivals = Arrivals { rate: Rate::per_second(1.0), phase: phases.map(phase).into(), ..Arrivals::default() };
+            self.setup.redraw(d, arrivals, &spreads[demand.queue]);
+        }
+        let open = self.open.iter().map(|(index, contact)| (*contact, drawn.lasts_ms[*index]));
+        let by_demand = self.setup.resume(seed, run, &mut self.tallies, open, goes_on)?;
+        let mut by_queue = vec![Stopped::default(); model.queues.len()];
+        model.demands.iter().zip(by_demand).for_each(|(demand, outcome)| by_queue[demand.queue].add(&outcome));
+        Some(by_queue)
+    }
+}
+
+fn is_alike((one, _): &Member, (other, _): &Member) -> bool {
+    (&one.skills, one.units, one.cost_ms) == (&other.skills, other.units, other.cost_ms)
+}
+
+/// The queue of this policy that takes the contacts of the queue `name`.
+fn successor<'p>(policy: &'p Policy, name: &str) -> Result<&'p Queue, ForecastError> {
+    let found = policy.queues.iter().find(|queue| queue.name == name || queue.replaces.iter().any(|old| old == name));
+    found.ok_or_else(|| ForecastError::Question {
+        field: "/proposal/policy",
+        problem: format!("queue \"{name}\" has traffic, but the policy neither has nor replaces it"),
+    })
+}
+
+/// Adds copies of the agents who serve a queue first, or removes some of them, spread evenly.
+fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i64) -> Result<(), ForecastError> {
+    const FIELD: &str = "/proposal/agents";
+    let queue = policy.queues.iter().find(|queue| queue.name == name).ok_or_else(|| unknown_queue(FIELD, name, policy))?;
+    let admitted = |step: &Step| -> Vec<usize> {
+        let has = |at: usize, skill: &str, level| staff[at].0.skills.iter().any(|own| own.skill == skill && own.level >= level);
+        (0..staff.len()).filter(|at| step.admits(|skill, level| has(*at, skill, level))).collect()
+    };
+    let serving = queue.steps.iter().map(admitted).find(|serving| !serving.is_empty()).unwrap_or_default();
+    let count = change.unsigned_abs() as usize;
+    let nth = |n: usize| serving.get(n * serving.len() / count).copied();
+    if change >= 0 {
+        at_most("ready agents", staff.len().saturating_add(count), AGENTS_MAX)?;
+        let needs = queue.steps.last().and_then(|step| step.any_of.first()).map(|needs| needs.requires.clone());
+        let plain = AgentProfile { name: String::new(), skills: needs.unwrap_or_default(), units: 1, cost_ms: 0 };
+        let added: Vec<Member> = (0..count).map(|n| (nth(n).map_or(&plain, |at| &staff[at].0).clone(), None)).collect();
+        staff.extend(added);
+    } else if count <= serving.len() {
+        (0..count).rev().filter_map(nth).for_each(|at| drop(staff.swap_remove(at)));
+    } else {
+        let problem = format!("cannot remove {count} agents from queue \"{name}\": {} are ready", serving.len());
+        return Err(ForecastError::Question { field: FIELD, problem });
+    }
+    Ok(())
+}
+
+/// The scenario in the form of its file, so that every other field has its default. Each run replaces arrivals and durations.
+fn scenario(snapshot: &Snapshot, model: &Model<'_>, policy: &Policy, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Value {
+    let (now, length) = (span(now_ms as f64), span((now_ms + HORIZON_MS) as f64));
+    let demands = model.demands.iter().enumerate().map(|(d, demand)| {
+        let class = policy.classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
+        json!({
+            "name": d.to_string(), "queue": queues[demand.queue].name, "class": class, "weight": demand.kind.weight,
+            "within": span(model.queues[demand.queue].state.within_ms as f64), "handle": Spread::exponential_seconds(1.0),
+        })
+    });
+    let accept: Vec<_> = snapshot.accept_ms.iter().map(|ms| span(*ms as f64)).collect();
+    let accept = (!accept.is_empty()).then(|| json!(Spread::Empirical { values: accept }));
+    let groups = staff.chunk_by(is_alike).enumerate().map(|(g, group)| {
+        let shift = json!({ "from": now, "lasts": length, "agents": group.len() });
+        json!({ "name": g.to_string(), "staffing": { "shift": [shift] }, "accept": accept })
+    });
+    let begins = jiff::Timestamp::from_second((snapshot.now.0.saturating_sub(now_ms) / 1_000) as i64).unwrap_or_default();
+    json!({
+        "name": "look-ahead", "length": length, "grid": length, "warm_up": now, "at_end": "stop",
+        "demand": demands.collect::<Vec<_>>(), "group": groups.collect::<Vec<_>>(),
+        "plan": { "begins": begins.strftime("%Y-%m-%dT%H:%M:%S+00:00").to_string() },
+    })
+}
+
+/// The open contacts of this variant. It leaves out those of removed agents, and those that their agent has no capacity for.
+fn place(model: &Model<'_>, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Vec<(usize, Resumed)> {
+    let seats = staff.iter().enumerate().filter_map(|(id, (agent, index))| Some(((*index)?, (id as u32, agent.units))));
+    let mut seats: BTreeMap<usize, (u32, u16)> = seats.collect();
+    let placed = model.open.iter().enumerate().filter_map(|(index, open)| {
+        let demand = &model.demands[open.demand];
+        let mut contact = Resumed { demand: open.demand, at_ms: now_ms - open.age_ms, agent: None };
+        if let Some(agent) = open.agent {
+            let (id, free) = seats.get_mut(&agent)?;
+            let left = free.checked_sub(demand.kind.weight)?;
+            *free = if queues[demand.queue].exclusive { 0 } else { left };
+            contact.agent = Some(*id);
+        }
+        Some((index, contact))
+    });
+    placed.collect()
+}

@@ -1,0 +1,156 @@
+//! A run that starts with open contacts and is counted where it stops, for the look-ahead.
+//!
+//! Open contacts are placed during the scenario's warm-up, each at its own time, while all agents are signed in but not yet ready.
+
+use super::contact::{Contact, State};
+use super::play::Floor;
+use super::setup::{Setup, SetupError};
+use crate::report::Tally;
+use crate::scenario::{Arrivals, Scenario, Spread};
+use crate::workload::Sampler;
+use tidegate_matcher::market::Choice;
+use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::record::{Passed, Terms};
+use tidegate_model::{ContactId, SeatId, Timestamp};
+
+/// Virtual time between two checks whether to go on.
+const SLICE_MS: u64 = 10_000;
+
+/// A contact that is open at the start.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Resumed {
+    pub demand: usize,
+    /// When it began to wait, or came to its agent; above zero.
+    pub at_ms: u64,
+    pub agent: Option<u32>,
+}
+
+/// Counts of the contacts that asked for an agent, when the run stops.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Stopped {
+    pub offered: u64,
+    pub answered_within: u64,
+    pub abandoned: u64,
+    pub wait_ms: u64,
+    pub waiting: u64,
+    /// Waiting, and still within the threshold.
+    pub undecided: u64,
+}
+
+impl Stopped {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.offered += other.offered;
+        self.answered_within += other.answered_within;
+        self.abandoned += other.abandoned;
+        self.wait_ms += other.wait_ms;
+        self.waiting += other.waiting;
+        self.undecided += other.undecided;
+    }
+}
+
+impl Setup {
+    /// A setup with these profiles for its groups. It is not checked as a file is: a live queue may have nobody to serve it.
+    pub(crate) fn for_resuming(
+        scenario: Scenario,
+        policy: Policy,
+        profiles: impl Iterator<Item = AgentProfile>,
+    ) -> Result<Self, SetupError> {
+        let mut setup = Self::unchecked(scenario, policy)?.by_demand();
+        setup.groups.iter_mut().zip(profiles).for_each(|(group, profile)| group.profile = profile);
+        // A demand has lanes in every queue that it can overflow into.
+        setup.limits.lanes = u32::from(u16::MAX);
+        // Contacts that already have an agent get the arrival time zero, and are not counted.
+        setup.count_from_ms = 1;
+        Ok(setup)
+    }
+
+    /// Replaces a demand's arrivals, handle time and patience.
+    pub(crate) fn redraw(&mut self, demand: usize, arrivals: Arrivals, spreads: &[Spread; 2]) {
+        let [handle, patience] = spreads.each_ref().map(|table| Sampler::new(table).expect("every table has a sampler"));
+        self.scenario.demand[demand].arrivals = Some(arrivals);
+        (self.demands[demand].handle, self.demands[demand].patience) = (handle, Some(patience));
+    }
+
+    /// Plays one run, by demand; none if `goes_on` said no. `open` is in order of time, each with its whole patience or handle time.
+    pub(crate) fn resume(
+        &self,
+        seed: u64,
+        number: u64,
+        tallies: &mut [Tally],
+        open: impl Iterator<Item = (Resumed, f64)>,
+        goes_on: &dyn Fn() -> bool,
+    ) -> Option<Vec<Stopped>> {
+        let mut floor = Floor::new(self, seed, number, false, tallies, None);
+        for (id, agent) in floor.agents.iter_mut().enumerate() {
+            agent.seat = Some(floor.distributor.sign_in(SeatId(id as u64 + 1), &self.groups[usize::from(agent.group)].profile));
+        }
+        let mut now = 0;
+        let mut advance = |floor: &mut Floor<'_>, until: u64| {
+            while now < until {
+                now = until.min(now + SLICE_MS);
+                goes_on().then(|| floor.play_until(now))?;
+            }
+            Some(())
+        };
+        for (contact, lasts_ms) in open {
+            advance(&mut floor, contact.at_ms)?;
+            floor.place_open(contact, lasts_ms);
+        }
+        advance(&mut floor, self.length_ms)?;
+        Some(floor.stopped())
+    }
+}
+
+impl Floor<'_> {
+    fn place_open(&mut self, Resumed { demand, at_ms, agent }: Resumed, lasts_ms: f64) {
+        let (slot, number) = (self.contacts.len() as u32, self.next_number);
+        self.next_number += 1;
+        let mut contact = Contact { number, came_as: demand as u16, demand: demand as u16, ..Contact::FREE };
+        let Some(id) = agent else {
+            self.coming[demand].again.draw_work(&mut contact, &self.setup.demands[demand], at_ms);
+            self.contacts.push(Contact { arrived: at_ms, patience: lasts_ms, ..contact });
+            return self.asks(slot, None, at_ms);
+        };
+        let (now, Some(seat)) = (Timestamp(at_ms), self.agents[id as usize].seat) else { return };
+        let Some(ticket) = self.distributor.enqueue(self.coming[demand].kind, ContactId(number), now, None, now) else { return };
+        // Owners are kept by ticket, without gaps.
+        self.owner.resize(self.owner.len().max(ticket.0 as usize + 1), slot);
+        let choice = Choice {
+            ticket,
+            contact: ContactId(number),
+            seat,
+            seat_id: SeatId(u64::from(id) + 1),
+            terms: Terms::default(),
+            runner_up: None,
+            candidates: 1,
+            passed: Passed::default(),
+        };
+        self.distributor.assign(&choice, now);
+        self.agents[id as usize].held += 1;
+        self.contacts.push(Contact { agent: id, work: lasts_ms, ..contact });
+        self.serves(slot, at_ms);
+    }
+
+    fn stopped(&self) -> Vec<Stopped> {
+        let ended = self.by_demand.iter().map(|series| Stopped {
+            offered: series[0].offered,
+            answered_within: series[0].served_within,
+            abandoned: series[0].abandoned,
+            wait_ms: series[0].wait_ms,
+            ..Stopped::default()
+        });
+        let mut counts: Vec<Stopped> = ended.collect();
+        for contact in self.contacts.iter().filter(|contact| self.is_counted(contact.arrived)) {
+            let waits = matches!(contact.state, State::Waiting | State::Offered);
+            if !waits && contact.state != State::Served {
+                continue;
+            }
+            let demand = usize::from(contact.came_as);
+            let wait_ms = if waits { self.setup.length_ms } else { contact.left_queue } - contact.asked;
+            let within = wait_ms <= self.setup.demands[demand].within_ms;
+            let [answered_within, waiting, undecided] = [!waits && within, waits, waits && within].map(u64::from);
+            counts[demand].add(&Stopped { offered: 1, answered_within, abandoned: 0, wait_ms, waiting, undecided });
+        }
+        counts
+    }
+}

@@ -1,0 +1,84 @@
+//! `POST what-if` on real nodes: the history it needs, the state it copies, proposals, and bad requests.
+
+use crate::serve::talk::{meet, soon};
+use crate::support::node::{Answer, Node, PATIENCE, Serve};
+use serde_json::{Value, json};
+use std::time::Instant;
+use tidegate_channels::client::{Begin, DeskClient, WebClient};
+
+pub const PATH: &str = "/v1/tenants/1/what-if";
+
+/// The agent finishes as many contacts as a forecast needs and takes one more. Returns its page.
+pub async fn make_history(customers: &Node, desk: &mut DeskClient) -> WebClient {
+    let mut page = customers.customer().await;
+    for _ in 0..30 {
+        let claim = meet(&mut page, desk).await.claim;
+        soon("end", desk.end(&claim)).await;
+        soon("wrap up", desk.wrap_up(&claim, "sold")).await;
+        soon("the end", page.wait_ended()).await;
+    }
+    meet(&mut page, desk).await;
+    page
+}
+
+/// The first forecast whose sales queue has this state: a node counts a moment after it has answered.
+pub fn forecast_with(ask: impl Fn() -> Answer, waiting: u64, in_service: u64) -> Value {
+    let began = Instant::now();
+    loop {
+        let answer = ask();
+        assert_eq!(answer.status, 200, "{}", answer.text);
+        let forecast = answer.json()["forecast"].clone();
+        let sales = &forecast["basis"]["queues"][0];
+        if sales["handled"] == 30 && sales["waiting"] == waiting && sales["in_service"] == in_service {
+            return forecast;
+        }
+        assert!(began.elapsed() < PATIENCE, "{}", answer.text);
+    }
+}
+
+fn ask(node: &Node, body: &Value) -> Answer {
+    node.admin_request("POST", PATH, &node.admin(), "application/json", &body.to_string())
+}
+
+#[tokio::test]
+async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let node = Serve::on(dir.path()).start();
+    let early = ask(&node, &json!({})).json();
+    assert_eq!((&early["status"], &early["forecast"]), (&json!("too-little-history"), &Value::Null), "{early}");
+    assert!(early["detail"].as_str().is_some_and(|detail| detail.contains("finish 0 contacts")), "{early}");
+
+    let mut desk = node.desk("Lin").await;
+    let _served = make_history(&node, &mut desk).await;
+    let traffic = json!({ "per_hour": { "sales": 600 } });
+    let calm = forecast_with(|| ask(&node, &json!({ "traffic": traffic })), 0, 1);
+    assert_eq!((&calm["current"]["agents"], &calm["proposed"]), (&json!(1), &Value::Null), "{calm}");
+    let contacts = &calm["current"]["total"]["contacts"];
+    assert!(contacts["low"].as_f64() < Some(600.0) && contacts["high"].as_f64() > Some(600.0), "{calm}");
+    assert!(calm["current"]["total"]["service_level"]["median"].as_f64() > Some(0.9), "{calm}");
+
+    // The only agent pauses, and two customers wait.
+    soon("pause", desk.pause("break")).await;
+    let mut pages = [node.customer().await, node.customer().await];
+    for page in &mut pages {
+        soon("begin", page.begin(&Begin::default())).await;
+    }
+    let policy = node.get("/v1/tenants/1/policy").text;
+    let proposal = json!({ "policy": policy.replace("60s", "5s"), "agents": { "sales": 5 } });
+    let helped = forecast_with(|| ask(&node, &json!({ "traffic": traffic, "proposal": proposal })), 2, 0);
+    assert_eq!(helped["current"]["total"]["service_level"]["high"], 0.0, "{helped}");
+    assert!(helped["change"]["queues"][0]["abandonment"]["high"].as_f64() < Some(0.0), "{helped}");
+    assert_eq!(helped["proposed"]["agents"], 5);
+    assert_eq!(node.get("/v1/tenants/1/policy").text, policy);
+
+    for (body, status, kind, field) in [
+        (json!({ "traffic": { "percent": 10_001 } }), 422, "bad-field", json!("/traffic/percent")),
+        (json!({ "traffic": { "per_hour": { "sale": 1 } } }), 422, "bad-field", json!("/traffic/per_hour")),
+        (json!({ "proposal": { "agent": {} } }), 422, "unknown-field", json!("/proposal/agent")),
+        (json!({ "proposal": { "agents": { "sales": -1 } } }), 422, "bad-field", json!("/proposal/agents")),
+        (json!({ "proposal": { "policy": "name = 3" } }), 422, "policy-invalid", json!("policy")),
+        (json!({ "traffic": { "per_hour": { "sales": 300_000, "support": 1_000 } } }), 409, "limit-reached", Value::Null),
+    ] {
+        assert_eq!(ask(&node, &body).problem(status, kind)["field"], field, "{body}");
+    }
+}
