@@ -39,6 +39,8 @@ pub enum Command {
     Demo(Demo),
     /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
+    /// Rehearse a peak: play a scenario against live nodes on all channels, and check every contact.
+    Drill(crate::commands::drill::Drill),
     /// Find the agents needed in each interval, from a forecast or a call log.
     Staff(crate::commands::staff::Staff),
     /// Check the simulator and Erlang C and A against your own call log.
@@ -342,7 +344,7 @@ fn share(text: &str) -> Result<f64, String> {
     number.ok_or_else(|| "write a number from 0.0001 to below 1, such as 0.01".into())
 }
 
-fn shard(text: &str) -> Result<(u64, u64), String> {
+pub fn shard(text: &str) -> Result<(u64, u64), String> {
     let parse = || {
         let (part, of) = text.split_once('/')?;
         Some((part.parse::<u64>().ok()?, of.parse::<u64>().ok()?))

@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn every_english_clause_is_still_in_the_code() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let code = ["src", "router", "server", "channels/src", "channels/email/src", "channels/voice", "http/src"]
+        let code = ["src", "router", "server", "channels/src", "channels/email/src", "channels/voice", "http/src", "drill"]
             .map(|dir| sources(&root.join(dir)))
             .concat();
         let mut stale = Clauses::new().english;

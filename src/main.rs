@@ -16,6 +16,7 @@ mod demo;
 mod failure;
 mod l10n;
 mod logs;
+mod nodes;
 mod panics;
 mod results;
 mod say;

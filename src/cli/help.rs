@@ -16,7 +16,7 @@ const GROUPS: [(&str, &str, &[&str]); 3] = [
     (
         "operate",
         "Operate and investigate:",
-        &["cluster", "backup", "restore", "erase", "audit", "journal", "replay", "explain", "review", "outcomes"],
+        &["cluster", "drill", "backup", "restore", "erase", "audit", "journal", "replay", "explain", "review", "outcomes"],
     ),
     (
         "plan",

@@ -13,6 +13,7 @@ mod compare;
 mod config;
 mod crew;
 mod demo;
+pub mod drill;
 pub mod erase;
 pub mod erlang;
 pub mod example;
@@ -59,6 +60,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     Logs::start("", LogFormat::Text);
     match cli.command {
         Command::Demo(args) => demo::run(&args, lang),
+        Command::Drill(args) => drill::run(&args, lang),
         Command::Serve(_) => Ok(()),
         Command::Staff(args) => staff::run(&args, lang),
         Command::Backtest(args) => backtest::run(&args, lang),

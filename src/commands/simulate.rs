@@ -98,7 +98,8 @@ pub fn read_at_peak(path: &Path, times: f64, lang: Lang) -> Result<(Setup, Strin
     setup(path, Texts { scenario: peak, text, policy_file, policy }).map_err(Failure::Input)
 }
 
-fn texts_in(path: &Path, lang: Lang) -> Result<Texts, Failure> {
+/// As [`texts`], of a scenario or a workbook.
+pub fn texts_in(path: &Path, lang: Lang) -> Result<Texts, Failure> {
     if workbook::is_one(path) {
         let text = workbook::text(path, lang)?;
         return of_text(path, text, None).map_err(Failure::Input);

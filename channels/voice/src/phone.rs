@@ -1,6 +1,6 @@
-//! A scripted SIP phone on loopback, for the demonstration. It makes and answers calls, and sends silence as RTP.
+//! A scripted SIP phone, for the demonstration and for drills. It makes and answers calls, and sends silence as RTP.
 
-use crate::sip::{Event, Invite, Leg, Outgoing, Owner, Stack, Target};
+use crate::sip::{End, Event, Invite, Leg, Outgoing, Owner, Stack, Target};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -22,13 +22,19 @@ pub struct Call {
     leg: Leg,
     room: Room,
     events: mpsc::Receiver<Event>,
+    refusal: Option<u16>,
 }
 
 impl Phone {
-    /// Listens on a free port.
+    /// Listens on a free port of the loopback interface.
     pub async fn start() -> io::Result<Arc<Self>> {
-        let engine = Engine::start(LOOPBACK, LOOPBACK, 10_000..=16_383, Duration::MAX)?;
-        let phone = Arc::new(Self { stack: Stack::start((LOOPBACK, 0).into(), None, None, 90).await?, engine });
+        Self::start_at((LOOPBACK, 0).into()).await
+    }
+
+    /// Listens at an address, and takes calls from whoever can reach it.
+    pub async fn start_at(address: SocketAddr) -> io::Result<Arc<Self>> {
+        let engine = Engine::start(address.ip(), address.ip(), 10_000..=16_383, Duration::MAX)?;
+        let phone = Arc::new(Self { stack: Stack::start(address, None, None, 90).await?, engine });
         phone.stack.serve(Arc::downgrade(&phone) as _);
         Ok(phone)
     }
@@ -45,12 +51,12 @@ impl Phone {
         let (outgoing, (sender, events)) =
             (Outgoing { flow, from: self.uri(from), to, login: None, call_id: Some(call_id) }, mpsc::channel(16));
         let leg = self.stack.dial(outgoing, port.address(), move |event| drop(sender.try_send(event)));
-        Ok(Call { leg, room: self.room(port).await, events })
+        Ok(Call { leg, room: self.room(port, server.ip()).await, events, refusal: None })
     }
 
-    async fn room(&self, port: Port) -> Room {
+    async fn room(&self, port: Port, peer: IpAddr) -> Room {
         let room = self.engine.room(|_| {});
-        room.add(LEG, Link::Rtp(port, LOOPBACK)).await;
+        room.add(LEG, Link::Rtp(port, peer)).await;
         room
     }
 }
@@ -69,9 +75,18 @@ impl Call {
                 Some(Event::Media(remote)) => self.room.set_remote(LEG, remote).await,
                 Some(Event::Answered) => return true,
                 Some(Event::Key(_)) => {}
+                Some(Event::Ended(End::Refused(status))) => {
+                    self.refusal = Some(status);
+                    return false;
+                }
                 Some(Event::Ended(_)) | None => return false,
             }
         }
+    }
+
+    /// The status with which the call was refused, if it was.
+    pub fn refusal(&self) -> Option<u16> {
+        self.refusal
     }
 
     /// Resolves when the other side has hung up.
@@ -86,8 +101,8 @@ impl Call {
 }
 
 impl Owner for Phone {
-    fn knows(&self, host: IpAddr) -> bool {
-        host.is_loopback()
+    fn knows(&self, _: IpAddr) -> bool {
+        true
     }
 
     fn lists(&self, _: IpAddr) -> bool {
@@ -101,10 +116,11 @@ impl Owner for Phone {
     fn invited(self: Arc<Self>, invite: Invite) {
         let Ok(port) = self.engine.port() else { return invite.refuse(503, "") };
         let (Some(incoming), (sender, events)) = (invite.take(port.address()), mpsc::channel(16)) else { return };
+        let peer = incoming.host();
         let leg = incoming.start(move |event| drop(sender.try_send(event)));
         tokio::spawn(async move {
             leg.answer().await;
-            let mut call = Call { leg, room: self.room(port).await, events };
+            let mut call = Call { leg, room: self.room(port, peer).await, events, refusal: None };
             drop(self);
             call.ended().await;
         });

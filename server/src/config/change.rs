@@ -75,6 +75,7 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     for id in before.keys().chain(after.keys()) {
         differs(&format!("the list of tenants (tenant {id})"), before.contains_key(id) != after.contains_key(id));
     }
+    differs("tenant.drills", old.drills != new.drills);
     differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
     registry.0.iter().flat_map(|kind| kind.needs_restart(&old.accounts, &new.accounts)).for_each(|what| differs(what, true));
     let found = Change {

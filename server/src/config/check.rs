@@ -57,6 +57,8 @@ pub struct Checked {
     pub tenants: Vec<TenantConfig>,
     /// The cell of each.
     pub homes: BTreeMap<TenantId, CellId>,
+    /// Those marked for drills.
+    pub drills: BTreeSet<TenantId>,
     /// The accounts of all channels.
     pub accounts: Accounts,
     /// Warnings about single settings, each with its place.
@@ -196,6 +198,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         log: (file.log.level, file.log.format),
         tenants,
         homes,
+        drills: file.tenant.iter().filter(|tenant| tenant.drills).map(|tenant| TenantId(tenant.id)).collect(),
         accounts,
         unknown_names: std::mem::take(&mut faults.warnings),
         web: file.web,

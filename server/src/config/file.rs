@@ -398,6 +398,10 @@ pub struct Tenant {
     /// Names of its inboxes, provider accounts, mailboxes and lines whose customers an overloaded node admits first.
     #[serde(default)]
     pub priority_accounts: Vec<String>,
+    /// Allows `tidegate drill`, which replaces the tenant's policy and agents and ends its open contacts. Never set it for a tenant
+    /// with real customers.
+    #[serde(default)]
+    pub drills: bool,
     /// The sections of channels. `layers` reads them, and refuses any other key.
     #[serde(flatten)]
     #[schemars(skip)]

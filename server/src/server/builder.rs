@@ -142,6 +142,7 @@ impl Builder {
             parts.cells.iter_mut().for_each(|node| node.cell.source = clock.clone());
         }
         let mut server = Server::assemble(parts, dir).await?;
+        server.api.mark_for_drills(checked.drills.iter().copied());
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();
         server.reloader = file.map(reloader);

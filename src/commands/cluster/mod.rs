@@ -111,7 +111,7 @@ pub fn begin(dir: &Path, nodes: u16, cells: u32, port: u16) -> Result<Vec<PathBu
 }
 
 /// Writes a file that must not be there.
-fn write_new(dir: &Path, name: &str, text: &str, mode: u32) -> Result<(), Failure> {
+pub fn write_new(dir: &Path, name: &str, text: &str, mode: u32) -> Result<(), Failure> {
     let path = dir.join(name);
     let file = std::fs::OpenOptions::new().write(true).create_new(true).mode(mode).open(&path);
     let written = file.and_then(|mut file| file.write_all(text.as_bytes()));

@@ -65,6 +65,67 @@ ext-too-large = 数值过大
 ext-empty-number = 应为整数，不能为空
     .en = cannot parse integer from empty string
 
+## Drills
+
+drill-too-long = 演练将超过 9 小时
+    .en = the drill would last more than 9 hours
+drill-raise-speed = 请调高 --speed
+    .en = raise --speed
+drill-nobody = 此规模下没有客户到达
+    .en = no customer arrives at this scale
+drill-raise-scale = 请调高 --scale
+    .en = raise --scale
+drill-too-many = 演练的客户数将超过 5,000,000
+    .en = the drill would have more than 5,000,000 customers
+drill-lower-scale = 请调低 --scale
+    .en = lower --scale
+drill-or-shard = 或调低 --scale，或使用 --shard
+    .en = or lower --scale, or use --shard
+drill-mix = 请写出 web、wechat、email、voice 的权重，如 web=70,voice=30
+    .en = write weights for web, wechat, email and voice, such as web=70,voice=30
+drill-prepare = 请用 --prepare 生成配置
+    .en = create the set-up with --prepare
+drill-files = 演练约需打开 { $a } 个文件，但上限为 { $b }
+    .en = the drill needs about { $a } open files, but the limit is { $b }
+drill-ulimit = 请调高 ulimit -Hn
+    .en = raise ulimit -Hn
+drill-ports = 演练约需 { $a } 个本地端口，但只有 { $b } 个
+    .en = the drill needs about { $a } local ports, but has { $b }
+drill-port-range = 请扩大 net.ipv4.ip_local_port_range
+    .en = widen net.ipv4.ip_local_port_range
+drill-calls = 演练约需 { $a } 路并发通话，但最多支持 { $b } 路
+    .en = the drill needs about { $a } calls at once, but carries { $b }
+drill-less-voice = 请在 --channels 中降低 voice 的权重
+    .en = give voice a smaller share in --channels
+drill-address = 应为节点地址，格式为 http://HOST:PORT
+    .en = expected the address of a node, as http://HOST:PORT
+drill-no-node = 没有节点响应
+    .en = no node answers
+drill-not-marked = 租户 { $a } 未标记为演练租户
+    .en = tenant { $a } is not marked for drills
+drill-mark = 请只为没有真实客户的租户设置 drills = true
+    .en = set drills = true only for a tenant without real customers
+drill-account = 该租户缺少账号 { $a }
+    .en = the tenant lacks the account { $a }
+drill-phones = 只有 { $a } 名坐席配有话机
+    .en = only { $a } agents have a phone
+drill-stream = 无法读取事件流
+    .en = the event stream cannot be read
+drill-tenant = 租户没有响应
+    .en = the tenant does not answer
+drill-sign-in = 坐席无法登录
+    .en = an agent cannot sign in
+drill-differ = 两份账目不一致
+    .en = the ledgers differ
+drill-errors = 客户或坐席遇到了错误
+    .en = customers or agents met errors
+drill-interrupted = 演练已中断
+    .en = the drill was interrupted
+drill-late = --start-at 须晚于准备完成至少 3 秒，且在一天之内
+    .en = --start-at must be at least 3 seconds after the set-up ends, and within a day
+drill-number = 请写 { $a } 到 { $b } 之间的数
+    .en = write a number from { $a } to { $b }
+
 ## The operating system
 
 ext-not-found = 文件或目录不存在

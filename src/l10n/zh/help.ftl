@@ -126,6 +126,27 @@ tidegate-wechat-sim = 运行微信平台模拟器，无需账号即可测试
 
 ## Operate
 
+tidegate-drill = 峰值演练：通过全部渠道向真实节点回放场景，并逐个核对会话
+    .scenario = 场景文件或工作簿，与 simulate 相同
+    .against = 运行中的节点，格式为 http://HOST:PORT，多个以逗号分隔；不指定则自行启动节点
+    .prepare = 将 --against 所需的配置写入 --dir 后退出
+    .dir = 配置目录 [默认：drill-setup]；自行启动节点时，将其数据保存在此目录
+    .token-file = 令牌文件，第一行为管理令牌 [默认：--dir 中的 admin.token]
+    .tenant = 配合 --prepare：演练租户的编号
+    .host = 配合 --prepare：节点访问演练机器所用的 IP 地址
+    .port = 配合 --prepare：五个连续端口中的第一个
+    .scale = 到达量和坐席人数的倍数
+    .speed = 每个真实秒对应的场景秒数
+    .channels = 各渠道的客户权重
+    .seed = 随机种子，默认使用场景中的种子
+    .cluster = 在本机启动集群，指定节点数（3 到 7）
+    .kill-leader = 在峰值时强制终止主节点，两秒后重启
+    .shard = 只运行 N 份中的第 I 份；第 1 份还负责坐席、微信、邮件和语音
+    .start-at = 开始时间，以 Unix 秒表示；各分片须相同
+    .find-limit = 逐级提高峰值负载，直到节点跟不上，并报告拐点
+    .step = 配合 --find-limit：每级持续的秒数
+    .steps = 配合 --find-limit：最多运行的级数
+
 tidegate-cluster = 创建集群、查看状态，以及添加、移除或下线节点
 tidegate-cluster-init = 为本机上的集群生成密钥、令牌和各节点的配置
     .dir = 输出目录；其中不能已有集群

@@ -77,6 +77,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-report", &["tidegate-plan", "tidegate-sim"]),
     ("tidegate-python", &["tidegate-exchange", "tidegate-plan", "tidegate-sim"]),
     ("tidegate-console", &[]),
+    ("tidegate-drill", &["tidegate-channels", "tidegate-model", "tidegate-sim", "tidegate-voice"]),
 ];
 
 /// What a room's tests may see beside that: the router's tests replay its log in the twin.

@@ -5,7 +5,7 @@
 //! run can be repeated.
 
 use super::{Kind, Mode, Standin, Told};
-use crate::provider::http::Caller;
+use crate::provider::http::{Answered, Caller};
 use crate::wechat::crypto::Envelope;
 use axum::http::{Method, Request, header};
 use http_body_util::Full;
@@ -86,15 +86,17 @@ impl Standin {
         taken
     }
 
+    /// One try at a callback URL, for a caller with its own retries. None if no answer came in time.
+    pub async fn push_once(&self, callback: &str, from: &str, record: &Record) -> Option<Answered> {
+        let request = self.sealed(callback, from, record).ok()?;
+        tokio::time::timeout(TRY_TIME, self.caller.call(request, ANSWER_BYTES_MAX)).await.ok()?.ok()
+    }
+
     async fn tried(&self, from: &str, record: &Record) -> bool {
         for number in 1..=TRIES {
             // Signed anew each time, as a try is a request of its own.
             let began = Instant::now();
-            let answered = match self.sealed(from, record) {
-                Ok(request) => tokio::time::timeout(TRY_TIME, self.caller.call(request, ANSWER_BYTES_MAX)).await,
-                Err(_) => return false,
-            };
-            if let Ok(Ok(answered)) = answered
+            if let Some(answered) = self.push_once(&self.callback(), from, record).await
                 && answered.status.is_success()
                 && matches!(&answered.body[..], b"" | b"success")
             {
@@ -108,13 +110,13 @@ impl Standin {
         false
     }
 
-    fn sealed(&self, from: &str, record: &Record) -> Result<Request<Full<Bytes>>, String> {
+    fn sealed(&self, callback: &str, from: &str, record: &Record) -> Result<Request<Full<Bytes>>, String> {
         let (timestamp, nonce) = self.signed_now();
         let config = &self.config;
         let plain = written(record, config.json);
         let media_type = if config.json { "application/json" } else { "text/xml" };
         let signature = config.key.sign(&timestamp, &nonce);
-        let mut url = format!("{}?signature={signature}&timestamp={timestamp}&nonce={nonce}", self.callback());
+        let mut url = format!("{callback}?signature={signature}&timestamp={timestamp}&nonce={nonce}");
         if config.kind == Kind::Official {
             url.push_str(&format!("&openid={}", utf8_percent_encode(from, NON_ALPHANUMERIC)));
         }

@@ -92,6 +92,7 @@ struct Inner {
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
+    drills: OnceLock<Vec<TenantId>>,
 }
 
 impl Api {
@@ -124,6 +125,7 @@ impl Api {
             texts: OnceLock::new(),
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
+            drills: OnceLock::new(),
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
@@ -161,6 +163,11 @@ impl Api {
         }
         let _ = self.inner.security.set(Arc::new(security));
         self
+    }
+
+    /// Shows these tenants as marked for drills in their metrics. Only the first call counts.
+    pub fn mark_for_drills(&self, tenants: impl IntoIterator<Item = TenantId>) {
+        self.inner.drills.get_or_init(|| tenants.into_iter().collect());
     }
 
     /// What [`Self::guarded`] gave.

@@ -62,7 +62,9 @@ pub(super) async fn metrics(asked: Asked) -> Result<Response, Problem> {
 /// GET the figures of one tenant.
 pub(super) async fn tenant_metrics(Path(id): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
     let (id, _) = asked.read_at(&id, &[])?;
-    Ok(Json(tenant(asked.api.node(id), id, Instant::now() + GLANCE).await))
+    let mut shown = tenant(asked.api.node(id), id, Instant::now() + GLANCE).await;
+    shown["drills"] = json!(asked.api.inner.drills.get().is_some_and(|marked| marked.contains(&id)));
+    Ok(Json(shown))
 }
 
 /// POST /v1/drain.

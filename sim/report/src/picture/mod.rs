@@ -5,11 +5,13 @@
 
 mod bars;
 mod day;
+mod rates;
 mod share;
 mod waterfall;
 
 pub use bars::{Bar, bars};
 pub use day::{Day, Extreme, Line, Look, Mark};
+pub use rates::rates;
 pub use share::{Curve, Point, shares};
 pub use waterfall::{Step, waterfall};
 

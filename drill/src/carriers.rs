@@ -1,0 +1,255 @@
+//! Customers who reach the node through somebody else: the WeChat platform, a mail server or a telephone carrier.
+//!
+//! These protocols show a customer no assignment and no exit, so the drill's desks witness them. A refusal may hide a contact that
+//! began, so a visit without an acknowledgement is marked as in doubt.
+
+use crate::api::RETRY_MAX;
+use crate::customer::{Attempt, Customer, FOLLOW_UPS, refusal};
+use crate::ledger::Entry;
+use crate::run::Stage;
+use crate::site::{APP_ID, DOMAIN};
+use crate::{Channel, Error, Script, Site};
+use lettre::address::Envelope;
+use lettre::transport::smtp::client::AsyncSmtpConnection;
+use lettre::transport::smtp::extension::ClientId;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::auth::system_clock;
+use tidegate_channels::channel::Host;
+use tidegate_channels::provider::event;
+use tidegate_channels::wechat::crypto::Key;
+use tidegate_channels::wechat::standin::pusher::Record;
+use tidegate_channels::wechat::standin::{self, Standin};
+use tidegate_model::ConversationId;
+use tidegate_voice::phone::{Call, Phone};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+/// The pause after a refusal that names none.
+const BACK_OFF: Duration = Duration::from_secs(1);
+/// SIP repeats an INVITE after T1, and gives up after 64 times that.
+const T1: Duration = Duration::from_millis(500);
+
+/// The WeChat mock, and the phone that makes the customers' calls and answers the agents'.
+pub struct Carriers {
+    wechat: Arc<Standin>,
+    phone: Option<Arc<Phone>>,
+    _server: JoinSet<std::io::Result<()>>,
+}
+
+impl Carriers {
+    pub async fn start(script: &Script, site: &Site) -> Result<Self, Error> {
+        let taken = |address, error| Error::Input(format!("cannot listen on {address}; is it in use?: {error}"));
+        let [secret, token, key] = &site.secrets;
+        let config = standin::Config {
+            kind: standin::Kind::Official,
+            mode: standin::Mode::Safe,
+            json: false,
+            callback: String::new(),
+            key: Key::new(token, key, APP_ID).map_err(|error| Error::Input(error.to_string()))?,
+            secret: secret.clone(),
+            open_kfid: String::new(),
+            duplicates: 0,
+            reorder: 0,
+            tries_apart: BACK_OFF,
+            seed: script.scenario().seed,
+        };
+        let (wechat, mut server, mut phone) = (Standin::new(config, system_clock()), JoinSet::new(), None);
+        if script.plays(Channel::Wechat) {
+            let listener = TcpListener::bind(site.wechat).await.map_err(|error| taken(site.wechat, error))?;
+            server.spawn(axum::serve(listener, standin::http::routes(Arc::clone(&wechat))).into_future());
+        }
+        if script.plays(Channel::Voice) {
+            phone = Some(Phone::start_at(site.phones).await.map_err(|error| taken(site.phones, error))?);
+        }
+        Ok(Self { wechat, phone, _server: server })
+    }
+}
+
+/// A conversation whose progress the desks report.
+struct Watched<'a> {
+    customer: &'a Customer,
+    id: String,
+    stage: watch::Receiver<Stage>,
+}
+
+impl Watched<'_> {
+    /// Notes whether the first contact was acknowledged, with so many messages.
+    fn begins(&self, is_taken: bool, messages: u64) -> bool {
+        self.customer.run.note(&self.id, |entry| match is_taken {
+            true => (entry.contacts, entry.messages) = (1, messages),
+            false => entry.is_in_doubt = true,
+        });
+        is_taken
+    }
+
+    /// Whether an agent takes the contact before the customer gives up.
+    async fn is_answered(&mut self) -> bool {
+        let until = self.customer.gives_up(self.customer.due);
+        timeout_at(until, self.stage.wait_for(|stage| *stage >= Stage::Assigned)).await.is_ok()
+    }
+
+    async fn ended(&mut self) {
+        let longest = 10 * self.customer.visit.brief.work + 2 * RETRY_MAX;
+        let _the_ledgers_will_differ = timeout(longest, self.stage.wait_for(|stage| *stage == Stage::Ended)).await.is_err();
+    }
+}
+
+impl Drop for Watched<'_> {
+    fn drop(&mut self) {
+        self.customer.run.stages.lock().remove(&self.id);
+    }
+}
+
+impl Customer {
+    fn watch(&self, conversation: ConversationId) -> Watched<'_> {
+        let (id, (sender, stage)) = (format!("{:032x}", conversation.0), watch::channel(Stage::Waiting));
+        self.run.register(&id, Entry::new(self.channel));
+        self.run.stages.lock().insert(id.clone(), sender);
+        Watched { customer: self, id, stage }
+    }
+
+    /// Whether an agent took the contact. A customer gives up by unfollowing the account.
+    pub async fn write_on_wechat(&self) -> bool {
+        let (name, account) = (self.name(), self.run.target.site.account(Channel::Wechat, self.demand));
+        let mut watched = self.watch(event::conversation(account.account, &name));
+        let text = |number: usize, text: &str| {
+            self.run.carriers.wechat.world().says(&name, text, system_clock()());
+            vec![("MsgType", json!("text")), ("Content", json!(text)), ("MsgId", json!(format!("{name}m{number}")))]
+        };
+        let is_taken = self.push(true, text(0, &self.visit.brief.word())).await;
+        self.count(is_taken);
+        if !watched.begins(is_taken, 1) {
+            return false;
+        }
+        if !watched.is_answered().await {
+            self.push(false, vec![("MsgType", json!("event")), ("Event", json!("unsubscribe"))]).await;
+            return false;
+        }
+        for (at, follow_up) in FOLLOW_UPS.into_iter().enumerate() {
+            sleep(self.visit.brief.work / 4).await;
+            let is_taken = self.push(false, text(at + 1, follow_up)).await;
+            self.run.note(&watched.id, |entry| {
+                entry.messages += u64::from(is_taken);
+                entry.is_in_doubt |= !is_taken;
+            });
+        }
+        watched.ended().await;
+        true
+    }
+
+    async fn push(&self, is_newcomer: bool, mut fields: Vec<(&'static str, Value)>) -> bool {
+        let (name, account) = (&self.name(), &self.run.target.site.account(Channel::Wechat, self.demand).name);
+        fields.extend([("ToUserName", json!(APP_ID)), ("FromUserName", json!(name)), ("CreateTime", json!(system_clock()()))]);
+        let record = &Record(fields);
+        let attempt = |turn| async move {
+            let url = format!("{}/v1/callbacks/{account}", self.run.target.node(turn).base);
+            match self.run.carriers.wechat.push_once(&url, name, record).await {
+                Some(answer) if answer.status.is_success() => Attempt::Taken(()),
+                Some(answer) => refusal(answer.status, &answer.headers),
+                None => Attempt::Lost,
+            }
+        };
+        self.deliver(is_newcomer, attempt).await.is_some()
+    }
+
+    /// Whether an agent took the contact. Mail cannot be withdrawn, so a customer gives up over the API.
+    pub async fn mail(&self) -> bool {
+        let account = self.run.target.site.account(Channel::Email, self.demand);
+        let (from, to) = (format!("{}@customers.{DOMAIN}", self.name()), format!("{}@{DOMAIN}", account.name));
+        let mut watched = self.watch(Host::conversation(&account, &format!("{from}\n{from}")));
+        let (brief, question) = (self.visit.brief.word(), FOLLOW_UPS[0]);
+        let head = format!("From: <{from}>\r\nTo: <{to}>\r\nMessage-ID: <{from}>\r\nSubject: {brief}\r\n");
+        let message = &format!("{head}Content-Type: text/plain; charset=utf-8\r\n\r\n{question}\r\n");
+        let envelope = &Envelope::new(from.parse().ok(), to.parse().into_iter().collect());
+        let attempt = |turn| async move {
+            let Ok(envelope) = envelope else { return Attempt::Failed("invalid address".into()) };
+            let sent = async {
+                let (server, hello) = (self.run.target.node(turn).smtp, ClientId::Domain(DOMAIN.into()));
+                let mut connection = AsyncSmtpConnection::connect_tokio1(server, None, &hello, None, None).await?;
+                connection.send(envelope, message.as_bytes()).await?;
+                tokio::spawn(timeout(BACK_OFF, async move { connection.quit().await }));
+                Ok::<_, lettre::transport::smtp::Error>(())
+            };
+            match sent.await {
+                Ok(()) => Attempt::Taken(()),
+                Err(error) if error.is_transient() => Attempt::Refused(BACK_OFF),
+                Err(error) if error.is_permanent() || error.is_client() => Attempt::Failed(error.to_string()),
+                Err(_) => Attempt::Lost,
+            }
+        };
+        let is_taken = self.deliver(true, attempt).await.is_some();
+        self.count(is_taken);
+        if !watched.begins(is_taken, 1) {
+            return false;
+        }
+        let is_answered = watched.is_answered().await;
+        if is_answered {
+            watched.ended().await;
+        } else if let Err(error) = self.run.target.leave(&watched.id).await {
+            self.run.error("email", error);
+        }
+        is_answered
+    }
+
+    /// Whether an agent took the call. SIP has no id that makes a second call harmless, so each try is a conversation of its own.
+    pub async fn call(&self) -> bool {
+        let account = self.run.target.site.account(Channel::Voice, self.demand);
+        for turn in self.number.. {
+            let (call_id, dialled) = (format!("{}t{turn}", self.name()), Instant::now());
+            let mut watched = self.watch(Host::conversation(&account, &call_id));
+            let call = self.dial(turn, call_id).await;
+            // A node that died and restarted may have taken both the INVITE and its repetition.
+            self.run.note(&watched.id, |entry| entry.is_in_doubt = dialled.elapsed() >= T1);
+            watched.begins(matches!(call, Attempt::Taken(_)), 0);
+            match call {
+                Attempt::Taken(mut call) => {
+                    self.count(true);
+                    if !watched.is_answered().await {
+                        return false;
+                    }
+                    watched.ended().await;
+                    // The node hangs up first, unless it has died.
+                    let _hung_up = timeout(T1, call.ended()).await;
+                    return true;
+                }
+                Attempt::Refused(_) => *self.run.meter.lock().load.refusals.entry(Channel::Voice).or_default() += 1,
+                Attempt::Lost => self.run.meter.lock().load.unanswered += 1,
+                Attempt::Failed(why) => {
+                    self.run.error("voice", why);
+                    break;
+                }
+            }
+            if Instant::now() + BACK_OFF > self.gives_up(self.due).min(self.run.end()) {
+                break;
+            }
+            sleep(BACK_OFF).await;
+        }
+        self.count(false);
+        false
+    }
+
+    async fn dial(&self, turn: usize, call_id: String) -> Attempt<Call> {
+        let (target, Some(phone)) = (&self.run.target, &self.run.carriers.phone) else { return Attempt::Lost };
+        // As a carrier does, pass over nodes that are down: UDP would not say so for half a minute.
+        for server in (turn..turn + target.nodes.len()).map(|turn| target.node(turn).sip) {
+            if !matches!(timeout(4 * T1, TcpStream::connect(server)).await, Ok(Ok(_))) {
+                continue;
+            }
+            let mut call = match phone.dial(&self.visit.brief.word(), &target.site.number(self.demand), server, call_id).await {
+                Ok(call) => call,
+                Err(error) => return Attempt::Failed(error.to_string()),
+            };
+            return match (timeout(66 * T1, call.answered()).await, call.refusal()) {
+                (Ok(true), _) => Attempt::Taken(call),
+                (_, Some(503)) => Attempt::Refused(BACK_OFF),
+                (_, None | Some(408)) => Attempt::Lost,
+                (_, Some(status)) => Attempt::Failed(format!("SIP {status}")),
+            };
+        }
+        Attempt::Lost
+    }
+}

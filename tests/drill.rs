@@ -1,0 +1,178 @@
+//! `tidegate drill` on real nodes: its own, and one that the test starts from a prepared set-up.
+
+use crate::support::node::{Node, Serve};
+use crate::support::run::tidegate;
+use crate::support::sip::{free_ports, until};
+use serde_json::Value;
+use std::fs;
+use std::time::UNIX_EPOCH;
+use tempfile::TempDir;
+
+const CHANNELS: [&str; 4] = ["web", "wechat", "email", "voice"];
+/// Three seconds at the default speed, with more customers than the agents can serve.
+const SCENARIO: &str = r#"
+name = "<b>rush</b>"
+length = "3min"
+grid = "1min"
+policy_text = '''
+name = "rush"
+default_queue = "orders"
+default_class = "all"
+[[class]]
+name = "all"
+[[queue]]
+name = "orders"
+'''
+[[demand]]
+name = "orders"
+arrivals = { rate = "24/min" }
+handle = { kind = "constant", value = "20s" }
+patience = { kind = "exponential", mean = "40s" }
+redial = { share = 0.5, after = { kind = "constant", value = "10s" } }
+[[group]]
+name = "desk"
+staffing = { agents = 6 }
+"#;
+
+struct Place(TempDir);
+
+impl Place {
+    fn new() -> Self {
+        let place = Self(tempfile::tempdir().expect("a directory"));
+        fs::write(place.path("rush.toml"), SCENARIO).expect("written");
+        place
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.0.path().join(name).display().to_string()
+    }
+
+    fn drill(&self, more: &[&str]) -> crate::support::run::Ran {
+        tidegate([&["drill", &self.path("rush.toml"), "--dir", &self.path("setup")], more].concat())
+    }
+
+    /// A node on the prepared configuration, as `edit` leaves it.
+    fn node(&self, edit: impl Fn(String) -> String) -> Node {
+        self.drill(&["--prepare", "--port", &free_ports().to_string()]).ends(0, &[]);
+        let file = self.path("setup/tidegate.toml");
+        fs::write(&file, edit(fs::read_to_string(&file).expect("read"))).expect("written");
+        Serve::on(&self.0.path().join("data")).arg("--config").arg(file).start()
+    }
+
+    fn request(&self, node: &Node, method: &str, path: &str, body: &str) -> Value {
+        let token = fs::read_to_string(self.path("setup/admin.token")).expect("read");
+        let kind = "application/json\r\nidempotency-key: planted";
+        node.admin_request(method, &format!("/v1/tenants/1/{path}"), token.trim(), kind, body).json()
+    }
+}
+
+fn json(text: &str) -> Value {
+    serde_json::from_str(text).expect("JSON")
+}
+
+fn sum(by_channel: &Value, field: &str) -> u64 {
+    CHANNELS.iter().filter_map(|channel| by_channel[channel][field].as_u64()).sum()
+}
+
+#[track_caller]
+fn assert_agree_on_all_channels(result: &Value, served_least: u64) {
+    let ledger = &result["ledger"];
+    assert_eq!((&ledger["drill"], &ledger["agree"]), (&ledger["node"], &Value::Bool(true)), "{ledger:#}");
+    assert_eq!(ledger["counter"], sum(&ledger["drill"], "contacts"));
+    for channel in CHANNELS {
+        assert!(ledger["drill"][channel]["served"].as_u64() >= Some(served_least), "{channel}: {ledger:#}");
+    }
+    assert!(ledger["exits"]["abandoned_waiting"].as_u64() > Some(0), "{ledger:#}");
+}
+
+#[test]
+fn its_own_node_serves_all_four_channels_and_the_ledgers_agree() {
+    let (place, channels) = (Place::new(), "web,wechat,email,voice");
+    let ran = place.drill(&["--channels", channels, "--json", "--lang", "zh", "--report", &place.path("drill.html")]);
+    assert_agree_on_all_channels(&json(&ran.ends(0, &["6 名坐席"]).out), 1);
+    let page = fs::read_to_string(place.path("drill.html")).expect("a page");
+    assert!(page.contains("饱和曲线") && page.contains("<polyline") && page.contains("&lt;b&gt;rush"), "{page}");
+}
+
+#[test]
+fn a_tenant_that_is_not_marked_for_drills_is_left_untouched() {
+    let place = Place::new();
+    let node = place.node(|text| text.replace("drills = true\n", ""));
+    place.drill(&["--against", &node.base()]).ends(3, &["tenant 1 is not marked for drills"]);
+    place.drill(&["--against", &node.base(), "--lang", "zh"]).ends(3, &["未标记为演练租户"]);
+    assert_eq!(place.request(&node, "GET", "metrics", "")["ledger"]["offered"], 0);
+    assert_eq!(place.request(&node, "GET", "agents", "")["agents"], serde_json::json!([]));
+}
+
+#[test]
+fn refusals_are_counted_and_a_contact_that_the_drill_did_not_make_fails_it() {
+    let place = Place::new();
+    let node = place.node(|text| text.replace("drain_s = 0", "drain_s = 0\ncalls_max = 1"));
+    let (ran, planted) = std::thread::scope(|scope| {
+        let drill = scope.spawn(|| place.drill(&["--against", &node.base(), "--channels", "web,voice", "--json"]));
+        until("the first contact", || (place.request(&node, "GET", "metrics", "")["ledger"]["offered"] != 0).then_some(()));
+        let planted = place.request(&node, "POST", "conversations", r#"{"account":1,"customer":"stranger"}"#);
+        place.request(&node, "POST", &format!("conversations/{}/leave", planted["conversation"].as_str().expect("an id")), "{}");
+        (drill.join().expect("it ran"), planted)
+    });
+    let result = json(&ran.ends(1, &["the ledgers differ"]).out);
+    let ledger = &result["ledger"];
+    assert_eq!(
+        (&ledger["differing"], &ledger["differences"][0]["conversation"]),
+        (&1.into(), &planted["conversation"]),
+        "{ledger:#}"
+    );
+    assert!(result["load"]["refusals"]["voice"].as_u64() > Some(0), "{result:#}");
+}
+
+#[test]
+fn bad_options_are_refused_before_anything_starts() {
+    let place = Place::new();
+    place.drill(&["--scale", "NaN"]).ends(2, &["write a number from"]);
+    place.drill(&["--channels", "fax=1"]).ends(2, &["web, wechat, email and voice"]);
+    place.drill(&["--kill-leader"]).ends(2, &["--cluster"]);
+    place.drill(&["--against", "http://127.0.0.1:1"]).ends(3, &["--prepare"]);
+    assert!(!place.0.path().join("setup").exists());
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn double_11_on_three_nodes_loses_its_leader_at_the_peak_and_no_contact() {
+        let options = "drill examples/scenarios/double-11.toml --scale 0.1 --speed 120 --cluster 3 --kill-leader --json";
+        let result = json(&tidegate(options.split(' ')).ends(0, &[]).out);
+        assert_agree_on_all_channels(&result, 20);
+        assert!(sum(&result["ledger"]["drill"], "contacts") > 1_500, "{result:#}");
+        assert!(result["killed"]["at_s"].as_f64() >= Some(60.0), "midnight is after 60 s: {}", result["killed"]);
+        assert!(result["load"]["unanswered"].as_u64() > Some(0), "no customer met the dead node: {result:#}");
+    }
+
+    #[test]
+    fn shards_together_account_for_every_contact() {
+        let place = Place::new();
+        let (node, start) = (place.node(|text| text), (UNIX_EPOCH.elapsed().expect("a time").as_secs() + 12).to_string());
+        let shard = |part| {
+            json(&place.drill(&["--against", &node.base(), "--shard", part, "--start-at", &start, "--json"]).ends(0, &[]).out)
+        };
+        let results = std::thread::scope(|scope| {
+            ["1/2", "2/2"].map(|part| scope.spawn(move || shard(part))).map(|thread| thread.join().expect("it ran"))
+        });
+        let [first, second] = [0, 1].map(|at| sum(&results[at]["ledger"]["drill"], "contacts"));
+        assert!(second > 0 && results[1]["ledger"]["drill"]["web"]["served"].as_u64() > Some(0), "{:#}", results[1]);
+        assert_eq!(place.request(&node, "GET", "metrics", "")["ledger"]["offered"], first + second);
+    }
+
+    /// The node carries 40 calls at once, so the knee does not depend on the machine's speed.
+    #[test]
+    fn the_search_stops_rising_where_the_node_refuses() {
+        let place = Place::new();
+        let node = place.node(|text| text.replace("drain_s = 0", "drain_s = 0\ncalls_max = 40"));
+        let ran = place.drill(&["--against", &node.base(), "--channels", "voice", "--find-limit", "--step", "3", "--json"]);
+        let result = json(&ran.ends(0, &[]).out);
+        let steps = result["steps"].as_array().expect("steps");
+        let failed = steps.iter().position(|step| step["kept_up"] == false).expect("a step beyond the knee");
+        assert!(steps.iter().all(|step| step["factor"].as_f64() <= Some(8.0)), "{result:#}");
+        assert_eq!(result["knee_per_s"], failed.checked_sub(1).map_or(Value::Null, |at| steps[at]["offered_per_s"].clone()));
+    }
+}
