@@ -62,7 +62,8 @@ pub async fn follow(target: Target, ledger: Arc<Mutex<NodeLedger>>) -> Result<im
 
 fn note(ledger: &mut NodeLedger, kind: &str, data: &Value) {
     let Some(conversation) = data["conversation"].as_str() else { return };
-    let entry = ledger.conversations.entry(conversation.to_owned()).or_default();
+    // Events leave out an id's leading zeros.
+    let entry = ledger.conversations.entry(format!("{conversation:0>32}")).or_default();
     if kind == "contact.ended" {
         let (channel, demand) = Site::of_account(data["account"].as_u64().unwrap_or_default());
         let left_queue_ms = data["assigned_ms"].as_u64().or(data["ended_ms"].as_u64());

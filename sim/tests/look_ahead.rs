@@ -118,6 +118,7 @@ impl Centre {
             now: Timestamp(1_800_000_000_000),
             observed_ms,
             rules: Rules::parse(POLICY).expect("a policy"),
+            peak_plans_ms: BTreeMap::new(),
             agents: agents.collect(),
             accept_ms: Vec::new(),
             queues: QUEUES.into_iter().enumerate().map(queue).collect(),
@@ -224,6 +225,29 @@ fn proposals_meet_the_same_traffic() {
     let apart = change(policy(&POLICY.replace(r#", lasts = "45s" }, { name = "anyone" }"#, " }")));
     let wait = |queue: usize| ranges(&apart.queues[queue].figures)[2].median;
     assert!(wait(0) < 0.0 && wait(1) > 0.0, "{apart:?}");
+}
+
+#[test]
+fn peak_plans_are_played_whether_proposed_or_already_on() {
+    let plans = "[[queue]]\nname = 'bots'\n\
+                 [[peak_plan]]\nname = 'ai'\nrule = [{ queue = 'sales', wait_over = '10s', action = 'ai-first', to = 'bots' }]\n\
+                 [[peak_plan]]\nname = 'later'\nrule = [{ queue = 'sales', wait_over = '10s', action = 'callback' }]\n";
+    let mut snapshot = Snapshot { rules: Rules::parse(&format!("{POLICY}{plans}")).expect("a policy"), ..overloaded() };
+    let switch = |plan: &str, ms| proposing(Proposal { peak_plans_ms: [(plan.to_owned(), ms)].into(), ..Proposal::default() });
+    let sales = |snapshot: &Snapshot, question: &Question| {
+        ask(snapshot, question).expect("a forecast").change.expect("a proposal").queues.remove(0).figures
+    };
+    let ai = sales(&snapshot, &switch("ai", HORIZON_MS));
+    assert!(ai.contacts.expect("contacts").high < 0.0 && ranges(&ai)[2].high < 0.0, "{ai:?}");
+    let useless = Question { traffic: Traffic { ai_resolves: 0.0, ..Traffic::default() }, ..switch("ai", HORIZON_MS) };
+    assert!(sales(&snapshot, &useless).contacts.expect("contacts").median.abs() < 0.5);
+    let later = sales(&snapshot, &switch("later", HORIZON_MS));
+    assert!(ranges(&later)[1].median < 0.0 && ranges(&later)[2].median > 0.0, "fewer abandon, and they wait longer: {later:?}");
+
+    snapshot.peak_plans_ms.insert("ai".into(), HORIZON_MS);
+    assert!(sales(&snapshot, &switch("ai", 0)).contacts.expect("contacts").low > 0.0);
+    let refusal = ask(&snapshot, &switch("latter", 1)).expect_err("a refusal").to_string();
+    assert!(refusal.contains("did you mean \"later\"?"), "{refusal}");
 }
 
 #[test]

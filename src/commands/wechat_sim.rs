@@ -168,7 +168,7 @@ async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script
         );
     }
     let routes = http::routes(Arc::clone(&standin));
-    let server = tokio::spawn(listener::serve(listener, admission, routes, std::future::pending()));
+    let server = tokio::spawn(listener::serve(listener, admission, None, routes, std::future::pending()));
     match (steps, args.load) {
         (Some(steps), _) => standin.play(steps).await,
         (None, Some(load)) => standin.load(load).await,

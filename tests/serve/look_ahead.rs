@@ -69,6 +69,10 @@ async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
     assert_eq!(helped["current"]["total"]["service_level"]["high"], 0.0, "{helped}");
     assert!(helped["change"]["queues"][0]["abandonment"]["high"].as_f64() < Some(0.0), "{helped}");
     assert_eq!(helped["proposed"]["agents"], 5);
+    let plan = "[[peak_plan]]\nname = 'rush'\nrule = [{ queue = 'sales', wait_over = '0s', action = 'callback' }]";
+    let proposal = json!({ "policy": format!("{policy}\n{plan}"), "peak_plans": { "rush": 60 } });
+    let planned = forecast_with(|| ask(&node, &json!({ "traffic": traffic, "proposal": proposal })), 2, 0);
+    assert!(planned["change"]["total"]["abandonment"]["high"].as_f64() < Some(0.0), "{planned}");
     assert_eq!(node.get("/v1/tenants/1/policy").text, policy);
 
     for (body, status, kind, field) in [
@@ -76,6 +80,7 @@ async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
         (json!({ "traffic": { "per_hour": { "sale": 1 } } }), 422, "bad-field", json!("/traffic/per_hour")),
         (json!({ "proposal": { "agent": {} } }), 422, "unknown-field", json!("/proposal/agent")),
         (json!({ "proposal": { "agents": { "sales": -1 } } }), 422, "bad-field", json!("/proposal/agents")),
+        (json!({ "proposal": { "peak_plans": { "rush": 1 } } }), 422, "bad-field", json!("/proposal/peak_plans")),
         (json!({ "proposal": { "policy": "name = 3" } }), 422, "policy-invalid", json!("policy")),
         (json!({ "traffic": { "per_hour": { "sales": 300_000, "support": 1_000 } } }), 409, "limit-reached", Value::Null),
     ] {

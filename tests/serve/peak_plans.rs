@@ -69,7 +69,7 @@ async fn an_operator_switches_a_plan_on_and_off_and_it_expires() {
     node.admin_request("POST", &path, &token("viewer"), keyed, WEEK).problem(403, "forbidden");
     switch(&node, "flood/on", WEEK).problem(404, "unknown-peak-plan");
     for body in ["{}", r#"{"lasts_s":0}"#, r#"{"lasts_s":604801}"#] {
-        assert_eq!(switch(&node, "spill/on", body).json()["field"], "lasts_s", "{body}");
+        assert_eq!(switch(&node, "spill/on", body).json()["field"], "/lasts_s", "{body}");
     }
     assert_eq!(are_on(&node), [false, false]);
 

@@ -144,7 +144,7 @@ async fn keep_counting(admission: Weak<Admission>) {
 pub async fn serve(
     listener: TcpListener,
     admission: Arc<Admission>,
-    screen: Screen,
+    screen: Option<Screen>,
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
@@ -170,7 +170,7 @@ async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, 
 struct Limited {
     listener: TcpListener,
     admission: Arc<Admission>,
-    screen: Screen,
+    screen: Option<Screen>,
     warned: Option<Instant>,
 }
 
@@ -192,7 +192,11 @@ impl Listener for Limited {
         let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
         loop {
             let (stream, address) = Listener::accept(&mut self.listener).await;
-            let Some(stream) = self.screen.pass(stream) else { continue };
+            let passed = match &self.screen {
+                Some(screen) => screen.pass(stream),
+                None => Some(stream),
+            };
+            let Some(stream) = passed else { continue };
             let limit = self.admission.limit.load(Relaxed);
             let is_surplus = self.admission.open.load(Relaxed) >= limit;
             let mut timeouts =

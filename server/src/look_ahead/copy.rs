@@ -31,6 +31,7 @@ pub(super) struct Copied {
 
 struct Setup {
     rules: Rules,
+    peak_plans_until: Vec<(String, Timestamp)>,
     agents: Vec<AgentView>,
     seats: Vec<SeatView>,
     weights: HashMap<AccountId, u16>,
@@ -40,8 +41,13 @@ struct Setup {
 
 impl Setup {
     fn of(tenant: &Tenant) -> Option<Self> {
+        let plans = tenant.peak_plans();
         Some(Self {
-            rules: Rules { policy: tenant.policy()?.clone(), options: tenant.policy_options() },
+            rules: Rules { policy: tenant.policy()?.clone(), options: tenant.policy_options(), peak_plans: plans.to_vec() },
+            peak_plans_until: plans
+                .iter()
+                .filter_map(|plan| Some((plan.name.clone(), tenant.peak_plan_until(&plan.name)?)))
+                .collect(),
             agents: tenant.agents(),
             seats: tenant.seats(),
             weights: tenant.accounts().iter().map(|account| (account.account, account.weight)).collect(),
@@ -96,6 +102,7 @@ impl Copied {
         Snapshot {
             now: *now,
             observed_ms: now.since(since).0,
+            peak_plans_ms: setup.peak_plans_until.iter().map(|(name, until)| (name.clone(), until.since(*now).0)).collect(),
             agents: self.profiles(&people),
             accept_ms: recent.accepts.iter().filter(|(seat, _)| !ai.contains(seat)).map(|(_, after)| after.0).collect(),
             queues,

@@ -49,9 +49,12 @@ fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Resul
         factor: request.percent as f64 / 100.0,
         per_hour: request.per_hour.into_iter().map(|(queue, contacts)| (queue, contacts as f64)).collect(),
         uncertainty: request.uncertainty_percent as f64 / 100.0,
+        accepts: request.accepts_percent as f64 / 100.0,
+        ai_resolves: request.ai_resolves_percent as f64 / 100.0,
     };
+    let peak_plans_ms = request.peak_plans.into_iter().map(|(plan, minutes)| (plan, minutes as u64 * 60_000)).collect();
     let rules = request.policy.map(|text| Rules::parse(&text)).transpose().map_err(WhatIfError::Policy)?;
-    let proposal = request.has_proposal.then(|| Proposal { rules, agents: BTreeMap::from_iter(request.agents) });
+    let proposal = request.has_proposal.then(|| Proposal { rules, agents: BTreeMap::from_iter(request.agents), peak_plans_ms });
     match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, seed: SEED }, goes_on) {
         Ok(forecast) => Ok(serde_json::json!(forecast)),
         Err(ForecastError::TooLittleHistory(detail)) => Err(WhatIfError::TooLittleHistory(detail)),

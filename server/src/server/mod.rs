@@ -224,7 +224,7 @@ impl Server {
         let shutdown = async {
             let _ = stopped.await;
         };
-        let server = tokio::spawn(listener::serve(listener, admission, screen, routes, shutdown));
+        let server = tokio::spawn(listener::serve(listener, admission, Some(screen), routes, shutdown));
         Ok(Self {
             cells,
             authority,

@@ -13,7 +13,7 @@ pub use summary::{Basis, Figures, Forecast, Outlook, QueueBasis, QueueFigures, R
 use estimate::Model;
 use std::collections::BTreeMap;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, Options, parse_with_options};
+use tidegate_core::policy::{FileFaults, Options, PeakPlan, parse_with_peak_plans};
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::{ClassName, Timestamp};
 use variant::Variant;
@@ -45,6 +45,8 @@ pub struct Snapshot {
     pub observed_ms: u64,
     /// The active policy.
     pub rules: Rules,
+    /// The peak plans that are on, each with the time that it has left.
+    pub peak_plans_ms: BTreeMap<String, u64>,
     /// The people who are ready for contacts.
     pub agents: Vec<AgentProfile>,
     /// Recent times from an offer to its acceptance.
@@ -60,6 +62,8 @@ pub struct Rules {
     pub policy: Policy,
     /// Its options.
     pub options: Options,
+    /// Its peak plans.
+    pub peak_plans: Vec<PeakPlan>,
 }
 
 impl Rules {
@@ -68,7 +72,7 @@ impl Rules {
     /// # Errors
     /// Its faults.
     pub fn parse(text: &str) -> Result<Self, FileFaults> {
-        parse_with_options("policy.toml", text).map(|(policy, options)| Self { policy, options })
+        parse_with_peak_plans("policy.toml", text).map(|(policy, options, peak_plans)| Self { policy, options, peak_plans })
     }
 }
 
@@ -151,11 +155,15 @@ pub struct Traffic {
     pub per_hour: BTreeMap<String, f64>,
     /// Coefficient of variation of the hour's volume around the expected one, shared by all queues.
     pub uncertainty: f64,
+    /// Share of customers who accept a peak plan's offer of a callback or to leave a message.
+    pub accepts: f64,
+    /// Share that AI agents resolve of the contacts that a peak plan sends to them.
+    pub ai_resolves: f64,
 }
 
 impl Default for Traffic {
     fn default() -> Self {
-        Self { from_ms: 0, factor: 1.0, per_hour: BTreeMap::new(), uncertainty: 0.1 }
+        Self { from_ms: 0, factor: 1.0, per_hour: BTreeMap::new(), uncertainty: 0.1, accepts: 0.5, ai_resolves: 0.5 }
     }
 }
 
@@ -166,6 +174,8 @@ pub struct Proposal {
     pub rules: Option<Rules>,
     /// Agents more or fewer, by the queue that they serve.
     pub agents: BTreeMap<String, i64>,
+    /// Peak plans to switch on for so long, or off for zero.
+    pub peak_plans_ms: BTreeMap<String, u64>,
 }
 
 /// Why there is no forecast.
@@ -202,9 +212,13 @@ fn at_most(what: &'static str, found: usize, most: usize) -> Result<(), Forecast
 }
 
 fn unknown_queue(field: &'static str, name: &str, policy: &Policy) -> ForecastError {
-    let nearest = tidegate_core::policy::nearest(name, policy.queues.iter().map(|queue| queue.name.as_str()));
-    let remedy = nearest.map(|meant| format!("; did you mean \"{meant}\"?")).unwrap_or_default();
-    ForecastError::Question { field, problem: format!("the policy has no queue \"{name}\"{remedy}") }
+    unknown(field, "queue", name, policy.queues.iter().map(|queue| queue.name.as_str()))
+}
+
+fn unknown<'a>(field: &'static str, what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> ForecastError {
+    let remedy =
+        tidegate_core::policy::nearest(name, known).map(|meant| format!("; did you mean \"{meant}\"?")).unwrap_or_default();
+    ForecastError::Question { field, problem: format!("the policy has no {what} \"{name}\"{remedy}") }
 }
 
 /// Forecasts the next hour. `goes_on` is asked often; once it says no, the runs that are finished make the answer.

@@ -4,12 +4,13 @@
 //! contacts start to arrive, at the time of the snapshot.
 
 use super::estimate::{Drawn, Model, span};
-use super::{AGENTS_MAX, ForecastError, HORIZON_MS, Proposal, Snapshot, at_most, unknown_queue};
+use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, Rules, Snapshot, at_most, unknown, unknown_queue};
 use crate::floor::{Resumed, Setup, Stopped};
 use crate::report::Tally;
-use crate::scenario::{Arrivals, Phase, Rate, Scenario, Spread};
+use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Scenario, Spread};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use tidegate_core::policy::PeakAction;
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
 
@@ -38,12 +39,13 @@ impl Variant {
         at_most("ready agents", staff.len(), AGENTS_MAX)?;
         staff.sort_by_cached_key(|(agent, _)| format!("{:?}", (&agent.skills, agent.units, agent.cost_ms)));
         let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
-        let scenario = scenario(snapshot, model, &rules.policy, &queues, &staff, now_ms);
+        let scenario = scenario(snapshot, model, rules, &queues, &staff, now_ms);
         let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
         let scenario: Scenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].0.clone());
         let setup = Setup::for_resuming(scenario, rules.policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
-        let setup = setup.with_options(rules.options);
+        let periods = peak_periods(snapshot, proposal, rules, now_ms, model.traffic.accepts)?;
+        let setup = setup.with_options(rules.options).with_unchecked_peak_plans(rules.peak_plans.clone(), periods);
         let open = place(model, &queues, &staff, now_ms);
         Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents: staff.len() })
     }
@@ -90,6 +92,25 @@ fn successor<'p>(policy: &'p Policy, name: &str) -> Result<&'p Queue, ForecastEr
     })
 }
 
+/// The plans that are on and that the policy still has, as the proposal leaves them.
+fn peak_periods(
+    snapshot: &Snapshot,
+    proposal: &Proposal,
+    rules: &Rules,
+    now_ms: u64,
+    accepts: f64,
+) -> Result<Vec<PeakPeriod>, ForecastError> {
+    let names = || rules.peak_plans.iter().map(|plan| plan.name.as_str());
+    if let Some(name) = proposal.peak_plans_ms.keys().find(|name| names().all(|known| known != *name)) {
+        return Err(unknown("/proposal/peak_plans", "peak plan", name, names()));
+    }
+    let period = |name: &str| {
+        let lasts_ms = proposal.peak_plans_ms.get(name).or(snapshot.peak_plans_ms.get(name)).filter(|ms| **ms > 0)?;
+        Some(PeakPeriod { accepts, ..PeakPeriod::new(name, span(now_ms as f64), span(*lasts_ms as f64)) })
+    };
+    Ok(names().filter_map(period).collect())
+}
+
 /// Adds copies of the agents who serve a queue first, or removes some of them, spread evenly.
 fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i64) -> Result<(), ForecastError> {
     const FIELD: &str = "/proposal/agents";
@@ -117,10 +138,10 @@ fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i6
 }
 
 /// The scenario in the form of its file, so that every other field has its default. Each run replaces arrivals and durations.
-fn scenario(snapshot: &Snapshot, model: &Model<'_>, policy: &Policy, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Value {
+fn scenario(snapshot: &Snapshot, model: &Model<'_>, rules: &Rules, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Value {
     let (now, length) = (span(now_ms as f64), span((now_ms + HORIZON_MS) as f64));
     let demands = model.demands.iter().enumerate().map(|(d, demand)| {
-        let class = policy.classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
+        let class = rules.policy.classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
         json!({
             "name": d.to_string(), "queue": queues[demand.queue].name, "class": class, "weight": demand.kind.weight,
             "within": span(model.queues[demand.queue].state.within_ms as f64), "handle": Spread::exponential_seconds(1.0),
@@ -132,10 +153,18 @@ fn scenario(snapshot: &Snapshot, model: &Model<'_>, policy: &Policy, queues: &[&
         let shift = json!({ "from": now, "lasts": length, "agents": group.len() });
         json!({ "name": g.to_string(), "staffing": { "shift": [shift] }, "accept": accept })
     });
+    // One AI pool without a limit takes what `ai-first` rules divert, and hands back at once what it does not resolve.
+    let ai_first = || rules.peak_plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.action == PeakAction::AiFirst);
+    let diverted =
+        model.demands.iter().enumerate().filter(|(_, demand)| ai_first().any(|rule| rule.queue == queues[demand.queue].name));
+    let containment: BTreeMap<_, _> = diverted.map(|(d, _)| (d.to_string(), model.traffic.ai_resolves)).collect();
+    let latency = Spread::Empirical { values: vec![span(1.0)] };
+    let ai = (!containment.is_empty())
+        .then(|| json!({ "name": "ai", "slots": CONTACTS_MAX, "containment": containment, "latency": latency }));
     let begins = jiff::Timestamp::from_second((snapshot.now.0.saturating_sub(now_ms) / 1_000) as i64).unwrap_or_default();
     json!({
         "name": "look-ahead", "length": length, "grid": length, "warm_up": now, "at_end": "stop",
-        "demand": demands.collect::<Vec<_>>(), "group": groups.collect::<Vec<_>>(),
+        "demand": demands.collect::<Vec<_>>(), "group": groups.collect::<Vec<_>>(), "ai": Vec::from_iter(ai),
         "plan": { "begins": begins.strftime("%Y-%m-%dT%H:%M:%S+00:00").to_string() },
     })
 }

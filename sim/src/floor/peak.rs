@@ -27,13 +27,17 @@ impl Setup {
 
     /// `file` and `text` are those of the scenario, for the places of errors.
     pub(super) fn with_peak_plans_in(
-        mut self,
+        self,
         plans: Vec<PeakPlan>,
         periods: Vec<PeakPeriod>,
         file: &str,
         text: &str,
     ) -> Result<Self, SetupError> {
         self.scenario.check_peak_periods(&periods, (&self.policy, &plans), file, text).map_err(SetupError::Scenario)?;
+        Ok(self.with_unchecked_peak_plans(plans, periods))
+    }
+
+    pub(crate) fn with_unchecked_peak_plans(mut self, plans: Vec<PeakPlan>, periods: Vec<PeakPeriod>) -> Self {
         for (demand, setup) in self.scenario.demand.iter().zip(&mut self.demands) {
             let mut rules = plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.queue == demand.queue_name());
             setup.pool_at_peak = setup.pool.is_some() && rules.any(|rule| rule.action == PeakAction::AiFirst);
@@ -44,7 +48,7 @@ impl Setup {
         }
         let starts = periods.iter().enumerate().map(|(i, period)| (period.from.whole_ms(), Change::Peak { period: i as u32 }));
         self.roster.add(starts.filter(|(at, _)| *at < self.length_ms));
-        Ok(Self { peak_plans: plans, peak_periods: periods, ..self })
+        Self { peak_plans: plans, peak_periods: periods, ..self }
     }
 
     /// The peak plans of the policy that decides.

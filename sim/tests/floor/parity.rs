@@ -394,7 +394,7 @@ offer_timeout = "10min"
 wrap_up = "10h"
 overdue_after = "1s"
 weight = "1h"
-step = [{ name = "english", requires = { english = 1 } }]
+step = [{ name = "reserve", requires = { reserve = 1 } }]
 [[peak_plan]]
 name = "rush"
 rule = [
@@ -403,21 +403,22 @@ rule = [
   { queue = "support", wait_over = "40s", action = "message" },
 ]
 "#;
-    let policy = format!("{POLICY}{plans}");
+    let policy = format!("{POLICY}{plans}").replace("\"english\"]", "\"english\", \"reserve\"]");
     let busy = SCENARIO.replace("\"12/min\"", "\"16/min\"").replace("\"3h\"", "\"90min\"").replace(", 10, 4, 9]", "]");
     let busy = busy
         .replace("{ from = \"1h\", lasts = \"2h\"", "{ from = \"1h\", lasts = \"30min\"")
         .replace("lasts = \"2h\"", "lasts = \"90min\"");
-    let text = format!("{busy}[[peak_plan]]\nname = \"rush\"\nfrom = \"10min\"\nlasts = \"1h\"\n");
+    let reserve = "[[group]]\nname = 'reserve'\nskills = { reserve = 1 }\nstaffing = { agents = 3 }\n";
+    let text = format!("{busy}{reserve}[[peak_plan]]\nname = \"rush\"\nfrom = \"10min\"\nlasts = \"1h\"\n");
     let setup = super::kit::setup(&text, &policy);
     let (differences, decisions) = compare(&setup, setup.policy());
     assert!(decisions > 1_000 && differences == 0, "{differences} of {decisions} decisions differ");
 
-    // The helpers are the last three agents, and get sales contacts only from the plan.
+    // The reserve is the last three agents, and gets sales contacts only from the plan.
     let (mut sales, mut diverted, mut accepted) = (std::collections::BTreeMap::new(), Vec::new(), Vec::new());
     setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| match h {
         Happened::Asks { at_ms, contact, demand: 0 } => _ = sales.insert(contact, at_ms),
-        Happened::Meets { contact, agent: 21.., .. } => diverted.extend(sales.get(&contact).copied()),
+        Happened::Meets { contact, agent: 24.., .. } => diverted.extend(sales.get(&contact).copied()),
         Happened::AcceptsOffer { at_ms, .. } => accepted.push(at_ms),
         _ => {}
     });

@@ -8,22 +8,17 @@ use std::time::{Duration, Instant};
 use tidegate_browser::{Browser, CONFIG, Node, patient};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::mpsc::{self, Sender};
 
 /// Passes a connection on to the node, but refuses a new session while `is_busy`, and tells when one was asked for.
-async fn relay(
-    mut page: TcpStream,
-    node: String,
-    is_busy: Arc<AtomicBool>,
-    asked: UnboundedSender<Instant>,
-) -> std::io::Result<()> {
+async fn relay(mut page: TcpStream, node: String, is_busy: Arc<AtomicBool>, asked: Sender<Instant>) -> std::io::Result<()> {
     let mut node = TcpStream::connect(node).await?;
     let (mut up, mut down) = (vec![0; 16_384], vec![0; 16_384]);
     loop {
         tokio::select! {
             read = page.read(&mut up) => {
                 let request = &up[..read?];
-                let is_session = request.starts_with(b"POST /v1/web/sessions") && asked.send(Instant::now()).is_ok();
+                let is_session = request.starts_with(b"POST /v1/web/sessions") && asked.try_send(Instant::now()).is_ok();
                 if is_session && is_busy.load(Ordering::SeqCst) {
                     page.write_all(b"HTTP/1.1 503 Busy\r\nretry-after: 2\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").await?;
                     return tokio::io::copy(&mut page, &mut tokio::io::sink()).await.map(drop);
@@ -45,7 +40,7 @@ async fn a_refused_page_says_so_and_comes_back_after_the_named_delay() {
     let node = Node::start().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let base = format!("http://{}", listener.local_addr().expect("its address"));
-    let (is_busy, (asked, mut times)) = (Arc::new(AtomicBool::new(true)), tokio::sync::mpsc::unbounded_channel());
+    let (is_busy, (asked, mut times)) = (Arc::new(AtomicBool::new(true)), mpsc::channel(1_000));
     let (address, busy) = (node.address().to_owned(), Arc::clone(&is_busy));
     tokio::spawn(async move {
         while let Ok((page, _)) = listener.accept().await {

@@ -22,7 +22,8 @@ const CALIBRATION: Duration = Duration::from_secs(10);
 /// Replaces a configuration's tenants with a large and a quiet one.
 fn configure(file: &std::path::Path) {
     let text = fs::read_to_string(file).expect("read");
-    let mut text = text.split("\n[[tenant]]").next().expect("a beginning").to_owned();
+    let (before, tenants) = text.split_once("\n[[tenant]]").expect("a tenant");
+    let mut text = format!("{before}{}", tenants.find("\n[[admin]]").map_or("", |at| &tenants[at..]));
     text += "\n[desk]\nframes_per_second = 1000\nframes_burst = 1000\n[web]\nsessions_per_second = 1000000\n";
     for (id, inbox, agents) in [(1, "shop", 100), (2, "quiet", 20)] {
         text += &format!("[[tenant]]\nid = {id}\npolicy = 'peak.toml'\n[[tenant.inbox]]\nname = '{inbox}'\naccount = {id}\n");
@@ -154,14 +155,14 @@ impl<'a> Floor<'a> {
         let refusal = self.refusal_cost(10.0 * capacity).await / cost;
         let bound = |times: f64| 100.0 * (1.0 - times * refusal) / (1.0 - refusal);
         println!(
-            "a refusal costs {:.1} % of a contact: goodput is at most {:.0} % at 4x and {:.0} % at 10x",
+            "a refusal in the HTTP server costs {:.1} % of a contact, which would bound goodput at {:.0} % at 4x and {:.0} % at 10x",
             100.0 * refusal,
             bound(4.0),
             bound(10.0)
         );
     }
 
-    /// The CPU seconds of a request that is turned down, as a refusal is. It goes through the HTTP server, so this is an upper bound.
+    /// The CPU seconds of a request that is turned down, as a refusal is. One that is refused right after `accept` costs less.
     async fn refusal_cost(&self, per_second: f64) -> f64 {
         let cpu = self.cpu_seconds();
         let tally = open_loop(&self.bases, "no-such-inbox", per_second, CALIBRATION / 2).await;

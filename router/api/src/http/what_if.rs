@@ -30,6 +30,8 @@ const QUEUES_MAX: usize = 256;
 const PERCENT: RangeInclusive<i64> = 0..=10_000;
 const FROM_MINUTE: RangeInclusive<i64> = 0..=59;
 const UNCERTAINTY_PERCENT: RangeInclusive<i64> = 0..=50;
+const SHARE_PERCENT: RangeInclusive<i64> = 0..=100;
+const MINUTES: RangeInclusive<i64> = 0..=60;
 const PER_HOUR: RangeInclusive<i64> = 0..=300_000;
 const AGENTS: RangeInclusive<i64> = -20_000..=20_000;
 
@@ -52,12 +54,18 @@ pub struct WhatIf {
     pub from_minute: i64,
     /// How far the hour's volume may be from the expected one.
     pub uncertainty_percent: i64,
+    /// How many customers accept a peak plan's offer.
+    pub accepts_percent: i64,
+    /// How many of the contacts that a peak plan sends to AI agents are resolved there.
+    pub ai_resolves_percent: i64,
     /// Whether there is a second variant.
     pub has_proposal: bool,
     /// The text of a proposed policy.
     pub policy: Option<String>,
     /// Agents more or fewer, by queue.
     pub agents: Vec<(String, i64)>,
+    /// Peak plans to switch on for so many minutes, or off for zero.
+    pub peak_plans: Vec<(String, i64)>,
 }
 
 /// Why there is no forecast.
@@ -89,7 +97,7 @@ impl Api {
 
 pub(super) fn operation() -> Op {
     let within = |range: RangeInclusive<i64>| shape::signed(*range.start(), *range.end());
-    let by_queue = |range| -> RefOr<Schema> {
+    let by_name = |range| -> RefOr<Schema> {
         let names = match shape::line(1, NAME_BYTES_MAX) {
             RefOr::T(names) => Some(names),
             RefOr::Ref(_) => None,
@@ -99,18 +107,25 @@ pub(super) fn operation() -> Op {
     };
     let traffic = shape::object(&[
         ("percent", false, within(PERCENT)),
-        ("per_hour", false, by_queue(PER_HOUR)),
+        ("per_hour", false, by_name(PER_HOUR)),
         ("from_minute", false, within(FROM_MINUTE)),
         ("uncertainty_percent", false, within(UNCERTAINTY_PERCENT)),
+        ("accepts_percent", false, within(SHARE_PERCENT)),
+        ("ai_resolves_percent", false, within(SHARE_PERCENT)),
     ]);
-    let proposal = shape::object(&[("policy", false, shape::prose(1, POLICY_BYTES_MAX)), ("agents", false, by_queue(AGENTS))]);
+    let proposal = shape::object(&[
+        ("policy", false, shape::prose(1, POLICY_BYTES_MAX)),
+        ("agents", false, by_name(AGENTS)),
+        ("peak_plans", false, by_name(MINUTES)),
+    ]);
     post("/v1/tenants/{tenant}/what-if", what_if)
         .unaudited("a forecast changes nothing")
         .named("policies", "whatIf", "Forecast the next hour, as things are and under a proposal")
         .says(
             "Copies the live state into the simulator and changes nothing. `traffic` states what you expect: from `from_minute` on, \
              `per_hour` contacts in the queues that it names, and `percent` of the recent rate in the others. `proposal` gives a \
-             policy's text, or `agents` more or fewer by queue. A node runs one forecast at a time, for at most 20 s.",
+             policy's text, `agents` more or fewer by queue, or `peak_plans` with the minutes for which each is on. A node runs one \
+             forecast at a time, for at most 20 s.",
         )
         .needs(Permission::Simulate)
         .reads("WhatIf", shape::object(&[("traffic", false, traffic), ("proposal", false, proposal)]))
@@ -149,9 +164,12 @@ fn read(body: &[u8]) -> Result<WhatIf, Problem> {
         per_hour: traffic.levels("per_hour", QUEUES_MAX, NAME_BYTES_MAX, PER_HOUR)?,
         from_minute: traffic.integer("from_minute", FROM_MINUTE, Some(0))?,
         uncertainty_percent: traffic.integer("uncertainty_percent", UNCERTAINTY_PERCENT, Some(10))?,
+        accepts_percent: traffic.integer("accepts_percent", SHARE_PERCENT, Some(50))?,
+        ai_resolves_percent: traffic.integer("ai_resolves_percent", SHARE_PERCENT, Some(50))?,
         has_proposal,
         policy: proposal.optional_prose("policy", 1..=POLICY_BYTES_MAX)?,
         agents: proposal.levels("agents", QUEUES_MAX, NAME_BYTES_MAX, AGENTS)?,
+        peak_plans: proposal.levels("peak_plans", QUEUES_MAX, NAME_BYTES_MAX, MINUTES)?,
     };
     [fields, traffic, proposal].iter().try_for_each(Fields::end)?;
     Ok(request)

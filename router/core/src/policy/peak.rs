@@ -191,10 +191,8 @@ impl Peak {
     /// A contact enters a queue that has `length` others.
     #[inline]
     pub(crate) fn enters(&mut self, queue: QueueName, length: u32, now: Timestamp) {
-        if length == 0
-            && let Some(pace) = self.paces.get_mut(&queue)
-        {
-            *pace = Pace { since: now, offers: 0 };
+        if length == 0 {
+            self.paces.entry(queue).and_modify(|pace| *pace = Pace { since: now, offers: 0 });
         }
     }
 

@@ -253,7 +253,7 @@ mod tests {
             assert!((0..1_000).all(|_| limiter.admit(TenantId(1), false).is_ok()));
         }
         (0..100).for_each(|_| {
-            (0..1_000).for_each(|_| drop(limiter.admit(TenantId(1), false)));
+            (0..1_000).for_each(|_| _ = limiter.admit(TenantId(1), false));
             limiter.tick(TICK, 1_000.0);
         });
         let before = limiter.counts()[0].1.refused;
