@@ -96,7 +96,7 @@ fn a_standing_is_told_when_it_changed_at_most_every_two_seconds_and_never_else()
     // It changes every millisecond: told every two seconds.
     let before = page.told.len();
     for now in 60_001..=80_000 {
-        page.stands = Some(standing(now as u32));
+        page.stands = Some(Standing { waiting: now as u32, ..standing(3) });
         page.until(now, now);
     }
     assert!((9..=10).contains(&(page.told.len() - before)), "{}", page.told.len() - before);
@@ -109,6 +109,19 @@ fn a_standing_is_told_when_it_changed_at_most_every_two_seconds_and_never_else()
     page.item(200_001, 2, Item::Queued { queue: QueueName::of("retail") });
     page.until(200_002, 200_002);
     assert_eq!((page.told.len(), page.looked_up), (told + 1, looked_up + 1));
+}
+
+#[test]
+fn a_position_far_back_in_the_queue_is_updated_less_often() {
+    let long_wait = |position| Standing { wait: None, ..standing(position) };
+    // The wait of `standing` is 95 s, and a tenth of it limits the interval.
+    for (stands, interval_ms) in
+        [(long_wait(100), 2_000), (long_wait(500), 10_000), (long_wait(50_000), 30_000), (standing(50_000), 9_500)]
+    {
+        let mut page = Page::open(Some(stands));
+        page.until(1, 300_000);
+        assert!(page.looked_up.abs_diff(300_000 / interval_ms) <= 1, "{} look-ups at {stands:?}", page.looked_up);
+    }
 }
 
 #[test]
