@@ -76,7 +76,7 @@ impl Brief {
 pub struct Visit {
     pub patience: Duration,
     pub brief: Brief,
-    /// The time with an AI agent first, and whether that solves the issue.
+    /// The time with an AI agent first, and whether that solves the problem.
     pub ai: Option<(Duration, bool)>,
 }
 
@@ -97,15 +97,13 @@ pub enum Attempt<T> {
     Failed(String),
 }
 
-/// SplitMix64.
+/// A hashed counter.
 struct Random(u64);
 
 impl Random {
     fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        tidegate_model::name::mix(self.0)
     }
 }
 

@@ -21,7 +21,7 @@ enum Next {
 }
 
 impl Customer {
-    /// Whether the issue was dealt with.
+    /// Whether the problem was dealt with.
     pub async fn chat(&self) -> bool {
         let session = self.deliver(true, |turn| self.open_session(turn)).await;
         let Some((conversation, token)) = session else {

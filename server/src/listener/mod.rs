@@ -3,12 +3,15 @@
 //! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
 //! away. [`Screen`] refuses new visitors under overload. `connection` times the accepted ones. [`serve`] runs a router behind them.
 
+mod acceptor;
 mod connection;
 mod screen;
 
+pub use acceptor::bind;
 pub use screen::Screen;
 
 use crate::config::HttpSettings;
+use acceptor::Acceptor;
 use anyhow::ensure;
 use axum::extract::{ConnectInfo, Request};
 use axum::http::{HeaderValue, StatusCode, header};
@@ -149,7 +152,9 @@ pub async fn serve(
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
     let routes = routes.layer(middleware::from_fn(handle)).into_make_service_with_connect_info::<Client>();
-    axum::serve(Limited { listener, admission, screen, warned: None }, routes).with_graceful_shutdown(shutdown).await
+    axum::serve(Limited { acceptor: Acceptor::new(listener, screen)?, admission, warned: None }, routes)
+        .with_graceful_shutdown(shutdown)
+        .await
 }
 
 async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, next: Next) -> Response {
@@ -168,9 +173,8 @@ async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, 
 }
 
 struct Limited {
-    listener: TcpListener,
+    acceptor: Acceptor,
     admission: Arc<Admission>,
-    screen: Option<Screen>,
     warned: Option<Instant>,
 }
 
@@ -191,12 +195,8 @@ impl Listener for Limited {
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
         loop {
-            let (stream, address) = Listener::accept(&mut self.listener).await;
-            let passed = match &self.screen {
-                Some(screen) => screen.pass(stream),
-                None => Some(stream),
-            };
-            let Some(stream) = passed else { continue };
+            let room = self.admission.limit.load(Relaxed).saturating_sub(self.admission.open.load(Relaxed));
+            let (stream, address) = self.acceptor.next(room).await;
             let limit = self.admission.limit.load(Relaxed);
             let is_surplus = self.admission.open.load(Relaxed) >= limit;
             let mut timeouts =
@@ -219,6 +219,6 @@ impl Listener for Limited {
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.listener.local_addr()
+        self.acceptor.local_addr()
     }
 }

@@ -6,12 +6,12 @@
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::collections::HashMap;
-use std::io::{Read, Write};
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
 use std::sync::Arc;
 use tidegate_channels::problem::Problem;
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::admission::Admission;
-use tokio::net::TcpStream;
 
 /// A longer request takes the usual way.
 const REQUEST_BYTES_MAX: usize = 4_096;
@@ -25,6 +25,15 @@ struct NewVisitor<'a> {
     _name: Option<IgnoredAny>,
 }
 
+/// What became of a new, non-blocking connection.
+pub(super) enum Screened {
+    Passed(TcpStream),
+    /// It has sent nothing yet.
+    Silent(TcpStream),
+    /// It was refused, or has failed.
+    Closed,
+}
+
 /// See the module head.
 pub struct Screen {
     admission: Arc<Admission>,
@@ -36,16 +45,20 @@ impl Screen {
         Self { admission, inboxes }
     }
 
-    /// The connection, unless it was refused or has failed.
-    pub(super) fn pass(&self, stream: TcpStream) -> Option<TcpStream> {
-        if !self.admission.is_limiting() {
-            return Some(stream);
-        }
-        let (mut stream, mut bytes) = (stream.into_std().ok()?, [0; REQUEST_BYTES_MAX]);
-        let length = stream.peek(&mut bytes).unwrap_or(0);
+    /// Refuses the connection if its request has arrived and admission control would refuse it.
+    pub(super) fn pass(&self, stream: TcpStream) -> Screened {
+        if self.admission.is_limiting() { self.examine(stream).unwrap_or(Screened::Closed) } else { Screened::Passed(stream) }
+    }
+
+    fn examine(&self, mut stream: TcpStream) -> io::Result<Screened> {
+        let mut bytes = [0; REQUEST_BYTES_MAX];
+        let length = match stream.peek(&mut bytes) {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Screened::Silent(stream)),
+            length => length?,
+        };
         let inbox = inbox_of(&bytes[..length]).and_then(|name| self.inboxes.get(name));
         let Some(retry_after) = inbox.and_then(|(tenant, account)| self.admission.refuse_early(*tenant, *account)) else {
-            return TcpStream::from_std(stream).ok();
+            return Ok(Screened::Passed(stream));
         };
         let body = serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default();
         // Any origin may read this: it holds nothing but the delay.
@@ -57,8 +70,9 @@ impl Screen {
             body.len()
         );
         // Closing a socket with unread bytes would reset it.
-        drop(stream.read_exact(&mut bytes[..length]).and_then(|()| stream.write_all(response.as_bytes())));
-        None
+        stream.read_exact(&mut bytes[..length])?;
+        stream.write_all(response.as_bytes())?;
+        Ok(Screened::Closed)
     }
 }
 

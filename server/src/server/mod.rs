@@ -41,7 +41,6 @@ use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
-use tokio::net::TcpListener;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 
@@ -208,7 +207,7 @@ impl Server {
         };
         let ai = AiSeats::start(learnt, &cells);
         let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
-        let listener = TcpListener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
+        let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.

@@ -8,7 +8,7 @@ use tidegate_channels::client::{Begin, ClientError, DeskClient, DeskEvent, WebCl
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// What customers met.
 #[derive(Debug, Default)]
@@ -87,7 +87,15 @@ pub async fn closed_loop(bases: &[String], time: Duration) -> Tally {
         if customers.len() == 48 {
             tally.count(customers.join_next().await.expect("a customer").expect("no panic"));
         }
-        customers.spawn(contact(base.clone(), "shop"));
+        let customer = contact(base.clone(), "shop");
+        customers.spawn(async move {
+            let result = customer.await;
+            if result == Ok(false) {
+                // Paces: a loop that retried at once would spend the node's capacity on refusals.
+                sleep(Duration::from_millis(100)).await;
+            }
+            result
+        });
     }
     customers.join_all().await.into_iter().for_each(|result| tally.count(result));
     tally

@@ -8,6 +8,7 @@ use crate::serve::configured::Site;
 use crate::support::node::{Node, PATIENCE};
 use crate::voice::metric;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
@@ -23,7 +24,8 @@ const CALIBRATION: Duration = Duration::from_secs(10);
 fn configure(file: &std::path::Path) {
     let text = fs::read_to_string(file).expect("read");
     let (before, tenants) = text.split_once("\n[[tenant]]").expect("a tenant");
-    let mut text = format!("{before}{}", tenants.find("\n[[admin]]").map_or("", |at| &tenants[at..]));
+    // The tables are reserved at start but get their pages on first use, which would look like growth.
+    let mut text = format!("prefault_mib = 1200\n{before}{}", tenants.find("\n[[admin]]").map_or("", |at| &tenants[at..]));
     text += "\n[desk]\nframes_per_second = 1000\nframes_burst = 1000\n[web]\nsessions_per_second = 1000000\n";
     for (id, inbox, agents) in [(1, "shop", 100), (2, "quiet", 20)] {
         text += &format!("[[tenant]]\nid = {id}\npolicy = 'peak.toml'\n[[tenant.inbox]]\nname = '{inbox}'\naccount = {id}\n");
@@ -104,7 +106,12 @@ impl<'a> Floor<'a> {
         assert_eq!(tally.failures, [""; 0]);
         let (capacity, cost) =
             (tally.served as f64 / began.elapsed().as_secs_f64(), (self.cpu_seconds() - cpu) / tally.served as f64);
-        println!("{} nodes: {capacity:.0} contacts/s, {:.0} per CPU-second", self.nodes.len(), 1.0 / cost);
+        println!(
+            "{} nodes: {capacity:.0} contacts/s, {:.0} per CPU-second, {} refused",
+            self.nodes.len(),
+            1.0 / cost,
+            tally.refused
+        );
         (capacity, cost)
     }
 
@@ -121,7 +128,7 @@ impl<'a> Floor<'a> {
     async fn survives_surges(&self) {
         let seconds = std::env::var("TIDEGATE_SURGE_S").map_or(120, |seconds| seconds.parse().expect("seconds"));
         let (time, term) = (Duration::from_secs(seconds), self.sum("tidegate_term"));
-        let (capacity, cost) = self.capacity().await;
+        let (capacity, _) = self.capacity().await;
         let resident = || self.nodes.iter().map(|node| resident_kib(node)).max().expect("a node");
         for times in [4.0, 10.0] {
             self.recovery();
@@ -145,29 +152,40 @@ impl<'a> Floor<'a> {
                 100.0 * cpu / took.as_secs_f64(),
                 grown >> 10
             );
-            assert_eq!([flood.failures, quiet.failures, failures].concat(), [""; 0], "nobody who was admitted is dropped");
+            let failures = [flood.failures, quiet.failures, failures].concat();
+            assert!(failures.is_empty(), "{} were dropped: {:?}", failures.len(), BTreeSet::from_iter(&failures));
             assert_eq!((quiet.refused, self.sum("tidegate_term")), (0, term), "the quiet tenant's refusals, and elections");
             assert!(flood.refused > 0);
             assert_eq!(self.sum("tidegate_admission_refused_total") - refused, flood.refused);
             // A served conversation stays in memory until it has been idle for long. A refused customer leaves nothing.
             assert!(grown < (48 << 10) + 4 * served, "{grown} KiB more after {served} contacts");
         }
-        let refusal = self.refusal_cost(10.0 * capacity).await / cost;
-        let bound = |times: f64| 100.0 * (1.0 - times * refusal) / (1.0 - refusal);
-        println!(
-            "a refusal in the HTTP server costs {:.1} % of a contact, which would bound goodput at {:.0} % at 4x and {:.0} % at 10x",
-            100.0 * refusal,
-            bound(4.0),
-            bound(10.0)
-        );
     }
+}
 
-    /// The CPU seconds of a request that is turned down, as a refusal is. One that is refused right after `accept` costs less.
-    async fn refusal_cost(&self, per_second: f64) -> f64 {
-        let cpu = self.cpu_seconds();
-        let tally = open_loop(&self.bases, "no-such-inbox", per_second, CALIBRATION / 2).await;
-        (self.cpu_seconds() - cpu) / tally.failures.len() as f64
-    }
+/// With `TIDEGATE_BINARY`, this compares builds.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_saturated_node_drops_nobody() {
+    let (node, _site) = lone_node();
+    Floor::open(vec![&node], Site::ADMIN).await.capacity().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_node_that_is_always_late_refuses_almost_everybody() {
+    let (node, site) = lone_node();
+    let (capacity, cost) = Floor::open(vec![&node], Site::ADMIN).await.capacity().await;
+    drop(node);
+    // Limits that no node meets, so that it refuses almost everybody.
+    site.edit("tidegate.toml", "[desk]", "[admission]\nruntime_delay_ms = 1\ninput_delay_ms = 1\nmin_per_second = 1\n[desk]");
+    let node = site.start();
+    let floor = Floor::open(vec![&node], Site::ADMIN).await;
+    open_loop(&floor.bases, "shop", capacity, CALIBRATION).await;
+    let cpu = floor.cpu_seconds();
+    let tally = open_loop(&floor.bases, "shop", 7.0 * capacity, CALIBRATION).await;
+    assert!(tally.failures.is_empty() && tally.refused > 20 * tally.served, "{tally:?}");
+    let refusal = ((floor.cpu_seconds() - cpu) / cost - tally.served as f64) / tally.refused as f64;
+    let [four, ten] = [4.0, 10.0].map(|times| 100.0 * (1.0 - times * refusal) / (1.0 - refusal));
+    println!("a refusal costs {:.1} % of a contact: goodput is at most {four:.0} % at 4x and {ten:.0} % at 10x", 100.0 * refusal);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
