@@ -128,7 +128,12 @@ impl<'a> Floor<'a> {
     async fn survives_surges(&self) {
         let seconds = std::env::var("TIDEGATE_SURGE_S").map_or(120, |seconds| seconds.parse().expect("seconds"));
         let (time, term) = (Duration::from_secs(seconds), self.sum("tidegate_term"));
-        let (capacity, _) = self.capacity().await;
+        let (closed, _) = self.capacity().await;
+        // A cluster can serve more in a mild surge than in the closed loop, and a low figure would weaken the surges.
+        let began = Instant::now();
+        let served = open_loop(&self.bases, "shop", 2.5 * closed, 2 * CALIBRATION).await.served;
+        let capacity = closed.max(served as f64 / began.elapsed().as_secs_f64());
+        println!("capacity: {capacity:.0} contacts/s");
         let resident = || self.nodes.iter().map(|node| resident_kib(node)).max().expect("a node");
         for times in [4.0, 10.0] {
             self.recovery();
