@@ -53,6 +53,7 @@ pub(super) struct Acceptor {
 
 impl Acceptor {
     pub fn new(listener: TcpListener, screen: Option<Screen>) -> io::Result<Self> {
+        #[expect(deprecated, reason = "sound for a type that owns its descriptor; the replacement is unsafe")]
         let listener = AsyncFd::with_interest(listener.into_std()?, Interest::READABLE)?;
         Ok(Self { listener, screen, silent: VecDeque::new(), taken: 0 })
     }
