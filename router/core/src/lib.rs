@@ -56,5 +56,5 @@ pub use tenant::{
 /// - 7: no contact waits for ever beside a ready agent. Exclusions lapse, a transfer reaches the colleague that it names whatever
 ///   their skills, capacity is held for overdue contacts that need several units or the whole agent, and inactivity does not end a
 ///   contact that waits. Policies may have [`policy::Options`]. Unused lanes are freed. E-mail is an input.
-///   Policies may have peak plans.
+///   Policies may have peak plans. An idle conversation is evicted before a new one is refused.
 pub const SEM_VERSION: u32 = 7;

@@ -35,6 +35,8 @@ pub(super) struct Change {
     known_n: u32,
     /// How late what is said comes; zero for in its time.
     late: Millis,
+    /// The idle conversation that makes room for this one.
+    evicts: Option<u32>,
     act: Act,
 }
 
@@ -204,16 +206,17 @@ impl Tenant {
             Ok(act) => act,
             Err(refusal) => return Delta::Refuse(refusal),
         };
-        if resident.is_none() && self.conversations.room() == 0 {
-            return Delta::Refuse(Refusal::Limit(LimitKind::Conversations));
-        }
+        let evicts = match if resident.is_none() { self.plan_room() } else { Ok(None) } {
+            Ok(evicts) => evicts,
+            Err(refusal) => return Delta::Refuse(refusal),
+        };
         let Inbound { event, conversation, account, known_n, .. } = *inbound;
         let late = match inbound.act {
             InboundAct::LateMessage { by, .. } => by,
             InboundAct::File { late_s, .. } if self.version >= 5 => Millis(u64::from(late_s) * 1_000),
             _ => Millis(0),
         };
-        Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, act })
+        Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, evicts, act })
     }
 
     /// Reads a request by the active policy and checks that everything a wait may take is there.
@@ -272,6 +275,9 @@ impl Tenant {
     }
 
     pub(super) fn commit_inbound(&mut self, change: Change) -> Outcome {
+        if let Some(idle) = change.evicts {
+            self.forget(idle);
+        }
         let slot = match self.conversation_slot(change.conversation) {
             Some(slot) => slot,
             None => {

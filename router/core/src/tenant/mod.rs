@@ -19,6 +19,7 @@ mod callback;
 mod capacity;
 mod content;
 mod digest;
+mod eviction;
 mod explain;
 mod guests;
 mod identity;

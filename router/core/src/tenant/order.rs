@@ -96,6 +96,7 @@ pub(super) struct NewOrder {
     takes: Millis,
     asked: Asked,
     has_note: bool,
+    evicts: Option<u32>,
 }
 
 impl Order {
@@ -155,9 +156,7 @@ impl Tenant {
         if self.beside.orders.len() as u32 >= ORDERS_MAX.min(self.limits.conversations / 8) {
             return Err(Refusal::Limit(LimitKind::Orders));
         }
-        if self.conversations.room() == 0 {
-            return Err(Refusal::Limit(LimitKind::Conversations));
-        }
+        let evicts = self.plan_room()?;
         if self.market.tickets_free() == 0 {
             return Err(Refusal::Limit(LimitKind::Tickets));
         }
@@ -172,7 +171,7 @@ impl Tenant {
             return Err(Refusal::AlreadyOpen);
         }
         let takes = if urgent { rule.urgent_due } else { rule.due };
-        Ok(NewOrder { engagement, id, kind, takes, asked, has_note })
+        Ok(NewOrder { engagement, id, kind, takes, asked, has_note, evicts })
     }
 
     fn asked_of_order(&self, queue: u16, class: u16, weight: u16) -> Asked {
@@ -200,6 +199,9 @@ impl Tenant {
             reopens: rule.reopens,
             stage: OrderStage::OnTime,
         };
+        if let Some(idle) = new.evicts {
+            self.forget(idle);
+        }
         let mut thread = Conversation::new(new.id, account, 0);
         thread.customer = customer;
         thread.last_event_at = self.at;

@@ -1,0 +1,43 @@
+//! Makes room for a new conversation in a full table, by closing an idle one early.
+//!
+//! It is closed as `idle_close_after` would close it, so it comes back with its next event. The choice is the longest idle of a
+//! small sample. Keeping all conversations in order of activity would cost every input, for a case that is rare.
+
+use super::Tenant;
+use super::state::{Conversation, Owner};
+use tidegate_model::Millis;
+use tidegate_model::name::mix;
+use tidegate_model::output::{LimitKind, Refusal};
+
+/// The version of the deciding code from which idle conversations are evicted.
+const EVICTION_SINCE: u32 = 7;
+/// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
+const IDLE_MIN: Millis = Millis(600_000);
+/// Idle conversations that are compared.
+const SAMPLE: usize = 16;
+/// Slots that are searched for them.
+const SEARCH_MAX: u32 = 1_024;
+
+impl Tenant {
+    /// The slot to evict before a conversation is added, if the table is full.
+    pub(super) fn plan_room(&self) -> Result<Option<u32>, Refusal> {
+        if self.conversations.room() > 0 {
+            return Ok(None);
+        }
+        let end = if self.version >= EVICTION_SINCE { self.conversations.end() } else { 0 };
+        let start = mix(self.seq.0) % u64::from(end.max(1));
+        let slots = (0..end.min(SEARCH_MAX)).map(|step| ((start + u64::from(step)) % u64::from(end)) as u32);
+        let idle = slots.filter_map(|slot| {
+            self.conversations.get(slot).filter(|c| self.is_evictable(slot, c)).map(|c| (c.last_event_at, slot))
+        });
+        idle.take(SAMPLE).min().map(|(_, slot)| Some(slot)).ok_or(Refusal::Limit(LimitKind::Conversations))
+    }
+
+    fn is_evictable(&self, slot: u32, c: &Conversation) -> bool {
+        // A reply that is still being tried needs its conversation for the result.
+        let idle_min = || self.mailboxes.retry_for(c.account).map_or(IDLE_MIN, |retry| retry.max(IDLE_MIN));
+        c.owner == Owner::Nobody
+            && c.last_event_at + idle_min() < self.at
+            && !(self.is_order(slot) || self.awaits_order(c.id) || self.calls.has(c.id))
+    }
+}
