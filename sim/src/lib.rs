@@ -40,5 +40,7 @@ pub mod calibrate;
 pub mod erlang;
 pub mod forecast;
 pub mod output;
+#[doc(hidden)]
+pub mod spreadsheet;
 
 pub mod report;

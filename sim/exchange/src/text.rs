@@ -14,6 +14,7 @@ use encoding_rs::GB18030;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
+use tidegate_sim::spreadsheet::guarded;
 
 /// Rows that are kept for a dialect that wants them sorted.
 pub const ROWS_SORTED_MAX: usize = 2_000_000;
@@ -74,7 +75,8 @@ impl<W: Write> TextWriter<W> {
     fn line(&mut self, fields: &[String]) -> std::io::Result<()> {
         let chinese = self.encoding == Encoding::Gb18030;
         for field in fields {
-            let bytes = if chinese { GB18030.encode(field).0 } else { Cow::Borrowed(field.as_bytes()) };
+            let field = guarded(field);
+            let bytes = if chinese { GB18030.encode(&field).0 } else { Cow::Borrowed(field.as_bytes()) };
             self.to.write_field(&bytes).map_err(unwrapped)?;
         }
         self.to.write_record(None::<&[u8]>).map_err(unwrapped)

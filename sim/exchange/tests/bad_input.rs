@@ -167,6 +167,19 @@ fn what_a_dialect_cannot_hold_is_refused_and_never_bent() {
     assert_eq!(without.err().map(|complaint| complaint.problem), Some(Problem::Zone));
 }
 
+#[test]
+fn a_name_is_never_written_as_a_formula_and_reads_back_unchanged() {
+    let row = IntervalRow::new("=1+1", Moment { utc_s: 1_794_360_600, offset_s: 0 }, 900).with_label(Label::Channel, "@chat");
+    let row = row.with(Measure::Offered, Amount::parse("3").expect("an amount"));
+    let mut writer = TextWriter::new(Vec::new(), Dialect::Generic, &Writing::default()).expect("a writer");
+    writer.take(&row).expect("taken");
+    let text = String::from_utf8(writer.finish().expect("in memory").0).expect("UTF-8");
+    assert!(text.contains("\n'=1+1,'@chat,"), "{text}");
+    let mut rows = Vec::new();
+    read_text(text.as_bytes(), "f.csv", &Reading::default(), &mut rows).expect("rows");
+    assert_eq!(rows, [row]);
+}
+
 /// Rounding gives whole contacts, and a day's sum within half a one.
 #[test]
 fn rounding_carries_the_remainder() {

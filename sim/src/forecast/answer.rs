@@ -8,6 +8,7 @@ use super::series::{LONG, SeriesError, moment};
 use crate::calibrate::contact::At;
 use crate::calibrate::read::lines::{ByLine, numbered};
 use crate::calibrate::stats::quantile;
+use crate::spreadsheet::unguarded;
 use std::collections::BTreeMap;
 use std::io::Read;
 
@@ -86,7 +87,7 @@ pub fn read_answer(bytes: impl Read, file: &str) -> Result<BTreeMap<String, Mome
             value.ok_or_else(|| bad(name, field(place), "a number of 0 or more"))
         };
         let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a timestamp, such as 2026-11-11 09:30:00"))?;
-        let said = answer.entry(field(id).to_owned()).or_default().entry(at).or_default();
+        let said = answer.entry(unguarded(field(id)).to_owned()).or_default().entry(at).or_default();
         if let Some(y) = y {
             said.values.push(number(y, "y")?);
         }

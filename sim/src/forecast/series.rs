@@ -6,6 +6,7 @@
 
 use crate::calibrate::contact::{At, DAY_MS, DayNumber};
 use crate::calibrate::read::lines::{ByLine, numbered};
+use crate::spreadsheet::{guarded, unguarded};
 use jiff::civil::DateTime;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -189,7 +190,7 @@ pub fn read_long(bytes: impl Read, file: &str) -> Result<Vec<Series>, SeriesErro
         let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a timestamp, such as 2026-11-11 09:30:00"))?;
         let count = field(y).parse().ok().filter(|y: &f64| y.is_finite() && *y >= 0.0);
         let y = count.ok_or_else(|| bad("y", field(y), "a number of 0 or more"))?;
-        rows.entry(field(id).to_owned()).or_default().push(Row { at, y });
+        rows.entry(unguarded(field(id)).to_owned()).or_default().push(Row { at, y });
     }
     if rows.is_empty() {
         return Err(SeriesError::Empty { file: file.to_owned() });
@@ -240,7 +241,7 @@ pub fn write_long(series: &Series, to: impl Write) -> Result<(), csv::Error> {
     writer.write_record(["unique_id", "ds", "y"])?;
     for (day, counts) in &series.days {
         for (interval, y) in counts.iter().enumerate().filter(|(_, y)| y.is_finite()) {
-            writer.write_record([&series.id, &written(series.at(*day, interval)), &y.to_string()])?;
+            writer.write_record([&*guarded(&series.id), &written(series.at(*day, interval)), &y.to_string()])?;
         }
     }
     Ok(writer.flush()?)
@@ -266,7 +267,12 @@ pub fn write_paths<'a>(all: impl IntoIterator<Item = (&'a Series, &'a Paths)>, t
         for (number, path) in paths.paths.iter().enumerate() {
             for (day, counts) in paths.days.iter().zip(path) {
                 for (interval, y) in counts.iter().enumerate() {
-                    writer.write_record([&series.id, &written(series.at(*day, interval)), &number.to_string(), &y.to_string()])?;
+                    writer.write_record([
+                        &*guarded(&series.id),
+                        &written(series.at(*day, interval)),
+                        &number.to_string(),
+                        &y.to_string(),
+                    ])?;
                 }
             }
         }

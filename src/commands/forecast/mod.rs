@@ -281,8 +281,7 @@ fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], l
     let mut to = csv::Writer::from_writer(beside.create()?);
     to.write_record(["queue", "interval_start", "interval_s", "offered", "aht_s"]).with_context(failed)?;
     for forecast @ Forecasted { series, ahead, .. } in forecasts {
-        // A spreadsheet would run such a name as a formula.
-        let queue = format!("{}{}", if series.id.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" }, series.id);
+        let queue = tidegate_sim::spreadsheet::guarded(&series.id).into_owned();
         for (day, expected) in ahead.expected.iter().enumerate() {
             for (at, contacts) in expected.iter().enumerate() {
                 let aht_s = forecast.aht_s(day, at).map_or_else(String::new, |aht_s| format!("{aht_s:.1}"));

@@ -60,9 +60,7 @@ pub fn write(path: &Path, format: Format, view: &View<'_>) -> Result<(), Failure
 fn csv(view: &View<'_>) -> anyhow::Result<Vec<u8>> {
     let field = |cell| match cell {
         Cell::Empty => String::new(),
-        // A spreadsheet would run such a name as a formula.
-        Cell::Text(text) if text.starts_with(['=', '+', '-', '@', '\t', '\r']) => format!("'{text}"),
-        Cell::Text(text) | Cell::Start(text) => text.to_owned(),
+        Cell::Text(text) | Cell::Start(text) => tidegate_sim::spreadsheet::guarded(text).into_owned(),
         Cell::Number(number, _) | Cell::Share(number) => ((number * 1e4).round() / 1e4).to_string(),
     };
     let mut writer = csv::Writer::from_writer(Vec::new());

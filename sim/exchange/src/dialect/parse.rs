@@ -16,6 +16,7 @@ use crate::table::{Row, Table, commonest, dates, note};
 use jiff::civil::{Date, DateTime};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use tidegate_sim::spreadsheet::unguarded;
 
 /// Longest interval: a day of 25 hours.
 pub(crate) const LENGTH_MAX_S: u32 = 90_000;
@@ -145,9 +146,9 @@ impl Parser {
                     if !known.is_empty() && !known.iter().any(|channel| channel.eq_ignore_ascii_case(text)) {
                         return Err(wrong(Problem::Word));
                     }
-                    row.set_label(Label::Channel, &text.to_lowercase());
+                    row.set_label(Label::Channel, &unguarded(text).to_lowercase());
                 }
-                Role::Label(label) => row.set_label(label, text),
+                Role::Label(label) => row.set_label(label, unguarded(text)),
                 Role::Measure(measure) => row.set(measure, Some(amount()?)),
                 Role::HandleTotal => row.set(Measure::Handle, Some(amount()?)),
                 _ => {}

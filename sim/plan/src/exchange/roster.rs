@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use thiserror::Error;
 use tidegate_sim::scenario::{Moment, Scenario, ShrinkageCode};
+use tidegate_sim::spreadsheet::{guarded, unguarded};
 
 /// Longest file, in bytes.
 pub const ROSTER_BYTES_MAX: usize = 32 << 20;
@@ -96,7 +97,7 @@ pub fn write_roster(scenario: &Scenario, roster: &Roster) -> Result<String, NoMo
             if from < until {
                 let at = |seconds: u64| begins.later(seconds as i64).unwrap_or(begins).to_string();
                 let group = &scenario.group[person.group].name;
-                rows.push([person.name.clone(), group.clone(), activity.into(), at(from), at(until)]);
+                rows.push([guarded(&person.name).into(), guarded(group).into(), activity.into(), at(from), at(until)]);
             }
         };
         for duty in &person.duties {
@@ -215,7 +216,8 @@ impl Reader<'_> {
     }
 
     fn spell(&mut self, record: &StringRecord, line: u64, places: &[usize]) -> Option<Spell> {
-        let [agent, group, what, start, end] = [0, 1, 2, 3, 4].map(|column| record.get(places[column]).unwrap_or_default());
+        let [agent, group, what, start, end] =
+            [0, 1, 2, 3, 4].map(|column| unguarded(record.get(places[column]).unwrap_or_default()));
         let before = self.faults.len();
         if agent.is_empty() || agent.len() > 256 {
             self.fault(line, "agent", "an agent's name must have 1 to 256 bytes", "enter the agent's name");
