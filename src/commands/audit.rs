@@ -63,18 +63,20 @@ fn verify(dir: &Path, noted: Option<Head>, as_json: bool, lang: Lang) -> Result<
 fn show(dir: &Path, after: u64, as_json: bool) -> Result<(), Failure> {
     let path = audit_of(dir)?;
     let mut out = std::io::stdout().lock();
-    let mut after = after;
+    let damaged =
+        |error: String| Failure::check(format!("{}: {error}; run `tidegate audit verify` to locate the damage", path.display()));
+    let (mut after, mut missing) = (after, None);
     loop {
-        let page = audit::read(&path, after, PAGE).map_err(|error| {
-            Failure::check(format!("{}: {error}; run `tidegate audit verify` to locate the damage", path.display()))
-        })?;
+        let page = audit::read(&path, after, PAGE).map_err(|error| damaged(error.to_string()))?;
+        let from = after;
         for record in &page {
+            missing = missing.or((record.n != after + 1).then_some(after + 1));
+            after = record.n;
             let line = if as_json { serde_json::to_string(record).map_err(anyhow::Error::from)? } else { line(record) };
             heard(writeln!(out, "{line}"))?;
         }
-        match page.last() {
-            Some(last) if page.len() == PAGE => after = last.n,
-            _ => return Ok(()),
+        if page.len() < PAGE || after <= from {
+            return missing.map_or(Ok(()), |n| Err(damaged(format!("record {n} cannot be read"))));
         }
     }
 }

@@ -162,15 +162,8 @@ async fn a_damaged_file_is_named_or_not_needed() {
         bytes[middle..middle + 8].iter_mut().for_each(|byte| *byte = !*byte);
         fs::write(path, bytes).expect("written");
     };
-    let refused = [
-        "keys/wrap.key",
-        "token.key",
-        "tokens.json",
-        "wal-00000001.seg",
-        "audit/audit-000001.ndjson",
-        "webhooks/00000001.sub",
-        "webhooks/00000001.dead",
-    ];
+    let refused =
+        ["keys/wrap.key", "token.key", "tokens.json", "wal-00000001.seg", "webhooks/00000001.sub", "webhooks/00000001.dead"];
     each_file(damage, &refused).await;
 }
 

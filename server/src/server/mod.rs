@@ -336,10 +336,9 @@ async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::R
 fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
     let tokens = Tokens::open(&dir.join("tokens.json"), secret, wall_ms).context("API tokens")?;
     let audit = Audit::open(&dir.join("audit"), tidegate_router::audit::key(secret), wall_ms).map_err(|error| {
-        // When even the first record does not verify, the secret is the likelier cause.
-        let is_first = matches!(&error, AuditError::Broken { broken, .. } if broken.what.starts_with("record 1 was modified"));
+        let is_foreign = matches!(&error, AuditError::Broken { .. });
         let other_secret = "token.key (in a cluster, secret_file) may not be the one that wrote the audit log";
-        anyhow::Error::new(error).context(if is_first { other_secret } else { "the audit log" })
+        anyhow::Error::new(error).context(if is_foreign { other_secret } else { "the audit log" })
     })?;
     Ok((tokens, audit))
 }

@@ -12,6 +12,7 @@
 //! Drive it: [`Audit::open`], [`Audit::asked`], [`Asked::outcome`]; [`verify()`] on a directory of a stopped or running node.
 
 mod record;
+mod tail;
 mod verify;
 
 pub use record::{Actor, Head, Record};
@@ -47,7 +48,7 @@ pub enum AuditError {
         #[source]
         source: io::Error,
     },
-    /// What is there is broken: nothing is appended to a broken chain.
+    /// No record at the end of the log was written with this key.
     #[error("the audit log in {path} is broken: {broken}; move its files to a safe place to start a new chain")]
     Broken {
         /// Where.
@@ -99,7 +100,7 @@ impl Audit {
     /// A last line that a crash left half-written was never acknowledged: it is set aside as `….torn` and recorded.
     ///
     /// # Errors
-    /// [`AuditError`]; a broken chain is never written on.
+    /// [`AuditError`]. Only the end of the log is checked. Damage there is logged, and the chain goes on from the last intact record.
     pub fn open(directory: &Path, key: [u8; 32], now: fn() -> u64) -> Result<Self, AuditError> {
         let disk = files::open(directory).map_err(|source| AuditError::Io { path: directory.to_owned(), what: "made", source })?;
         Self::in_directory(disk, directory, key, now)
@@ -109,18 +110,25 @@ impl Audit {
     pub fn in_directory(disk: Arc<dyn Directory>, directory: &Path, key: [u8; 32], now: fn() -> u64) -> Result<Self, AuditError> {
         let io = |what| move |source| AuditError::Io { path: directory.to_owned(), what, source };
         let torn = verify::set_torn_tail_aside(&*disk).map_err(io("read"))?;
-        let verified = verify::verify_in(&*disk, directory, &key, None).map_err(|error| match error {
+        let tail = tail::read(&*disk, &key).map_err(|error| match error {
             verify::VerifyError::Io(source) => io("read")(source),
             verify::VerifyError::Broken(broken) => AuditError::Broken { path: directory.to_owned(), broken },
         })?;
-        let number = verified.files.max(1);
+        let number = tail.file.unwrap_or(1);
         let name = record::file(number);
-        if verified.files == 0 {
+        if tail.file.is_none() {
             disk.replace(&name, &[]).map_err(io("opened"))?;
         }
         let bytes = disk.reader(&name, 0).map_err(io("read"))?.0;
-        let writer = Writer { directory: directory.to_owned(), key, disk, number, bytes, head: verified.head, is_failed: false };
+        let writer = Writer { directory: directory.to_owned(), key, disk, number, bytes, head: tail.head, is_failed: false };
         let audit = Self { inner: Arc::new(Mutex::new(writer)), now };
+        if let Some((file, what)) = tail.damage {
+            tracing::error!("{} is damaged ({what}); `tidegate audit verify` checks the whole log", directory.join(file).display());
+        }
+        if tail.lost > 0 {
+            let line = Line::new("audit.damaged_tail", Actor::node()).detail("records", tail.lost.to_string());
+            audit.inner.lock().append(line.done((now)(), None, "done"))?;
+        }
         if let Some(torn) = torn {
             tracing::warn!(bytes = torn, "{} ended in an incomplete record, which was set aside", directory.join(name).display());
             let line = Line::new("audit.torn_tail", Actor::node()).detail("bytes", torn.to_string());
@@ -172,7 +180,7 @@ impl Audit {
     /// Records after number `after`, `max` at most, oldest first. Blocking; reads files of the audit that hold them.
     ///
     /// # Errors
-    /// [`AuditError::Io`], also for a line that is no record.
+    /// [`AuditError::Io`]. A line that is no record is left out.
     pub fn read(&self, after: u64, max: usize) -> Result<Vec<Record>, AuditError> {
         let (directory, disk) = {
             let writer = self.inner.lock();

@@ -92,7 +92,7 @@ fn records_cannot_be_removed_inserted_moved_or_cut_off() {
 }
 
 #[test]
-fn a_torn_tail_is_set_aside_and_recorded_and_a_broken_chain_is_not_written_on() {
+fn a_torn_tail_is_set_aside_and_recorded_and_another_keys_chain_is_not_written_on() {
     let dir = filled(2);
     let path = dir.path().join("audit-000001.ndjson");
     let good = fs::read(&path).expect("read");
@@ -105,11 +105,51 @@ fn a_torn_tail_is_set_aside_and_recorded_and_a_broken_chain_is_not_written_on() 
         assert_eq!(verified.without_outcome, 1);
         assert!(dir.path().join("audit-000001.torn").exists());
     }
-    let mut bad = good;
-    bad[30] ^= 1;
-    fs::write(&path, &bad).expect("written");
-    assert!(matches!(Audit::open(dir.path(), KEY, now), Err(AuditError::Broken { .. })));
-    assert_eq!(fs::read(&path).expect("read"), bad, "left as it was");
+    fs::write(&path, &good).expect("written");
+    assert!(matches!(Audit::open(dir.path(), [0x55; 32], now), Err(AuditError::Broken { .. })));
+    assert_eq!(fs::read(&path).expect("read"), good, "left as it was");
+}
+
+/// Overwrites the byte at `column` of a line, counted from 1.
+fn damage(dir: &Path, line: usize, column: usize) {
+    let path = dir.join("audit-000001.ndjson");
+    let mut bytes = fs::read(&path).expect("read");
+    let at = bytes.split_inclusive(|byte| *byte == b'\n').take(line - 1).map(<[u8]>::len).sum::<usize>() + column;
+    bytes[at] = b'9';
+    fs::write(&path, bytes).expect("written");
+}
+
+#[test]
+fn a_damaged_record_stops_nothing_and_hides_no_later_change() {
+    for line in 1..=4 {
+        let dir = filled(2);
+        damage(dir.path(), line, 0);
+        let audit = Audit::open(dir.path(), KEY, now).expect("opened");
+        audit.note("node.drain", actor(), None, "done", &[]).expect("written");
+        let last = if line == 4 { 6 } else { 5 };
+        let numbers: Vec<_> = audit.read(0, 9).expect("read").iter().map(|record| record.n).collect();
+        assert_eq!(numbers, (1..=last).filter(|n| *n != line as u64).collect::<Vec<_>>());
+        let found = broken(dir.path(), Some(audit.head()));
+        assert!(found.line == line as u64 && !found.what.contains("breaks"), "{found}");
+        damage(dir.path(), 5, 1);
+        assert!(broken(dir.path(), None).what.ends_with("; 2 breaks in all"));
+    }
+}
+
+#[test]
+fn a_start_reads_only_the_end_of_the_log() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let audit = Audit::open(dir.path(), KEY, now).expect("opened");
+    let names: Vec<_> = (0..DETAILS_MAX).map(|n| n.to_string()).collect();
+    let details: Vec<_> = names.iter().map(|name| (name.as_str(), "x".repeat(DETAIL_BYTES_MAX))).collect();
+    (0..30).for_each(|_| audit.note("a", actor(), None, "done", &details).expect("written"));
+    let head = audit.head();
+    drop(audit);
+    let tail = || tail::read(&*files::open(dir.path()).expect("opened"), &KEY).expect("read");
+    damage(dir.path(), 2, 0);
+    assert_eq!((tail().head, tail().damage), (head, None));
+    damage(dir.path(), 29, 0);
+    assert!(tail().head == head && tail().damage.is_some());
 }
 
 #[test]

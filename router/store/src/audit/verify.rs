@@ -11,7 +11,7 @@ use std::path::Path;
 use tidegate_journal::RealDisk;
 
 /// Longest line that is read; a record is far shorter.
-const LINE_BYTES_MAX: u64 = 256 << 10;
+pub(super) const LINE_BYTES_MAX: u64 = 256 << 10;
 
 /// What holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,41 +58,42 @@ pub fn verify(directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<V
     verify_in(&RealDisk::beside(directory)?, directory, key, noted)
 }
 
-pub(super) fn verify_in(
-    disk: &dyn Directory,
-    directory: &Path,
-    key: &[u8; 32],
-    noted: Option<Head>,
-) -> Result<Verified, VerifyError> {
+fn verify_in(disk: &dyn Directory, directory: &Path, key: &[u8; 32], noted: Option<Head>) -> Result<Verified, VerifyError> {
     let files = files(disk)?;
-    let mut head = Head::default();
-    let mut open = BTreeSet::new();
+    let (mut head, mut open) = (Head::default(), BTreeSet::new());
     let mut is_noted = noted.is_none_or(|noted| noted == head);
-    for (index, (number, name)) in files.iter().enumerate() {
-        let broken = |line: u64, what: String| Broken { file: name.clone(), line, what };
-        if *number as usize != index + 1 {
-            return Err(broken(0, format!("file {} is missing", index + 1)).into());
+    // The check goes on after a break, so that old damage hides no later change.
+    let (mut first, mut breaks) = (None, 0_u64);
+    let mut broken = |file: &str, line: u64, what: String| {
+        first.get_or_insert_with(|| Broken { file: file.to_owned(), line, what });
+        breaks += 1;
+    };
+    let (mut expected_file, mut bad_lines) = (1, 0);
+    for (number, name) in &files {
+        if *number != expected_file {
+            broken(name, 0, format!("file {expected_file} is missing"));
         }
+        expected_file = number.saturating_add(1);
         let mut lines = BufReader::new(disk.reader(name, 0)?.1);
         let mut text = Vec::new();
         for line in 1.. {
             text.clear();
-            lines.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut text)?;
-            if text.is_empty() {
+            if lines.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut text)? == 0 {
                 break;
             }
-            let Some(json) = text.strip_suffix(b"\n") else {
-                return Err(broken(line, "the line is truncated or too long".into()).into());
+            let record = match authentic(&text, key) {
+                Ok(record) => record,
+                Err(what) => {
+                    broken(name, line, what);
+                    bad_lines += 1;
+                    continue;
+                }
             };
-            let record: Record = Record::read(json).map_err(|error| broken(line, format!("invalid record: {error}")))?;
-            if record.n != head.n + 1 {
-                return Err(broken(line, format!("record {} follows {}: {} is missing", record.n, head.n, head.n + 1)).into());
-            }
-            if record.prev != head.hash {
-                return Err(broken(line, format!("record {} does not follow the one before it", record.n)).into());
-            }
-            if record.hash != record.hashed(key) || record.to_line().as_bytes() != text {
-                return Err(broken(line, format!("record {} was modified, or written with another key", record.n)).into());
+            let skipped = std::mem::take(&mut bad_lines);
+            if record.n != head.n + 1 + skipped {
+                broken(name, line, format!("record {} follows {}: {} is missing", record.n, head.n, head.n + 1));
+            } else if skipped == 0 && record.prev != head.hash {
+                broken(name, line, format!("record {} does not follow the one before it", record.n));
             }
             head = Head { n: record.n, hash: record.hash };
             is_noted |= noted == Some(head);
@@ -105,15 +106,29 @@ pub(super) fn verify_in(
     }
     if let Some(noted) = noted.filter(|_| !is_noted) {
         let what = format!("the expected head {noted} is not on this chain, which ends with {head}: the audit log was truncated");
-        return Err(Broken { file: directory.display().to_string(), line: 0, what }.into());
+        broken(&directory.display().to_string(), 0, what);
     }
-    Ok(Verified { records: head.n, files: files.len() as u32, without_outcome: open.len() as u64, head })
+    match first {
+        Some(first) if breaks > 1 => Err(Broken { what: format!("{}; {breaks} breaks in all", first.what), ..first }.into()),
+        Some(first) => Err(first.into()),
+        None => Ok(Verified { records: head.n, files: files.len() as u32, without_outcome: open.len() as u64, head }),
+    }
+}
+
+/// The record of a line, if it was written with this key and not changed.
+pub(super) fn authentic(line: &[u8], key: &[u8; 32]) -> Result<Record, String> {
+    let json = line.strip_suffix(b"\n").ok_or("the line is truncated or too long")?;
+    let record = Record::read(json).map_err(|error| format!("invalid record: {error}"))?;
+    if record.hash != record.hashed(key) || record.to_line().as_bytes() != line {
+        return Err(format!("record {} was modified, or written with another key", record.n));
+    }
+    Ok(record)
 }
 
 /// Records after a number, at most `max`; nothing is verified here. Files before the one that holds the first are left out.
 ///
 /// # Errors
-/// The disk's, and a line that is no record.
+/// The disk's. A line that is no record is left out.
 pub fn read(directory: &Path, after: u64, max: usize) -> io::Result<Vec<Record>> {
     read_in(&RealDisk::beside(directory)?, after, max)
 }
@@ -144,21 +159,27 @@ pub(super) fn read_in(disk: &dyn Directory, after: u64, max: usize) -> io::Resul
     Ok(records)
 }
 
-/// The records of a file; a line without an end is still being written and ends the reading.
+/// The records of a file, without damaged lines and one that is still being written.
 fn lines(disk: &dyn Directory, name: &str) -> io::Result<impl Iterator<Item = io::Result<Record>> + use<>> {
     let mut lines = BufReader::new(disk.reader(name, 0)?.1);
     let mut text = Vec::new();
     Ok(std::iter::from_fn(move || {
-        text.clear();
-        match lines.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut text) {
-            Err(error) => Some(Err(error)),
-            Ok(_) => text.strip_suffix(b"\n").map(|json| Record::read(json).map_err(io::Error::from)),
+        loop {
+            text.clear();
+            match lines.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut text) {
+                Err(error) => return Some(Err(error)),
+                Ok(0) => return None,
+                Ok(_) => {}
+            }
+            if let Some(Ok(record)) = text.strip_suffix(b"\n").map(Record::read) {
+                return Some(Ok(record));
+            }
         }
     }))
 }
 
 /// The files by number.
-fn files(disk: &dyn Directory) -> io::Result<Vec<(u32, String)>> {
+pub(super) fn files(disk: &dyn Directory) -> io::Result<Vec<(u32, String)>> {
     let numbered = |name: String| Some((name.strip_prefix("audit-")?.strip_suffix(".ndjson")?.parse().ok()?, name));
     let mut files: Vec<_> = disk.names()?.into_iter().filter_map(numbered).collect();
     files.sort();
