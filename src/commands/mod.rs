@@ -41,12 +41,14 @@ mod workbook;
 use crate::cli::{Cli, Command};
 use crate::failure::Failure;
 use crate::logs::Logs;
+use crate::say::Lang;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::Path;
 use tidegate_server::config::file::LogFormat;
 use tidegate_server::config::{ENVIRONMENT, Environment};
 use tidegate_server::data_dir::log::Log;
+use tidegate_sim::twin::{Keep, ReplayReport, Witness};
 
 /// Runs the command. `variables` are the process's own; those that are no text, or no settings, are left alone.
 pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> Result<(), Failure> {
@@ -120,4 +122,15 @@ pub fn open_log(path: &Path) -> Result<Log, Failure> {
     let log = Log::of(path).map_err(Failure::Input)?;
     log.notes.iter().for_each(|note| eprintln!("{note}"));
     Ok(log)
+}
+
+/// Replays a stopped node's log, and returns whether it had to start from a snapshot. It tells the user so.
+fn replay_log(log: &Log, keep: Keep, witness: &mut dyn Witness, lang: Lang) -> anyhow::Result<(ReplayReport, bool)> {
+    let (report, snapshot) = log.replay(keep, witness)?;
+    match (snapshot, lang) {
+        (Some(seq), Lang::En) => eprintln!("the start of the log has expired; reading from the snapshot at entry {}", seq.0),
+        (Some(seq), Lang::Zh) => eprintln!("日志开头已过期，从第 {} 个条目处的快照开始读取", seq.0),
+        (None, _) => {}
+    }
+    Ok((report, snapshot.is_some()))
 }

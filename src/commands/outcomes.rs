@@ -17,7 +17,7 @@ use tidegate_outcomes::{Figures, Gap, Machines, Measure, Report, Share, WaitFigu
 use tidegate_server::ai::outcomes::{Books, Tenant, WITHIN_S};
 use tidegate_server::ai::trust::{self, TrustFile};
 use tidegate_server::config::{self, Environment};
-use tidegate_sim::twin::ReplayReport;
+use tidegate_sim::twin::{Keep, ReplayReport};
 
 /// Seconds of the acceptable wait at most: a day.
 const WITHIN_MAX_S: u64 = 86_400;
@@ -52,7 +52,7 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
             "no AI agent in the configuration has a trust file; add trust = \"trust.toml\" to one"
         )));
     }
-    let (books, replay) = read(&args.dir, args.within, args.tenant.map(TenantId))?;
+    let (books, replay, is_partial) = read(&args.dir, args.within, args.tenant.map(TenantId), lang)?;
     let names = trust::by_symbol(&agents);
     let unreadable: Vec<String> = replay.unreadable.iter().map(ToString::to_string).collect();
     if args.json {
@@ -66,6 +66,9 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
     if replay.unreadable_total > 0 {
         let parts = replay.unreadable_total;
         return Err(Failure::check(format!("{parts} part(s) of the log cannot be read, and were left out")));
+    }
+    if args.learn.is_some() && is_partial {
+        return Err(Failure::Input(anyhow!("--learn needs the log from its start; raise retain_gib")));
     }
     // What a log with holes says is no reason to trust anybody more, or less.
     for ai in &agents {
@@ -81,8 +84,10 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
     Ok(())
 }
 
-fn read(dir: &Path, within_s: u64, only: Option<TenantId>) -> Result<(Books, ReplayReport), Failure> {
-    Books::read(super::open_log(dir)?, within_s, only)
+fn read(dir: &Path, within_s: u64, only: Option<TenantId>, lang: Lang) -> Result<(Books, ReplayReport, bool), Failure> {
+    let mut books = Books::new(within_s, only);
+    super::replay_log(&super::open_log(dir)?, Keep::DecisionDigests, &mut books, lang)
+        .map(|(replay, is_partial)| (books, replay, is_partial))
         .with_context(|| format!("{} cannot be read as a log", dir.display()))
         .map_err(Failure::Input)
 }
@@ -92,7 +97,7 @@ fn read(dir: &Path, within_s: u64, only: Option<TenantId>) -> Result<(Books, Rep
 /// # Errors
 /// The log cannot be read, or does not know the tenant.
 pub fn of(dir: &Path, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> Result<(Value, String), Failure> {
-    let (books, _) = read(dir, WITHIN_S, Some(id))?;
+    let (books, ..) = read(dir, WITHIN_S, Some(id), lang)?;
     let tenant = books.tenants.get(&id).ok_or_else(|| Failure::Input(anyhow!("the log has no tenant {}", id.0)))?;
     Ok((json(tenant, id, names), told(tenant, id, names, lang)))
 }

@@ -19,13 +19,12 @@ use tidegate_model::policy::Policy;
 use tidegate_plan::compare::{Contender, Question, compare};
 use tidegate_plan::day::{Day, Facts, Held};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::twin::journal::replay_dir_before;
 use tidegate_sim::twin::{Keep, Recorded, Recorder};
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     let shown = args.journal.display();
-    let day =
-        Day::new(recorded(args)?, args.within).map_err(|error| Failure::Input(anyhow!("{shown} cannot be simulated: {error}")))?;
+    let day = Day::new(recorded(args, lang)?, args.within)
+        .map_err(|error| Failure::Input(anyhow!("{shown} cannot be simulated: {error}")))?;
     let name = lang.say("as recorded", "按记录").to_owned();
     let mut contenders = vec![contender(&day, name, &shown.to_string(), day.policy(), &encode(day.policy()))?];
     for path in &args.policies {
@@ -60,9 +59,9 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
 }
 
 /// The one tenant that is meant.
-fn recorded(args: &Replay) -> Result<Recorded, Failure> {
+fn recorded(args: &Replay, lang: Lang) -> Result<Recorded, Failure> {
     let mut recorder = Recorder::default();
-    let report = replay_dir_before(super::open_log(&args.journal)?, Keep::Contacts, &mut recorder)
+    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut recorder, lang)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     if report.unreadable_total > 0 {

@@ -1,4 +1,4 @@
-//! `tidegate replay`: a stopped node's log through the twin, from its first entry.
+//! `tidegate replay`: a stopped node's log through the twin, from its first entry or its oldest snapshot.
 //!
 //! The log itself carries digests at its hash entries; the twin computes its own, and the two must agree. With `--policy` it is
 //! no replay any more but a forecast ([`super::recorded`]).
@@ -10,13 +10,13 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use tidegate_core::ledger::exit_slugs;
-use tidegate_sim::twin::{Keep, journal};
+use tidegate_sim::twin::Keep;
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     if !args.policies.is_empty() {
         return recorded::run(args, lang);
     }
-    let report = journal::replay_dir(super::open_log(&args.journal)?, Keep::Contacts)
+    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut (), lang)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     let tenants: Vec<_> = report

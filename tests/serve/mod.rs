@@ -49,6 +49,7 @@ mod connections;
 mod damage;
 mod disk;
 mod erased;
+mod expired_log;
 mod explained;
 mod files;
 mod golden;

@@ -9,7 +9,7 @@ use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Output;
 use tidegate_model::{ClassName, Millis, TenantId, Timestamp};
 use tidegate_outcomes::{Book, EVIDENCE, KEPT_MAX, Machines, Report};
-use tidegate_sim::twin::{Keep, ReplayReport, Witness, journal};
+use tidegate_sim::twin::{Keep, Witness, journal};
 
 /// The default service level threshold, in seconds.
 pub const WITHIN_S: u64 = 20;
@@ -28,10 +28,8 @@ pub struct Tenant {
 }
 
 impl Books {
-    pub fn read(log: Log, within_s: u64, only: Option<TenantId>) -> anyhow::Result<(Self, ReplayReport)> {
-        let mut books = Self { within: Millis::from_secs(within_s), only, tenants: BTreeMap::new() };
-        let replay = journal::replay_dir_before(log, Keep::DecisionDigests, &mut books)?;
-        Ok((books, replay))
+    pub fn new(within_s: u64, only: Option<TenantId>) -> Self {
+        Self { within: Millis::from_secs(within_s), only, tenants: BTreeMap::new() }
     }
 }
 
@@ -51,7 +49,8 @@ impl Tenant {
 /// # Errors
 /// A log that cannot be read, or has holes: it is no reason to trust anybody more, or less.
 pub fn learnt(dir: &Path, tenants: impl Iterator<Item = TenantId>) -> anyhow::Result<Vec<Option<(Machines, Timestamp)>>> {
-    let (books, replay) = Books::read(Log::of(dir)?, WITHIN_S, None)?;
+    let mut books = Books::new(WITHIN_S, None);
+    let replay = journal::replay_dir_before(Log::of(dir)?, Keep::DecisionDigests, &mut books)?;
     anyhow::ensure!(replay.unreadable_total == 0, "{} part(s) of the log cannot be read", replay.unreadable_total);
     let of = |id: TenantId| books.tenants.get(&id).map(|tenant| (tenant.machines(), tenant.last));
     Ok(tenants.map(of).collect())

@@ -9,10 +9,12 @@ use anyhow::{Context, anyhow};
 use std::io;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
-use tidegate_journal::{Journal, Options, RealDisk, Record, Writer};
-use tidegate_model::{CellId, codec};
+use tidegate_journal::{Journal, Options, RealDisk, Record, SnapshotStore, Writer};
+use tidegate_model::{CellId, Seq, codec};
 use tidegate_replica::Stopped;
-use tidegate_sim::twin::journal::GROUP;
+use tidegate_router::cell::{SNAPSHOT_NAME, snapshot_tenants};
+use tidegate_sim::twin::journal::{GROUP, ReplayDirError, replay_dir_before, replay_dir_from};
+use tidegate_sim::twin::{Keep, ReplayReport, Witness};
 
 /// Bytes that are written out between two syncs.
 const BATCH_BYTES: usize = 8 << 20;
@@ -20,6 +22,8 @@ const BATCH_BYTES: usize = 8 << 20;
 /// A directory that holds a log as a node alone writes it.
 pub struct Log {
     path: PathBuf,
+    /// Where its snapshots are.
+    snapshots: PathBuf,
     _copy: Option<TempDir>,
     /// What the reader should be told.
     pub notes: Vec<String>,
@@ -46,15 +50,30 @@ impl Log {
         let shared = dir.join("cluster");
         let from = log_directory(if shared.is_dir() { &shared } else { dir })?;
         let is_shared = shared.is_dir() || dir.file_name().is_some_and(|name| name == "cluster");
+        let snapshots = if shared.is_dir() { data_dir::of(dir, cell).join("cluster") } else { dir.to_owned() };
         if !is_shared {
-            return Ok(Self { path: from.to_owned(), _copy: None, notes });
+            return Ok(Self { path: from.to_owned(), snapshots, _copy: None, notes });
         }
         let shown = dir.display();
         let disk = RealDisk::open(from).with_context(|| format!("{shown} cannot be opened; stop the node that uses it first"))?;
         let stopped = Stopped::open(disk).with_context(|| format!("{shown} cannot be read as a log"))?;
-        let Some(stopped) = stopped else { return Ok(Self { path: from.to_owned(), _copy: None, notes }) };
+        let Some(stopped) = stopped else { return Ok(Self { path: from.to_owned(), snapshots, _copy: None, notes }) };
         let copy = written_out(&stopped, cell, &mut notes).with_context(|| format!("{shown} cannot be read as a node's log"))?;
-        Ok(Self { path: copy.path().to_owned(), _copy: Some(copy), notes })
+        Ok(Self { path: copy.path().to_owned(), snapshots, _copy: Some(copy), notes })
+    }
+
+    /// Replays it from its first entry or, once that has expired, from the oldest intact snapshot. Then it also returns the last
+    /// entry that the snapshot covers.
+    pub fn replay(&self, keep: Keep, witness: &mut dyn Witness) -> anyhow::Result<(ReplayReport, Option<Seq>)> {
+        let first = match replay_dir_before(&self.path, keep, witness) {
+            Err(ReplayDirError::Purged { first }) => first,
+            whole => return Ok((whole?, None)),
+        };
+        let store = SnapshotStore::new(RealDisk::beside(&self.snapshots)?);
+        let mut usable = store.list()?.into_iter().rev().filter(|id| id.name == SNAPSHOT_NAME && id.sequence + 1 >= first.0);
+        let start = usable.find_map(|id| Some((Seq(id.sequence), snapshot_tenants(&store.load(&id).ok()?.1).ok()?)));
+        let (seq, tenants) = start.ok_or(ReplayDirError::Purged { first })?;
+        Ok((replay_dir_from(&self.path, (seq, tenants), keep, witness)?, Some(seq)))
     }
 }
 

@@ -68,7 +68,7 @@ impl Follower {
         Some(Self::of(Tenant::created_by(first.tenant, &first.input, guard.unwrap_or(CATCHING))?, keep))
     }
 
-    fn of(tenant: Tenant, keep: Keep) -> Self {
+    pub(super) fn of(tenant: Tenant, keep: Keep) -> Self {
         Self { tenant, keep, decision_digests: Vec::new(), contacts: Vec::new(), decisions: Vec::new(), inputs: 0 }
     }
 

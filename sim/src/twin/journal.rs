@@ -1,6 +1,6 @@
 //! A stopped node's journal, replayed from its first entry.
 //!
-//! Snapshots are ignored: what the twin shows is what the log alone says, so an equal digest also proves the snapshots that the
+//! Snapshots are not read here: what the twin shows is what the log alone says, so an equal digest also proves the snapshots that the
 //! node restarted from. The directory is opened read-only (its lock is taken, so a running node is refused by name); damage
 //! becomes named holes in the report. It refuses to know the node's configuration: nothing in it may change a decision.
 
@@ -9,6 +9,7 @@ use super::recorded::Witness;
 use super::replay::{Replay, ReplayReport, Unreadable};
 use std::io;
 use std::path::{Path, PathBuf};
+use tidegate_core::Tenant;
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, Position, RealDisk, ScanError, ScanStep, Verify};
 use tidegate_model::Seq;
 
@@ -61,12 +62,25 @@ pub fn replay_dir(path: impl AsRef<Path>, keep: Keep) -> Result<ReplayReport, Re
 /// # Errors
 /// As [`replay_dir`].
 pub fn replay_dir_before(path: impl AsRef<Path>, keep: Keep, witness: &mut dyn Witness) -> Result<ReplayReport, ReplayDirError> {
-    let path = path.as_ref();
+    replay_dir_from(path.as_ref(), (Seq(0), Vec::new()), keep, witness)
+}
+
+/// As [`replay_dir_before`], from machines as they stood after an entry.
+///
+/// # Errors
+/// As [`replay_dir`].
+#[doc(hidden)]
+pub fn replay_dir_from(
+    path: &Path,
+    start: (Seq, Vec<Tenant>),
+    keep: Keep,
+    witness: &mut dyn Witness,
+) -> Result<ReplayReport, ReplayDirError> {
     if !path.is_dir() {
         return Err(ReplayDirError::NotThere { path: path.to_owned() });
     }
     let disk = RealDisk::open(path).map_err(|source| ReplayDirError::Directory { path: path.to_owned(), source })?;
-    replay(disk, keep, witness)
+    replay(disk, start, keep, witness)
 }
 
 /// Replays a journal on any disk, read-only.
@@ -74,16 +88,22 @@ pub fn replay_dir_before(path: impl AsRef<Path>, keep: Keep, witness: &mut dyn W
 /// # Errors
 /// As [`replay_dir`].
 pub fn replay_disk<D: Disk>(disk: D, keep: Keep) -> Result<ReplayReport, ReplayDirError> {
-    replay(disk, keep, &mut ())
+    replay(disk, (Seq(0), Vec::new()), keep, &mut ())
 }
 
-fn replay<D: Disk>(disk: D, keep: Keep, witness: &mut dyn Witness) -> Result<ReplayReport, ReplayDirError> {
+fn replay<D: Disk>(
+    disk: D,
+    (start, tenants): (Seq, Vec<Tenant>),
+    keep: Keep,
+    witness: &mut dyn Witness,
+) -> Result<ReplayReport, ReplayDirError> {
     // The scan checks every frame that it reads, so the opening need not.
     let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Tail, ..Options::default() };
     let (journal, _) = Journal::open(disk, options)?;
     let mut scan = journal.scan(Position::START);
     let mut replay = Replay::new(keep);
-    let mut last = Seq(0);
+    replay.restore(start, tenants, witness);
+    let mut last = start;
     let mut after_damage = false;
     while let Some(step) = scan.step()? {
         match step {
@@ -91,7 +111,7 @@ fn replay<D: Disk>(disk: D, keep: Keep, witness: &mut dyn Witness) -> Result<Rep
                 after_damage = true;
                 replay.name(Unreadable::Damaged { hole: hole.to_string() });
             }
-            ScanStep::Entry(entry) if entry.group != GROUP => {}
+            ScanStep::Entry(entry) if entry.group != GROUP || (last == start && entry.index <= start.0) => {}
             ScanStep::Entry(entry) => {
                 let found = Seq(entry.index);
                 if last == Seq(0) && found > Seq(1) && !after_damage {

@@ -10,8 +10,9 @@ use super::follow::{Follower, Keep, TenantReport};
 use super::recorded::Witness;
 use std::collections::BTreeMap;
 use std::fmt;
-use tidegate_core::Guard;
-use tidegate_model::codec::{self, CodecError};
+use tidegate_core::{Guard, Tenant};
+use tidegate_model::codec::{self, CodecError, Entry};
+use tidegate_model::input::Input;
 use tidegate_model::output::{Moved, Output};
 use tidegate_model::{Seq, TenantId};
 
@@ -114,6 +115,15 @@ impl Replay {
     #[must_use]
     pub fn guarded(self, guard: Guard) -> Self {
         Self { guard: Some(guard), ..self }
+    }
+
+    /// Starts from machines as they stood after the entry `seq`, and tells the witness their policies, accounts and agents.
+    pub(super) fn restore(&mut self, seq: Seq, tenants: Vec<Tenant>, witness: &mut dyn Witness) {
+        self.last = seq;
+        for tenant in tenants {
+            super::arrival::retell(&tenant, &Entry { seq, at: tenant.now(), tenant: tenant.id(), input: Input::Tick }, witness);
+            self.machines.insert(tenant.id(), Follower::of(tenant, self.keep));
+        }
     }
 
     /// Replays all of a log. O(entries).

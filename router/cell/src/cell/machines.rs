@@ -113,6 +113,10 @@ impl Machines {
         self.tenants.insert(tenant.id(), tenant);
     }
 
+    pub(crate) fn into_tenants(self) -> Vec<Tenant> {
+        self.tenants.into_values().collect()
+    }
+
     /// A tenant's machine.
     #[must_use]
     pub fn get(&self, tenant: TenantId) -> Option<&Tenant> {

@@ -85,7 +85,9 @@ pub use start::{Cell, StartError};
 pub use tap::{EntryTap, Passage, PassageTap, TapError};
 
 #[doc(hidden)]
-pub use snapshots::{HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place};
+pub use snapshots::{
+    HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place, tenants as snapshot_tenants,
+};
 #[doc(hidden)]
 pub use {park::Parker, start::entropy, tidegate_journal::chain};
 

@@ -127,6 +127,11 @@ pub(crate) fn read_tenant(bytes: &[u8], only: TenantId, guard: Guard) -> Result<
     Ok((last, None))
 }
 
+/// The machines in a snapshot, for a replay outside a cell.
+pub fn tenants(bytes: &[u8]) -> Result<Vec<Tenant>, StateError> {
+    Ok(read_state(bytes, Machines::guard())?.machines.into_tenants())
+}
+
 /// What a snapshot says first.
 struct Head {
     node: NodeId,
