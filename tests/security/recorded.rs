@@ -98,10 +98,12 @@ fn every_act_is_recorded_before_and_after_and_the_chain_holds() {
     std::fs::write(&file, joined(&lines[..lines.len() - 1])).expect("written");
     verify(dir.path(), &[]).ends(0, &[]);
     verify(dir.path(), &["--head", &head]).ends(1, &["was truncated"]);
-    // Nobody without the node's secret mends it, and a node does not write on a broken chain.
+    // Nobody without the node's secret mends it, and neither does a node that goes on after it.
     std::fs::write(&file, text.replacen("\"agent.write\"", "\"agent.wrote\"", 1)).expect("written");
-    tidegate(["serve", "--listen", "127.0.0.1:0", "--dir", dir.path().to_str().expect("UTF-8")])
-        .ends(1, &["the audit", "is broken"]);
+    let node = unhurried(dir.path()).start();
+    node.says("audit-000001.ndjson is damaged");
+    node.terminate();
+    verify(dir.path(), &[]).ends(1, &["audit-000001.ndjson:1:"]);
     tidegate(["audit", "verify", "/nonexistent"]).ends(3, &["has no audit log"]);
     verify(dir.path(), &["--head", "12"]).ends(2, &["NUMBER:HASH"]);
 }
