@@ -26,7 +26,7 @@ const MORE: &str = "[[tenant.inbox]]\nname = 'vip'\naccount = 2\n\
                     [[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\n\
                     smtp.listen = '127.0.0.1:0'\nsend.directory = 'sent'\n\
                     [[tenant]]\nid = 2\npolicy = 'policy.toml'\n[[tenant.inbox]]\nname = 'quiet'\naccount = 3\n\
-                    [admission]\nruntime_delay_ms = 1\nmin_per_second = 1\n";
+                    [admission]\nruntime_delay_ms = 14\ninput_delay_ms = 10000\nmin_per_second = 1\n";
 
 /// A server with all four channels and a second tenant, on a runtime with one thread.
 struct Shop {
@@ -55,11 +55,12 @@ impl Shop {
         metric(&Answer::of(&self.address(), "GET", "/metrics", Site::ADMIN, "", "").text, &format!("tidegate_admission_{name}"))
     }
 
-    /// Keeps the runtime late until the task is aborted.
+    /// Keeps the runtime late until the task is aborted. Each turn is just over the configured limit, which must itself be well above
+    /// the few milliseconds that a busy machine adds; otherwise the node never recovers.
     fn hog(&self) -> JoinHandle<()> {
         let hog = self.runtime.spawn(async {
             loop {
-                std::thread::park_timeout(Duration::from_millis(3));
+                std::thread::park_timeout(Duration::from_millis(15));
                 tokio::task::yield_now().await;
             }
         });
