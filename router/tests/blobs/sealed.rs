@@ -356,18 +356,29 @@ fn creating_and_converting_key_files_survive_a_power_cut_at_any_step() {
 }
 
 #[test]
-fn what_the_log_has_let_go_of_needs_no_key_after_two_days() {
+fn an_old_key_goes_only_when_it_is_expired_and_not_in_use() {
     let (disk, hand) = (FaultyDisk::new(seed()), Hand::new());
     let (keys, _) = open(&disk, &hand);
-    let texts: Vec<_> = (1..=3).map(|conversation| says(&keys, conversation, 0, 1)).collect();
-    let is_known = |_: TenantId, conversation: ConversationId| conversation.0 == 2;
-    keys.begin(&[], &is_known);
-    assert_eq!(keys.len(), 3, "a file may have been brought a moment ago");
+    let texts: Vec<_> = (1..=3).map(|conversation| says(&keys, conversation, 50, 1)).collect();
+    keys.settle().expect("durable");
     hand.pass(49 * super::HOUR);
     let young = says(&keys, 4, 0, 1);
-    keys.begin(&[], &is_known);
+    keys.begin(&[], &|_, _| false);
+    assert_eq!(keys.len(), 4, "a start destroys nothing");
+    let old = |after, max| keys.made_before(TENANT, hand.clock()(), ConversationId(after), max);
+    assert_eq!([old(0, 2), old(2, 2)], [vec![ConversationId(1), ConversationId(2)], vec![ConversationId(3)]]);
+
+    let (reports, reported) = sync_channel(2);
+    let (reader, text, slots, before) = (keys.clone(), texts[0].clone(), disk.clone(), contents(&disk, "keys-0000"));
+    keys.on_destroy(Arc::new(move |tenant, conversations| {
+        let is_written = contents(&slots, "keys-0000")[..128] != before[..128];
+        reports.send((tenant, conversations.to_vec(), reader.text(&text), is_written)).unwrap();
+    }));
+    says(&keys, 2, 50, 2);
+    assert_eq!(keys.expire(TENANT, &[1, 2, 9].map(ConversationId)).expect("expired"), [ConversationId(1)]);
+    assert_eq!(reported.try_iter().collect::<Vec<_>>(), [(TENANT, vec![ConversationId(1)], None, false)]);
     let readable: Vec<_> = texts.iter().chain([&young]).map(|text| keys.text(text).is_some()).collect();
-    assert_eq!(readable, [false, true, false, true]);
+    assert_eq!(readable, [false, true, true, true]);
 }
 
 #[test]

@@ -217,6 +217,45 @@ impl Cluster {
         self.bury(tenant, customer, conversation, again).await.unwrap_or(Told::No)
     }
 
+    /// Destroys the keys of up to [`AT_ONCE`] conversations on every node, except those in use, and removes their files. Returns how
+    /// many keys were destroyed.
+    ///
+    /// # Errors
+    /// [`EraseError::NoMajority`].
+    pub async fn expire(&self, tenant: TenantId, conversations: &[ConversationId]) -> Result<u64, EraseError> {
+        let until = Instant::now() + ERASE_PATIENCE;
+        loop {
+            let told = match self.inner.group.status().leader.filter(|leader| *leader != self.inner.me) {
+                Some(leader) => self.ask_depot(leader, &Asked::Expire(tenant, conversations.to_vec()), ERASE_ANSWER).await,
+                None => self.expire_as_leader(tenant, conversations).await.map(Told::Erased),
+            };
+            if let Some(Told::Erased(expired)) = told {
+                return Ok(expired.len() as u64);
+            }
+            if Instant::now() > until {
+                return Err(EraseError::NoMajority);
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    pub(crate) async fn expire_as_leader(&self, tenant: TenantId, conversations: &[ConversationId]) -> Option<Vec<ConversationId>> {
+        // A customer who returns from here on waits for this turn, and then gets a new key.
+        let _turn = self.inner.depot.settling.turn.lock().await;
+        let term = self.reign()?.0;
+        let names: Vec<_> = conversations.iter().map(|conversation| Name { tenant, of: conversation.0 }).collect();
+        let mut found = self.gather(Kind::Keys, term, names.clone()).await?;
+        // Every node is asked: uploads, and the inputs of a tenant that has moved, are sealed on other nodes.
+        for told in self.ask_all(Asked::Retire(term, names), true).await? {
+            let Told::InUse(names) = told else { return None };
+            found.retain(|name, _| !names.contains(name));
+        }
+        let graves: Vec<_> = found.values().filter(|key| !key.version.is_grave).map(|key| Keys::grave(key, term)).collect();
+        let expired = graves.iter().map(|grave| ConversationId(grave.name.of)).collect();
+        self.write_all(Kind::Keys, term, graves, true).await?;
+        Some(expired)
+    }
+
     async fn bury(&self, tenant: TenantId, customer: CustomerId, conversation: ConversationId, again: bool) -> Option<Told> {
         self.inner.depot.keys()?;
         let _turn = self.inner.depot.settling.turn.lock().await;

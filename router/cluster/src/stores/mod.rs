@@ -90,6 +90,10 @@ pub(crate) enum Asked {
     Tell(Vec<Object>),
     /// As `Lend`, for whoever leads the cell that the tenant has moved to; with the customer, when he is known.
     Settle(TenantId, ConversationId, CustomerId),
+    /// The leader destroys the keys of these conversations, except those in use.
+    Expire(TenantId, Vec<ConversationId>),
+    /// The leader of a term is about to expire these keys: stop sealing under them, and name those in use.
+    Retire(u64, Vec<Name>),
 }
 
 /// What it is answered.
@@ -105,6 +109,8 @@ pub(crate) enum Told {
     Erased(Vec<ConversationId>),
     Unknown,
     File(files::Told),
+    /// The keys that must not expire now.
+    InUse(Vec<Name>),
 }
 
 /// A node's part of it.
@@ -384,7 +390,11 @@ impl Cluster {
                 Told::Buckets(count, objects)
             }
             Asked::File(asked) => self.tell_of_file(asked).map_or(Told::No, Told::File),
-            Asked::Erase(..) | Asked::Lend(..) | Asked::Settle(..) => return Err(Refused::Unknown),
+            Asked::Retire(term, names) => {
+                let (keys, _gate) = (depot.keys().ok_or(Refused::Busy)?, gate());
+                if is_now(term) { Told::InUse(keys.retire(&names)) } else { Told::No }
+            }
+            Asked::Erase(..) | Asked::Expire(..) | Asked::Lend(..) | Asked::Settle(..) => return Err(Refused::Unknown),
         })
     }
 }
@@ -393,7 +403,10 @@ impl Cluster {
 fn check(asked: &Asked) -> Result<(), Refused> {
     let longest = |objects: &[Object]| objects.iter().map(|object| object.body.len()).max().unwrap_or(0);
     let lengths = match asked {
-        Asked::Newest(_, _, names) | Asked::Look(_, names) => [("names", names.len(), AT_ONCE), ("", 0, 0)],
+        Asked::Newest(_, _, names) | Asked::Look(_, names) | Asked::Retire(_, names) => {
+            [("names", names.len(), AT_ONCE), ("", 0, 0)]
+        }
+        Asked::Expire(_, conversations) => [("conversations", conversations.len(), AT_ONCE), ("", 0, 0)],
         Asked::Keep(kind, _, objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())],
         Asked::Tell(objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), Kind::Tokens.body_bytes_max())],
         Asked::Buckets(_, wanted) => [("buckets", wanted.len(), BUCKETS), ("", 0, 0)],
@@ -442,6 +455,10 @@ impl Service for Keeper {
             let told = match unpacked(&request.body)? {
                 Asked::Erase(tenant, customer, conversation, again) => {
                     cluster.erase_for(tenant, customer, conversation, again).await
+                }
+                Asked::Expire(tenant, conversations) => {
+                    check(&Asked::Expire(tenant, conversations.clone()))?;
+                    cluster.expire_as_leader(tenant, &conversations).await.map_or(Told::No, Told::Erased)
                 }
                 Asked::Lend(tenant, conversation) => cluster.lend_key(tenant, conversation, CustomerId::NONE).await,
                 Asked::Settle(tenant, conversation, customer) => cluster.lend_key(tenant, conversation, customer).await,

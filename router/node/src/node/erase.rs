@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::port::PortError;
 use tidegate_store::keys::{EraseError, Keys, Whom};
+use tidegate_store::replicated::AT_ONCE;
 
 /// Who was erased.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,6 +38,50 @@ impl NodeHandle {
     /// [`EraseError`]; [`EraseError::Unknown`] on a node without keys, too.
     pub async fn erase(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
         self.beside(self.atlas().and_then(|atlas| atlas.home(tenant))).erase_at_home(tenant, whom, with_linked).await
+    }
+
+    /// Destroys the keys of exactly these conversations, on every node, and removes their files. Skips a conversation that the tenant's
+    /// machine still holds or whose key was just used. Returns how many keys were destroyed.
+    ///
+    /// # Errors
+    /// [`EraseError::Disk`] or [`EraseError::NoMajority`]; some of the keys may be destroyed then.
+    pub async fn expire_keys(&self, tenant: TenantId, conversations: Vec<ConversationId>) -> Result<u64, EraseError> {
+        let home = self.beside(self.atlas().and_then(|atlas| atlas.home(tenant)));
+        let Some(keys) = home.keys() else { return Ok(0) };
+        let mut expired = 0;
+        for batch in conversations.chunks(AT_ONCE) {
+            let all = batch.to_vec();
+            let idle = self.query(tenant, |machine| all.into_iter().filter(|id| machine.transcript_head(*id).is_none()).collect());
+            let idle: Vec<_> = match idle.await {
+                Ok(idle) => idle,
+                // A tenant without a machine has no open conversation.
+                Err(PortError::Unknown) => batch.to_vec(),
+                Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
+                Err(_) => return Err(going_down()),
+            };
+            expired += match home.cluster() {
+                _ if idle.is_empty() => 0,
+                Some(cluster) => cluster.expire(tenant, &idle).await?,
+                None => home.expire_locally(tenant, idle, keys.clone()).await?,
+            };
+        }
+        Ok(expired)
+    }
+
+    /// The keys go before the files here: only destroying a key decides whether its customer came back in time.
+    async fn expire_locally(&self, tenant: TenantId, idle: Vec<ConversationId>, keys: Keys) -> Result<u64, EraseError> {
+        let expire = move || {
+            let mut expired = keys.expire(tenant, &idle)?;
+            let count = expired.len() as u64;
+            // A customer who already has a new key may be uploading under it.
+            expired.retain(|id| keys.threads_of(tenant, Whom::Conversation(*id)).is_empty());
+            Ok((count, expired))
+        };
+        let (count, expired) = self.inner.runtime.spawn_blocking(expire).await.unwrap_or_else(|_| Err(going_down()))?;
+        if let Some(forget) = self.inner.forget_files.get().filter(|_| !expired.is_empty()) {
+            forget(tenant, expired).await.map_err(EraseError::Disk)?;
+        }
+        Ok(count)
     }
 
     async fn erase_at_home(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {

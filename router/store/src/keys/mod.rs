@@ -13,11 +13,13 @@
 //!
 //! Drive it: [`Keys::open`], [`Keys::erase`]. It refuses to know the log, tokens and who may erase whom.
 
+mod expiry;
 mod form;
 mod listing;
 mod shared;
 mod slots;
 
+pub use expiry::DestroyHook;
 pub use form::{MARK, OVERHEAD};
 pub use listing::Listing;
 pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
@@ -34,8 +36,8 @@ use parking_lot::{Mutex, RwLock};
 use slots::{Held, SLOT_BYTES as BYTES, Slot, Slots};
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use tidegate_cell::cell::{LogError, Sealer};
 use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
@@ -52,8 +54,6 @@ pub const KEYS_MAX: u32 = 1 << 22;
 const SLOTS: u32 = KEYS_MAX - 1;
 /// How begins a file's name that is sealed: no name that people give holds this character.
 const NAME_MARK: char = '\u{1}';
-/// For so long a key stays that nothing in the log needs: what was uploaded may be named yet.
-const UNNEEDED_MS: u64 = 48 * 3_600_000;
 /// Claims that are over and still known: their seats may say something again.
 const RELEASED_KEPT: usize = 1 << 16;
 /// What somebody new is told while there is no room for his key.
@@ -86,6 +86,7 @@ struct Inner {
     has_failed: AtomicBool,
     /// What only a node among others has.
     shared: Option<shared::Shared>,
+    on_destroy: OnceLock<DestroyHook>,
 }
 
 #[derive(Default)]
@@ -101,6 +102,8 @@ struct Book {
     /// Where keys are that nodes have in common, by what texts name.
     bases: HashMap<u64, u32>,
     digests: Digests,
+    /// Until when each key that was used cannot expire.
+    in_use: Mutex<HashMap<(TenantId, ConversationId), u64>>,
 }
 
 #[derive(Default)]
@@ -156,6 +159,16 @@ enum Unsealed {
 impl Book {
     fn held(&self, slot: u32) -> Option<&Held> {
         self.slots.get(slot as usize)?.as_ref()
+    }
+
+    fn hold(&self, held: &Held, until_ms: u64) {
+        let mut in_use = self.in_use.lock();
+        let until = in_use.entry((held.tenant, held.conversation)).or_default();
+        *until = until_ms.max(*until);
+    }
+
+    fn is_in_use(&self, held: &Held, now_ms: u64) -> bool {
+        self.in_use.lock().get(&(held.tenant, held.conversation)).is_some_and(|until| now_ms < *until)
     }
 
     fn place(&mut self) -> Option<u32> {
@@ -230,6 +243,7 @@ impl Keys {
             is_dirty: AtomicBool::new(false),
             has_failed: AtomicBool::new(false),
             shared,
+            on_destroy: OnceLock::new(),
         };
         Ok((Self { inner: Arc::new(inner) }, found))
     }
@@ -253,16 +267,24 @@ impl Keys {
     }
 
     /// The key of a thread, drawn when there is none; it is durable once [`Self::settle`] returned.
-    fn key(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Result<(KeyId, Secret), PortError> {
+    fn key(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        customer: CustomerId,
+        hold_ms: u64,
+    ) -> Result<(KeyId, Secret), PortError> {
         if let Some(shared) = &self.inner.shared {
             return self.settled_key(shared, tenant, conversation);
         }
         let thread = (tenant, conversation);
+        let until_ms = (self.inner.clock)().saturating_add(hold_ms);
         let told = |slot: u32, held: &Held| (KeyId { slot: slot | self.inner.mark, draw: held.draw }, held.secret);
         {
             let book = self.inner.book.read();
             let known = book.threads.get(&thread).and_then(|slot| Some((*slot, book.held(*slot)?)));
             if let Some((slot, held)) = known.filter(|(_, held)| customer.is_none() || held.customer == customer) {
+                book.hold(held, until_ms);
                 return Ok(told(slot, held));
             }
         }
@@ -285,6 +307,7 @@ impl Keys {
             held.customer = customer;
         }
         let key = told(slot, held);
+        book.hold(&new, until_ms);
         book.threads.insert(thread, slot);
         book.dirty.push(slot);
         self.inner.is_dirty.store(true, Ordering::Release);
@@ -337,7 +360,7 @@ impl Keys {
         if threads.is_empty() {
             return Err(EraseError::Unknown);
         }
-        self.destroy(|held| held.tenant == tenant && (held.conversation.is_none() || threads.contains(&held.conversation)))?;
+        self.destroy(|_, held| held.tenant == tenant && (held.conversation.is_none() || threads.contains(&held.conversation)))?;
         Ok(threads)
     }
 
@@ -367,28 +390,29 @@ impl Keys {
         book.slots.iter().flatten().filter(is_his).map(|held| held.conversation).collect()
     }
 
-    fn destroy(&self, is_gone: impl Fn(&Held) -> bool) -> Result<u64, EraseError> {
+    fn destroy(&self, is_gone: impl Fn(&Book, &Held) -> bool) -> Result<Vec<ConversationId>, EraseError> {
         // Whoever writes slots has written them by now, and the next one takes from the book what is left.
         let mut files = self.inner.files.lock();
-        let gone: Vec<u32> = {
-            let book = self.inner.book.read();
-            let gone = (0..).zip(&book.slots).filter(|(_, held)| held.as_ref().is_some_and(&is_gone));
-            gone.map(|(slot, _)| slot).collect()
-        };
+        let (mut gone, mut threads) = (Vec::new(), Vec::new());
         {
-            // Only here are keys taken away, and one at a time: these are still theirs.
             let mut book = self.inner.book.write();
-            for slot in &gone {
-                if let Some(held) = book.slots[*slot as usize].take() {
-                    book.threads.remove(&(held.tenant, held.conversation));
-                    book.destroyed.insert(*slot);
+            for slot in 0..book.slots.len() as u32 {
+                if let Some(held) = book.held(slot).filter(|held| is_gone(&book, held)).copied() {
+                    let thread = (held.tenant, held.conversation);
+                    book.slots[slot as usize] = None;
+                    book.threads.remove(&thread);
+                    book.in_use.get_mut().remove(&thread);
+                    book.destroyed.insert(slot);
+                    gone.push(slot);
+                    threads.push(thread);
                 }
             }
         }
+        self.report_destroyed(threads.clone());
         let records: Vec<_> = gone.iter().map(|slot| (*slot, slots::DESTROYED)).collect();
         self.write(&mut **files, &records).map_err(EraseError::Disk)?;
         self.inner.book.write().free.extend(&gone);
-        Ok(gone.len() as u64)
+        Ok(threads.into_iter().map(|thread| thread.1).collect())
     }
 
     fn unseal(&self, bytes: &[u8]) -> Unsealed {
@@ -429,7 +453,11 @@ impl Keys {
 
     /// The key of a thread for a file of its own and for that file's record.
     fn file_key(&self, tenant: TenantId, conversation: ConversationId) -> Result<(KeyId, Secret), PortError> {
-        if self.is_shared() { self.lent_key(tenant, conversation) } else { self.key(tenant, conversation, CustomerId::NONE) }
+        if self.is_shared() {
+            self.lent_key(tenant, conversation)
+        } else {
+            self.key(tenant, conversation, CustomerId::NONE, expiry::UPLOAD_HOLD_MS)
+        }
     }
 
     /// The name of a file, sealed as text.
@@ -544,7 +572,7 @@ impl Keys {
 impl Sealer for Keys {
     fn seal(&self, tenant: TenantId, input: &Input<'_>, entry: &mut Vec<u8>) -> Result<(), PortError> {
         let Some(Said { thread, id, words }) = self.said(tenant, input) else { return Ok(()) };
-        let (key, secret) = self.key(tenant, thread.0, thread.1)?;
+        let (key, secret) = self.key(tenant, thread.0, thread.1, expiry::INPUT_HOLD_MS)?;
         match words {
             Words::Text(text) => {
                 entry.truncate(entry.len() - text.len());
@@ -632,25 +660,14 @@ impl Sealer for Keys {
         }
     }
 
-    fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], is_known: &dyn Fn(TenantId, ConversationId) -> bool) {
+    fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], _: &dyn Fn(TenantId, ConversationId) -> bool) {
         self.inner
             .claims
             .lock()
             .known
             .extend(claims.iter().map(|(tenant, claim, conversation)| ((*tenant, *claim), *conversation)));
-        if self.inner.shared.is_some() {
-            // Converts key files of the first format; a failure is logged there.
-            let _converted = self.write(&mut **self.inner.files.lock(), &[]);
-            // What this node's log has let go of another one's may still need.
-            return;
-        }
-        let before = (self.inner.clock)().saturating_sub(UNNEEDED_MS);
-        // What the log has let go of needs no key, and its room is wanted.
-        match self.destroy(|held| held.made_ms < before && !is_known(held.tenant, held.conversation)) {
-            Ok(0) => {}
-            Ok(keys) => tracing::info!(keys, "destroyed the keys of expired conversations"),
-            Err(error) => tracing::error!(%error, "unused keys could not be destroyed"),
-        }
+        // Converts key files of the first format; a failure is logged there.
+        let _converted = self.write(&mut **self.inner.files.lock(), &[]);
     }
 }
 

@@ -5,6 +5,7 @@
 //! only under a key of which he knows in his own term that a majority has it on the disk (`settled`). A grave holds a base and no key. It
 //! refuses to know other nodes: `tidegate_cluster` asks them.
 
+use super::expiry::{INPUT_HOLD_MS, UPLOAD_HOLD_MS};
 use super::form::{KeyId, Sealed, Secret};
 use super::slots::{self, Held};
 use super::{Book, Clock, FULL_AGAIN, Found, KEYS_MAX, Keys, KeysError, NAME_MARK, Unsealed};
@@ -86,7 +87,7 @@ pub(crate) fn name(tenant: TenantId, conversation: ConversationId) -> Name {
 }
 
 impl Held {
-    fn is_grave(&self) -> bool {
+    pub(super) fn is_grave(&self) -> bool {
         self.shared.is_some_and(|mark| mark.version.is_grave)
     }
 
@@ -172,6 +173,7 @@ impl Keys {
         let mark = held.and_then(|held| held.shared).filter(|mark| mark.is_settled(term));
         // Whoever asks again has it settled first.
         let (Some(held), Some(mark)) = (held, mark) else { return Err(PortError::AskAgain { leader: None }) };
+        book.hold(held, (self.inner.clock)().saturating_add(INPUT_HOLD_MS));
         Ok((mark.key(), held.secret))
     }
 
@@ -179,6 +181,7 @@ impl Keys {
     pub(in crate::keys) fn lent_key(&self, tenant: TenantId, conversation: ConversationId) -> Result<(KeyId, Secret), PortError> {
         let book = self.inner.book.read();
         let held = book.named(&name(tenant, conversation)).map(|(_, held)| held).filter(|held| !held.is_grave());
+        held.inspect(|held| book.hold(held, (self.inner.clock)().saturating_add(UPLOAD_HOLD_MS)));
         let living = held.and_then(|held| Some((held.shared?, held.secret)));
         let (mark, secret) = living.ok_or(PortError::AskAgain { leader: None })?;
         Ok((mark.key(), secret))
@@ -310,6 +313,23 @@ impl Keys {
         }
     }
 
+    /// Prepares the expiry of keys, and returns the names of those that are in use here. This node seals no input under the others
+    /// until they are settled again.
+    pub fn retire(&self, names: &[Name]) -> Vec<Name> {
+        let now = (self.inner.clock)();
+        let mut book = self.inner.book.write();
+        let mut in_use = Vec::new();
+        for name in names {
+            let Some((slot, held)) = book.named(name) else { continue };
+            if book.is_in_use(held, now) {
+                in_use.push(*name);
+            } else if let Some(mark) = book.slots[slot as usize].as_mut().and_then(|held| held.shared.as_mut()) {
+                mark.settled = 0;
+            }
+        }
+        in_use
+    }
+
     /// Every other node was asked for the key of a thread, and none has it.
     pub fn is_lost(&self, tenant: TenantId, conversation: ConversationId) {
         if let Some(shared) = &self.inner.shared {
@@ -341,7 +361,7 @@ impl Shelf for Keys {
         let no_key = || io::Error::new(io::ErrorKind::InvalidData, "a replicated object is not a valid key");
         let new = objects.iter().map(|object| Held::of(object).ok_or_else(no_key)).collect::<io::Result<Vec<_>>>()?;
         let mut files = self.inner.files.lock();
-        let mut written = Vec::new();
+        let (mut written, mut destroyed) = (Vec::new(), Vec::new());
         let mut is_full = false;
         {
             let mut book = self.inner.book.write();
@@ -360,6 +380,11 @@ impl Shelf for Keys {
                 };
                 if let Some((_, held)) = &old {
                     book.forget(held);
+                    if !held.is_grave()
+                        && (new.is_grave() || held.shared.is_some_and(|mark| mark.version.generation < object.version.generation))
+                    {
+                        destroyed.push((held.tenant, held.conversation));
+                    }
                 }
                 book.note(slot, &new);
                 book.threads.insert((new.tenant, new.conversation), slot);
@@ -367,6 +392,7 @@ impl Shelf for Keys {
                 written.push((slot, slots::encode(&new, slot, &self.inner.wrap)));
             }
         }
+        self.report_destroyed(destroyed);
         // Also when all of it was here already: whoever wrote that may have failed.
         self.write(&mut **files, &written)?;
         if is_full { Err(io::Error::new(io::ErrorKind::StorageFull, "the key store is full")) } else { Ok(()) }

@@ -1,0 +1,54 @@
+//! Retention: finding old keys, and destroying them without harming a customer who has just returned.
+
+use super::{EraseError, Keys};
+use std::sync::Arc;
+use tidegate_model::ids::{ConversationId, TenantId};
+
+/// How long a key cannot expire after it sealed an input. The tenant's machine holds the conversation by then.
+pub(super) const INPUT_HOLD_MS: u64 = 10_000;
+/// The same after it sealed an upload, which a message names only later.
+pub(super) const UPLOAD_HOLD_MS: u64 = 3_600_000;
+
+/// Receives the conversations of a tenant whose keys are being destroyed; see [`Keys::on_destroy`].
+pub type DestroyHook = Arc<dyn Fn(TenantId, &[ConversationId]) + Send + Sync>;
+
+impl Keys {
+    /// Sets the hook that runs whenever keys are destroyed on this node: by erasure, by retention or by another node. Only the first
+    /// call has an effect.
+    ///
+    /// The hook runs after the keys have become unreadable and before their destruction is written to disk. It may block and may read
+    /// keys. No key is written until it returns, so it must not wait for a new input to be logged.
+    pub fn on_destroy(&self, hook: DestroyHook) {
+        let _first = self.inner.on_destroy.set(hook).is_ok();
+    }
+
+    pub(super) fn report_destroyed(&self, mut threads: Vec<(TenantId, ConversationId)>) {
+        let Some(hook) = self.inner.on_destroy.get() else { return };
+        threads.retain(|(_, conversation)| !conversation.is_none());
+        threads.sort_unstable();
+        for of_tenant in threads.chunk_by(|one, next| one.0 == next.0) {
+            hook(of_tenant[0].0, &of_tenant.iter().map(|thread| thread.1).collect::<Vec<_>>());
+        }
+    }
+
+    /// Up to `max` conversations greater than `after`, in ascending order, whose live key was created before a wall-clock time. Blocking.
+    #[must_use]
+    pub fn made_before(&self, tenant: TenantId, before_ms: u64, after: ConversationId, max: usize) -> Vec<ConversationId> {
+        let book = self.inner.book.read();
+        let old = book.slots.iter().flatten().filter(|held| held.tenant == tenant && held.made_ms < before_ms && !held.is_grave());
+        let mut found: Vec<_> = old.map(|held| held.conversation).filter(|conversation| *conversation > after).collect();
+        found.sort_unstable();
+        found.truncate(max);
+        found
+    }
+
+    /// Destroys the keys of exactly these conversations on a standalone node, except those that are in use. Returns the conversations
+    /// whose keys were destroyed, once that is durable. Blocking.
+    ///
+    /// # Errors
+    /// [`EraseError::Disk`].
+    pub fn expire(&self, tenant: TenantId, conversations: &[ConversationId]) -> Result<Vec<ConversationId>, EraseError> {
+        let now = (self.inner.clock)();
+        self.destroy(|book, held| held.tenant == tenant && conversations.contains(&held.conversation) && !book.is_in_use(held, now))
+    }
+}
