@@ -138,6 +138,14 @@ impl<T> Operation<T> {
         self
     }
 
+    /// Another media type of the last answer.
+    pub fn or_as(mut self, kind: &str, schema: RefOr<Schema>) -> Self {
+        if let Some((_, response)) = self.answers.last_mut() {
+            response.content.insert(kind.to_owned(), ContentBuilder::new().schema(Some(schema)).build().into());
+        }
+        self
+    }
+
     /// An answer's header.
     pub fn with_header(mut self, name: &str, says: &str) -> Self {
         if let Some((_, response)) = self.answers.last_mut() {

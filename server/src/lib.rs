@@ -24,6 +24,7 @@ pub mod cluster;
 pub mod config;
 #[doc(hidden)]
 pub mod data_dir;
+mod history;
 #[doc(hidden)]
 pub mod listener;
 mod live_review;

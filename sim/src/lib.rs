@@ -41,6 +41,6 @@ pub mod erlang;
 pub mod forecast;
 pub mod output;
 #[doc(hidden)]
-pub mod spreadsheet;
+pub use tidegate_model::spreadsheet;
 
 pub mod report;

@@ -193,5 +193,8 @@ fn erase(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom, threads: &[Conve
             Store::sealed(tree, BlobLimits::default(), wall_clock(), Some(keys.clone())).context("the attachment directory")?;
         store.forget(tenant, threads).context("the customer's files")?;
     }
+    // The node removes their search entries when it next starts.
+    let history = tidegate_server::data_dir::meant(dir).0.join(tidegate_history::DIRECTORY);
+    tidegate_history::note_erasure(&history, tenant, threads).context("the history's directory")?;
     keys.erase(tenant, whom).context("the customer's keys").map(drop)
 }

@@ -34,6 +34,8 @@ pub mod port;
 pub mod problem;
 pub mod provider;
 pub mod record;
+#[doc(hidden)]
+pub mod spreadsheet;
 pub mod survey;
 pub mod time;
 pub mod wire;

@@ -623,7 +623,21 @@ pub const PROBLEMS: &[ProblemType] = &[
         404,
         ["No such open contact", "没有该进行中的会话"],
         ["No open contact has this id. It has ended or never existed.", "没有该编号的进行中会话：已结束或从未存在。"],
-        ["Find ended contacts in the event stream or the transcript.", "已结束的会话请查看事件流或会话记录。"],
+        ["Read ended contacts from the history.", "已结束的会话请在历史会话中查看。"],
+    ),
+    row(
+        "not-in-history",
+        404,
+        ["No such contact in the history", "历史会话中没有该会话"],
+        ["The contact never existed, or its record has expired.", "该会话从未存在，或其记录已过期。"],
+        ["Check the id, or search the history.", "请检查编号，或搜索历史会话。"],
+    ),
+    row(
+        "history-unavailable",
+        503,
+        ["The history is unavailable", "历史数据暂不可用"],
+        ["The history database cannot be read. Routing is not affected.", "无法读取历史数据库，路由不受影响。"],
+        ["Retry later. The node's log names the cause.", "请稍后重试，原因见节点日志。"],
     ),
     row(
         "unknown-conversation",

@@ -30,6 +30,8 @@ pub enum ServiceId {
     Control = 5,
     /// Requests between the nodes' channels, such as for a call that another node holds.
     Channel = 6,
+    /// Copies of the history database, for a node that lacks it.
+    History = 7,
 }
 
 impl ServiceId {
@@ -42,6 +44,7 @@ impl ServiceId {
             4 => Self::Blob,
             5 => Self::Control,
             6 => Self::Channel,
+            7 => Self::History,
             _ => return None,
         })
     }

@@ -8,7 +8,7 @@
 
 use crate::figures::{Explained, Figures, HandOvers, Judged, OfClass, Orders, Report};
 use crate::intents::{Days, Had, Machines};
-use crate::judge::{Known, Resolution, WEEK};
+use crate::judge::{Automation, Known, WEEK};
 use crate::metrics::Passage;
 use crate::tally::Tally;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
@@ -68,9 +68,7 @@ struct Kept {
     class: ClassName,
     ended_at: Timestamp,
     exit: Exit,
-    had_by_machine: bool,
-    handed_over: bool,
-    contained: bool,
+    automation: Automation,
     had: Had,
     asked: bool,
     /// It was served through a provider. Such a survey is sent outside the log, so only its answers are known.
@@ -349,12 +347,7 @@ impl Book {
         }
         // Who he is may have come out on the way.
         self.came(record.conversation, record.customer, record.began_at);
-        let with_bot = match record.requested_at {
-            Some(requested_at) => requested_at > record.began_at,
-            None => record.ended_at > record.began_at || record.exit == Exit::AbandonedWithBot,
-        };
-        let had_by_machine = thread.machine || with_bot;
-        let is_told = !matches!(record.exit, Exit::Refused(_) | Exit::Failed);
+        let automation = Automation::of(record, thread.machine, thread.person, thread.waits);
         let sums = self.classes.entry(record.class).or_insert_with(|| Sums::new(self.within));
         sums.tally.record(&Passage::of(record));
         sums.judged.explained.add(&thread.explained);
@@ -363,9 +356,7 @@ impl Book {
             class: record.class,
             ended_at: self.now,
             exit: record.exit,
-            had_by_machine,
-            handed_over: had_by_machine && thread.person,
-            contained: had_by_machine && !thread.person && !thread.waits && is_told,
+            automation,
             had: thread.had,
             asked: false,
             by_provider: record.exit == Exit::Served && self.provider_accounts.contains(&record.account),
@@ -393,7 +384,7 @@ impl Book {
             let kept = *oldest;
             self.cut_short += u64::from(!is_over);
             let now = self.now;
-            self.days.take(kept.ended_at, &kept.had, &kept.known(now), kept.contained);
+            self.days.take(kept.ended_at, &kept.had, &kept.known(now), kept.automation == Automation::Contained);
             self.classes.entry(kept.class).or_insert_with(|| Sums::new(self.within)).judged.take(&kept, now);
             self.kept.pop_front();
             self.first += 1;
@@ -435,7 +426,9 @@ impl Book {
     pub fn machines(&self, now: Timestamp, since: Timestamp) -> Machines {
         let now = now.max(self.now);
         let mut days = self.days.clone();
-        self.kept.iter().for_each(|kept| days.take(kept.ended_at, &kept.had, &kept.known(now), kept.contained));
+        self.kept
+            .iter()
+            .for_each(|kept| days.take(kept.ended_at, &kept.had, &kept.known(now), kept.automation == Automation::Contained));
         days.since(since)
     }
 }
@@ -459,14 +452,7 @@ impl Sums {
 
 impl Judged {
     fn take(&mut self, kept: &Kept, now: Timestamp) {
-        let known = kept.known(now);
-        if let Some(resolution) = Resolution::of(&known) {
-            self.resolved(resolution);
-            self.repeats.take(&known);
-        }
-        if kept.had_by_machine {
-            self.containment.take(kept.handed_over, kept.contained, &known);
-        }
+        self.record(&kept.known(now), kept.automation);
         if kept.asked {
             self.surveys.take(kept.words.iter().flatten().copied());
         } else if kept.by_provider {

@@ -1,7 +1,7 @@
 //! The figures of a set of contacts, as data that adds up: counts beside what they are counts of.
 
 use crate::gaps::Gap;
-use crate::judge::{DAY, JUDGEMENT, Known, Resolution, WEEK};
+use crate::judge::{Automation, DAY, JUDGEMENT, Known, Resolution, WEEK};
 use crate::metrics::Summary;
 use serde::{Serialize, Serializer};
 use tidegate_model::Timestamp;
@@ -95,7 +95,7 @@ impl Surveyed {
     }
 
     /// Counts answers without touching the response rate; whether there were any.
-    pub(crate) fn score(&mut self, words: impl Iterator<Item = Word>) -> bool {
+    pub fn score(&mut self, words: impl Iterator<Item = Word>) -> bool {
         let mut said = false;
         for word in words {
             said = true;
@@ -146,6 +146,17 @@ pub struct Judged {
 }
 
 impl Judged {
+    /// Counts one ended contact's resolution, repeat and containment.
+    pub fn record(&mut self, known: &Known, automation: Automation) {
+        if let Some(resolution) = Resolution::of(known) {
+            self.resolved(resolution);
+            self.repeats.take(known);
+        }
+        if automation != Automation::None {
+            self.containment.take(automation == Automation::HandedOver, automation == Automation::Contained, known);
+        }
+    }
+
     pub(crate) fn resolved(&mut self, resolution: Resolution) {
         self.served += 1;
         *match resolution {

@@ -6,7 +6,7 @@
 
 use serde::Serialize;
 use tidegate_model::Millis;
-use tidegate_model::record::Exit;
+use tidegate_model::record::{ContactRecord, Exit};
 
 /// Number of the rules in [`Resolution::of`]; figures of two numbers are not to be compared.
 pub const JUDGEMENT: u32 = 1;
@@ -41,6 +41,39 @@ pub struct Known {
     pub again_after: Option<Millis>,
     /// How long ago it ended.
     pub age: Millis,
+}
+
+/// What a bot or an AI agent did with a contact.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Automation {
+    /// Neither had it.
+    None,
+    /// It ended without a human agent, and was not waiting for one.
+    Contained,
+    /// A human agent had it too.
+    HandedOver,
+    /// It was waiting for a human agent when it ended, or it was refused or failed.
+    Unserved,
+}
+
+impl Automation {
+    /// Classifies an ended contact, given whether an AI agent and a human one had it, and whether it ended in a queue.
+    pub fn of(record: &ContactRecord, by_ai: bool, by_human: bool, was_waiting: bool) -> Self {
+        let with_bot = match record.requested_at {
+            Some(requested_at) => requested_at > record.began_at,
+            None => record.ended_at > record.began_at || record.exit == Exit::AbandonedWithBot,
+        };
+        if !by_ai && !with_bot {
+            Self::None
+        } else if by_human {
+            Self::HandedOver
+        } else if was_waiting || matches!(record.exit, Exit::Refused(_) | Exit::Failed) {
+            Self::Unserved
+        } else {
+            Self::Contained
+        }
+    }
 }
 
 impl Resolution {

@@ -25,7 +25,7 @@ pub use book::{Book, KEPT_MAX};
 pub use figures::{Containment, Explained, Figures, HandOvers, Judged, OfClass, Orders, Repeats, Report, Share, Surveyed};
 pub use gaps::{Gap, Measure, gaps};
 pub use intents::{INTENTS_MAX, Machines, Spans, Work};
-pub use judge::{DAY, JUDGEMENT, Known, Resolution, WEEK};
+pub use judge::{Automation, DAY, JUDGEMENT, Known, Resolution, WEEK};
 pub use metrics::{Passage, ServiceLevel, Summary, WaitFigures};
 pub use tally::{Counts, Quantiles, Tally, TallyRecord};
 pub use trust::{EVIDENCE, Trust};

@@ -67,6 +67,11 @@ impl Counts {
         self.each(earlier, |a, b| a - b)
     }
 
+    /// Counts one contact, with service level at `within_ms`.
+    pub fn record(&mut self, passage: &Passage, within_ms: u64) {
+        self.add(passage, within_ms);
+    }
+
     #[inline]
     fn add(&mut self, passage: &Passage, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;

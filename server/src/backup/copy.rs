@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use tidegate_history::DIRECTORY as HISTORY;
 use tidegate_journal::{RealDisk, SnapshotStore, Standing};
 
 /// What says how far something else was read: it must never be ahead of that.
@@ -133,7 +134,9 @@ impl Copier<'_> {
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
         for path in files(self.from, "")? {
             let (top, name) = (top(&path), data_dir::within(&path).strip_prefix(log));
-            let is_copied = CURSORS.contains(&top) || top == EVENTS || name.is_some_and(|name| !name.contains('/') && is_log(name));
+            let is_copied = CURSORS.contains(&top)
+                || [EVENTS, HISTORY].contains(&top)
+                || name.is_some_and(|name| !name.contains('/') && is_log(name));
             if !is_copied && top != KEYS {
                 self.file(&path)?;
             }
@@ -153,7 +156,7 @@ impl Copier<'_> {
         Ok(())
     }
 
-    /// Snapshots, events and the log, none ahead of the next. False when a part was let go meanwhile.
+    /// Snapshots, the history, events and the log, none ahead of the next. False when a part was let go meanwhile.
     fn histories(&mut self, log: &str) -> anyhow::Result<bool> {
         for below in of_each_cell(self.from, log) {
             let store = SnapshotStore::new(RealDisk::beside(self.from.join(&below)).context("the log's directory")?);
@@ -161,12 +164,26 @@ impl Copier<'_> {
                 self.file(&format!("{below}{}", snapshot.file()))?;
             }
         }
+        self.database()?;
         for events in of_each_cell(self.from, EVENTS) {
             if self.from.join(&events).is_dir() && !self.journal(&format!("{events}/"))? {
                 return Ok(false);
             }
         }
         self.journal(log)
+    }
+
+    /// The SQLite history. Taken after the snapshots and before the log, it can go on from what they hold.
+    fn database(&mut self) -> anyhow::Result<()> {
+        let path = format!("{HISTORY}/{}", tidegate_history::FILE);
+        let (from, to) = (self.from.join(&path), self.to.join(&path));
+        if !from.exists() {
+            return Ok(());
+        }
+        drop(create(&to)?);
+        tidegate_history::copy_file(&from, &to).with_context(|| format!("{} cannot be copied", from.display()))?;
+        let digest = File::open(&to).and_then(|mut file| pour(&mut file, &mut io::sink(), self.bar));
+        self.note(&path, digest, None)
     }
 
     fn journal(&mut self, below: &str) -> anyhow::Result<bool> {

@@ -1,7 +1,7 @@
 //! A node's data directory, copied while the node runs, and put back.
 //!
 //! Nothing is asked of the node and nothing in its directory is locked or changed. What makes the copy consistent is the order. First what
-//! says how far something else was read: cursors of webhooks, notes of accounts. Then snapshots, then events, then the log: each of them
+//! says how far something else was read: cursors of webhooks, notes of accounts. Then snapshots, the history and events, then the log: each of them
 //! tells of nothing that the next one lacks, so a node that starts on the copy goes on as after a kill. Last what entries speak of and what is
 //! on the disk before they are: keys, files, texts of policies. Each step is taken for all cells. Whatever was acknowledged before the copy began is in it.
 //!

@@ -107,6 +107,8 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     if let [Part { with_keys: false, .. }] = parts {
         create(&dir.join(crate::data_dir::inventory::ACCEPT_LOSS))?;
     }
+    // The keys may be newer than the history.
+    tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;

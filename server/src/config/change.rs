@@ -51,6 +51,7 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     // A new tenant is named as such below.
     let has_same_tenants = old.admission.weights.keys().eq(new.admission.weights.keys());
     differs("[admission], admission_weight or priority_accounts", has_same_tenants && old.admission != new.admission);
+    differs("[history] or [tenant.retention]", has_same_tenants && old.history != new.history);
     differs("[events]", old.events != new.events);
     differs("[webhooks]", old.webhooks != new.webhooks);
     differs("log.format", old.log.1 != new.log.1);

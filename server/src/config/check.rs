@@ -47,6 +47,8 @@ pub struct Checked {
     pub http: super::HttpSettings,
     /// Admission control.
     pub admission: tidegate_router::admission::AdmissionConfig,
+    /// The history's database, and retention.
+    pub history: tidegate_history::Settings,
     /// The journal of events.
     pub events: EventSettings,
     /// Webhooks.
@@ -186,6 +188,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         faults.add(&Field::key("tenant"), "tenant", problem);
     }
     Checked {
+        history: super::history::read_history(base, &file, faults),
         admission: super::admission::read_admission(&file, &accounts, faults),
         listen: file.listen,
         data_dir: base.join(file.data_dir),

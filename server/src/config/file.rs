@@ -28,7 +28,7 @@ pub struct File {
     #[serde(default = "segment_mib")]
     #[schemars(range(min = 1, max = 1024))]
     pub segment_mib: u32,
-    /// Old log to retain beyond what a restart needs, in GiB; 0 keeps all. Transcripts read message bodies from it.
+    /// Old log to retain beyond what a restart needs, in GiB; 0 keeps all. `replay` and `explain` read it.
     #[serde(default = "retain_gib")]
     #[schemars(range(min = 0, max = 65536))]
     pub retain_gib: u64,
@@ -42,6 +42,9 @@ pub struct File {
     /// When the node counts as overloaded and refuses new customers.
     #[serde(default)]
     pub admission: super::AdmissionSettings,
+    /// Where reports, search and old transcripts are kept.
+    #[serde(default)]
+    pub history: super::HistorySettings,
     /// Limits of customers on the web.
     #[serde(default)]
     pub web: WebSettings,
@@ -395,6 +398,9 @@ pub struct Tenant {
     #[serde(default = "admission_weight")]
     #[schemars(range(min = 1, max = 1000))]
     pub admission_weight: u32,
+    /// How long its data is kept.
+    #[serde(default)]
+    pub retention: super::RetentionSettings,
     /// Names of its inboxes, provider accounts, mailboxes and lines whose customers an overloaded node admits first.
     #[serde(default)]
     pub priority_accounts: Vec<String>,

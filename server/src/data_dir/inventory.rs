@@ -13,7 +13,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tidegate_router::files;
+use tidegate_router::{audit, files};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
@@ -25,7 +25,7 @@ pub const ACCEPT_LOSS: &str = "accept-loss";
 const REFRESH: Duration = Duration::from_secs(10);
 
 /// What is listed in each cell's directory (a final slash means every file in it), and what its loss means.
-const WATCHED: [(&str, &str); 11] = [
+const WATCHED: [(&str, &str); 12] = [
     ("tokens.json", "API tokens are no longer accepted"),
     ("configuration.json", "edits to the configuration file count as conflicts"),
     ("placement", "a change of a tenant's cell may go unnoticed"),
@@ -35,6 +35,7 @@ const WATCHED: [(&str, &str); 11] = [
     ("policies/", "the text of this policy may not be shown"),
     ("webhooks/", "the webhook has lost its settings, its position or its dead letters"),
     ("webhooks", "all webhooks are lost"),
+    ("history/history.sqlite", "reports, search and transcripts from before the log's start are lost"),
     ("events", "old events are lost"),
     ("blobs", "all attachments are lost"),
 ];
@@ -96,6 +97,7 @@ impl Inventory {
                 Some(found) if found >= length => continue,
                 Some(_) => "was cut short",
                 None if now.lacks_webhook(path) => continue,
+                None if path.strip_prefix("audit/").is_some_and(|name| audit::has_expired(&dir.join("audit"), name)) => continue,
                 None => "is missing",
             };
             let meaning =

@@ -136,6 +136,7 @@ impl Builder {
             rates: self.rates,
             http: checked.http,
             admission: checked.admission.clone(),
+            history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
         if let Some(clock) = &self.clock {

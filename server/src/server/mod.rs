@@ -19,6 +19,7 @@ use crate::cluster;
 use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
+use crate::history;
 use crate::listener::{self, Admission, Screen};
 use crate::live_review::LiveReview;
 use crate::system::{random, wall_ms};
@@ -88,6 +89,8 @@ pub struct Parts {
     pub http: HttpSettings,
     /// Admission control. By default it lists no tenant, and so refuses nobody.
     pub admission: AdmissionConfig,
+    /// The history's database, and retention.
+    pub history: tidegate_history::Settings,
     /// What comes from a configuration file; none for a built-in demonstration.
     pub file: Option<FromFile>,
 }
@@ -110,6 +113,7 @@ pub struct Server {
     ai: AiSeats,
     reviews: Vec<LiveReview>,
     learning: Option<JoinHandle<()>>,
+    history: history::Running,
     /// The way to the other nodes; the last to go.
     wire: Option<cluster::Link>,
     stop: oneshot::Sender<()>,
@@ -125,7 +129,7 @@ impl Server {
     /// Starts node, channels and listener; returns once it serves.
     #[doc(hidden)]
     pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
-        let Parts { listen, cells, cluster, mut ai, reviews, secret, file, .. } = parts;
+        let Parts { listen, mut cells, cluster, mut ai, reviews, secret, file, .. } = parts;
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
         // First: the log holds a descriptor for each of its segments.
         listener::raise_open_file_limit();
@@ -138,7 +142,10 @@ impl Server {
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir).await?;
+        let mut history = history::Running::new(parts.history, dir, &secret, &mut cells);
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history.history).await?;
+        let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
+        history.start(&cells, transport.clone(), &parts.accounts, guard.1.clone())?;
         let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
             .context("admission control did not start")?;
         cells.admit_with(&control);
@@ -151,7 +158,6 @@ impl Server {
         host.inboxes =
             parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
         let screen = Screen::new(control, host.inboxes.iter().map(|(account, name)| (name.clone(), *account)).collect());
-        let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
         let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
         let adjust = move |config: &mut Config| {
@@ -201,6 +207,7 @@ impl Server {
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let api = api.forecasting(crate::look_ahead::forecast);
+        api.attach_history(history.history.clone());
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,
@@ -239,6 +246,7 @@ impl Server {
             ai,
             reviews,
             learning,
+            history,
             wire,
             stop,
             server,
@@ -286,6 +294,7 @@ impl Server {
         self.channels.drain().await;
         let _ = self.stop.send(());
         let drained = self.cells.drain().await;
+        self.history.stop().await;
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
@@ -305,6 +314,7 @@ async fn start_cells(
     membership: Option<&Membership>,
     sealed: bool,
     dir: &Path,
+    history: &tidegate_history::History,
 ) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
     for (cell, mut config) in (1..).map(CellId).zip(configs) {
@@ -313,6 +323,10 @@ async fn start_cells(
         let log = cluster::log_directory(&home, membership.is_some())?;
         let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
         config.keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
+        if let Some(keys) = &config.keys {
+            let history = history.clone();
+            keys.on_destroy(Arc::new(move |tenant, conversations| history.note_erasure(tenant, conversations)));
+        }
         cells.push((config, disk));
     }
     if let Some(membership) = membership {

@@ -157,6 +157,23 @@ impl<'q> Query<'q> {
         self.pairs.iter().find(|(other, _)| *other == name).map(|(_, value)| *value)
     }
 
+    /// A parameter with its escapes resolved.
+    pub(super) fn text(&self, name: &str) -> Result<Option<String>, Problem> {
+        let decode = |value: &str| percent_encoding::percent_decode_str(&value.replace('+', " ")).decode_utf8().map(String::from);
+        self.value(name).map(decode).transpose().map_err(|_| Problem::parameter(name, "expected percent-encoded UTF-8"))
+    }
+
+    /// One of some named values.
+    pub(super) fn choice<T: Copy>(&self, name: &str, choices: &[(&str, T)]) -> Result<Option<T>, Problem> {
+        let Some(text) = self.value(name) else { return Ok(None) };
+        let expected = || format!("expected one of {}", choices.iter().map(|(word, _)| *word).collect::<Vec<_>>().join(", "));
+        choices
+            .iter()
+            .find(|(word, _)| *word == text)
+            .map(|(_, value)| Some(*value))
+            .ok_or_else(|| Problem::parameter(name, expected()))
+    }
+
     /// The id after which a page begins: `next` of the page before; 0 when absent, for the first.
     pub(super) fn after(&self) -> Result<u64, Problem> {
         match self.value("after") {

@@ -61,6 +61,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         ("agents", "The roster"),
         ("seats", "Agent presence and commands"),
         ("queues", "Waiting contacts and available agents"),
+        ("history", "Reports and search"),
         ("policies", "Routing policy"),
         ("accounts", "Channel accounts"),
         ("metrics", "Metrics"),

@@ -27,6 +27,8 @@ use utoipa::ToSchema;
 const BODY_BYTES_MAX: usize = 1_024;
 /// When to ask again while nobody leads the cluster.
 const AGAIN: Millis = Millis(1_000);
+/// How long the response waits for the search entries to be removed.
+const PURGE_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// Conversations that the audit's record names.
 const NAMED: usize = 16;
 
@@ -51,7 +53,7 @@ pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, Str
     erase(sent, &tenant, whom, &format!("conversations/{conversation}")).await
 }
 
-fn customer_of(text: &str) -> Result<CustomerId, Problem> {
+pub(super) fn customer_of(text: &str) -> Result<CustomerId, Problem> {
     let is_hex = (1..=16).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let id = if is_hex { u64::from_str_radix(text, 16).ok().filter(|id| *id != 0) } else { None };
     id.map(CustomerId).ok_or_else(|| Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits"))
@@ -83,6 +85,10 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
                 Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
             }
         })?;
+        if let Some(history) = ready.api.history().cloned() {
+            // If the database is down or slow, the node goes on with it by itself.
+            let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
+        }
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
         let (conversations, linked) = (named_all(&erased.conversations), named_all(&erased.left));
         named = vec![("count", conversations.len().to_string())];

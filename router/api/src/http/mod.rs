@@ -16,6 +16,7 @@ mod edge;
 mod erase;
 mod explain;
 mod forward;
+mod history;
 mod idempotency;
 mod identities;
 mod json;
@@ -93,6 +94,7 @@ struct Inner {
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
     drills: OnceLock<Vec<TenantId>>,
+    history: OnceLock<history::Attached>,
 }
 
 impl Api {
@@ -126,6 +128,7 @@ impl Api {
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
             drills: OnceLock::new(),
+            history: OnceLock::new(),
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));

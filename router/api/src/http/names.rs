@@ -66,6 +66,11 @@ impl Names {
         }
     }
 
+    /// Adds names that the active policy may not have.
+    pub(super) fn extend(&mut self, texts: HashMap<u64, String>) {
+        self.texts.extend(texts);
+    }
+
     /// The text of a symbol; nothing for "none".
     pub(super) fn text(&self, symbol: u64) -> Option<String> {
         (symbol != 0).then(|| self.texts.get(&symbol).cloned().unwrap_or_else(|| format!("#{symbol:016x}")))

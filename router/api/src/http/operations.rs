@@ -44,6 +44,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(people());
     ops.extend(policies());
     ops.extend(super::peak_plans::operations());
+    ops.extend(super::history::operations());
     ops.push(super::what_if::operation());
     ops.extend(events());
     ops.extend(guarded());

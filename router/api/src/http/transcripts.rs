@@ -9,10 +9,11 @@ use super::request::Asked;
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
+use tidegate_history::History;
 use tidegate_http::Problem;
-use tidegate_model::ids::SeatId;
+use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Item;
-use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
+use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::survey::Question;
 use tidegate_model::{Millis, Timestamp};
 use utoipa::ToSchema;
@@ -43,9 +44,12 @@ pub(super) struct TranscriptRow {
     /// With `from_customer` and `from_seat`, in place of `text`.
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<FileRow>,
-    /// True in place of `text` and `file` when the customer was erased.
+    /// True in place of `text` and `file` when the customer was erased, or they have expired.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     erased: bool,
+    /// True with `erased` when the item is older than the tenant's retention.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    expired: bool,
     /// With `peak_offer`: `callback`, `message` or both.
     #[serde(skip_serializing_if = "Option::is_none")]
     offers: Option<Vec<&'static str>>,
@@ -205,14 +209,14 @@ pub(super) async fn messages(
     let is_as_written = query.switch("as_written")?;
     let id = checks::conversation(&conversation)?;
     let names = Names::read(api, tenant).await.unwrap_or_default();
-    let items = match api.node(tenant).transcript(tenant, id, after, max).await {
+    let items = match api.node(tenant).any_transcript(tenant, id, after, max).await {
         Ok(items) => items,
         Err(PortError::Unknown) => return Err(Problem::unknown_conversation()),
         Err(error) => return Err(Problem::of_port(&error)),
     };
     let next = if items.len() == max { items.last().map(|item| item.n) } else { None };
     let items = if is_as_written { as_written(&items) } else { items.iter().collect() };
-    let items = items.into_iter().map(|item| transcript_row(item, &names)).collect();
+    let items = transcript_rows(api.history(), tenant, items.into_iter(), &names);
     Ok(Json(TranscriptPage { conversation: id_text(id), items, next }))
 }
 
@@ -245,6 +249,16 @@ fn as_written(items: &[TranscriptItem]) -> Vec<&TranscriptItem> {
     shown
 }
 
+pub(super) fn transcript_rows<'a>(
+    history: Option<&History>,
+    tenant: TenantId,
+    items: impl Iterator<Item = &'a TranscriptItem>,
+    names: &Names,
+) -> Vec<TranscriptRow> {
+    let has_expired = |item: &TranscriptItem| history.is_some_and(|history| item.at < history.expired_before(tenant, &item.item));
+    items.map(|item| TranscriptRow { expired: item.is_erased() && has_expired(item), ..transcript_row(item, names) }).collect()
+}
+
 fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
     let text = || Some(String::from_utf8_lossy(&item.body).into_owned()).filter(|_| !item.is_erased());
     let seat = |seat: SeatId| Some(seat.0.to_string());
@@ -258,6 +272,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         seat: None,
         file: None,
         erased: item.is_erased(),
+        expired: false,
         offers: None,
         exit: None,
         due_ms: None,

@@ -141,13 +141,15 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         let counted = node.live().tallies().read(*tenant, |tally| {
             rows.iter_mut().for_each(|row| count(row, tally, now));
             codes.extend(coded(*tenant, tally));
-            refused.iter_mut().zip(tally.refused()).for_each(|(sum, one)| *sum += one);
+            for counts in [tally.refused(), tally.earlier().refused] {
+                refused.iter_mut().zip(counts).for_each(|(sum, one)| *sum += one);
+            }
             evenness = evenness.with(&tally.evenness(&seats, now));
             classes.extend(tally.waits(now).map(|(class, waits)| waited(*tenant, named.get(&class), &waits)));
-            findings.extend(tally.findings().map(|(rule, found)| (found, json!({
+            findings.extend(tally.all_findings().map(|(rule, found)| (found, json!({
                 "tenant": tenant.0, "rule": rule, "severity": found.gravity.slug(), "count": found.count, "last_ms": found.last.0,
             }))));
-            tally.since()
+            tally.earlier().since.or(tally.since())
         });
         since = [since, counted.flatten()].into_iter().flatten().min();
         queues.append(&mut rows);
@@ -219,8 +221,9 @@ fn count(row: &mut Value, tally: &Tally, now: Timestamp) {
     let queue = QueueName::of(row["name"].as_str().unwrap_or_default());
     let (counted, target) = (tally.queue(queue), tally.target(queue));
     let level = counted.map(|counted| counted.level(now)).unwrap_or_default();
-    row["served"] = json!(counted.map_or(0, |counted| counted.served));
-    row["abandoned"] = json!(counted.map_or(0, |counted| counted.abandoned));
+    let (served, abandoned) = tally.earlier().queues.get(&queue).copied().unwrap_or_default();
+    row["served"] = json!(served + counted.map_or(0, |counted| counted.served));
+    row["abandoned"] = json!(abandoned + counted.map_or(0, |counted| counted.abandoned));
     row["service_level"] = json!({
         "within_ms": target.within.0, "target_percent": target.percent, "window_ms": WINDOW.0,
         "offered": level.offered, "served": level.served, "served_within": level.served_within, "left_within": level.left_within,
@@ -237,7 +240,9 @@ fn coded(tenant: TenantId, tally: &Tally) -> Vec<Value> {
     let words: HashMap<ReasonName, &Code> = known.map(|code| (ReasonName::of(&code.code), code)).collect();
     let mut counts: Vec<(&Code, u64)> = Vec::new();
     let mut rest = 0;
-    for (code, count) in tally.codes() {
+    let mut chosen = tally.earlier().codes.clone();
+    tally.codes().for_each(|(code, count)| *chosen.entry(code).or_default() += count);
+    for (code, count) in chosen {
         match words.get(&code) {
             Some(code) => counts.push((code, count)),
             None => rest += count,

@@ -8,6 +8,7 @@
 use super::CellSink;
 use super::apply::Last;
 use super::batch::Carried;
+use super::follow::Step;
 use super::ingress::Reply;
 use super::leader_term::Change;
 use super::shared::Shared;
@@ -213,6 +214,7 @@ impl Egress {
             self.change(change);
         }
         self.index(&decided);
+        self.follow(&decided);
         let mut from = 0;
         for run in &decided.runs {
             let outputs = &decided.outputs[from..from + run.outputs];
@@ -285,6 +287,18 @@ impl Egress {
                 }
             }
             from += run.outputs;
+        }
+    }
+
+    /// Before the answers, so that whoever is answered can wait for the follower to have stored the entry.
+    fn follow(&self, decided: &Decided) {
+        let Some(follower) = &self.shared.follower else { return };
+        let entry = |seq| decided.carried(seq).map(|carried| &carried.bytes[..]);
+        let mut from = 0;
+        for ((seq, carried), end) in (decided.first.0..).zip(&decided.entries).zip(&decided.ends) {
+            let outputs = &decided.outputs[std::mem::replace(&mut from, *end)..*end];
+            let tenant = codec::tenant(&carried.bytes).unwrap_or_default();
+            follower.step(&Step { tenant, seq: Seq(seq), at: decided.at, outputs, entry: &entry });
         }
     }
 

@@ -267,6 +267,18 @@ impl CellHandle {
         self.shared().transcripts.clone()
     }
 
+    /// Reads the log again, for a follower.
+    #[doc(hidden)]
+    pub fn rereader(&self) -> super::Rereader {
+        super::Rereader(self.shared().vault.clone())
+    }
+
+    /// Whether this replica leads, as far as its outputs have come.
+    #[doc(hidden)]
+    pub fn leads(&self) -> bool {
+        self.shared().reign().is_some()
+    }
+
     /// Latency histograms of the stages since the start, or since [`Self::reset_stages`].
     #[must_use]
     pub fn stages(&self) -> Stages {

@@ -46,6 +46,7 @@ mod divergence;
 mod egress;
 mod explain;
 mod fair;
+mod follow;
 mod handle;
 mod ingress;
 mod leader_term;
@@ -71,6 +72,8 @@ pub use batch::{BatchError, Committed};
 pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
 pub use divergence::{Digested, OddOneOut};
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
+#[doc(hidden)]
+pub use follow::{Follower, Reread, Rereader, Step};
 pub use handle::{CellHandle, DrainError, Drained};
 pub use ingress::{ENTRY_BYTES_MAX, Submitted};
 pub use log::{CellLog, Lease, LogStatus, Role, Turn};

@@ -6,10 +6,12 @@ use super::LogError;
 use super::config::CellConfig;
 use super::divergence::Judge;
 use super::explain::Question;
+use super::follow::Follower;
 use super::ingress::Front;
 use super::leader_term::Accession;
 use super::log::Lease;
 use super::machines::Machines;
+use super::snapshotter::Vault;
 use super::stages::StageBook;
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
@@ -17,7 +19,7 @@ use crate::log_time::LogClock;
 use crate::ports::Sealer;
 use crate::primitive::atomic::{AtomicBool, AtomicU64, Ordering};
 use crate::primitive::thread::Thread;
-use crate::primitive::{Arc, Mutex, OnceLock, PoisonError};
+use crate::primitive::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use crate::transcript::Transcripts;
 use std::collections::BTreeMap;
 use tidegate_matcher::fence::TermFence;
@@ -80,6 +82,10 @@ pub(crate) struct Shared {
     pub gauges: Gauges,
     /// Who keeps what was decided.
     pub events: Option<Arc<dyn EntryTap>>,
+    /// The read model that follows the log.
+    pub follower: Option<Arc<dyn Follower>>,
+    /// The log and its snapshots, for as long as the cell's threads hold them.
+    pub vault: Weak<dyn Vault>,
     /// Who follows single entries.
     pub passages: Option<Arc<dyn PassageTap>>,
     /// Who encrypts what people say.
@@ -110,6 +116,7 @@ pub(crate) struct Parts {
     pub lease: Option<Arc<dyn Lease>>,
     pub committed: u64,
     pub snapshot: u64,
+    pub vault: Weak<dyn Vault>,
     pub transcripts: Arc<Transcripts>,
 }
 
@@ -120,6 +127,8 @@ impl Shared {
             let waiting = waiting.clone();
             config.gauges.register(name, config.front as u64 + 1, move || Some(waiting[class].load(Ordering::Relaxed)));
         }
+        let follower = config.follower();
+        follower.iter().for_each(|follower| follower.begin(Seq(parts.committed)));
         let tail = parts.transcripts.clone();
         config.gauges.register("transcript_tail_bytes", config.tail_bytes as u64, move || Some(tail.tail().gauge().0));
         Self {
@@ -153,6 +162,8 @@ impl Shared {
             transcripts: parts.transcripts,
             gauges: config.gauges.clone(),
             events: config.events.clone(),
+            follower,
+            vault: parts.vault,
             passages: config.passages.clone(),
             sealer: config.sealer.clone(),
             decisions: config.keep_decisions.then(Mutex::default),
@@ -223,6 +234,7 @@ impl Shared {
 
     /// The state was taken from a snapshot up to `seq`, which may lie before what was applied.
     pub fn loaded(&self, seq: Seq) {
+        self.follower.iter().for_each(|follower| follower.begin(seq));
         self.watermark.advance(seq.0);
         self.applied.store(seq.0, Ordering::SeqCst);
         self.emitted.store(seq.0, Ordering::SeqCst);

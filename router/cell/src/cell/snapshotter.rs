@@ -14,6 +14,7 @@
 use super::LogFiles;
 use super::apply::Last;
 use super::explain::{self, Ask, ExplainError, Explained, Question};
+use super::follow::Reread;
 use super::machines::Replayed;
 use super::park::Parker;
 use super::recover::{Found, PassedOver, RecoverError, Source, newest, recover};
@@ -69,7 +70,7 @@ impl Order {
 /// Why there is no new snapshot.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeepError {
-    /// The cell ends: the drain writes its own.
+    /// The cell ends, and the drain writes its own; or a follower still needs the log.
     #[error("the cell is stopping")]
     Stopped,
     #[error("the replay for a snapshot failed")]
@@ -103,6 +104,11 @@ pub(crate) trait Vault: Send + Sync {
 
     /// Explains a contact from the log.
     fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError>;
+
+    /// Replays the log for a follower.
+    fn reread(&self, _after: Seq, _reader: &mut dyn Reread) -> Result<(), RecoverError> {
+        Ok(())
+    }
 
     /// The state of the newest snapshot, its index in the cell's own; for the deciding thread of a replica whose log has been let go.
     fn load(&self, shared: &Shared) -> Result<Found, String>;
@@ -175,6 +181,10 @@ impl<D: Disk> Vault for DiskVault<D> {
 
     fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
         self.tell(ask, go_on)
+    }
+
+    fn reread(&self, after: Seq, reader: &mut dyn Reread) -> Result<(), RecoverError> {
+        self.replay_for(after, reader)
     }
 
     fn load(&self, shared: &Shared) -> Result<Found, String> {
@@ -334,6 +344,10 @@ fn serve(order: Order, vault: &dyn Vault, files: &dyn LogFiles, shared: &Shared)
     // The log that is let go of afterwards cannot be replayed for it again.
     let durable = shared.events.as_ref().map_or(Ok(()), |tap| tap.make_durable(seq));
     let kept = durable.map_err(KeepError::from).and_then(|()| {
+        if shared.is_held_by_follower() {
+            tracing::warn!("no snapshot was written, and the log is kept, until the history has caught up");
+            return Err(KeepError::Stopped);
+        }
         vault.keep(order, shared.term(), &mut || {
             prepare(files);
             !(may_stop && shared.released() || shared.judge.odd().is_some())

@@ -224,6 +224,7 @@ fn run(
         lease: log.lease(),
         committed: last.seq.0,
         snapshot: found.snapshot.map_or(0, |seq| seq.0),
+        vault: Arc::downgrade(&vault),
         transcripts,
     };
     let shared = Arc::new(Shared::new(&config, parts));

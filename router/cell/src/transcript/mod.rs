@@ -246,6 +246,37 @@ impl Transcripts {
         Ok(found)
     }
 
+    /// The conversations that this cell has items of. O(conversations).
+    #[doc(hidden)]
+    pub fn conversations(&self) -> Vec<(TenantId, ConversationId)> {
+        let mut found = Vec::new();
+        for shard in &self.shards {
+            let shard = shard.read().unwrap_or_else(PoisonError::into_inner);
+            found.extend(shard.keys().map(|(tenant, conversation)| (TenantId(*tenant), ConversationId(*conversation))));
+        }
+        found
+    }
+
+    /// This cell's items of a conversation. In place of its body each has the whole log entry, or nothing if that is not kept here.
+    ///
+    /// # Errors
+    /// An entry is damaged, or the cell has stopped.
+    #[doc(hidden)]
+    pub fn entries(&self, tenant: TenantId, conversation: ConversationId) -> Result<Vec<TranscriptItem>, LogError> {
+        let found: Vec<_> =
+            self.look(&[], (tenant, conversation), |thread| thread.after(0, usize::MAX)).flat_map(|(_, all)| all).collect();
+        let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
+        let files = files.as_ref().ok_or_else(|| LogError::Failed { what: "the cell has stopped".to_owned() })?;
+        let item = |found: thread::Found| {
+            let body = match found.position.filter(|position| *position != ELSEWHERE).map(|position| files.read(position)) {
+                None | Some(Err(LogError::NotKept { .. })) => Arc::from(GONE),
+                Some(entry) => entry?.into(),
+            };
+            Ok(TranscriptItem { n: found.n, at: found.at, item: found.item, body })
+        };
+        found.into_iter().map(item).collect()
+    }
+
     fn opened(&self, tenant: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
         match &self.sealer {
             Some(sealer) => sealer.open(tenant, item, body),
@@ -339,7 +370,8 @@ impl Transcripts {
 }
 
 /// The body of a message's entry, or what a file's entry says of it; empty for every other entry. An e-mail has both.
-pub(crate) fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
+#[doc(hidden)]
+pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
     match codec::decode(entry).map(|entry| entry.input) {
         Ok(
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })

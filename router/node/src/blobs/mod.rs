@@ -12,7 +12,7 @@ pub use tidegate_store::blobs::*;
 #[doc(hidden)]
 pub use tidegate_store::wall_ms;
 
-use crate::node::NodeHandle;
+use crate::node::{Archive, NodeHandle};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::Ordering;
@@ -25,6 +25,7 @@ use tidegate_cluster::{Cluster, Rack};
 use tidegate_journal::Disk;
 use tidegate_model::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner};
 use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::output::Item;
 use tidegate_model::port::BoxFuture;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -66,6 +67,8 @@ struct Inner<D: Disk> {
     counts: Arc<FileCounts>,
     /// Who else keeps them.
     cluster: Option<Cluster>,
+    /// Names the files that the log no longer does.
+    archive: Option<Arc<dyn Archive>>,
 }
 
 /// The files of a node. Cheap to clone.
@@ -114,10 +117,12 @@ impl<D: Disk> Files<D> {
         let open = crate::gauges::semaphore(node.gauges(), "files_open", OPEN_MAX);
         node.count_files(&counts);
         let (transcripts, cluster) = (node.cell().transcripts(), node.cluster().cloned());
+        let archive = node.archive().cloned();
         if let Some(cluster) = &cluster {
-            cluster.keep_files(Arc::new(Shown { store: Arc::clone(&store), transcripts: Arc::clone(&transcripts) }));
+            let shown = Shown { store: Arc::clone(&store), transcripts: Arc::clone(&transcripts), archive: archive.clone() };
+            cluster.keep_files(Arc::new(shown));
         }
-        let inner = Inner { store, transcripts, runtime: runtime.clone(), open, counts, cluster };
+        let inner = Inner { store, transcripts, runtime: runtime.clone(), open, counts, cluster, archive };
         let files = Self { inner: Arc::new(inner) };
         let weak = Arc::downgrade(&files.inner);
         node.forget_files_with(Box::new(move |tenant, conversations| {
@@ -143,7 +148,7 @@ impl<D: Disk> Files<D> {
 
     /// A replica starts on its snapshot: until it has caught up its transcripts lack files that are needed.
     fn can_sweep(&self) -> bool {
-        self.cluster().is_none_or(Cluster::are_all_ready)
+        self.cluster().is_none_or(Cluster::are_all_ready) && self.inner.archive.as_ref().is_none_or(|archive| archive.is_loaded())
     }
 
     /// Removes what nobody needs; nothing when the transcripts cannot be read whole, or are behind the other nodes'.
@@ -152,7 +157,7 @@ impl<D: Disk> Files<D> {
             return Swept::default();
         }
         let inner = Arc::clone(&self.inner);
-        let done = self.inner.runtime.spawn_blocking(move || inner.store.sweep(&inner.referenced().map_err(io::Error::other)?));
+        let done = self.inner.runtime.spawn_blocking(move || inner.store.sweep(&inner.referenced()?));
         match done.await {
             Ok(Ok(swept)) => {
                 self.inner.counts.records_swept.fetch_add(swept.records, Ordering::Relaxed);
@@ -188,8 +193,18 @@ impl<D: Disk> Files<D> {
 }
 
 impl<D: Disk> Inner<D> {
+    /// Files that transcripts or the history name, and that have not expired.
+    fn referenced(&self) -> io::Result<BTreeSet<Reference>> {
+        let mut found = self.logged().map_err(io::Error::other)?;
+        if let Some(archive) = &self.archive {
+            found.extend(self.store.used_within(|tenant| archive.unknown_uploads(tenant)));
+            archive.files(&mut found)?;
+        }
+        Ok(found)
+    }
+
     /// Files that transcripts name. Those of a tenant that has moved lie here, and are named wherever it was decided then.
-    fn referenced(&self) -> Result<BTreeSet<Reference>, LogError> {
+    fn logged(&self) -> Result<BTreeSet<Reference>, LogError> {
         let mut found = self.transcripts.files(|_| true)?;
         let Some(cluster) = &self.cluster else { return Ok(found) };
         for other in cluster.all_transcripts().iter().filter(|other| !Arc::ptr_eq(other, &self.transcripts)) {
@@ -227,6 +242,24 @@ const AGAIN: BlobError = BlobError::Busy { retry_after: store::AGAIN };
 struct Shown<D: Disk> {
     store: Arc<Store<D>>,
     transcripts: Arc<Transcripts>,
+    archive: Option<Arc<dyn Archive>>,
+}
+
+/// A conversation's file, as its transcript or else the history names it; none if it has expired.
+fn named(transcripts: &Transcripts, archive: Option<&Arc<dyn Archive>>, file: Reference) -> Result<Option<FileFacts>, LogError> {
+    let (tenant, conversation, hash) = file;
+    let logged = transcripts.file(tenant, conversation, hash);
+    let Some(archive) = archive else { return logged };
+    let expires = |item| archive.expired_before(tenant, &item).0 > 0;
+    let is_logged = matches!(logged, Ok(Some(_)));
+    if is_logged && !expires(Item::FileFromCustomer) && !expires(Item::Recording { is_voicemail: false }) {
+        return logged;
+    }
+    match archive.file(tenant, conversation, hash) {
+        Ok(Some(archived)) => Ok(archived),
+        Err(error) if matches!(logged, Ok(None)) => Err(LogError::Failed { what: error.to_string() }),
+        _ => logged,
+    }
 }
 
 impl<D: Disk> Rack for Shown<D> {
@@ -244,7 +277,9 @@ impl<D: Disk> Rack for Shown<D> {
 
     fn is_wanted(&self, listed: &Listed) -> bool {
         // Where it cannot be known here the others' word is taken.
-        self.store.is_wanted(listed, |tenant, of, hash| !matches!(self.transcripts.file(tenant, of, hash), Ok(None)))
+        let is_loaded = self.archive.as_ref().is_none_or(|archive| archive.is_loaded());
+        let is_named = |file| !matches!(named(&self.transcripts, self.archive.as_ref(), file), Ok(None));
+        self.store.is_wanted(listed, |tenant, of, hash| !is_loaded || is_named((tenant, of, hash)))
     }
 
     fn which(&self, record: &str) -> Option<String> {
@@ -256,7 +291,7 @@ impl<D: Disk> Rack for Shown<D> {
     }
 
     fn named(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Option<FileFacts> {
-        self.transcripts.file(tenant, conversation, hash).ok().flatten()
+        named(&self.transcripts, self.archive.as_ref(), (tenant, conversation, hash)).ok().flatten()
     }
 
     fn lend(&self, record: &str, at: u64) -> Option<Lent> {
@@ -340,7 +375,7 @@ impl<D: Disk> Blobs for Files<D> {
                 if inner.cluster.is_none() && !inner.store.holds(hash) {
                     return Ok(Ok(None));
                 }
-                Ok(inner.transcripts.file(tenant, conversation, hash))
+                Ok(named(&inner.transcripts, inner.archive.as_ref(), (tenant, conversation, hash)))
             });
             match (found.await?, files.cluster()) {
                 (Ok(found), _) => Ok(found),

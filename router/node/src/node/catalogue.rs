@@ -64,7 +64,8 @@ impl NodeHandle {
     }
 
     /// The `[desk]` table of the policy that is active.
-    async fn desk(&self, tenant: TenantId) -> Option<Arc<Desk>> {
+    #[doc(hidden)]
+    pub async fn desk(&self, tenant: TenantId) -> Option<Arc<Desk>> {
         let hash = self.ask(tenant, Tenant::policy_hash).await?;
         self.read_catalogue(tenant, hash).await.map(|shared| shared.desk)
     }

@@ -10,6 +10,7 @@
 //! environment: `src/` reads those. Every await here runs on the runtime that is given to [`Node::start`].
 
 mod accounts;
+mod archive;
 mod bootstrap;
 mod catalogue;
 mod cells;
@@ -30,7 +31,7 @@ pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
 
 #[doc(hidden)]
-pub use events::News;
+pub use {archive::Archive, events::News};
 
 use crate::actors::{Live, LiveConfig, LiveError, OutboxKey, PushChannel};
 use crate::admission::Admission;
@@ -179,6 +180,7 @@ struct Inner {
     forget_files: OnceLock<ForgetFiles>,
     accounts: OnceLock<accounts::Reporter>,
     admission: OnceLock<Arc<Admission>>,
+    archive: OnceLock<Arc<dyn Archive>>,
     draining: AtomicBool,
     started: Instant,
     recovery: RecoveryReport,
@@ -276,7 +278,9 @@ where
         };
         let started = handle.spawn_blocking(move || {
             let events = events.map(|config| Events::open(config, &cell.gauges)).transpose()?;
+            let follower = cell.follower();
             cell.events = events.clone().map(|events| Arc::new(events) as Arc<dyn EntryTap>);
+            follower.into_iter().for_each(|follower| cell.set_follower(follower));
             match start_cell(cell, sink) {
                 Ok((cell, recovery)) => Ok((cell, recovery, events)),
                 Err(error) => {
@@ -315,6 +319,7 @@ where
             forget_files: OnceLock::new(),
             accounts: OnceLock::new(),
             admission: OnceLock::new(),
+            archive: OnceLock::new(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,

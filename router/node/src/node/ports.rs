@@ -5,6 +5,7 @@
 //! reads are under way; one more is told to wait. It refuses to know what a channel is.
 
 use super::NodeHandle;
+use super::archive::Page;
 use std::sync::Arc;
 use tidegate_core::LinkedView;
 use tidegate_model::file::FileRef;
@@ -31,6 +32,30 @@ impl NodeHandle {
             let _timing = timing;
             answer.await
         })
+    }
+
+    /// A transcript from this node's log, or from another node's.
+    async fn logged_transcript(&self, Page { tenant, conversation, after, max }: Page) -> Result<Vec<TranscriptItem>, PortError> {
+        let read = async || {
+            // The read keeps its permit to its end, whether or not the caller waits for it.
+            let Ok(permit) = Arc::clone(&self.inner.reads).try_acquire_owned() else {
+                return Err(PortError::Busy { retry_after: READ_AGAIN });
+            };
+            let cell = self.inner.cell.clone();
+            let read = self.inner.runtime.spawn_blocking(move || {
+                let _permit = permit;
+                cell.transcript(tenant, conversation, after, max)
+            });
+            read.await.map_err(|_| PortError::Closed)
+        };
+        let found = read().await?;
+        let (Err(PortError::AskAgain { .. }), Some(cluster)) = (&found, self.cluster()) else { return found };
+        // What is missing is a key, or the text itself.
+        let again = if cluster.home(tenant).fetch_key(tenant, conversation).await { read().await? } else { found };
+        match again {
+            Err(PortError::AskAgain { .. }) => cluster.transcript(tenant, conversation, after, max).await,
+            read => read,
+        }
     }
 }
 
@@ -68,32 +93,15 @@ impl Ingress for NodeHandle {
         after: u32,
         max: usize,
     ) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>> {
-        let node = self.at(tenant);
+        let (node, page) = (self.at(tenant), Page { tenant, conversation, after, max });
         // Most reads ask for what was written a moment ago.
-        if let Some(read) = node.inner.cell.recent_transcript(tenant, conversation, after, max) {
-            return Box::pin(std::future::ready(read));
-        }
+        let recent = node.inner.cell.recent_transcript(tenant, conversation, after, max);
         Box::pin(async move {
-            let read = async || {
-                // The read keeps its permit to its end, whether or not the caller waits for it.
-                let Ok(permit) = Arc::clone(&node.inner.reads).try_acquire_owned() else {
-                    return Err(PortError::Busy { retry_after: READ_AGAIN });
-                };
-                let cell = node.inner.cell.clone();
-                let read = node.inner.runtime.spawn_blocking(move || {
-                    let _permit = permit;
-                    cell.transcript(tenant, conversation, after, max)
-                });
-                read.await.map_err(|_| PortError::Closed)
+            let logged = match recent {
+                Some(read) => read,
+                None => node.logged_transcript(page).await,
             };
-            let found = read().await?;
-            let (Err(PortError::AskAgain { .. }), Some(cluster)) = (&found, node.cluster()) else { return found };
-            // What is missing is a key, or the text itself.
-            let again = if cluster.home(tenant).fetch_key(tenant, conversation).await { read().await? } else { found };
-            match again {
-                Err(PortError::AskAgain { .. }) => cluster.transcript(tenant, conversation, after, max).await,
-                read => read,
-            }
+            node.completed(page, logged).await
         })
     }
 
@@ -196,7 +204,7 @@ impl SeatPort for NodeHandle {
             if !is_his {
                 return Err(PortError::Unknown);
             }
-            node.transcript(tenant, page.of, page.after, page.max).await
+            node.any_transcript(tenant, page.of, page.after, page.max).await
         })
     }
 

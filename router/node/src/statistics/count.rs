@@ -4,6 +4,7 @@
 //! count from the start. A queue whose target changed begins its level anew: counts against two targets are no level. It
 //! refuses to know where records come from.
 
+use super::earlier::Earlier;
 use super::fair::{AgentTally, ClassTally, ClassWaits, Turn};
 use super::recent::Recent;
 use std::collections::HashMap;
@@ -36,6 +37,16 @@ pub const REFUSALS: [&str; 3] = ["closed", "queue_full", "rule"];
 const BUCKET: Millis = Millis(60_000);
 const BUCKETS: usize = (WINDOW.0 / BUCKET.0) as usize;
 
+/// The place of a refusal in [`REFUSALS`].
+pub(super) fn refusal_of(exit: Exit) -> Option<usize> {
+    match exit {
+        Exit::Refused(CLOSED) => Some(0),
+        Exit::Refused(QUEUE_FULL) => Some(1),
+        Exit::Refused(_) => Some(2),
+        _ => None,
+    }
+}
+
 /// What is counted of one queue.
 #[derive(Clone, Debug)]
 pub struct QueueTally {
@@ -67,14 +78,14 @@ impl QueueTally {
     }
 
     fn take(&mut self, record: &ContactRecord) {
-        self.served += u64::from(record.exit.was_served());
-        self.abandoned += u64::from(record.exit == Exit::AbandonedWaiting);
         let minute = record.ended_at.0 / BUCKET.0;
         let bucket = &mut self.level[(minute % BUCKETS as u64) as usize];
-        if bucket.0 != minute {
+        if bucket.0 < minute {
             *bucket = (minute, LevelCounts::default());
         }
-        bucket.1.take(record.exit, record.waited(), self.target.within);
+        if bucket.0 == minute {
+            bucket.1.take(record.exit, record.waited(), self.target.within);
+        }
     }
 }
 
@@ -105,6 +116,7 @@ pub struct Tally {
     /// In the order of [`REFUSALS`].
     refused: [u64; REFUSALS.len()],
     pub(super) recent: Recent,
+    earlier: Earlier,
 }
 
 impl Evenness {
@@ -145,16 +157,30 @@ impl Tally {
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
         self.recent.left(record);
-        match record.exit {
-            Exit::Refused(CLOSED) => self.refused[0] += 1,
-            Exit::Refused(QUEUE_FULL) => self.refused[1] += 1,
-            Exit::Refused(_) => self.refused[2] += 1,
-            _ => {}
+        refusal_of(record.exit).into_iter().for_each(|place| self.refused[place] += 1);
+        let queue = self.measure(record);
+        queue.served += u64::from(record.exit.was_served());
+        queue.abandoned += u64::from(record.exit == Exit::AbandonedWaiting);
+    }
+
+    /// Takes over what the history counted before this process started.
+    pub(crate) fn restore(&mut self, mut earlier: Earlier) {
+        for record in std::mem::take(&mut earlier.last_hour) {
+            self.measure(&record);
         }
+        self.earlier = earlier;
+    }
+
+    /// What was counted before this process started.
+    pub fn earlier(&self) -> &Earlier {
+        &self.earlier
+    }
+
+    /// Adds a contact to the last hour's service level and waits.
+    fn measure(&mut self, record: &ContactRecord) -> &mut QueueTally {
         let full = self.queues.len() >= QUEUES_MAX && !self.queues.contains_key(&record.queue);
         let name = if full && !self.retire_queue(record.ended_at) { QueueName::NONE } else { record.queue };
         let target = self.targets.get(&name).copied().unwrap_or_default();
-        self.queues.entry(name).or_insert_with(|| QueueTally::new(target)).take(record);
         if self.classes.len() >= CLASSES_MAX && !self.classes.contains_key(&record.class) {
             self.classes.retain(|_, class| class.is_recent(record.ended_at));
         }
@@ -163,6 +189,9 @@ impl Tally {
         {
             self.classes.entry(record.class).or_default().take(waited, record.ended_at);
         }
+        let queue = self.queues.entry(name).or_insert_with(|| QueueTally::new(target));
+        queue.take(record);
+        queue
     }
 
     /// Makes room by counting a queue without a contact in the window under no name. Whether there was one.
@@ -244,6 +273,15 @@ impl Tally {
     /// What was found, by rule and its name.
     pub fn findings(&self) -> impl Iterator<Item = (Option<&str>, Findings)> {
         self.findings.iter().map(|(rule, findings)| (self.rules.get(rule).map(String::as_str), *findings))
+    }
+
+    /// As [`Self::findings`], with those from before this process started.
+    pub fn all_findings(&self) -> impl Iterator<Item = (Option<&str>, Findings)> {
+        let mut all = self.earlier.findings.clone();
+        for (rule, found) in &self.findings {
+            all.insert(*rule, Findings { count: found.count + all.get(rule).map_or(0, |earlier| earlier.count), ..*found });
+        }
+        all.into_iter().map(|(rule, findings)| (self.rules.get(&rule).map(String::as_str), findings))
     }
 
     /// The counts of a queue, if any contact of it has left.

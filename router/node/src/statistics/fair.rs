@@ -113,10 +113,10 @@ impl ClassTally {
     pub(super) fn take(&mut self, waited: Millis, at: Timestamp) {
         let span = at.0 / SPAN.0;
         let place = &mut self.spans[(span % SPANS as u64) as usize];
-        if place.as_ref().is_none_or(|(other, _)| *other != span) {
+        if place.as_ref().is_none_or(|(other, _)| *other < span) {
             *place = Some((span, empty()));
         }
-        if let Some((_, histogram)) = place {
+        if let Some((_, histogram)) = place.as_mut().filter(|(other, _)| *other == span) {
             histogram.saturating_record(waited.0);
         }
     }

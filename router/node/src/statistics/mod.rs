@@ -7,9 +7,10 @@
 //! The keeper takes contact records and released claims in the order of the log. Targets and codes come from the `[desk]` table of
 //! the active policy; the keeper reads it before it counts what came after the activation, so that no record is measured
 //! against a target that was not in force. It never holds anybody up: what does not fit is counted as missed, and said. Counts
-//! begin with the process; it refuses to know sockets and names.
+//! begin with the process, and `earlier` has those before it; it refuses to know sockets and names.
 
 mod count;
+mod earlier;
 mod fair;
 #[doc(hidden)]
 pub mod recent;
@@ -18,7 +19,7 @@ pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
 #[doc(hidden)]
 pub use count::{Evenness, REFUSALS, Tally};
 #[doc(hidden)]
-pub use fair::ClassWaits;
+pub use {earlier::Earlier, fair::ClassWaits};
 
 use dashmap::DashMap;
 use fair::Turn;
@@ -70,6 +71,7 @@ enum Event {
     Seat(SeatId, Turn),
     Flagged(ReasonName, Gravity, Timestamp),
     Policy,
+    Restore(Box<Earlier>),
     /// Without a time if no output after it has one.
     Recent(Change, Option<Timestamp>),
 }
@@ -143,6 +145,11 @@ impl Tallies {
         self.inner.tally(tenant).lock().name_rules(names);
     }
 
+    /// Takes over what the history counted before this process started.
+    pub async fn restore(&self, tenant: TenantId, earlier: Earlier) {
+        let _stopped = self.inner.sender.send(Batch { tenant, events: vec![Event::Restore(Box::new(earlier))] }).await;
+    }
+
     /// Looks at a tenant's counts.
     pub fn read<R>(&self, tenant: TenantId, look: impl FnOnce(&mut Tally) -> R) -> Option<R> {
         let tally = Arc::clone(self.inner.tallies.get(&tenant)?.value());
@@ -174,6 +181,7 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
                 Event::Flagged(rule, gravity, at) => tally.lock().flagged(rule, gravity, at),
                 Event::Seat(seat, turn) => tally.lock().turned(seat, turn, log_time()),
                 Event::Recent(change, at) => tally.lock().recent.change(change, at.unwrap_or_else(&log_time)),
+                Event::Restore(earlier) => tally.lock().restore(*earlier),
                 Event::Policy => {}
             }
         }

@@ -11,10 +11,12 @@
 //!
 //! Drive it: [`Audit::open`], [`Audit::asked`], [`Asked::outcome`]; [`verify()`] on a directory of a stopped or running node.
 
+mod expiry;
 mod record;
 mod tail;
 mod verify;
 
+pub use expiry::has_expired;
 pub use record::{Actor, Head, Record};
 pub use verify::{Broken, Verified, VerifyError, read, verify};
 

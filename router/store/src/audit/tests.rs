@@ -198,3 +198,22 @@ fn after_a_failed_write_nothing_more_is_promised() {
     assert!(matches!(audit.asked("a", actor(), None, &[]), Err(AuditError::Failed)));
     assert_eq!(audit.head().n, 2);
 }
+
+#[test]
+fn old_files_expire_and_a_file_that_is_missing_otherwise_is_still_noticed() {
+    const DAY: u64 = 86_400_000;
+    let dir = filled(2);
+    let later: [fn() -> u64; 2] = [|| now() + 10 * DAY, || now() + 20 * DAY];
+    let audit = Audit::open(dir.path(), KEY, later[0]).expect("opened");
+    assert_eq!(audit.expire(now()).expect("nothing is old enough"), 0);
+    audit.note("node.drain", actor(), None, "done", &[]).expect("written");
+    drop(audit);
+    let audit = Audit::open(dir.path(), KEY, later[1]).expect("opened");
+    assert_eq!(audit.expire(now() + DAY).expect("expired"), 1);
+    let actions: Vec<_> = audit.read(0, 9).expect("read").into_iter().map(|record| (record.n, record.action)).collect();
+    assert_eq!(actions, [(5, "node.drain".into()), (6, "audit.expired".into())]);
+    assert_eq!(verify(dir.path(), &KEY, Some(audit.head())).expect("it holds").files, 2);
+    assert_eq!([1, 2].map(|number| has_expired(dir.path(), &record::file(number))), [true, false]);
+    fs::remove_file(dir.path().join(record::file(2))).expect("removed");
+    assert!(broken(dir.path(), None).what.starts_with("file 1 is missing"));
+}

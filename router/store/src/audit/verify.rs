@@ -3,6 +3,7 @@
 //! It reads only. O(records), one line in memory. It refuses to know what acts mean; acts without an outcome are counted, as
 //! a crash leaves them.
 
+use super::expiry::EXPIRED;
 use super::record::{Head, Record, file};
 use crate::files::Directory;
 use std::collections::BTreeSet;
@@ -69,6 +70,12 @@ fn verify_in(disk: &dyn Directory, directory: &Path, key: &[u8; 32], noted: Opti
         breaks += 1;
     };
     let (mut expected_file, mut bad_lines) = (1, 0);
+    // The chain begins with the oldest file that is left, if the chain itself says that the ones before it have expired.
+    let oldest = files.first().map_or(1, |(number, _)| *number);
+    let mut is_cut = oldest > 1 && last_expired(disk, &files, key)? >= oldest - 1;
+    if is_cut {
+        expected_file = oldest;
+    }
     for (number, name) in &files {
         if *number != expected_file {
             broken(name, 0, format!("file {expected_file} is missing"));
@@ -90,7 +97,9 @@ fn verify_in(disk: &dyn Directory, directory: &Path, key: &[u8; 32], noted: Opti
                 }
             };
             let skipped = std::mem::take(&mut bad_lines);
-            if record.n != head.n + 1 + skipped {
+            if std::mem::take(&mut is_cut) {
+                is_noted |= noted == Some(Head { n: record.n.saturating_sub(1), hash: record.prev });
+            } else if record.n != head.n + 1 + skipped {
                 broken(name, line, format!("record {} follows {}: {} is missing", record.n, head.n, head.n + 1));
             } else if skipped == 0 && record.prev != head.hash {
                 broken(name, line, format!("record {} does not follow the one before it", record.n));
@@ -113,6 +122,20 @@ fn verify_in(disk: &dyn Directory, directory: &Path, key: &[u8; 32], noted: Opti
         Some(first) => Err(first.into()),
         None => Ok(Verified { records: head.n, files: files.len() as u32, without_outcome: open.len() as u64, head }),
     }
+}
+
+/// The last file that an authentic record names as expired; 0 if none does.
+fn last_expired(disk: &dyn Directory, files: &[(u32, String)], key: &[u8; 32]) -> io::Result<u32> {
+    let mut last = 0;
+    for (_, name) in files {
+        for record in lines(disk, name)? {
+            let record = record?;
+            if record.action == EXPIRED && record.hash == record.hashed(key) {
+                last = last.max(record.details.get("file").and_then(|number| number.parse().ok()).unwrap_or(0));
+            }
+        }
+    }
+    Ok(last)
 }
 
 /// The record of a line, if it was written with this key and not changed.
@@ -160,7 +183,7 @@ pub(super) fn read_in(disk: &dyn Directory, after: u64, max: usize) -> io::Resul
 }
 
 /// The records of a file, without damaged lines and one that is still being written.
-fn lines(disk: &dyn Directory, name: &str) -> io::Result<impl Iterator<Item = io::Result<Record>> + use<>> {
+pub(super) fn lines(disk: &dyn Directory, name: &str) -> io::Result<impl Iterator<Item = io::Result<Record>> + use<>> {
     let mut lines = BufReader::new(disk.reader(name, 0)?.1);
     let mut text = Vec::new();
     Ok(std::iter::from_fn(move || {

@@ -358,6 +358,14 @@ impl<D: Disk> Store<D> {
         Ok(swept)
     }
 
+    /// The files that were last uploaded or attached within a range of wall-clock milliseconds.
+    #[doc(hidden)]
+    pub fn used_within(&self, within: impl Fn(TenantId) -> std::ops::Range<u64>) -> Vec<Reference> {
+        let book = self.book.lock();
+        let found = book.durable().filter(|(key, used_at)| within(key.owner.tenant).contains(used_at));
+        found.map(|(key, _)| (key.owner.tenant, key.owner.conversation, key.hash)).collect()
+    }
+
     /// Removes what was brought for these conversations, whoever brought it; bytes that others brought, too, stay theirs.
     ///
     /// # Errors

@@ -2,7 +2,8 @@
 //!
 //! Writers put an apostrophe before such a name, and readers take it off again.
 
-use std::borrow::Cow;
+use alloc::borrow::Cow;
+use alloc::format;
 
 fn is_risky(text: &str) -> bool {
     text.trim_start_matches('\'').starts_with(['=', '+', '-', '@', '\t', '\r'])
@@ -20,7 +21,8 @@ pub fn unguarded(field: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::{guarded, unguarded};
+    use super::{format, guarded, unguarded};
+    use alloc::borrow::ToOwned;
 
     #[test]
     fn only_what_could_be_a_formula_is_guarded_and_all_of_it_reads_back() {

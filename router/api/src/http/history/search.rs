@@ -1,0 +1,234 @@
+//! Searches past contacts, and reads one. Words and transcripts need the permission to read transcripts.
+
+use super::{Context, FILTERS, agent, time, with_filters, zone};
+use crate::http::conversations::id_text;
+use crate::http::op::{Declare, Op, get};
+use crate::http::request::Asked;
+use crate::http::transcripts::{TranscriptRow, transcript_rows};
+use crate::http::{Api, checks, erase, shape};
+use axum::Json;
+use axum::extract::Path;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use tidegate_history::{Found, OUTCOMES, Search, Segment};
+use tidegate_http::Problem;
+use tidegate_model::record::Exit;
+use tidegate_model::{TenantId, Timestamp};
+use tidegate_store::auth::Permission;
+use utoipa::ToSchema;
+
+/// Contacts on a page.
+const PAGE_MAX: u64 = 1_000;
+
+/// A page of past contacts, newest first.
+#[derive(Serialize, ToSchema)]
+struct HistoryPage {
+    contacts: Vec<PastContact>,
+    /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    next: Option<String>,
+    /// False while the history is behind the node.
+    current: bool,
+}
+
+/// A contact in the history. Times are log time, in milliseconds since the Unix epoch.
+#[derive(Serialize, ToSchema)]
+struct PastContact {
+    /// Decimal string.
+    contact: String,
+    /// 32 hexadecimal digits.
+    conversation: String,
+    /// 16 hexadecimal digits, if the customer is known.
+    customer: Option<String>,
+    /// Decimal string.
+    account: String,
+    /// The account's name.
+    channel: Option<String>,
+    /// Its last queue.
+    queue: Option<String>,
+    class: Option<String>,
+    began_ms: u64,
+    /// When it asked for an agent.
+    requested_ms: Option<u64>,
+    /// When an agent first accepted it.
+    assigned_ms: Option<u64>,
+    /// Null while it is open.
+    ended_ms: Option<u64>,
+    /// How it ended.
+    outcome: Option<&'static str>,
+    /// With `refused`: why.
+    reason: Option<String>,
+    /// The last agent who had it: decimal string.
+    agent: Option<String>,
+    agent_name: Option<String>,
+    /// How long human agents had it.
+    talk_ms: u64,
+    /// Their wrap-up.
+    wrap_up_ms: u64,
+    transfers: u32,
+    /// The last wrap-up code.
+    disposition: Option<String>,
+    /// If a bot or an AI agent had it: `contained`, `handed_over` or `unserved`.
+    automation: Option<&'static str>,
+    /// The customer's answers, by question.
+    survey: BTreeMap<&'static str, u8>,
+    /// When the customer next came, if within seven days.
+    returned_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ticket: Option<PastTicket>,
+    segments: Vec<PastSegment>,
+    /// With `q`: the message that matches best.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    snippet: Option<Snippet>,
+    /// Its transcript.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    items: Option<Vec<TranscriptRow>>,
+}
+
+/// What makes a contact a ticket.
+#[derive(Serialize, ToSchema)]
+struct PastTicket {
+    kind: Option<String>,
+    due_ms: u64,
+    /// The customer's own conversation.
+    conversation: String,
+}
+
+/// One agent's part in a contact, from the offer to the end of the wrap-up.
+#[derive(Serialize, ToSchema)]
+struct PastSegment {
+    /// Decimal string.
+    agent: String,
+    agent_name: Option<String>,
+    /// Whether it is an AI agent.
+    ai: bool,
+    queue: Option<String>,
+    /// `consult`, `conference`, `monitor`, `whisper` or `barge`; null for the agent who has the contact.
+    role: Option<String>,
+    offered_ms: u64,
+    accepted_ms: Option<u64>,
+    talk_ms: u64,
+    wrap_up_ms: u64,
+    /// `declined`, `missed`, `withdrawn`, `transferred` or `completed`; null until then.
+    outcome: Option<String>,
+    disposition: Option<String>,
+}
+
+/// The text around a match.
+#[derive(Serialize, ToSchema)]
+struct Snippet {
+    /// The message's number.
+    n: u32,
+    text: String,
+}
+
+pub(super) fn operations() -> Vec<Op> {
+    let search = get("/v1/tenants/{tenant}/history", search)
+        .named("history", "searchHistory", "Search past contacts")
+        .says("`from` and `to` apply to a contact's beginning. `q` and `items` also need the permission to read transcripts.")
+        .needs(Permission::ReadFloor)
+        .query("q", shape::any_text(), "Words in English or Chinese that all occur in an ended contact's messages or file names.")
+        .query("customer", shape::path_parameter("customer").0, "Only this customer.")
+        .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
+        .query("outcome", shape::words(&OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
+        .query("items", shape::switch(), "Include each contact's transcript.")
+        .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
+        .query("max", shape::integer(1, PAGE_MAX), "Contacts on a page; the default is 50.")
+        .answers::<HistoryPage>(200, "A page of contacts, newest first.");
+    let one = get("/v1/tenants/{tenant}/history/{contact}", one)
+        .named("history", "getPastContact", "Read a contact from the history")
+        .says("It has its transcript if the token may read transcripts.")
+        .needs(Permission::ReadFloor)
+        .answers::<PastContact>(200, "The contact.")
+        .problems(&["unknown-parameter", "not-in-history", "history-unavailable", "busy", "closed"]);
+    vec![with_filters(search), one]
+}
+
+async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<HistoryPage>, Problem> {
+    let known = [&FILTERS[..], &["q", "customer", "conversation", "outcome", "items", "after", "max"]].concat();
+    let (tenant, query) = asked.read_at(&tenant, &known)?;
+    let (mut wanted, zone) = (Search::default(), zone(&query)?);
+    (wanted.text, wanted.with_items) = (query.text("q")?.filter(|text| !text.trim().is_empty()), query.switch("items")?);
+    if wanted.text.is_some() || wanted.with_items {
+        asked.api.grant(&asked.headers, Permission::ReadTranscripts)?;
+    }
+    (wanted.from, wanted.to, wanted.agent) = (time(&query, "from", &zone)?, time(&query, "to", &zone)?, agent(&query)?);
+    wanted.customer = query.value("customer").map(erase::customer_of).transpose()?;
+    wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
+    wanted.outcome = query.choice("outcome", &OUTCOMES.map(|exit| (exit.slug(), exit)))?;
+    wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
+    wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
+    let context = Context::read(&asked.api, tenant).await?;
+    (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
+    page(&asked.api, tenant, wanted, context).await.map(Json)
+}
+
+async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<PastContact>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (mut wanted, contact) = (Search::default(), checks::id::<u64>("contact", &contact)?);
+    (wanted.ids, wanted.max) = (Some(contact..contact.saturating_add(1)), 1);
+    wanted.with_items = asked.api.grant(&asked.headers, Permission::ReadTranscripts).is_ok();
+    let found = page(&asked.api, tenant, wanted, Context::read(&asked.api, tenant).await?).await?.contacts.pop();
+    found.map(Json).ok_or_else(|| Problem::not_found("not-in-history", "the history has no contact with this id"))
+}
+
+async fn page(api: &Api, tenant: TenantId, wanted: Search, context: Context) -> Result<HistoryPage, Problem> {
+    api.read_history(move |history| {
+        let (found, next) = history.search(tenant, &wanted)?;
+        let row = |found: Found| {
+            let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
+            PastContact { items, ..row(found, &context) }
+        };
+        let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
+        Ok(HistoryPage { contacts, next, current: context.is_current })
+    })
+    .await
+}
+
+fn row(Found { contact, segments, snippet, .. }: Found, context: &Context) -> PastContact {
+    let (ms, name) = (|at: Option<Timestamp>| at.map(|at| at.0), |symbol| context.names.text(symbol));
+    let segment = |segment: Segment| PastSegment {
+        agent: segment.agent.0.to_string(),
+        agent_name: context.agent(segment.agent),
+        ai: context.labels.agents.get(&segment.agent).is_some_and(|(_, is_ai)| *is_ai),
+        queue: name(segment.queue.0),
+        offered_ms: segment.offered_at.0,
+        accepted_ms: ms(segment.accepted_at),
+        talk_ms: segment.talk.0,
+        wrap_up_ms: segment.wrap_up().0,
+        disposition: name(segment.disposition.0),
+        role: Some(segment.role).filter(|role| !role.is_empty()),
+        outcome: Some(segment.outcome).filter(|outcome| !outcome.is_empty()),
+    };
+    PastContact {
+        contact: contact.id.0.to_string(),
+        conversation: id_text(contact.conversation),
+        customer: (!contact.customer.is_none()).then(|| format!("{:016x}", contact.customer.0)),
+        account: contact.account.0.to_string(),
+        channel: context.account(contact.account),
+        queue: name(contact.queue.0),
+        class: name(contact.class.0),
+        began_ms: contact.began_at.0,
+        requested_ms: ms(contact.requested_at),
+        assigned_ms: ms(contact.assigned_at),
+        ended_ms: ms(contact.ended_at),
+        outcome: contact.exit.map(Exit::slug),
+        reason: if let Some(Exit::Refused(reason)) = contact.exit { name(reason.0) } else { None },
+        agent: (!contact.agent.is_none()).then(|| contact.agent.0.to_string()),
+        agent_name: context.agent(contact.agent),
+        talk_ms: contact.talk.0,
+        wrap_up_ms: contact.wrap_up.0,
+        transfers: contact.transfers,
+        disposition: name(contact.disposition.0),
+        automation: contact.automation(),
+        survey: contact.answers.iter().flatten().map(|word| (word.question().slug(), word.value())).collect(),
+        returned_ms: ms(contact.returned_at),
+        ticket: contact.ticket.map(|(kind, due, from)| PastTicket {
+            kind: name(kind.0),
+            due_ms: due.0,
+            conversation: id_text(from),
+        }),
+        segments: segments.into_iter().map(segment).collect(),
+        snippet: snippet.map(|(n, text)| Snippet { n, text }),
+        items: None,
+    }
+}

@@ -1,0 +1,173 @@
+//! What the history takes from a decided entry, and the bounded queue in which that waits for the database.
+
+use std::collections::VecDeque;
+use tidegate_cell::cell::Step;
+use tidegate_cell::transcript::body_of;
+use tidegate_core::payload;
+use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
+use tidegate_model::output::{Item, Moved, Outcome, Output, SeatNotice};
+use tidegate_model::policy::{AI_SKILL, Policy};
+use tidegate_model::record::ContactRecord;
+use tidegate_model::{
+    AccountId, ClaimId, ContactId, ConversationId, CustomerId, ReasonName, SeatId, Seq, TenantId, Timestamp, codec,
+};
+
+/// A queue that grows past this is emptied, and the log is read again instead.
+pub(crate) const QUEUE_BYTES_MAX: usize = 32 << 20;
+
+#[derive(Debug)]
+pub(crate) struct Change {
+    pub tenant: TenantId,
+    pub seq: Seq,
+    pub at: Timestamp,
+    pub what: What,
+}
+
+#[derive(Debug)]
+pub(crate) enum What {
+    /// It comes before the contact's first item.
+    Began {
+        conversation: ConversationId,
+        contact: ContactId,
+        account: AccountId,
+        customer: CustomerId,
+    },
+    Item {
+        conversation: ConversationId,
+        n: u32,
+        item: Item,
+        body: Box<[u8]>,
+    },
+    Seat(SeatId, SeatNotice),
+    Ended(Box<ContactRecord>),
+    Disposition(ClaimId, ReasonName),
+    Agent {
+        seat: SeatId,
+        name: String,
+        is_ai: bool,
+    },
+    Account(AccountId, String),
+    Symbols(Vec<String>),
+    /// The tenant moves to another cell.
+    Left,
+    /// The tenant has moved to this cell.
+    Came,
+}
+
+/// The names that a policy declares.
+pub(crate) fn symbols_of(policy: &Policy) -> What {
+    let (queues, classes) = (policy.queues.iter().map(|queue| &queue.name), policy.classes.iter().map(|class| &class.name));
+    let (tickets, refusals) = (policy.orders.iter().map(|order| &order.name), policy.refusals.iter().map(|rule| &rule.reason));
+    What::Symbols(queues.chain(classes).chain(tickets).chain(refusals).cloned().collect())
+}
+
+/// Gives `take` the changes of one entry, in order.
+pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
+    let mut take = |at, what| take(Change { tenant: step.tenant, seq: step.seq, at, what });
+    let input = |seq| Some(codec::decode((step.entry)(seq)?).ok()?.input);
+    for output in step.outputs {
+        let what = match *output {
+            Output::Transcript { conversation, n, seq, at, item, .. } => {
+                if let Item::Began { contact } = item {
+                    let (account, customer) = match input(seq) {
+                        Some(Input::Inbound(inbound)) if inbound.conversation == conversation => {
+                            (inbound.account, inbound.customer)
+                        }
+                        _ => (AccountId::NONE, CustomerId::NONE),
+                    };
+                    take(at, What::Began { conversation, contact, account, customer });
+                }
+                let entry = item.has_body().then(|| (step.entry)(seq)).flatten();
+                let body = entry.map(|entry| body_of(entry, item.is_file())).unwrap_or_default().into();
+                take(at, What::Item { conversation, n, item, body });
+                continue;
+            }
+            Output::Seat { notice: SeatNotice::Heard { .. }, .. } => continue,
+            Output::Seat { seat, notice } => What::Seat(seat, notice),
+            Output::Contact(record) => What::Ended(Box::new(record)),
+            Output::Moved(Moved::Left) => What::Left,
+            Output::Moved(Moved::Came) => What::Came,
+            Output::Reply { seq, outcome: Outcome::Done { .. } } => match input(seq).and_then(accepted) {
+                Some(what) => what,
+                None => continue,
+            },
+            _ => continue,
+        };
+        take(step.at, what);
+    }
+}
+
+/// What an accepted input says that its outputs do not.
+fn accepted(input: Input<'_>) -> Option<What> {
+    match input {
+        Input::Seat(SeatInput { act: SeatAct::WrapUp { claim, code }, .. }) if !code.is_none() => {
+            Some(What::Disposition(claim, code))
+        }
+        Input::Admin(Admin::Agent { seat, profile }) => {
+            let profile = payload::read_agent(profile)?;
+            Some(What::Agent { seat, is_ai: profile.skills.iter().any(|skill| skill.skill == AI_SKILL), name: profile.name })
+        }
+        Input::Admin(Admin::Account { account, profile }) => Some(What::Account(account, payload::read_account(profile)?.name)),
+        Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(&payload::read_policy_with_peak_plans(plan)?.0)),
+        _ => None,
+    }
+}
+
+/// All changes of the entries after `after`, up to `last`.
+#[derive(Debug, Default)]
+pub(crate) struct Queue {
+    pub after: Seq,
+    pub last: Seq,
+    pub last_at: Timestamp,
+    pub changes: VecDeque<Change>,
+    pub bytes: usize,
+}
+
+impl Change {
+    fn bytes(&self) -> usize {
+        size_of::<Self>() + if let What::Item { body, .. } = &self.what { body.len() } else { 0 }
+    }
+}
+
+impl Queue {
+    pub fn at(seq: Seq, at: Timestamp) -> Self {
+        Self { after: seq, last: seq, last_at: at, ..Self::default() }
+    }
+
+    pub fn push(&mut self, step: &Step<'_>) {
+        if step.seq.0 != self.last.0 + 1 {
+            *self = Self::at(Seq(step.seq.0.saturating_sub(1)), step.at);
+        }
+        changes_of(step, |change| {
+            self.bytes += change.bytes();
+            self.changes.push_back(change);
+        });
+        (self.last, self.last_at) = (step.seq, step.at);
+        self.limit();
+    }
+
+    /// Moves everything out of `newer`, which goes on from where it ends.
+    pub fn take_from(&mut self, newer: &mut Self) {
+        let mut newer = std::mem::replace(newer, Self::at(newer.last, newer.last_at));
+        if newer.after != self.last || self.changes.is_empty() {
+            *self = Self { after: if newer.after == self.last { self.after } else { newer.after }, ..newer };
+            return;
+        }
+        self.changes.append(&mut newer.changes);
+        (self.last, self.last_at, self.bytes) = (newer.last, newer.last_at, self.bytes + newer.bytes);
+        self.limit();
+    }
+
+    /// Forgets the changes up to `seq`.
+    pub fn trim(&mut self, seq: Seq) {
+        let done = self.changes.partition_point(|change| change.seq <= seq);
+        self.bytes -= self.changes.drain(..done).map(|change| change.bytes()).sum::<usize>();
+        self.after = self.after.max(seq.min(self.last));
+    }
+
+    fn limit(&mut self) {
+        if self.bytes > QUEUE_BYTES_MAX {
+            *self = Self::at(self.last, self.last_at);
+        }
+    }
+}

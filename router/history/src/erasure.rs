@@ -1,0 +1,167 @@
+//! Removes erased customers' bodies and search entries.
+//!
+//! Destroying a key has made the bodies unreadable already. The conversations are noted in a file, so that the rows go even if the
+//! database is down or the node stops. Each line has a tenant and a conversation, or [`EVERYBODY`].
+
+use crate::read::item_of;
+use crate::rows::{conversation_of, conversation_text};
+use crate::sql::{Db, Dialect, params};
+use crate::{Error, History, Shared};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+use tidegate_model::port::ERASED;
+use tidegate_model::{ContactId, ConversationId, TenantId};
+
+/// New notes.
+const NOTED: &str = "erased";
+/// The notes that are being worked off.
+const TAKEN: &str = "erasing";
+/// The line that has every contact checked.
+const EVERYBODY: &str = "*";
+/// Contacts or conversations in one transaction.
+const BATCH: usize = 256;
+
+fn append(dir: &Path, lines: &str) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
+    let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(dir.join(NOTED))?;
+    // A crash may have left half a line.
+    file.write_all(format!("\n{lines}").as_bytes())?;
+    file.sync_data()?;
+    File::open(dir)?.sync_all()
+}
+
+/// Notes, in the history directory of a stopped node, that these conversations' keys are destroyed.
+///
+/// # Errors
+/// The disk's.
+pub fn note_erasure(dir: &Path, tenant: TenantId, conversations: &[ConversationId]) -> io::Result<()> {
+    append(
+        dir,
+        &conversations.iter().fold(String::new(), |lines, id| lines + &format!("{} {}\n", tenant.0, conversation_text(*id))),
+    )
+}
+
+/// Has every contact checked against the keys, because the database may be older than they are.
+///
+/// # Errors
+/// The disk's.
+pub fn note_unknown_erasures(dir: &Path) -> io::Result<()> {
+    append(dir, EVERYBODY)
+}
+
+/// Selects the contacts that the key of the conversation `?2` encrypts: its own, and its tickets with their notes.
+pub(crate) fn under_key() -> String {
+    let select = "SELECT id, conversation, ended_ms FROM contact WHERE tenant = ?1";
+    format!("{select} AND conversation = ?2 UNION ALL {select} AND ticket_from = ?2 AND ticket_from <> ''")
+}
+
+impl Shared {
+    /// Overwrites the bodies whose key is destroyed, and indexes their contacts again.
+    fn purge(&self, db: &mut Db, tenant: TenantId, contacts: &[(ContactId, ConversationId)]) -> Result<(), Error> {
+        let own = |(contact, conversation): &(ContactId, _)| {
+            if contact.is_none() { conversation_text(*conversation) } else { String::new() }
+        };
+        let sets: Vec<_> = contacts.iter().map(|place| params![tenant.0, place.0.0, own(place)]).collect();
+        let sql =
+            "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 AND conversation = ?3 AND length(body) > 1";
+        let mut found = Vec::new();
+        db.each(sql, &sets, &mut |place, row| found.extend(item_of(row).map(|item| (contacts[place], item))))?;
+        found.retain(|((_, conversation), item)| {
+            *self.host.decrypt(tenant, *conversation, &item.item, item.body.clone()) == *ERASED
+        });
+        let sets: Vec<_> =
+            found.iter().map(|(place, item)| params![tenant.0, place.0.0, own(place), item.at, item.n, ERASED]).collect();
+        db.run_all(
+            "UPDATE item SET body = ?6 WHERE tenant = ?1 AND contact = ?2 AND conversation = ?3 AND at_ms = ?4 AND n = ?5",
+            &sets,
+        )?;
+        let mut changed: Vec<_> = found.into_iter().map(|(place, _)| place).filter(|(contact, _)| !contact.is_none()).collect();
+        changed.sort_unstable();
+        changed.dedup();
+        // FTS5 would otherwise keep the old entries, behind a mark, until it next merges.
+        let is_marked = db.dialect() == Dialect::Sqlite && !changed.is_empty();
+        let secure =
+            |db: &mut Db, is_on: u8| db.script(&format!("INSERT INTO search (search, rank) VALUES ('secure-delete', {is_on})"));
+        if is_marked {
+            secure(db, 1)?;
+        }
+        self.index(db, tenant, &changed)?;
+        if is_marked { secure(db, 0) } else { Ok(()) }
+    }
+}
+
+impl History {
+    /// Notes durably that these conversations' keys are destroyed. It does not touch the database.
+    pub fn note_erasure(&self, tenant: TenantId, conversations: &[ConversationId]) {
+        let _noting = self.shared.noting.lock();
+        if let Err(error) = note_erasure(&self.shared.dir, tenant, conversations) {
+            tracing::error!(%error, "an erasure could not be noted, so its search entries stay in the history; check the disk");
+        }
+    }
+
+    /// Works off the noted erasures. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be written; the notes stay.
+    pub fn purge_erased(&self) -> Result<(), Error> {
+        let (noted, taken) = (self.shared.dir.join(NOTED), self.shared.dir.join(TAKEN));
+        let _purging = self
+            .shared
+            .purging
+            .try_lock_for(crate::CATCH_UP)
+            .ok_or_else(|| Error::Unavailable("an earlier erasure is still being applied".into()))?;
+        while self.shared.host.has_keys() && (taken.exists() || noted.exists()) {
+            if !taken.exists() {
+                let _noting = self.shared.noting.lock();
+                fs::rename(&noted, &taken)?;
+            }
+            // The erased customer's last messages may still be on their way to the database.
+            self.catch_up();
+            let text = String::from_utf8_lossy(&fs::read(&taken)?).into_owned();
+            let parse = |line: &str| {
+                line.split_once(' ').and_then(|(tenant, id)| Some((TenantId(tenant.parse().ok()?), conversation_of(id))))
+            };
+            let named: Vec<_> = text.lines().filter_map(parse).collect();
+            for some in named.chunk_by(|a, b| a.0 == b.0).flat_map(|same| same.chunks(BATCH)) {
+                self.shared.write(|db| {
+                    let mut contacts: Vec<_> = some.iter().map(|(_, conversation)| (ContactId::NONE, *conversation)).collect();
+                    let sets: Vec<_> = some.iter().map(|(tenant, id)| params![tenant.0, conversation_text(*id)]).collect();
+                    db.each(&under_key(), &sets, &mut |_, row| {
+                        contacts.push((ContactId(row.int(0)), conversation_of(row.text(1))))
+                    })?;
+                    self.shared.purge(db, some[0].0, &contacts)
+                })?;
+            }
+            if text.lines().any(|line| line == EVERYBODY) {
+                self.purge_all()?;
+            }
+            // The write-ahead log still has the old pages. A long report may keep it from being emptied; it is then overwritten later.
+            self.shared.pool.with_writer(|db| {
+                if db.dialect() == Dialect::Sqlite { db.script("PRAGMA wal_checkpoint(TRUNCATE)") } else { Ok(()) }
+            })?;
+            fs::remove_file(&taken)?;
+        }
+        Ok(())
+    }
+
+    fn purge_all(&self) -> Result<(), Error> {
+        let sql =
+            format!("SELECT tenant, id, conversation FROM contact WHERE (tenant, id) > (?1, ?2) ORDER BY tenant, id LIMIT {BATCH}");
+        let mut after = Some((TenantId(0), ContactId(0)));
+        while let Some((tenant, contact)) = after {
+            after = self.shared.write(|db| {
+                let read = |row: &dyn crate::sql::Row| {
+                    (TenantId(row.int(0) as u32), (ContactId(row.int(1)), conversation_of(row.text(2))))
+                };
+                let found = db.all(&sql, params![tenant.0, contact.0], read)?;
+                for same in found.chunk_by(|a, b| a.0 == b.0) {
+                    self.shared.purge(db, same[0].0, &same.iter().map(|(_, place)| *place).collect::<Vec<_>>())?;
+                }
+                Ok(found.last().map(|(tenant, (contact, _))| (*tenant, *contact)))
+            })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,292 @@
+//! One tenant's open contacts, segments and agent states, and what each change does to them. It does no I/O.
+//!
+//! Everything here is also in the database after each batch, so that any node can go on from the cursor.
+
+use crate::change::{Change, What};
+use crate::rows::{Contact, HOUR_MS, Segment, reason_of};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use tidegate_model::name::symbol;
+use tidegate_model::output::{Item, Presence, Rescind, SeatNotice};
+use tidegate_model::{ContactId, ConversationId, ReasonName, SeatId, Timestamp};
+
+/// The states in which a signed-in agent's time is counted. Handling goes before wrap-up, and both before the presence.
+pub const STATES: [&str; 5] = ["available", "handling", "wrap_up", "paused", "not_responding"];
+
+/// One of [`STATES`], or empty while signed out; with the reason of a pause.
+pub(crate) type State = (&'static str, ReasonName);
+
+#[derive(Debug, Default)]
+pub(crate) struct Agent {
+    pub name: String,
+    pub is_ai: bool,
+    pub presence: Presence,
+    pub since: Timestamp,
+    handling: u32,
+    wrapping: u32,
+}
+
+impl Agent {
+    pub fn new(name: String, is_ai: bool, presence: Presence, since: Timestamp) -> Self {
+        Self { name, is_ai, presence, since, ..Self::default() }
+    }
+
+    pub fn state(&self) -> State {
+        let state = match self.presence {
+            _ if self.handling > 0 => STATES[1],
+            _ if self.wrapping > 0 => STATES[2],
+            Presence::Ready => STATES[0],
+            Presence::Paused { reason } => return (STATES[3], reason),
+            Presence::NotResponding => STATES[4],
+            Presence::SignedOut => "",
+        };
+        (state, ReasonName::NONE)
+    }
+
+    /// Counts a segment in, or with -1 out.
+    fn count(&mut self, segment: &Segment, sign: i32) {
+        let is_wrapping = segment.ended_at.is_some() && segment.released_at.is_none();
+        self.handling = self.handling.saturating_add_signed(sign * i32::from(segment.active_since.is_some()));
+        self.wrapping = self.wrapping.saturating_add_signed(sign * i32::from(is_wrapping));
+    }
+}
+
+/// A transcript item on its way to the database.
+pub(crate) struct NewItem<'a> {
+    /// None if its conversation has no open contact.
+    pub contact: Option<ContactId>,
+    pub conversation: ConversationId,
+    pub n: u32,
+    pub at: Timestamp,
+    pub item: Item,
+    pub body: &'a [u8],
+}
+
+/// What one batch has changed.
+#[derive(Default)]
+pub(crate) struct Changed<'a> {
+    pub contacts: BTreeSet<ContactId>,
+    pub ended: BTreeSet<ContactId>,
+    pub segments: BTreeSet<u64>,
+    pub agents: BTreeSet<SeatId>,
+    pub items: Vec<NewItem<'a>>,
+    /// Finished periods: since, agent, until.
+    pub periods: Vec<(Timestamp, SeatId, Timestamp, State)>,
+    /// By hour, kind, id and reason.
+    pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
+    pub labels: BTreeMap<(&'static str, u64), &'a str>,
+    pub has_left: bool,
+}
+
+/// See the module head.
+#[derive(Debug, Default)]
+pub(crate) struct Open {
+    /// Those that have not ended, and those with an unreleased segment; each with the number of such segments.
+    pub contacts: HashMap<ContactId, (Contact, u32)>,
+    pub segments: HashMap<u64, Segment>,
+    pub agents: HashMap<SeatId, Agent>,
+    by_conversation: HashMap<ConversationId, ContactId>,
+    /// The announcement of a ticket, which comes just before its contact begins.
+    ticket: Option<(ConversationId, (ReasonName, Timestamp, ConversationId))>,
+}
+
+impl Open {
+    pub fn new(contacts: Vec<Contact>, segments: Vec<Segment>, agents: HashMap<SeatId, Agent>) -> Self {
+        let mut open = Self { agents, ..Self::default() };
+        for contact in contacts {
+            if contact.ended_at.is_none() {
+                open.by_conversation.insert(contact.conversation, contact.id);
+            }
+            open.contacts.insert(contact.id, (contact, 0));
+        }
+        for segment in segments {
+            open.contacts.entry(segment.contact).and_modify(|(_, unreleased)| *unreleased += 1);
+            open.agents.entry(segment.agent).or_default().count(&segment, 1);
+            open.segments.insert(segment.id, segment);
+        }
+        open
+    }
+
+    /// Forgets what is finished, once the batch is written.
+    pub fn settle(&mut self, changed: &Changed<'_>) {
+        for id in &changed.segments {
+            if self.segments.get(id).is_some_and(|segment| segment.released_at.is_some()) {
+                self.segments.remove(id);
+            }
+        }
+        for id in &changed.contacts {
+            if self.contacts.get(id).is_some_and(|(contact, unreleased)| contact.ended_at.is_some() && *unreleased == 0) {
+                self.contacts.remove(id);
+            }
+        }
+    }
+
+    pub fn apply<'a>(&mut self, change: &'a Change, changed: &mut Changed<'a>) {
+        let (at, hour_of) = (change.at, |at: Timestamp| at.0 / HOUR_MS * HOUR_MS);
+        match &change.what {
+            What::Began { conversation, contact: id, account, customer } => {
+                let ticket = self.ticket.take().filter(|(of, _)| of == conversation).map(|(_, ticket)| ticket);
+                let (id, conversation, account, customer) = (*id, *conversation, *account, *customer);
+                let contact = Contact { id, conversation, account, customer, began_at: at, ticket, ..Contact::default() };
+                self.by_conversation.insert(conversation, id);
+                self.contacts.insert(id, (contact, 0));
+                changed.contacts.insert(id);
+            }
+            What::Item { conversation, n, item, body } => {
+                let contact = self.by_conversation.get(conversation).copied();
+                changed.items.push(NewItem { contact, conversation: *conversation, n: *n, at, item: *item, body });
+                match (*item, contact) {
+                    (Item::Order { from, kind, due }, _) => self.ticket = Some((*conversation, (kind, due, from))),
+                    (item, Some(contact)) => self.item(contact, item, at, changed),
+                    _ => {}
+                }
+            }
+            What::Seat(seat, notice) => self.notice(*seat, *notice, at, changed),
+            What::Ended(record) => {
+                self.contacts.entry(record.contact).or_default().0.end(record);
+                self.by_conversation.remove(&record.conversation);
+                changed.contacts.insert(record.contact);
+                changed.ended.insert(record.contact);
+                let hour = hour_of(record.ended_at);
+                *changed.hourly.entry((hour, record.exit.slug(), record.queue.0, reason_of(Some(record.exit)))).or_default() += 1;
+            }
+            What::Disposition(claim, code) => {
+                self.segment(claim.0, at, changed, |segment, contact| {
+                    segment.disposition = *code;
+                    contact.into_iter().for_each(|contact| contact.disposition = *code);
+                });
+                *changed.hourly.entry((hour_of(at), "disposition", code.0, 0)).or_default() += 1;
+            }
+            What::Agent { seat, name, is_ai } => {
+                self.agent(*seat, at, changed, |agent| (agent.name, agent.is_ai) = (name.clone(), *is_ai))
+            }
+            What::Account(account, name) => drop(changed.labels.insert(("account", account.0.into()), name)),
+            What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),
+            What::Left => changed.has_left = true,
+            What::Came => {}
+        }
+    }
+
+    fn item(&mut self, id: ContactId, item: Item, at: Timestamp, changed: &mut Changed<'_>) {
+        let Some((contact, _)) = self.contacts.get_mut(&id) else { return };
+        match item {
+            Item::Queued { queue } => {
+                (contact.queue, contact.is_waiting) = (queue, true);
+                contact.requested_at.get_or_insert(at);
+            }
+            Item::CallbackMissed { .. } => contact.is_waiting = true,
+            Item::Assigned { seat } => {
+                let is_ai = self.agents.get(&seat).is_some_and(|agent| agent.is_ai);
+                (contact.agent, contact.is_waiting) = (seat, false);
+                (contact.by_ai, contact.by_human) = (contact.by_ai || is_ai, contact.by_human || !is_ai);
+                contact.assigned_at.get_or_insert(at);
+            }
+            Item::Transferred => {
+                contact.transfers += 1;
+                let segment = contact.last_segment;
+                self.segment(segment, at, changed, |segment, _| segment.outcome = "transferred".into());
+            }
+            _ => return,
+        }
+        changed.contacts.insert(id);
+    }
+
+    fn notice(&mut self, seat: SeatId, notice: SeatNotice, at: Timestamp, changed: &mut Changed<'_>) {
+        let is_human = !self.agents.get(&seat).is_some_and(|agent| agent.is_ai);
+        let stop_talking = |segment: &mut Segment| {
+            segment.talk.0 += segment.active_since.take().map_or(0, |since| at.since(since).0);
+        };
+        match notice {
+            SeatNotice::Presence { presence } => self.agent(seat, at, changed, |agent| agent.presence = presence),
+            SeatNotice::Invited { offer, role, .. } => self.begin(offer.0, seat, ContactId::NONE, at).role = role.slug().into(),
+            SeatNotice::Offered { offer, contact, queue, .. } => {
+                self.begin(offer.0, seat, contact, at).queue = queue;
+                self.segment(offer.0, at, changed, |_, _| ());
+            }
+            SeatNotice::Assigned { claim, contact, .. } => {
+                self.begin(claim.0, seat, contact, at);
+                self.segment(claim.0, at, changed, |segment, contact| {
+                    (segment.accepted_at, segment.active_since) = (Some(at), Some(at));
+                    contact.filter(|_| segment.role.is_empty()).into_iter().for_each(|contact| contact.last_segment = claim.0);
+                });
+            }
+            SeatNotice::Rescinded { offer, why } => self.segment(offer.0, at, changed, |segment, _| {
+                let outcome = match why {
+                    Rescind::Declined => "declined",
+                    Rescind::Expired => "missed",
+                    Rescind::CustomerLeft | Rescind::TimedOut | Rescind::SeatGone => "withdrawn",
+                };
+                (segment.released_at, segment.outcome) = (Some(at), outcome.into());
+            }),
+            SeatNotice::Parked { claim, .. } => self.segment(claim.0, at, changed, |segment, _| stop_talking(segment)),
+            SeatNotice::Resumed { claim } => self.segment(claim.0, at, changed, |segment, _| segment.active_since = Some(at)),
+            SeatNotice::WrapUp { claim, .. } => self.segment(claim.0, at, changed, |segment, _| {
+                stop_talking(segment);
+                segment.ended_at = Some(at);
+            }),
+            SeatNotice::Released { claim } => self.segment(claim.0, at, changed, |segment, contact| {
+                stop_talking(segment);
+                (segment.ended_at, segment.released_at) = (segment.ended_at.or(Some(at)), Some(at));
+                if segment.outcome.is_empty() {
+                    segment.outcome = "completed".into();
+                }
+                if let Some(contact) = contact.filter(|_| is_human && segment.role.is_empty()) {
+                    contact.talk.0 += segment.talk.0;
+                    contact.wrap_up.0 += segment.wrap_up().0;
+                }
+            }),
+            _ => {}
+        }
+    }
+
+    /// The segment of an offer, made by whichever notice comes first. An invitation does not name the contact.
+    fn begin(&mut self, id: u64, agent: SeatId, contact: ContactId, at: Timestamp) -> &mut Segment {
+        let segment = self.segments.entry(id).or_insert_with(|| Segment { id, agent, offered_at: at, ..Segment::default() });
+        if segment.contact.is_none() {
+            segment.contact = contact;
+            if let Some((contact, unreleased)) = self.contacts.get_mut(&contact) {
+                (segment.account, segment.queue) = (contact.account, contact.queue);
+                *unreleased += 1;
+            }
+        }
+        segment
+    }
+
+    /// Changes a segment, and with it its contact and its agent's state.
+    fn segment(
+        &mut self,
+        id: u64,
+        at: Timestamp,
+        changed: &mut Changed<'_>,
+        change: impl FnOnce(&mut Segment, Option<&mut Contact>),
+    ) {
+        let Some(segment) = self.segments.get_mut(&id) else { return };
+        let before = segment.clone();
+        let mut contact = self.contacts.get_mut(&segment.contact);
+        change(segment, contact.as_mut().map(|(contact, _)| contact));
+        if let Some((contact, unreleased)) = contact {
+            *unreleased = unreleased.saturating_sub(u32::from(before.released_at.is_none() && segment.released_at.is_some()));
+            changed.contacts.insert(contact.id);
+        }
+        changed.segments.insert(id);
+        let after = segment.clone();
+        self.agent(after.agent, at, changed, |agent| {
+            agent.count(&before, -1);
+            agent.count(&after, 1);
+        });
+    }
+
+    fn agent(&mut self, seat: SeatId, at: Timestamp, changed: &mut Changed<'_>, change: impl FnOnce(&mut Agent)) {
+        let agent = self.agents.entry(seat).or_default();
+        let before = agent.state();
+        change(agent);
+        changed.agents.insert(seat);
+        if agent.state() == before {
+            return;
+        }
+        let mut since = std::mem::replace(&mut agent.since, at);
+        while !before.0.is_empty() && since < at {
+            let until = Timestamp((since.0 / HOUR_MS + 1) * HOUR_MS).min(at);
+            changed.periods.push((std::mem::replace(&mut since, until), seat, until, before));
+        }
+    }
+}

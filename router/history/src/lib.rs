@@ -1,0 +1,318 @@
+//! The history: a SQL read model of contacts, segments, agent states and messages, in SQLite or PostgreSQL.
+//!
+//! Make a [`History`], give each cell its [`History::followers`] before it starts, and then call [`History::start`]. One thread for
+//! each cell writes what was decided, exactly once and off the deciding path. Reports, search and old transcripts read from it.
+//!
+//! This crate is internal: embedders use `tidegate-server`.
+
+#![forbid(unsafe_code)]
+
+mod backfill;
+mod change;
+mod erasure;
+mod fold;
+mod inbox;
+mod periods;
+mod projector;
+mod read;
+mod report;
+mod retention;
+mod rows;
+mod schema;
+mod search;
+mod sql;
+mod store;
+mod words;
+
+pub use erasure::{note_erasure, note_unknown_erasures};
+pub use fold::STATES;
+pub use periods::{Interval, boundaries};
+pub use projector::Cursor;
+pub use read::{Labels, Totals};
+pub use report::{Metrics, Report, ReportQuery, Subject};
+pub use retention::Retention;
+pub use rows::{Contact, OUTCOMES, Segment};
+pub use search::{Found, Search};
+
+use inbox::Inbox;
+use parking_lot::Mutex;
+use sql::{Db, Pool};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+use tidegate_cell::cell::{CellHandle, Follower};
+use tidegate_model::output::Item;
+use tidegate_model::{CellId, ConversationId, Millis, Seq, TenantId, Timestamp};
+
+/// The history's directory within a data directory.
+pub const DIRECTORY: &str = "history";
+/// The SQLite database within that.
+pub const FILE: &str = "history.sqlite";
+/// How long a reader waits for what has been decided to be stored.
+const CATCH_UP: Duration = Duration::from_secs(2);
+
+/// Why the history cannot do something.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The database or the log failed. It is tried again.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The database holds entries that this log does not.
+    #[error(
+        "it belongs to another log, or is newer than this node's restored one; stop the node, and restore the database from a backup \
+         taken just before the node's, or give the node an empty one"
+    )]
+    Foreign,
+    /// The cursor is not where a writer left it.
+    #[error("another node writes the same cell's rows")]
+    Overtaken,
+    /// A query that cannot be answered as it is.
+    #[error("{field}: {what}")]
+    Invalid {
+        /// The parameter to change.
+        field: &'static str,
+        /// What is wrong with it.
+        what: String,
+    },
+}
+
+impl Error {
+    fn stopping() -> Self {
+        Self::Unavailable("the node is stopping".into())
+    }
+}
+
+impl From<std::io::Error> for Error {
+    fn from(error: std::io::Error) -> Self {
+        Self::Unavailable(error.to_string())
+    }
+}
+
+/// Where the history is kept.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Database {
+    /// A file of this node's own.
+    Sqlite(PathBuf),
+    /// A server that all nodes of a cluster share.
+    Postgres {
+        /// It may hold the password.
+        url: String,
+        /// It goes before one in the URL.
+        password: Option<String>,
+        /// The certificates to trust; without it, the system's.
+        ca_file: Option<PathBuf>,
+    },
+}
+
+impl Database {
+    /// A server, if the URL is valid.
+    ///
+    /// # Errors
+    /// What is wrong with it, without repeating it.
+    pub fn postgres(url: String, password: Option<String>, ca_file: Option<PathBuf>) -> Result<Self, Error> {
+        sql::parse_url(&url).map(|_| Self::Postgres { url, password, ca_file })
+    }
+}
+
+impl std::fmt::Display for Database {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Sqlite(path) => path.display().fmt(f),
+            Self::Postgres { .. } => f.write_str("PostgreSQL"),
+        }
+    }
+}
+
+impl std::fmt::Debug for Database {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        std::fmt::Display::fmt(self, f)
+    }
+}
+
+/// Writes a consistent copy of a SQLite history, which may be in use, to a new file. Blocking.
+///
+/// # Errors
+/// Either file's.
+pub fn copy_file(from: &Path, to: &Path) -> Result<(), Error> {
+    sql::copy(from, to)
+}
+
+/// What came of asking the other nodes for their database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PeerCopy {
+    /// It is in the file.
+    Done,
+    /// A node that may have it did not answer, or is still catching up.
+    Later,
+    /// A node has it, and could not give it this time.
+    Failed,
+    /// None has it.
+    Nowhere,
+}
+
+/// What the history needs of its node. All of it is called where blocking is allowed, except [`Self::now`].
+pub trait Host: Send + Sync + 'static {
+    /// A tenant's log time.
+    fn now(&self, tenant: TenantId) -> Timestamp;
+
+    /// False while a cluster node is still fetching its keys.
+    fn has_keys(&self) -> bool;
+
+    /// A body as it was written; [`ERASED`](tidegate_model::port::ERASED) if its key is destroyed.
+    fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
+
+    /// Fetches into `to` the database of a node whose cursor for `cell` has reached `seq` and lacks nothing since `since`.
+    fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy;
+}
+
+/// A node's history. Cheap to clone.
+#[derive(Clone)]
+pub struct History {
+    shared: Arc<Shared>,
+}
+
+struct Shared {
+    pool: Pool,
+    dir: PathBuf,
+    host: Arc<dyn Host>,
+    search_key: [u8; 32],
+    retention: BTreeMap<TenantId, Retention>,
+    /// Cell 1 first.
+    inboxes: Vec<Arc<Inbox>>,
+    threads: Mutex<Vec<JoinHandle<()>>>,
+    errors: AtomicU64,
+    is_foreign: AtomicBool,
+    /// How often the database has been replaced by another node's.
+    copies: AtomicU64,
+    copying: Mutex<()>,
+    noting: Mutex<()>,
+    purging: Mutex<()>,
+}
+
+/// What a history is made of.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Settings {
+    /// Without one, [`FILE`] in the history's directory.
+    pub database: Option<Database>,
+    /// A tenant that is not listed keeps everything.
+    pub retention: BTreeMap<TenantId, Retention>,
+}
+
+impl History {
+    /// A history for so many cells, with its files in `dir`. `secret` keys the search index. It connects when it first needs to.
+    pub fn new(settings: Settings, dir: PathBuf, cells: usize, secret: &[u8], host: Arc<dyn Host>) -> Self {
+        let shared = Shared {
+            pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE)))),
+            dir,
+            host,
+            search_key: blake3::derive_key("tidegate history search index 1", secret),
+            retention: settings.retention,
+            inboxes: (0..cells).map(|_| Arc::default()).collect(),
+            threads: Mutex::default(),
+            errors: AtomicU64::new(0),
+            is_foreign: AtomicBool::new(false),
+            copies: AtomicU64::new(0),
+            copying: Mutex::default(),
+            noting: Mutex::default(),
+            purging: Mutex::default(),
+        };
+        Self { shared: Arc::new(shared) }
+    }
+
+    /// What each cell is to be started with, cell 1 first.
+    pub fn followers(&self) -> impl Iterator<Item = Arc<dyn Follower>> {
+        self.shared.inboxes.iter().map(|inbox| Arc::clone(inbox) as Arc<dyn Follower>)
+    }
+
+    /// Starts writing what the cells decide. They stay alive until [`Self::close`].
+    ///
+    /// # Errors
+    /// A thread could not be started.
+    pub fn start(&self, cells: impl Iterator<Item = CellHandle>) -> std::io::Result<()> {
+        for ((cell, handle), inbox) in (1..).map(CellId).zip(cells).zip(&self.shared.inboxes) {
+            let projector = projector::Projector::new(Arc::clone(&self.shared), cell, handle, Arc::clone(inbox));
+            self.shared.threads.lock().push(std::thread::Builder::new().name("history".into()).spawn(|| projector.run())?);
+        }
+        Ok(())
+    }
+
+    /// Tells the writers to store what is waiting and end. It does not wait for them.
+    pub fn close(&self) {
+        self.shared.inboxes.iter().for_each(|inbox| inbox.close());
+    }
+
+    /// As [`Self::close`], and waits until the database is closed. Blocking.
+    pub fn join(&self) {
+        self.close();
+        std::mem::take(&mut *self.shared.threads.lock()).into_iter().for_each(|thread| drop(thread.join()));
+        let _nothing_to_replace = self.shared.pool.close(None);
+    }
+
+    /// Where it is kept.
+    pub fn database(&self) -> &Database {
+        self.shared.pool.database()
+    }
+
+    /// Each cell's cursor, cell 1 first; none until it has been read.
+    pub fn cursors(&self) -> Vec<Option<Cursor>> {
+        self.shared.inboxes.iter().map(|inbox| inbox.cursor()).collect()
+    }
+
+    /// Waits briefly until everything that this node has decided by now is stored, and says whether it is. Blocking.
+    pub fn catch_up(&self) -> bool {
+        let began = Instant::now();
+        self.shared.inboxes.iter().filter(|inbox| !inbox.catch_up(CATCH_UP.saturating_sub(began.elapsed()))).count() == 0
+    }
+
+    /// The entries that are not stored, and the age of the oldest at the log time `now`.
+    pub fn lag(&self, now: Timestamp) -> (u64, Millis) {
+        self.shared.inboxes.iter().map(|inbox| inbox.lag(now)).fold((0, Millis(0)), |all, one| (all.0 + one.0, all.1.max(one.1)))
+    }
+
+    /// Failed attempts to write.
+    pub fn errors(&self) -> u64 {
+        self.shared.errors.load(Ordering::Relaxed)
+    }
+
+    fn read<T>(&self, work: impl FnMut(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        self.shared.check()?;
+        self.shared.pool.read(work)
+    }
+}
+
+impl Shared {
+    fn check(&self) -> Result<(), Error> {
+        if self.is_foreign.load(Ordering::Acquire) {
+            return Err(Error::Foreign);
+        }
+        if self.inboxes.iter().any(|inbox| inbox.is_closed()) { Err(Error::stopping()) } else { Ok(()) }
+    }
+
+    /// A transaction of anything but a projector.
+    fn write<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        self.check()?;
+        self.pool.write(work)
+    }
+
+    /// Replaces the database by another node's that reaches `seq`, unless it was replaced more than `copies` times by now.
+    fn copy_from_peer(&self, cell: CellId, copies: u64, own: Cursor, seq: Seq) -> Result<PeerCopy, Error> {
+        let (_copying, incoming) = (self.copying.lock(), self.dir.join("incoming.new"));
+        if self.copies.load(Ordering::Acquire) != copies {
+            return Ok(PeerCopy::Done);
+        }
+        let copy = self.host.fetch_copy(cell, seq, if own.seq.0 == 0 { Timestamp(u64::MAX) } else { own.since }, &incoming);
+        if copy == PeerCopy::Done {
+            let _purging = self.purging.lock();
+            note_unknown_erasures(&self.dir)?;
+            self.pool.close(Some(&incoming))?;
+            self.copies.fetch_add(1, Ordering::AcqRel);
+            tracing::info!("the history was copied from another node");
+        }
+        Ok(copy)
+    }
+}

@@ -1,0 +1,279 @@
+//! One cell's thread: moves entries from the log into the database, exactly once.
+//!
+//! Each transaction first moves the cell's cursor from where this projector believes it to be. If another node, or a commit whose
+//! answer was lost, has moved it already, nothing is written and the projector starts again from what the database says.
+
+use crate::backfill::{self, Gap};
+use crate::change::{Change, Queue, What};
+use crate::fold::{Changed, Open};
+use crate::inbox::Inbox;
+use crate::sql::{Db, params};
+use crate::{Database, Error, PeerCopy, Shared, store};
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+use tidegate_cell::cell::{CellHandle, Machines, Reread, Step};
+use tidegate_model::{CellId, Seq, TenantId, Timestamp};
+
+/// The time between two transactions, unless somebody waits for one.
+const ROUND: Duration = Duration::from_millis(500);
+/// Changes in one transaction, give or take an entry.
+const BATCH: usize = 16_384;
+/// How long it waits for another node's copy, or for the cell that a tenant comes from.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// How far a cell's log is in a database.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
+pub struct Cursor {
+    /// The last entry that is stored.
+    pub seq: Seq,
+    /// No stored entry is later than this log time.
+    pub at: Timestamp,
+    /// Nothing is missing after this log time; 0 if the history is whole.
+    pub since: Timestamp,
+}
+
+impl Cursor {
+    /// Log time never goes back, so a stored entry cannot be later than the cursor.
+    fn check(self, seq: Seq, at: Timestamp) -> Result<(), Error> {
+        if seq <= self.seq && at > self.at { Err(Error::Foreign) } else { Ok(()) }
+    }
+}
+
+pub(crate) struct Projector {
+    pub shared: Arc<Shared>,
+    pub cell: CellId,
+    pub handle: CellHandle,
+    pub inbox: Arc<Inbox>,
+    backlog: Queue,
+    /// None when it must be read from the database.
+    cursor: Option<Cursor>,
+    /// How often the database had been replaced when the cursor was read.
+    copies: u64,
+    tenants: HashMap<TenantId, Open>,
+}
+
+impl Projector {
+    pub fn new(shared: Arc<Shared>, cell: CellId, handle: CellHandle, inbox: Arc<Inbox>) -> Self {
+        Self { shared, cell, handle, inbox, backlog: Queue::default(), cursor: None, copies: 0, tenants: HashMap::new() }
+    }
+
+    pub fn run(mut self) {
+        let (mut is_open, mut is_last) = (true, false);
+        while !is_last {
+            // After the history is closed, one more round stores what the cell decided last.
+            is_last = !is_open;
+            let mut done = self.round();
+            if done == Err(Error::Overtaken) {
+                // That is normal after a change of leader.
+                self.cursor = None;
+                done = self.round();
+            }
+            let (database, was_failing) = (self.shared.pool.database(), self.inbox.set_failing(done.is_err()));
+            match done {
+                Ok(()) if was_failing => tracing::info!("the history in {database} is being written again"),
+                Ok(()) => {}
+                Err(error) => {
+                    self.cursor = None;
+                    self.shared.errors.fetch_add(1, Ordering::Relaxed);
+                    if !was_failing || error == Error::Foreign {
+                        tracing::error!("the history in {database} cannot be written, and the log is kept until it can: {error}");
+                    }
+                    if error == Error::Foreign {
+                        self.shared.is_foreign.store(true, Ordering::Release);
+                        return;
+                    }
+                    is_last |= self.inbox.is_closed();
+                }
+            }
+            is_open = self.inbox.pause(ROUND);
+        }
+    }
+
+    fn round(&mut self) -> Result<(), Error> {
+        self.inbox.take_into(&mut self.backlog);
+        if self.shared.copies.load(Ordering::Acquire) != self.copies {
+            self.cursor = None;
+        }
+        if self.cursor.is_some_and(|stored| self.backlog.last == stored.seq && self.backlog.last_at <= stored.at) {
+            return Ok(());
+        }
+        // Nodes that share a database leave the writing to the leader, and keep their backlog in case they become it.
+        let writes = matches!(self.shared.pool.database(), Database::Sqlite(_)) || self.handle.leads();
+        let cursor = self.cursor.filter(|_| writes).map_or_else(|| self.load(), Ok)?;
+        cursor.check(self.backlog.last, self.backlog.last_at)?;
+        self.backlog
+            .changes
+            .iter()
+            .take_while(|change| change.seq <= cursor.seq)
+            .try_for_each(|change| cursor.check(change.seq, change.at))?;
+        self.inbox.set_stored(cursor);
+        self.backlog.trim(cursor.seq);
+        if !writes || !self.shared.host.has_keys() {
+            return Ok(());
+        }
+        if cursor.seq < self.backlog.after {
+            self.reread()?;
+        }
+        let mut backlog = std::mem::take(&mut self.backlog);
+        let done = self.store(&mut backlog);
+        self.backlog = backlog;
+        done
+    }
+
+    fn load(&mut self) -> Result<Cursor, Error> {
+        self.tenants.clear();
+        self.copies = self.shared.copies.load(Ordering::Acquire);
+        let cursor = self.shared.pool.with_writer(|db| {
+            db.run("INSERT INTO log_cursor VALUES (?1, 0, 0, 0) ON CONFLICT DO NOTHING", params![self.cell.0])?;
+            let read = |row: &dyn crate::sql::Row| Cursor {
+                seq: Seq(row.int(0)),
+                at: Timestamp(row.int(1)),
+                since: Timestamp(row.int(2)),
+            };
+            db.all("SELECT seq, at_ms, since_ms FROM log_cursor WHERE cell = ?1", params![self.cell.0], read)
+        })?;
+        Ok(*self.cursor.insert(cursor.first().copied().unwrap_or_default()))
+    }
+
+    fn cursor(&self) -> Cursor {
+        self.cursor.unwrap_or_default()
+    }
+
+    /// Stores a queue, if it goes on from the cursor.
+    fn store(&mut self, queue: &mut Queue) -> Result<(), Error> {
+        loop {
+            let cursor = self.cursor();
+            queue.trim(cursor.seq);
+            if queue.after != cursor.seq || queue.last <= cursor.seq {
+                return Ok(());
+            }
+            let changes = &*queue.changes.make_contiguous();
+            let first = changes.first().map_or(Seq(0), |change| change.seq);
+            // A tenant's arrival begins a batch, so that everything before it is stored while it waits.
+            let is_cut =
+                |(place, change): &(usize, &Change)| change.seq > first && (*place >= BATCH || matches!(change.what, What::Came));
+            let cut = changes.iter().enumerate().find(is_cut).map(|(_, change)| Seq(change.seq.0 - 1));
+            let (seq, at) = (cut.unwrap_or(queue.last), queue.last_at);
+            let changes = &changes[..changes.partition_point(|change| change.seq <= seq)];
+            if let Some(came) = changes.iter().find(|change| matches!(change.what, What::Came)) {
+                let (tenant, cell) = (came.tenant, self.cell);
+                self.patiently(|this| Ok(!this.shared.pool.read(|db| store::is_written_elsewhere(db, tenant, cell))?))?;
+                self.tenants.remove(&tenant);
+            }
+            self.commit(Cursor { seq, at: at.max(cursor.at), ..cursor }, |this, db| this.apply(db, changes))?;
+        }
+    }
+
+    /// Tries until it succeeds or [`PATIENCE`] is over.
+    fn patiently(&self, mut attempt: impl FnMut(&Self) -> Result<bool, Error>) -> Result<(), Error> {
+        let began = Instant::now();
+        while !attempt(self)? && began.elapsed() < PATIENCE {
+            if !self.inbox.pause(ROUND) {
+                return Err(Error::stopping());
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs `write` in a transaction that moves the cursor to `to`.
+    pub fn commit(&mut self, to: Cursor, write: impl FnOnce(&mut Self, &mut Db) -> Result<(), Error>) -> Result<(), Error> {
+        let (shared, from) = (Arc::clone(&self.shared), self.cursor());
+        shared.pool.write(|db| {
+            let sql = "UPDATE log_cursor SET seq = ?3, at_ms = ?4, since_ms = ?5 WHERE cell = ?1 AND seq = ?2 RETURNING seq";
+            match db.int(sql, params![self.cell.0, from.seq.0, to.seq.0, to.at, to.since])? {
+                Some(_) => write(self, db),
+                None => Err(Error::Overtaken),
+            }
+        })?;
+        self.cursor = Some(to);
+        self.inbox.set_stored(to);
+        Ok(())
+    }
+
+    pub fn apply(&mut self, db: &mut Db, changes: &[Change]) -> Result<(), Error> {
+        let mut by_tenant = BTreeMap::<TenantId, Changed<'_>>::new();
+        for change in changes {
+            let open = match self.tenants.entry(change.tenant) {
+                Entry::Occupied(open) => open.into_mut(),
+                Entry::Vacant(place) => place.insert(store::load(db, change.tenant, self.cell)?),
+            };
+            open.apply(change, by_tenant.entry(change.tenant).or_default());
+        }
+        for (tenant, changed) in by_tenant {
+            let Some(mut open) = self.tenants.remove(&tenant) else { continue };
+            store::write(&self.shared, db, tenant, &open, &changed)?;
+            open.settle(&changed);
+            self.tenants.extend((!changed.has_left).then_some((tenant, open)));
+        }
+        Ok(())
+    }
+
+    /// Reads from the log what the backlog lacks.
+    fn reread(&mut self) -> Result<(), Error> {
+        let (log, cursor) = (self.handle.rereader(), self.cursor());
+        let mut reader = Reader { projector: self, queue: Queue::at(cursor.seq, cursor.at), gap: None, done: Ok(()) };
+        let read = log.reread(cursor.seq, &mut reader);
+        let Reader { mut queue, gap, done, .. } = reader;
+        done?;
+        self.store(&mut queue)?;
+        read.map_err(Error::Unavailable)?;
+        let Some(gap) = gap else { return Ok(()) };
+        let mut is_copied = false;
+        if let Database::Sqlite(_) = self.shared.pool.database() {
+            self.patiently(|this| {
+                let copy = this.shared.copy_from_peer(this.cell, this.copies, cursor, gap.seq)?;
+                if copy == PeerCopy::Failed {
+                    return Err(Error::Unavailable("it must be copied from another node, which has not succeeded yet".into()));
+                }
+                is_copied = copy == PeerCopy::Done;
+                Ok(copy != PeerCopy::Later)
+            })?;
+        }
+        if is_copied {
+            let copied = self.load()?;
+            self.inbox.set_stored(copied);
+        } else {
+            self.tenants.clear();
+            backfill::fill(self, cursor, gap)?;
+        }
+        if self.cursor().seq > cursor.seq && self.cursor().seq < self.backlog.after { self.reread() } else { Ok(()) }
+    }
+}
+
+struct Reader<'a> {
+    projector: &'a mut Projector,
+    queue: Queue,
+    /// Set if the log begins after the cursor.
+    gap: Option<Gap>,
+    done: Result<(), Error>,
+}
+
+impl Reread for Reader<'_> {
+    fn begin(&mut self, seq: Seq, at: Timestamp, machines: &Machines) -> bool {
+        let cursor = self.projector.cursor();
+        self.done = cursor.check(seq, at);
+        self.gap = (seq > cursor.seq).then(|| Gap::new(seq, at, machines));
+        self.gap.is_none() && self.done.is_ok()
+    }
+
+    fn step(&mut self, step: &Step<'_>) -> bool {
+        let projector = &mut *self.projector;
+        if step.seq <= projector.cursor().seq {
+            self.done = projector.cursor().check(step.seq, step.at);
+            return self.done.is_ok();
+        }
+        self.queue.push(step);
+        if self.queue.changes.len() >= BATCH || self.queue.bytes > crate::change::QUEUE_BYTES_MAX / 2 {
+            self.done = projector.store(&mut self.queue);
+            projector.inbox.take_into(&mut projector.backlog);
+            if projector.inbox.is_closed() {
+                return false;
+            }
+        }
+        self.done.is_ok() && step.seq < projector.backlog.after
+    }
+}

@@ -1,0 +1,220 @@
+//! Reads transcripts, files, names and the wall's counts.
+
+use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversation_text, exit_of};
+use crate::sql::{Db, Row, params};
+use crate::{Error, History, Shared};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use tidegate_model::file::{FileHash, FileRef};
+use tidegate_model::hours::{CLOSED, QUEUE_FULL};
+use tidegate_model::name::symbol;
+use tidegate_model::output::{Gravity, Item};
+use tidegate_model::policy::Desk;
+use tidegate_model::port::{ERASED, TranscriptItem};
+use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+
+/// An item of a later release is left out.
+pub(crate) fn item_of(row: &dyn Row) -> Option<TranscriptItem> {
+    let item = serde_json::from_str(row.text(2)).ok()?;
+    Some(TranscriptItem { n: row.int(0) as u32, at: Timestamp(row.int(1)), item, body: row.blob(3).into() })
+}
+
+/// The text behind a tenant's numbers and symbols, as it last was.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Labels {
+    /// Queues, classes, codes and rules.
+    pub symbols: HashMap<u64, String>,
+    /// Accounts.
+    pub accounts: BTreeMap<AccountId, String>,
+    /// The kind of channel of each configured account, such as `email`.
+    pub channels: BTreeMap<AccountId, String>,
+    /// Agents' names, and whether they are AI agents.
+    pub agents: BTreeMap<SeatId, (String, bool)>,
+}
+
+impl Labels {
+    /// The codes of a policy's `[desk]` table and the built-in reasons for a refusal, none of which is in the log.
+    pub fn of_desk(desk: &Desk) -> Self {
+        let own = desk.queues.iter().filter_map(|queue| queue.wrap_up.as_ref()).flatten();
+        let codes = own.chain(&desk.wrap_up).chain(&desk.pause).map(|code| (symbol(&code.code), code.code.clone()));
+        let refusals = [(CLOSED.0, "closed".into()), (QUEUE_FULL.0, "queue full".into())];
+        Self { symbols: codes.chain(refusals).collect(), ..Self::default() }
+    }
+}
+
+/// What had been counted of a tenant by some time.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Totals {
+    /// Ended contacts, with about when the first of them ended.
+    pub ended: Vec<(Timestamp, QueueName, Exit, u64)>,
+    /// Wrap-ups by code; a code may be listed twice.
+    pub dispositions: Vec<(ReasonName, u64)>,
+    /// Findings, with the time of the last.
+    pub findings: Vec<(ReasonName, Gravity, Timestamp, u64)>,
+    /// The contacts that ended in the last one to two hours.
+    pub recent: Vec<ContactRecord>,
+}
+
+impl Shared {
+    /// An expired body reads as erased, even before it is removed.
+    fn open(&self, tenant: TenantId, conversation: ConversationId, mut item: TranscriptItem) -> TranscriptItem {
+        if !item.body.is_empty() && !item.is_erased() {
+            let has_expired = item.at < self.expired_before(tenant, &item.item);
+            item.body =
+                if has_expired { Arc::from(ERASED) } else { self.host.decrypt(tenant, conversation, &item.item, item.body) };
+        }
+        item
+    }
+
+    /// The decrypted items of each contact.
+    pub fn items_of(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+        bodies_only: bool,
+    ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
+        let only = if bodies_only { "AND content <> ''" } else { "" };
+        let sql = format!(
+            "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 {only} ORDER BY conversation, at_ms, n"
+        );
+        let mut found = vec![Vec::new(); contacts.len()];
+        let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
+        db.each(&sql, &sets, &mut |place, row| found[place].extend(item_of(row)))?;
+        let open = |(items, (_, conversation)): (Vec<_>, &(_, _))| {
+            items.into_iter().map(|item| self.open(tenant, *conversation, item)).collect()
+        };
+        Ok(found.into_iter().zip(contacts).map(open).collect())
+    }
+}
+
+/// A conversation's items that meet a condition, as they are stored, oldest first.
+fn stored_items(db: &mut Db, tenant: TenantId, conversation: ConversationId, only: &str) -> Result<Vec<TranscriptItem>, Error> {
+    let sql = format!(
+        "SELECT n, at_ms, item, body FROM contact c CROSS JOIN item i
+         WHERE c.tenant = ?1 AND c.conversation = ?2 AND i.tenant = ?1 AND i.contact = c.id {only}
+         UNION ALL SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 {only}
+         ORDER BY at_ms, n"
+    );
+    Ok(db.all(&sql, params![tenant.0, conversation_text(conversation)], item_of)?.into_iter().flatten().collect())
+}
+
+impl History {
+    /// A conversation's items after number `after`, counted since its numbers last began at 1. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn transcript(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        after: u32,
+        max: usize,
+    ) -> Result<Vec<TranscriptItem>, Error> {
+        let mut items = self.read(|db| stored_items(db, tenant, conversation, ""))?;
+        let begins = items.windows(2).rposition(|pair| pair[1].n <= pair[0].n).map_or(0, |before| before + 1);
+        let page = items.drain(begins..).filter(|item| item.n > after).take(max);
+        Ok(page.map(|item| self.shared.open(tenant, conversation, item)).collect())
+    }
+
+    /// The newest item of a conversation with this file; an erased one if it has expired. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> Result<Option<TranscriptItem>, Error> {
+        let items = self.read(|db| stored_items(db, tenant, conversation, "AND content IN ('file', 'recording')"))?;
+        let found = items.into_iter().rfind(|item| item.file().is_some_and(|file| file.hash == hash));
+        Ok(found.map(|item| self.shared.open(tenant, conversation, item)))
+    }
+
+    /// Gives `take` every file that an item names, and whether that item has expired. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn files(&self, mut take: impl FnMut((TenantId, ConversationId, FileHash), bool)) -> Result<(), Error> {
+        let sql = "SELECT i.tenant, COALESCE(c.conversation, i.conversation), i.at_ms, i.content, i.body
+                   FROM item i LEFT JOIN contact c ON c.tenant = i.tenant AND c.id = i.contact WHERE i.content IN ('file', 'recording')";
+        self.read(|db| {
+            db.scan(sql, params![], |row| {
+                let Ok(file) = FileRef::decode(row.blob(4), 0) else { return };
+                let content = if row.text(3) == Content::File.slug() { Content::File } else { Content::Recording };
+                let tenant = TenantId(row.int(0) as u32);
+                let has_expired = row.int(2) < self.shared.cutoff(tenant, |retention| retention.of(content)).0;
+                take((tenant, conversation_of(row.text(1)), file.hash), has_expired);
+            })
+        })
+    }
+
+    /// Bodies of this kind of item that are older than this have expired; 0 if they never do.
+    pub fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp {
+        self.shared.expired_before(tenant, item)
+    }
+
+    /// A tenant's names. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn labels(&self, tenant: TenantId) -> Result<Labels, Error> {
+        self.read(|db| {
+            let mut labels = Labels::default();
+            db.scan("SELECT kind, id, name FROM label WHERE tenant = ?1", params![tenant.0], |row| {
+                let (id, name) = (row.int(1), row.text(2).to_owned());
+                match row.text(0) {
+                    "account" => labels.accounts.insert(AccountId(id as u32), name),
+                    "channel" => labels.channels.insert(AccountId(id as u32), name),
+                    _ => labels.symbols.insert(id, name),
+                };
+            })?;
+            db.scan("SELECT id, name, is_ai FROM agent WHERE tenant = ?1", params![tenant.0], |row| {
+                labels.agents.insert(SeatId(row.int(0)), (row.text(1).to_owned(), row.int(2) > 0));
+            })?;
+            Ok(labels)
+        })
+    }
+
+    /// Stores names that the log does not hold, for the views; agents are ignored. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub fn add_labels(&self, tenant: TenantId, labels: &Labels) -> Result<(), Error> {
+        let mut all: Vec<_> = labels.symbols.iter().map(|(id, name)| ("symbol", *id, name.as_str())).collect();
+        for (kind, names) in [("account", &labels.accounts), ("channel", &labels.channels)] {
+            all.extend(names.iter().map(|(id, name)| (kind, id.0.into(), name.as_str())));
+        }
+        // In one order on every node, so that two transactions cannot wait for each other.
+        all.sort_unstable();
+        self.shared.write(|db| crate::store::write_labels(db, tenant, all.into_iter()))
+    }
+
+    /// What had been counted by `until`. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn totals(&self, tenant: TenantId, until: Timestamp) -> Result<Totals, Error> {
+        let range = params![tenant.0, (until.0 / HOUR_MS).saturating_sub(1) * HOUR_MS, until];
+        self.read(|db| {
+            let mut totals = Totals::default();
+            let sql = "SELECT kind, id, reason, min(hour_ms), CAST(sum(total) AS BIGINT) FROM hourly
+                       WHERE tenant = ?1 AND hour_ms < ?2 GROUP BY kind, id, reason";
+            db.scan(sql, range.clone(), |row| match exit_of(row.text(0), row.int(2)) {
+                Some(exit) => totals.ended.push((Timestamp(row.int(3)), QueueName(row.int(1)), exit, row.int(4))),
+                None => totals.dispositions.push((ReasonName(row.int(1)), row.int(4))),
+            })?;
+            let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms BETWEEN ?2 AND ?3", *CONTACT);
+            db.scan(&sql, range.clone(), |row| totals.recent.extend(Contact::read(row).record()))?;
+            totals.ended.extend(totals.recent.iter().map(|record| (record.ended_at, record.queue, record.exit, 1)));
+            let sql = "SELECT disposition, count(*) FROM segment
+                       WHERE tenant = ?1 AND released_ms BETWEEN ?2 AND ?3 AND disposition <> 0 GROUP BY disposition";
+            db.scan(sql, range.clone(), |row| totals.dispositions.push((ReasonName(row.int(0)), row.int(1))))?;
+            let sql = "SELECT rule, severity, max(at_ms), count(*) FROM finding WHERE tenant = ?1 AND at_ms <= ?3 GROUP BY rule, severity";
+            db.scan(sql, range.clone(), |row| {
+                let gravity = Gravity::ALL.into_iter().find(|gravity| gravity.slug() == row.text(1));
+                totals.findings.extend(gravity.map(|gravity| (ReasonName(row.int(0)), gravity, Timestamp(row.int(2)), row.int(3))));
+            })?;
+            Ok(totals)
+        })
+    }
+}

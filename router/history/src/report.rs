@@ -1,0 +1,268 @@
+//! Reports by queue, channel account or agent. Contacts are counted by the code that counts them in the simulator.
+
+use crate::fold::STATES;
+use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, exit_of};
+use crate::search::{Conditions, ids_within};
+use crate::sql::{Db, Row};
+use crate::{Error, History};
+use std::collections::{BTreeMap, HashMap};
+use tidegate_model::policy::Target;
+use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+use tidegate_outcomes::{Counts, Judged, Known, Passage};
+
+/// Contacts that one report may cover.
+const CONTACTS_MAX: u64 = 10_000_000;
+/// Rows of one report.
+const ROWS_MAX: usize = 100_000;
+
+/// What a report has a row for, in each interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Subject {
+    /// Each queue.
+    Queues,
+    /// Each channel account.
+    Channels,
+    /// Each agent.
+    Agents,
+}
+
+/// What to report.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ReportQuery {
+    /// Its rows.
+    pub subject: Subject,
+    /// From [`boundaries`](crate::boundaries).
+    pub boundaries: Vec<Timestamp>,
+    /// Only this queue.
+    pub queue: Option<QueueName>,
+    /// Only these accounts.
+    pub accounts: Option<Vec<AccountId>>,
+    /// Only this agent; a contact counts for the last agent who had it.
+    pub agent: Option<SeatId>,
+    /// The acceptable wait of each queue that has its own.
+    pub targets: HashMap<QueueName, Millis>,
+    /// That of the others.
+    pub within: Millis,
+}
+
+impl ReportQuery {
+    /// Everything within the boundaries, with the default acceptable wait.
+    pub fn new(subject: Subject, boundaries: Vec<Timestamp>) -> Self {
+        Self {
+            subject,
+            boundaries,
+            queue: None,
+            accounts: None,
+            agent: None,
+            targets: HashMap::new(),
+            within: Target::default().within,
+        }
+    }
+}
+
+/// The counts of one row.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Metrics {
+    /// Ended contacts, without tickets, by the interval in which they began.
+    pub counts: Counts,
+    /// Their repeats, containment and survey answers.
+    pub judged: Judged,
+    /// Contacts that have not ended.
+    pub open: u64,
+    /// Tickets.
+    pub tickets: u64,
+    /// Offers to an agent: made, accepted, declined and missed.
+    pub offers: [u64; 4],
+    /// What the handle time is divided by: contacts whose human agents are done, or an agent's finished segments.
+    pub handled: u64,
+    /// Their talk time.
+    pub talk: Millis,
+    /// Their wrap-up.
+    pub wrap_up: Millis,
+    /// Transfers.
+    pub transfers: u64,
+    /// Wrap-up codes.
+    pub dispositions: BTreeMap<ReasonName, u64>,
+    /// Time in each of [`STATES`].
+    pub states: [Millis; STATES.len()],
+    /// Paused time by reason.
+    pub pauses: BTreeMap<ReasonName, Millis>,
+}
+
+impl Metrics {
+    /// Handling and wrap-up, as a share of these and available time.
+    pub fn occupancy(&self) -> Option<f64> {
+        let [available, handling, wrap_up, ..] = self.states.map(|time| time.0 as f64);
+        (available + handling + wrap_up > 0.0).then(|| (handling + wrap_up) / (available + handling + wrap_up))
+    }
+
+    fn add_disposition(&mut self, code: ReasonName) {
+        if !code.is_none() {
+            *self.dispositions.entry(code).or_default() += 1;
+        }
+    }
+}
+
+/// A report. A row in which nothing happened is left out.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Report {
+    /// By the place of the interval, and the queue's symbol, the account or the agent.
+    pub rows: BTreeMap<(usize, u64), Metrics>,
+    /// All rows together.
+    pub total: Metrics,
+}
+
+struct Builder<'a> {
+    query: &'a ReportQuery,
+    tenant: TenantId,
+    now: Timestamp,
+    report: Report,
+}
+
+impl History {
+    /// Blocking. `now` ends the states that agents are still in.
+    ///
+    /// # Errors
+    /// The database cannot be read, or the report is too large.
+    pub fn report(&self, tenant: TenantId, query: &ReportQuery, now: Timestamp) -> Result<Report, Error> {
+        let (Some(from), Some(to)) = (query.boundaries.first(), query.boundaries.last()) else { return Ok(Report::default()) };
+        let too_large = |what| Error::Invalid { field: "to", what: format!("a report covers at most {what}; split the range") };
+        let report = self.read(|db| {
+            let mut builder = Builder { query, tenant, now, report: Report::default() };
+            let ids = ids_within(db, tenant, Some(*from), Some(*to))?;
+            if ids.end.saturating_sub(ids.start) > CONTACTS_MAX {
+                return Err(too_large(format!("{CONTACTS_MAX} contacts")));
+            }
+            builder.contacts(db, ids)?;
+            if query.subject == Subject::Agents {
+                builder.segments(db, *from, *to)?;
+                builder.states(db, *from, *to)?;
+            }
+            Ok(builder.report)
+        })?;
+        if report.rows.len() > ROWS_MAX { Err(too_large(format!("{ROWS_MAX} rows"))) } else { Ok(report) }
+    }
+}
+
+impl Builder<'_> {
+    fn interval(&self, at: Timestamp) -> usize {
+        self.query.boundaries.partition_point(|start| *start <= at).saturating_sub(1)
+    }
+
+    fn add(&mut self, at: Timestamp, subject: u64, add: impl Fn(&mut Metrics)) {
+        if self.report.rows.len() <= ROWS_MAX {
+            let interval = self.interval(at);
+            add(self.report.rows.entry((interval, subject)).or_default());
+            add(&mut self.report.total);
+        }
+    }
+
+    fn filtered(&self) -> Conditions {
+        let mut wanted = Conditions::new(self.tenant);
+        wanted
+            .queue_and_accounts(self.query.queue, self.query.accounts.as_deref())
+            .and("agent = {}", self.query.agent.map(|agent| agent.0));
+        wanted
+    }
+
+    fn contacts(&mut self, db: &mut Db, ids: std::ops::Range<u64>) -> Result<(), Error> {
+        let mut wanted = self.filtered();
+        wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
+        let subject = match self.query.subject {
+            Subject::Queues => "queue",
+            Subject::Channels => "account",
+            Subject::Agents => {
+                let sql = format!("SELECT agent, began_ms, solved, satisfied, recommends FROM contact WHERE {}", wanted.sql);
+                return db.scan(&format!("{sql} AND agent <> 0 AND satisfied IS NOT NULL"), wanted.params, |row| {
+                    let answers = answers_of(row, 2);
+                    self.add(Timestamp(row.int(1)), row.int(0), |metrics| {
+                        _ = metrics.judged.surveys.score(answers.into_iter().flatten())
+                    });
+                });
+            }
+        };
+        let sql = format!(
+            "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
+                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition FROM contact WHERE {}",
+            wanted.sql
+        );
+        db.scan(&sql, wanted.params, |row| self.contact(row))
+    }
+
+    fn contact(&mut self, row: &dyn Row) {
+        let (subject, began) = (row.int(0), Timestamp(row.int(1)));
+        if row.optional(2).is_some() {
+            return self.add(began, subject, |metrics| metrics.tickets += 1);
+        }
+        let Some(ended) = row.time(3) else { return self.add(began, subject, |metrics| metrics.open += 1) };
+        let Some(exit) = exit_of(row.text(4), 0) else { return };
+        let passage =
+            Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: row.optional(6).unwrap_or(ended.0), exit };
+        let within = self.query.targets.get(&QueueName(row.int(7))).unwrap_or(&self.query.within).0;
+        let (automation, answers) = (automation_of(row.text(8)), answers_of(row, 10));
+        let (solved, again_after) = (answers[0].map(|word| word.value() == 1), row.time(9).map(|at| at.since(ended)));
+        let known = Known { exit, solved, again_after, age: self.now.since(ended) };
+        let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
+        self.add(began, subject, |metrics| {
+            metrics.counts.record(&passage, within);
+            metrics.judged.record(&known, automation);
+            metrics.judged.surveys.score(answers.into_iter().flatten());
+            metrics.handled += u64::from(talk + wrap_up > 0);
+            metrics.talk.0 += talk;
+            metrics.wrap_up.0 += wrap_up;
+            metrics.transfers += transfers;
+            metrics.add_disposition(ReasonName(disposition));
+        });
+    }
+
+    fn segments(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
+        let mut wanted = self.filtered();
+        wanted.and("offered_ms >= {}", Some(from)).and("offered_ms < {}", Some(to));
+        db.scan(&format!("SELECT {SEGMENT} FROM segment WHERE {} AND role = ''", wanted.sql), wanted.params, |row| {
+            let segment = Segment::read(row);
+            let is_accepted = segment.accepted_at.is_some();
+            self.add(segment.offered_at, segment.agent.0, |metrics| {
+                let holds = [true, is_accepted, segment.outcome == "declined", segment.outcome == "missed"];
+                metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
+                metrics.transfers += u64::from(segment.outcome == "transferred");
+                metrics.add_disposition(segment.disposition);
+                if is_accepted && segment.released_at.is_some() {
+                    metrics.handled += 1;
+                    metrics.talk.0 += segment.talk.0;
+                    metrics.wrap_up.0 += segment.wrap_up().0;
+                }
+            });
+        })
+    }
+
+    fn states(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
+        let finished =
+            ("SELECT agent, state, reason, since_ms, until_ms FROM agent_state", "agent = {}", from.0 / HOUR_MS * HOUR_MS);
+        for (select, agent, first) in [finished, ("SELECT id, state, reason, since_ms FROM agent", "id = {}", 0)] {
+            let mut wanted = Conditions::new(self.tenant);
+            wanted
+                .and(agent, self.query.agent.map(|agent| agent.0))
+                .and("since_ms >= {}", Some(first))
+                .and("since_ms < {}", Some(to));
+            db.scan(&format!("{select} WHERE {}", wanted.sql), wanted.params, |row| {
+                let Some(state) = STATES.iter().position(|state| *state == row.text(1)) else { return };
+                let (mut since, until) = (Timestamp(row.int(3)).max(from), row.time(4).unwrap_or(self.now).min(to));
+                let reason = ReasonName(row.int(2));
+                while since < until {
+                    let end = self.query.boundaries[self.interval(since) + 1].min(until);
+                    self.add(since, row.int(0), |metrics| {
+                        metrics.states[state].0 += end.since(since).0;
+                        if !reason.is_none() {
+                            metrics.pauses.entry(reason).or_default().0 += end.since(since).0;
+                        }
+                    });
+                    since = end;
+                }
+            })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,42 @@
+//! Brings a database to the newest schema. A released migration is never edited: add the next one.
+
+use crate::Error;
+use crate::sql::{Db, Dialect, params};
+
+/// In order; the version of a schema is the number of those that it has.
+const MIGRATIONS: [&str; 1] = [include_str!("migrations/001.sql")];
+
+/// Each mark in a migration, with its text for SQLite and for PostgreSQL.
+const MARKS: [(&str, &str, &str); 5] = [
+    ("@clustered@", "WITHOUT ROWID", ""),
+    ("@bytes@", "BLOB", "BYTEA"),
+    ("@time(", "datetime(0.001 * ", "to_timestamp(0.001 * "),
+    (")@", ", 'unixepoch')", ")"),
+    (
+        "@search@",
+        "CREATE VIRTUAL TABLE search USING fts5(tokens, tokenize = ascii, detail = none, columnsize = 0)",
+        "CREATE TABLE search (rowid BIGINT PRIMARY KEY, tokens INTEGER[] NOT NULL); CREATE INDEX search_tokens ON search USING gin (tokens)",
+    ),
+];
+
+pub(crate) fn migrate(db: &mut Db) -> Result<(), Error> {
+    let is_sqlite = db.dialect() == Dialect::Sqlite;
+    // Nodes that share a server start together. The number spells "tidegate".
+    db.script(if is_sqlite { "BEGIN IMMEDIATE" } else { "BEGIN; SELECT pg_advisory_xact_lock(8388346167593890917)" })?;
+    db.script("CREATE TABLE IF NOT EXISTS schema_version (version BIGINT PRIMARY KEY)")?;
+    let found = db.int("SELECT max(version) FROM schema_version", params![])?.unwrap_or(0);
+    if found > MIGRATIONS.len() as u64 {
+        let known = MIGRATIONS.len();
+        return Err(Error::Unavailable(format!(
+            "its schema has version {found}, but this release knows only {known}: upgrade the node"
+        )));
+    }
+    for (version, sql) in (1_u64..).zip(MIGRATIONS).filter(|(version, _)| *version > found) {
+        let fill = |sql: String, (mark, sqlite, postgres): (&str, &str, &str)| {
+            sql.replace(mark, if is_sqlite { sqlite } else { postgres })
+        };
+        db.script(&MARKS.into_iter().fold(sql.to_owned(), fill))?;
+        db.run("INSERT INTO schema_version VALUES (?1)", params![version])?;
+    }
+    db.script("COMMIT")
+}

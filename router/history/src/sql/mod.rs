@@ -1,0 +1,211 @@
+//! The little that SQLite and PostgreSQL must have in common: statements with `?1` parameters, rows, and a pool of connections.
+
+mod postgres;
+mod sqlite;
+
+use crate::{Database, Error, schema};
+use parking_lot::{Condvar, Mutex, RwLock};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tidegate_model::Timestamp;
+
+pub(crate) use postgres::parse_url;
+pub(crate) use sqlite::copy;
+
+/// Connections that read at once.
+const READERS_MAX: usize = 8;
+/// How long a read waits for one of them.
+const READER_WAIT: Duration = Duration::from_secs(5);
+
+/// A parameter. Unsigned numbers keep their bits, so the largest ones read as negative in SQL.
+#[derive(Clone, Debug)]
+pub(crate) enum Value {
+    Int(Option<i64>),
+    Text(String),
+    Blob(Vec<u8>),
+}
+
+macro_rules! values {
+    ($($kind:ty, $value:ident => $made:expr;)+) => {$(
+        impl From<$kind> for Value {
+            fn from($value: $kind) -> Self {
+                $made
+            }
+        }
+    )+};
+}
+
+values! {
+    u64, value => Self::Int(Some(value.cast_signed()));
+    u32, value => Self::Int(Some(value.into()));
+    bool, value => Self::Int(Some(value.into()));
+    Timestamp, value => value.0.into();
+    Option<Timestamp>, value => Self::Int(value.map(|at| at.0.cast_signed()));
+    &str, value => Self::Text(value.to_owned());
+    String, value => Self::Text(value);
+    &[u8], value => Self::Blob(value.to_vec());
+}
+
+/// The parameters of one execution.
+macro_rules! params {
+    ($($value:expr),* $(,)?) => { vec![$($crate::sql::Value::from($value)),*] };
+}
+pub(crate) use params;
+
+/// A row of a result. A null, or a column of another type, reads as none or as empty.
+pub(crate) trait Row {
+    fn optional(&self, column: usize) -> Option<u64>;
+    fn text(&self, column: usize) -> &str;
+    fn blob(&self, column: usize) -> &[u8];
+
+    fn int(&self, column: usize) -> u64 {
+        self.optional(column).unwrap_or(0)
+    }
+
+    fn time(&self, column: usize) -> Option<Timestamp> {
+        self.optional(column).map(Timestamp)
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Dialect {
+    Sqlite,
+    Postgres,
+}
+
+pub(crate) trait Connection: Send {
+    fn dialect(&self) -> Dialect;
+
+    /// Runs statements without parameters.
+    fn script(&mut self, sql: &str) -> Result<(), Error>;
+
+    /// Runs one statement for each set of parameters, in order. `row` gets each row with the place of its set.
+    fn each(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error>;
+}
+
+/// An open connection.
+pub(crate) type Db = dyn Connection;
+
+impl Db {
+    pub fn run(&mut self, sql: &str, params: Vec<Value>) -> Result<(), Error> {
+        self.run_all(sql, &[params])
+    }
+
+    pub fn run_all(&mut self, sql: &str, sets: &[Vec<Value>]) -> Result<(), Error> {
+        self.each(sql, sets, &mut |_, _| ())
+    }
+
+    pub fn scan(&mut self, sql: &str, params: Vec<Value>, mut row: impl FnMut(&dyn Row)) -> Result<(), Error> {
+        self.each(sql, &[params], &mut |_, found| row(found))
+    }
+
+    pub fn all<T>(&mut self, sql: &str, params: Vec<Value>, read: impl Fn(&dyn Row) -> T) -> Result<Vec<T>, Error> {
+        let mut found = Vec::new();
+        self.scan(sql, params, |row| found.push(read(row))).map(|()| found)
+    }
+
+    /// The first column of a statement that gives one row at most.
+    pub fn int(&mut self, sql: &str, params: Vec<Value>) -> Result<Option<u64>, Error> {
+        Ok(self.all(sql, params, |row| row.optional(0))?.pop().flatten())
+    }
+}
+
+/// One connection that writes, and some that read. One that fails is dropped, and the next use connects again.
+pub(crate) struct Pool {
+    database: Database,
+    writer: Mutex<Option<Box<Db>>>,
+    /// Idle readers, and how many are in use.
+    readers: Mutex<(Vec<Box<Db>>, usize)>,
+    returned: Condvar,
+    /// Held exclusively while the file is replaced.
+    file: RwLock<()>,
+    is_migrated: AtomicBool,
+}
+
+impl Pool {
+    pub fn new(database: Database) -> Self {
+        let (writer, readers, returned, file, is_migrated) = Default::default();
+        Self { database, writer, readers, returned, file, is_migrated }
+    }
+
+    pub fn database(&self) -> &Database {
+        &self.database
+    }
+
+    fn connect(&self) -> Result<Box<Db>, Error> {
+        Ok(match &self.database {
+            Database::Sqlite(path) => Box::new(sqlite::Sqlite::open(path)?),
+            Database::Postgres { url, password, ca_file } => {
+                Box::new(postgres::Postgres::connect(url, password.as_deref(), ca_file.as_deref())?)
+            }
+        })
+    }
+
+    /// Runs `work` in a transaction. Writers of this process take turns.
+    pub fn write<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        self.with_writer(|db| {
+            db.script(if db.dialect() == Dialect::Sqlite { "BEGIN IMMEDIATE" } else { "BEGIN" })?;
+            let done = work(db)?;
+            db.script("COMMIT").map(|()| done)
+        })
+    }
+
+    /// Runs `work` on the writing connection, outside any transaction.
+    pub fn with_writer<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        let mut writer = self.writer.lock();
+        let mut db = match writer.take() {
+            Some(db) => db,
+            None => {
+                let mut db = self.connect()?;
+                schema::migrate(&mut *db)?;
+                self.is_migrated.store(true, Ordering::Release);
+                db
+            }
+        };
+        let done = work(&mut *db)?;
+        *writer = Some(db);
+        Ok(done)
+    }
+
+    /// Runs `work` on one consistent view of the database.
+    pub fn read<T>(&self, mut work: impl FnMut(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        if !self.is_migrated.load(Ordering::Acquire) {
+            self.with_writer(|_| Ok(()))?;
+        }
+        let _file = self.file.read();
+        let idle = {
+            let mut readers = self.readers.lock();
+            if self.returned.wait_while_for(&mut readers, |(_, used)| *used >= READERS_MAX, READER_WAIT).timed_out() {
+                return Err(Error::Unavailable("all connections are in use".into()));
+            }
+            readers.1 += 1;
+            readers.0.pop()
+        };
+        let begin = |mut db: Box<Db>| {
+            db.script(if db.dialect() == Dialect::Sqlite { "BEGIN" } else { "BEGIN ISOLATION LEVEL REPEATABLE READ" }).map(|()| db)
+        };
+        // The server may have closed an idle connection.
+        let begun = idle.and_then(|db| begin(db).ok()).map_or_else(|| begin(self.connect()?), Ok);
+        let done = begun.and_then(|mut db| {
+            let done = work(&mut *db)?;
+            db.script("COMMIT").map(|()| (db, done))
+        });
+        let mut readers = self.readers.lock();
+        readers.1 -= 1;
+        self.returned.notify_one();
+        let (db, done) = done?;
+        readers.0.push(db);
+        Ok(done)
+    }
+
+    /// Closes every connection, and then puts the file `with` in the place of the SQLite database.
+    pub fn close(&self, with: Option<&Path>) -> std::io::Result<()> {
+        let (mut writer, _file) = (self.writer.lock(), self.file.write());
+        self.readers.lock().0.clear();
+        *writer = None;
+        let (Database::Sqlite(path), Some(with)) = (&self.database, with) else { return Ok(()) };
+        self.is_migrated.store(false, Ordering::Release);
+        sqlite::replace(path, with)
+    }
+}

@@ -1,0 +1,168 @@
+//! Loads a tenant's open rows, and writes what a batch has changed.
+
+use crate::fold::{Agent, Changed, Open};
+use crate::rows::{
+    CONTACT, Contact, Content, SEGMENT, Segment, WRITE_CONTACT, WRITE_SEGMENT, conversation_text, customer_text, sender_of, upsert,
+};
+use crate::sql::{Db, Value, params};
+use crate::{Error, Shared};
+use std::collections::BTreeMap;
+use tidegate_model::output::Item;
+use tidegate_model::survey::Question;
+use tidegate_model::{CellId, ContactId, ConversationId, SeatId, TenantId, Timestamp};
+use tidegate_outcomes::WEEK;
+
+/// The task in `progress` whose id is the cell that writes a tenant's rows; 0 between two cells.
+const WRITER: &str = "writer";
+
+pub(crate) fn progress(db: &mut Db, tenant: TenantId, task: &str) -> Result<(Timestamp, u64), Error> {
+    let sql = "SELECT at_ms, id FROM progress WHERE tenant = ?1 AND task = ?2";
+    Ok(db.all(sql, params![tenant.0, task], |row| (Timestamp(row.int(0)), row.int(1)))?.pop().unwrap_or_default())
+}
+
+pub(crate) fn set_progress(db: &mut Db, tenant: TenantId, task: &str, (at, id): (Timestamp, u64)) -> Result<(), Error> {
+    db.run(&upsert("progress", "task", "task, at_ms, id"), params![tenant.0, task, at, id])
+}
+
+/// Whether the projector of another cell has yet to write the end of a tenant's stay there.
+pub(crate) fn is_written_elsewhere(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<bool, Error> {
+    Ok(![0, cell.0.into()].contains(&progress(db, tenant, WRITER)?.1))
+}
+
+pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, Error> {
+    set_progress(db, tenant, WRITER, (Timestamp(0), cell.0.into()))?;
+    let sql = format!("SELECT {SEGMENT} FROM segment WHERE tenant = ?1 AND released_ms IS NULL");
+    let segments = db.all(&sql, params![tenant.0], Segment::read)?;
+    let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms IS NULL", *CONTACT);
+    let mut contacts = db.all(&sql, params![tenant.0], Contact::read)?;
+    let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND id = ?2 AND ended_ms IS NOT NULL", *CONTACT);
+    let in_wrap_up: Vec<_> = segments.iter().map(|segment| params![tenant.0, segment.contact.0]).collect();
+    db.each(&sql, &in_wrap_up, &mut |_, row| contacts.push(Contact::read(row)))?;
+    let agents = db.all("SELECT id, name, is_ai, presence, since_ms FROM agent WHERE tenant = ?1", params![tenant.0], |row| {
+        let presence = serde_json::from_str(row.text(3)).unwrap_or_default();
+        (SeatId(row.int(0)), Agent::new(row.text(1).to_owned(), row.int(2) > 0, presence, Timestamp(row.int(4))))
+    })?;
+    Ok(Open::new(contacts, segments, agents.into_iter().collect()))
+}
+
+/// PostgreSQL refuses a zero byte in text, and one such name would stop the projector for good.
+fn storable(name: &str) -> String {
+    name.replace('\0', "\u{fffd}")
+}
+
+pub(crate) fn write_labels<'a>(
+    db: &mut Db,
+    tenant: TenantId,
+    labels: impl Iterator<Item = (&'a str, u64, &'a str)>,
+) -> Result<(), Error> {
+    let labels: Vec<_> = labels.map(|(kind, id, name)| params![tenant.0, kind, id, storable(name)]).collect();
+    db.run_all(&upsert("label", "kind, id", "kind, id, name"), &labels)
+}
+
+fn json(value: &impl serde::Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default()
+}
+
+pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open, changed: &Changed<'_>) -> Result<(), Error> {
+    let contact = |id| open.contacts.get(id).map(|(contact, _)| contact);
+    db.run_all(&WRITE_CONTACT, &changed.contacts.iter().filter_map(contact).map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    let segments = changed.segments.iter().filter_map(|id| open.segments.get(id));
+    db.run_all(&WRITE_SEGMENT, &segments.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    let agents = changed.agents.iter().filter_map(|seat| {
+        let agent = open.agents.get(seat)?;
+        let (state, reason) = agent.state();
+        Some(params![tenant.0, seat.0, storable(&agent.name), agent.is_ai, json(&agent.presence), state, reason.0, agent.since])
+    });
+    db.run_all(&upsert("agent", "id", "id, name, is_ai, presence, state, reason, since_ms"), &agents.collect::<Vec<_>>())?;
+    let periods =
+        changed.periods.iter().map(|(since, seat, until, (state, why))| params![tenant.0, *since, seat.0, *until, *state, why.0]);
+    db.run_all("INSERT INTO agent_state VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &periods.collect::<Vec<_>>())?;
+    let hourly =
+        changed.hourly.iter().map(|((hour, kind, id, reason), total)| params![tenant.0, *hour, *kind, *id, *reason, *total]);
+    db.run_all(
+        "INSERT INTO hourly VALUES (?1, ?2, ?3, ?4, ?5, ?6)
+         ON CONFLICT (tenant, hour_ms, kind, id, reason) DO UPDATE SET total = hourly.total + excluded.total",
+        &hourly.collect::<Vec<_>>(),
+    )?;
+    write_labels(db, tenant, changed.labels.iter().map(|((kind, id), name)| (*kind, *id, *name)))?;
+    let ended: Vec<&Contact> = changed.ended.iter().filter_map(contact).collect();
+    let mut searchable = write_items(db, tenant, changed)?;
+    searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
+    shared.index(db, tenant, &searchable.into_iter().collect::<Vec<_>>())?;
+    // A contact counts as a return when it begins, and again at its end, by when its customer may have become known.
+    let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
+    let returns: Vec<ContactId> = began.filter(|id| !changed.ended.contains(id)).collect();
+    mark_returns(db, tenant, returns.iter().filter_map(contact).chain(ended).filter(|contact| contact.ticket.is_none()).collect())?;
+    if changed.has_left { set_progress(db, tenant, WRITER, (Timestamp(0), 0)) } else { Ok(()) }
+}
+
+/// An item outside a contact, such as a survey's answer or a recording, goes with its conversation's last contact.
+/// Returns the ended contacts that have gained a body in this way.
+fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<BTreeMap<ContactId, ConversationId>, Error> {
+    let mut contacts: Vec<ContactId> = changed.items.iter().map(|new| new.contact.unwrap_or_default()).collect();
+    let loose: Vec<usize> = (0..contacts.len()).filter(|place| contacts[*place].is_none()).collect();
+    let ask = |place: &usize| params![tenant.0, conversation_text(changed.items[*place].conversation), changed.items[*place].at];
+    let mut gained = BTreeMap::new();
+    db.each(
+        "SELECT id, ended_ms FROM contact WHERE tenant = ?1 AND conversation = ?2 AND began_ms + 0 <= ?3 ORDER BY id DESC LIMIT 1",
+        &loose.iter().map(ask).collect::<Vec<_>>(),
+        &mut |place, row| {
+            let (new, contact) = (&changed.items[loose[place]], ContactId(row.int(0)));
+            contacts[loose[place]] = contact;
+            if new.item.has_body() && row.optional(1).is_some() {
+                gained.insert(contact, new.conversation);
+            }
+        },
+    )?;
+    let (mut items, mut findings, mut answers) = (Vec::new(), Vec::new(), <[Vec<Vec<Value>>; 3]>::default());
+    for (new, contact) in changed.items.iter().zip(contacts) {
+        let conversation = if contact.is_none() { conversation_text(new.conversation) } else { String::new() };
+        let content = Content::of(&new.item).map_or("", Content::slug);
+        items.push(params![
+            tenant.0,
+            contact.0,
+            conversation,
+            new.at,
+            new.n,
+            json(&new.item),
+            content,
+            sender_of(&new.item),
+            new.body
+        ]);
+        match new.item {
+            Item::Flagged { rule, gravity, .. } => {
+                findings.push(params![tenant.0, contact.0, new.n, new.at, rule.0, gravity.slug()])
+            }
+            Item::Answered { contact, word } => {
+                answers[word.question() as usize].push(params![tenant.0, contact.0, u32::from(word.value())])
+            }
+            _ => {}
+        }
+    }
+    db.run_all("INSERT INTO item VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9) ON CONFLICT DO NOTHING", &items)?;
+    db.run_all("INSERT INTO finding VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &findings)?;
+    for (question, answers) in Question::ALL.into_iter().zip(answers) {
+        db.run_all(&format!("UPDATE contact SET {} = ?3 WHERE tenant = ?1 AND id = ?2", question.slug()), &answers)?;
+    }
+    Ok(gained)
+}
+
+/// Notes on the contact before each of these, in the same conversation and of the same customer, that its customer came again.
+fn mark_returns(db: &mut Db, tenant: TenantId, contacts: Vec<&Contact>) -> Result<(), Error> {
+    let conversations = contacts.iter().map(|contact| (conversation_text(contact.conversation), *contact)).collect();
+    let customers =
+        contacts.iter().filter(|contact| !contact.customer.is_none()).map(|contact| (customer_text(contact.customer), *contact));
+    for (same, keys) in [("conversation = ?2", conversations), ("customer = ?2 AND customer <> ''", customers.collect::<Vec<_>>())]
+    {
+        let sql = format!(
+            "UPDATE contact SET returned_ms = ?4
+             WHERE tenant = ?1 AND (returned_ms IS NULL OR returned_ms > ?4) AND ended_ms + {} >= ?4 AND id =
+               (SELECT id FROM contact WHERE tenant = ?1 AND {same} AND id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
+                ORDER BY id DESC LIMIT 1)",
+            WEEK.0
+        );
+        let sets = keys.into_iter().map(|(key, contact)| params![tenant.0, key, contact.id.0, contact.began_at]);
+        db.run_all(&sql, &sets.collect::<Vec<_>>())?;
+    }
+    Ok(())
+}

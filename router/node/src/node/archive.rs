@@ -1,0 +1,135 @@
+//! Completes transcripts from the history, for what the log no longer holds, and hides what has expired.
+
+use super::{Cells, NodeHandle};
+use std::collections::BTreeSet;
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+use tidegate_model::file::{FileFacts, FileHash};
+use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::output::Item;
+use tidegate_model::port::{ERASED, Ingress, PortError, TranscriptItem};
+use tidegate_model::time::{Millis, Timestamp};
+use tidegate_store::blobs::Reference;
+
+/// When to ask again while the history cannot be read.
+const AGAIN: Millis = Millis(1_000);
+
+/// What a node reads of its history. The methods that return a result block.
+pub trait Archive: Send + Sync + 'static {
+    /// Decrypted items after number `after`, counted since the conversation's numbers last began at 1.
+    fn items(&self, tenant: TenantId, conversation: ConversationId, after: u32, max: usize) -> io::Result<Vec<TranscriptItem>>;
+
+    /// Bodies of this kind of item that are older than this have expired.
+    fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp;
+
+    /// A conversation's file: `None` if the history does not know it, `Some(None)` if it has expired.
+    fn file(&self, tenant: TenantId, conversation: ConversationId, hash: FileHash) -> io::Result<Option<Option<FileFacts>>>;
+
+    /// Whether [`Self::files`] can be trusted yet.
+    fn is_loaded(&self) -> bool;
+
+    /// Adds the files that the history keeps, and takes out those that have expired.
+    fn files(&self, referenced: &mut BTreeSet<Reference>) -> io::Result<()>;
+
+    /// When uploads were made that have not expired and that the history may not know of.
+    fn unknown_uploads(&self, tenant: TenantId) -> Range<u64>;
+}
+
+impl Cells {
+    /// Gives all cells their history. The first one given stays.
+    #[doc(hidden)]
+    pub fn archive_in(&self, archive: &Arc<dyn Archive>) {
+        self.all().iter().for_each(|part| drop(part.inner.archive.set(Arc::clone(archive))));
+    }
+}
+
+fn lacks_body(item: &TranscriptItem) -> bool {
+    // Most events of a call have no text.
+    item.item.has_body() && item.body.is_empty() && !matches!(item.item, Item::Call { .. })
+}
+
+/// A read of a transcript.
+#[derive(Clone, Copy)]
+pub(super) struct Page {
+    pub tenant: TenantId,
+    pub conversation: ConversationId,
+    pub after: u32,
+    pub max: usize,
+}
+
+impl NodeHandle {
+    pub(crate) fn archive(&self) -> Option<&Arc<dyn Archive>> {
+        self.inner.archive.get()
+    }
+
+    /// As [`Ingress::transcript`], also for a conversation that only the history still knows.
+    ///
+    /// Channels do not get such a one: if its customer writes again, its numbers begin anew.
+    #[doc(hidden)]
+    pub async fn any_transcript(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        after: u32,
+        max: usize,
+    ) -> Result<Vec<TranscriptItem>, PortError> {
+        match self.transcript(tenant, conversation, after, max).await {
+            Err(PortError::Unknown) => {
+                let page = Page { tenant, conversation, after, max };
+                let items = self.archived(page).await?;
+                let is_known =
+                    !items.is_empty() || after > 0 && !self.archived(Page { after: 0, max: 1, ..page }).await?.is_empty();
+                if is_known { Ok(items) } else { Err(PortError::Unknown) }
+            }
+            read => read,
+        }
+    }
+
+    /// What the log gave, with what it lacks taken from the history.
+    pub(super) async fn completed(
+        &self,
+        page: Page,
+        logged: Result<Vec<TranscriptItem>, PortError>,
+    ) -> Result<Vec<TranscriptItem>, PortError> {
+        let Some(archive) = self.archive() else { return logged };
+        let mut items = match logged {
+            Ok(items) => items,
+            Err(PortError::Unknown) if !self.inner.live.has_contact(page.tenant, page.conversation) => return logged,
+            Err(PortError::Unknown | PortError::AskAgain { .. }) => {
+                return self.archived(page).await.ok().filter(|items| !items.is_empty()).map_or(logged, Ok);
+            }
+            Err(_) => return logged,
+        };
+        let first = items.first().map_or(0, |item| item.n);
+        if first > page.after.saturating_add(1) || items.iter().any(lacks_body) {
+            // An open chat goes on while the database is down.
+            let archived = self.archived(page).await.unwrap_or_default();
+            let (earlier, same) = archived.split_at(archived.partition_point(|item| item.n < first));
+            for (item, kept) in items.iter_mut().zip(same).filter(|(item, kept)| (item.n, item.at) == (kept.n, kept.at)) {
+                if item.body.is_empty() {
+                    item.body = Arc::clone(&kept.body);
+                }
+            }
+            items.splice(..0, earlier.iter().cloned());
+            items.truncate(page.max);
+        }
+        for item in items.iter_mut().filter(|item| item.item.has_body()) {
+            if item.at < archive.expired_before(page.tenant, &item.item) {
+                item.body = Arc::from(ERASED);
+            }
+        }
+        Ok(items)
+    }
+
+    async fn archived(&self, page: Page) -> Result<Vec<TranscriptItem>, PortError> {
+        let Some(archive) = self.archive().cloned() else { return Ok(Vec::new()) };
+        let busy = || PortError::Busy { retry_after: AGAIN };
+        let permit = Arc::clone(&self.inner.reads).try_acquire_owned().map_err(|_| busy())?;
+        let read = self.inner.runtime.spawn_blocking(move || {
+            let _permit = permit;
+            archive.items(page.tenant, page.conversation, page.after, page.max.min(tidegate_cell::transcript::READ_MAX))
+        });
+        read.await.map_err(|_| PortError::Closed)?.map_err(|_| busy())
+    }
+}

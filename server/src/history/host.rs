@@ -1,0 +1,74 @@
+//! What the history needs of its node. It exists before the cells do, and lets go of them when the node stops.
+
+use super::peers;
+use parking_lot::RwLock;
+use std::path::Path;
+use std::sync::Arc;
+use tidegate_history::{Host, PeerCopy};
+use tidegate_model::output::Item;
+use tidegate_model::{CellId, ConversationId, Seq, TenantId, Timestamp};
+use tidegate_router::cell::Sealer;
+use tidegate_router::cluster::Transport;
+use tidegate_router::node::Cells;
+use tokio::runtime::Handle;
+
+pub(super) struct Joined {
+    pub cells: Cells,
+    pub transport: Option<Arc<dyn Transport>>,
+}
+
+pub(super) struct NodeHost {
+    joined: RwLock<Option<Arc<Joined>>>,
+    runtime: Handle,
+}
+
+impl NodeHost {
+    pub fn new() -> Self {
+        Self { joined: RwLock::default(), runtime: Handle::current() }
+    }
+
+    pub fn join(&self, joined: Option<Joined>) {
+        let _former = std::mem::replace(&mut *self.joined.write(), joined.map(Arc::new));
+    }
+
+    pub fn joined(&self) -> Option<Arc<Joined>> {
+        self.joined.read().clone()
+    }
+
+    /// Waits for a task on the node's runtime; none if that has stopped.
+    fn wait<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T> {
+        self.runtime.block_on(self.runtime.spawn(task)).ok()
+    }
+}
+
+impl Host for NodeHost {
+    fn now(&self, tenant: TenantId) -> Timestamp {
+        self.joined().map_or(Timestamp(0), |joined| joined.cells.of(tenant).cell().log_time())
+    }
+
+    fn has_keys(&self) -> bool {
+        let is_current =
+            |node: &tidegate_router::node::NodeHandle| node.keys().is_none_or(|keys| !keys.is_shared() || keys.is_current());
+        self.joined().is_some_and(|joined| joined.cells.all().iter().all(is_current))
+    }
+
+    fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
+        let Some(joined) = self.joined() else { return Arc::default() };
+        let home = &joined.cells.all()[joined.cells.home_of(tenant)];
+        let Some(keys) = home.keys() else { return body };
+        if let Some(cluster) = home.cluster().filter(|_| keys.lacks(tenant, conversation, item, &body)).cloned() {
+            self.wait(async move { cluster.fetch_key(tenant, conversation).await });
+        }
+        Sealer::open(keys, tenant, item, body)
+    }
+
+    fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy {
+        let Some(joined) = self.joined() else { return PeerCopy::Later };
+        let (Some(transport), Some(cluster)) = (&joined.transport, joined.cells.first().cluster()) else {
+            return PeerCopy::Nowhere;
+        };
+        let others = cluster.standings().into_iter().map(|standing| standing.node).filter(|node| *node != cluster.me());
+        let ask = |node, request| self.wait(transport.request(node, request, peers::PATIENCE)).filter(|_| !cluster.has_ended());
+        peers::fetch(others.collect(), &ask, (cell, seq, since), to)
+    }
+}

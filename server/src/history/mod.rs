@@ -1,0 +1,99 @@
+//! Connects the history to a node: its keys (`host`), old transcripts and files (`archive`), other nodes (`peers`) and the work that
+//! is done from time to time (`upkeep`).
+
+mod archive;
+mod host;
+mod peers;
+mod upkeep;
+
+use crate::channels::Accounts;
+use anyhow::Context;
+use host::{Joined, NodeHost};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tidegate_history::{DIRECTORY, History, Host, Settings};
+use tidegate_model::TenantId;
+use tidegate_model::wire::ServiceId;
+use tidegate_router::audit::Audit;
+use tidegate_router::cluster::Transport;
+use tidegate_router::node::{Archive, Cells, NodeConfig};
+use tokio::task::JoinHandle;
+
+/// A node's history. Dropping it stops it in the background.
+pub struct Running {
+    pub history: History,
+    host: Arc<NodeHost>,
+    dir: PathBuf,
+    upkeep: Option<JoinHandle<()>>,
+}
+
+impl Running {
+    /// Makes the history that the cells will be started with.
+    pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: &mut [NodeConfig]) -> Self {
+        let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
+        let history = History::new(settings, dir.clone(), cells.len(), secret, host.clone());
+        cells.iter_mut().zip(history.followers()).for_each(|(config, follower)| config.cell.set_follower(follower));
+        Self { history, host, dir, upkeep: None }
+    }
+
+    /// Starts writing what the cells decide. Call it before their files are opened.
+    pub fn start(
+        &mut self,
+        cells: &Cells,
+        transport: Option<Arc<dyn Transport>>,
+        accounts: &Accounts,
+        audit: Audit,
+    ) -> anyhow::Result<()> {
+        let history = &self.history;
+        if let Some(transport) = &transport {
+            transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
+        }
+        self.host.join(Some(Joined { cells: cells.clone(), transport }));
+        cells.archive_in(
+            &(Arc::new(archive::NodeArchive { history: history.clone(), host: self.host.clone() }) as Arc<dyn Archive>),
+        );
+        history.start(cells.all().iter().map(|node| node.cell().clone())).context("the history did not start")?;
+        let export = |name, help, read: fn(&History, &NodeHost) -> u64| {
+            let (history, host) = (history.clone(), self.host.clone());
+            cells.first().gauges().export(name, help, move || read(&history, &host));
+        };
+        export("tidegate_history_lag_entries", "Log entries that are not in the history yet", |history, _| {
+            history.lag(Default::default()).0
+        });
+        export("tidegate_history_lag_milliseconds", "The age of the oldest of those entries", |history, host| {
+            history.lag(host.now(TenantId(0))).1.0
+        });
+        export("tidegate_history_errors_total", "Failed attempts to write the history", |history, _| history.errors());
+        self.upkeep = Some(tokio::spawn(upkeep::run(history.clone(), cells.clone(), accounts.clone(), audit)));
+        Ok(())
+    }
+
+    /// What is left to do to stop it. It blocks.
+    fn stopping(&mut self) -> impl FnOnce() + use<> {
+        self.upkeep.take().iter().for_each(JoinHandle::abort);
+        let (history, host) = (self.history.clone(), self.host.clone());
+        history.close();
+        move || {
+            history.join();
+            // The cells hold the history, so it must let go of them.
+            host.join(None);
+        }
+    }
+
+    /// Stores what the drained cells decided last, and closes the database.
+    pub async fn stop(mut self) {
+        if let Some(upkeep) = self.upkeep.take() {
+            upkeep.abort();
+            let _aborted = upkeep.await;
+        }
+        let _stopped = tokio::task::spawn_blocking(self.stopping()).await;
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        if self.host.joined().is_some() {
+            let _detached = std::thread::Builder::new().name("history".into()).spawn(self.stopping());
+        }
+    }
+}

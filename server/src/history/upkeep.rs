@@ -1,0 +1,149 @@
+//! What a node does with its history from time to time: erasures, names, the wall's earlier counts, and retention.
+
+use crate::channels::Accounts;
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+use tidegate_history::{Database, Error, History, Labels};
+use tidegate_model::name::symbol;
+use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
+use tidegate_router::audit::Audit;
+use tidegate_router::node::{Cells, NodeHandle};
+use tidegate_router::statistics::Earlier;
+use tokio::time::sleep;
+
+const ROUND: Duration = Duration::from_secs(1);
+/// The log time between two passes of retention.
+const EXPIRE_EVERY: Millis = Millis(3_600_000);
+/// Keys that are looked at together.
+const KEYS: usize = 1_024;
+
+/// Each part has its own loop, so that a long one delays no other.
+pub(super) async fn run(history: History, cells: Cells, accounts: Accounts, audit: Audit) {
+    let upkeep = Upkeep { history, cells };
+    tokio::join!(upkeep.erasures(), upkeep.names_and_wall(&accounts), upkeep.retention(&audit));
+}
+
+struct Upkeep {
+    history: History,
+    cells: Cells,
+}
+
+impl Upkeep {
+    async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&History) -> Result<T, Error> + Send + 'static,
+    ) -> Result<T, Error> {
+        let history = self.history.clone();
+        tokio::task::spawn_blocking(move || work(&history)).await.map_err(|error| Error::Unavailable(error.to_string()))?
+    }
+
+    fn tenants(&self) -> Vec<(TenantId, &NodeHandle)> {
+        let ready = self.cells.all().iter().filter(|node| node.is_ready());
+        ready.flat_map(|node| node.residents().into_iter().map(move |tenant| (tenant, node))).collect()
+    }
+
+    async fn erasures(&self) {
+        let mut was_failing = false;
+        loop {
+            let done = self.blocking(History::purge_erased).await;
+            if let (Err(error), false) = (&done, was_failing) {
+                tracing::warn!("erased customers' search entries are not removed yet: {error}");
+            }
+            was_failing = done.is_err();
+            sleep(ROUND).await;
+        }
+    }
+
+    /// A failure is the database's, which the projector reports; it is tried again.
+    async fn names_and_wall(&self, accounts: &Accounts) {
+        let (mut named, mut restored) = (HashMap::new(), HashSet::new());
+        loop {
+            for (tenant, node) in self.tenants() {
+                let rules: Vec<String> =
+                    node.live().tallies().read(tenant, |tally| tally.rules().cloned().collect()).unwrap_or_default();
+                let version = (node.query(tenant, |machine| machine.policy_hash()).await.ok(), rules.len());
+                if named.get(&tenant) != Some(&version) && self.name(tenant, node, accounts, rules).await.is_ok() {
+                    named.insert(tenant, version);
+                }
+                if !restored.contains(&tenant) && self.restore_wall(tenant, node).await == Ok(true) {
+                    restored.insert(tenant);
+                }
+            }
+            sleep(ROUND).await;
+        }
+    }
+
+    async fn name(&self, tenant: TenantId, node: &NodeHandle, accounts: &Accounts, rules: Vec<String>) -> Result<(), Error> {
+        let mut labels = Labels::of_desk(&node.desk(tenant).await.unwrap_or_default());
+        labels.symbols.extend(rules.into_iter().map(|rule| (symbol(&rule), rule)));
+        for one in accounts.0.iter().filter(|one| one.account.tenant == tenant) {
+            labels.accounts.insert(one.account.account, one.account.name.clone());
+            labels.channels.insert(one.account.account, if one.section == "inbox" { "web" } else { one.section }.to_owned());
+        }
+        self.blocking(move |history| history.add_labels(tenant, &labels)).await
+    }
+
+    /// Gives the wall what was counted before the entries that this process has seen. False while the history is behind.
+    async fn restore_wall(&self, tenant: TenantId, node: &NodeHandle) -> Result<bool, Error> {
+        let (tallies, started) = (node.live().tallies(), node.recovery());
+        // A node that was given its state by another has seen nothing before the first contact that it counted.
+        let first = || tallies.read(tenant, |tally| tally.since()).flatten().map(|first| first.before(Millis(1)));
+        let is_given = started.last.0 == 0 && node.cell().status().snapshot.0 > 0;
+        let until = if is_given { first().unwrap_or_else(|| node.cell().log_time()) } else { started.last_at };
+        let totals = self.blocking(move |history| history.catch_up().then(|| history.totals(tenant, until)).transpose()).await?;
+        let Some(totals) = totals else { return Ok(false) };
+        let mut earlier = Earlier { last_hour: totals.recent, ..Earlier::default() };
+        totals.ended.into_iter().for_each(|(at, queue, exit, count)| earlier.ended(at, queue, exit, count));
+        totals.dispositions.into_iter().for_each(|(code, count)| *earlier.codes.entry(code).or_default() += count);
+        totals.findings.into_iter().for_each(|(rule, gravity, last, count)| earlier.flagged(rule, gravity, last, count));
+        tallies.restore(tenant, earlier).await;
+        Ok(true)
+    }
+
+    async fn retention(&self, audit: &Audit) {
+        let mut due = Timestamp(0);
+        loop {
+            sleep(ROUND).await;
+            let now = self.cells.first().cell().log_time();
+            if now < due || !self.cells.is_ready() || self.blocking(|history| Ok(history.catch_up())).await != Ok(true) {
+                continue;
+            }
+            due = now + EXPIRE_EVERY;
+            for (tenant, node) in self.tenants() {
+                if let Err(error) = self.expire(tenant, node).await {
+                    tracing::warn!("retention did not finish for tenant {tenant}, and goes on in an hour: {error}");
+                }
+            }
+            // The tenants share one chain, so the one that keeps it longest decides.
+            let cutoffs = self.tenants().into_iter().map(|(tenant, _)| self.history.cutoff(tenant, |kept| kept.audit));
+            if let Some(before) = cutoffs.min().filter(|before| before.0 > 0) {
+                let audit = audit.clone();
+                if let Ok(Err(error)) = tokio::task::spawn_blocking(move || audit.expire(before.0)).await {
+                    tracing::warn!("{:#}", anyhow::Error::new(error));
+                }
+            }
+        }
+    }
+
+    async fn expire(&self, tenant: TenantId, node: &NodeHandle) -> anyhow::Result<()> {
+        let leads = node.cell().leads();
+        if leads || matches!(self.history.database(), Database::Sqlite(_)) {
+            while self.blocking(move |history| history.expire(tenant)).await? {}
+        }
+        let before = self.history.cutoff(tenant, |kept| kept.keys);
+        let keys = self.cells.all()[self.cells.home_of(tenant)].keys().filter(|_| leads && before.0 > 0);
+        let Some(keys) = keys else { return Ok(()) };
+        let mut after = Some(ConversationId::NONE);
+        while let Some(from) = after {
+            let keys = keys.clone();
+            let find = move |history: &History| {
+                let old = keys.made_before(tenant, before.0, from, KEYS);
+                Ok((old.last().copied(), history.idle_since(tenant, &old, before)?))
+            };
+            let (last, idle) = self.blocking(find).await?;
+            node.expire_keys(tenant, idle).await?;
+            after = last;
+        }
+        Ok(())
+    }
+}
