@@ -167,6 +167,9 @@ pub struct Demo {
     /// Kill the leader three times during the run, and restart it each time.
     #[arg(long, requires = "cluster")]
     pub kill: bool,
+    /// Keep the history in this empty PostgreSQL database, in place of SQLite.
+    #[arg(long, value_name = "URL", conflicts_with = "ai")]
+    pub history: Option<String>,
     /// Run as one node of the demo cluster, with this configuration file.
     #[arg(long, hide = true)]
     pub node: Option<PathBuf>,

@@ -107,6 +107,38 @@ fn the_hour_goes_on_while_leaders_die() {
     }
     assert_eq!((&figures["rows"], &figures["parity"]["mismatches"]), (&json!(rows_in(20)), &json!(0)));
     assert!(figures["parity"]["decisions"].as_u64() > Some(100), "{}", figures["parity"]);
+    assert_eq!(figures["reports_checked"], 3);
+}
+
+/// The demo itself compares each node's reports with its clients' records.
+fn with_postgres_and_an_outage(options: &str) {
+    let (dir, server) = (tempfile::tempdir().expect("a temporary directory"), crate::support::postgres::Postgres::new());
+    let line =
+        format!("demo --cluster 3 --kill --json {options} --history {} --picture {}/day.svg", server.url(), dir.path().display());
+    let playing = std::thread::spawn(move || tidegate(line.split(' ')));
+    let stored = || server.query("SELECT count(*) FROM pg_stat_user_tables WHERE relname = 'segment' AND n_tup_ins > 20");
+    crate::support::sip::until("some contacts", || (stored() == "1").then_some(()));
+    server.stop();
+    // Paces: the outage lasts while calls go on and a leader dies.
+    std::thread::park_timeout(std::time::Duration::from_secs(8));
+    server.start("");
+    let figures: Value = serde_json::from_str(&playing.join().expect("it ends").ends(0, &[]).out).expect("JSON");
+    assert_eq!(
+        (&figures["reports_checked"], figures["rows"].to_string()),
+        (&json!(3), server.query("SELECT count(*) FROM contacts"))
+    );
+}
+
+#[test]
+fn the_hours_reports_hold_on_postgres_while_leaders_and_the_database_die() {
+    with_postgres_and_an_outage("--hours 20-21 --speed 150");
+}
+
+mod nightly {
+    #[test]
+    fn the_days_reports_hold_on_postgres_while_leaders_and_the_database_die() {
+        super::with_postgres_and_an_outage("--speed 480");
+    }
 }
 
 /// An AI agent beside people: every customer's story ends where it must, and the figures say nothing that nobody said.

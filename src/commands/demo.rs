@@ -13,7 +13,7 @@ pub fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
     let plan = demo::Plan::read(args, lang).map_err(Failure::Input)?;
     let runtime = runtime()?;
     if let Some(file) = &args.node {
-        return runtime.block_on(demo::cluster::node(&plan, file, args.since));
+        return runtime.block_on(demo::cluster::node(args, &plan, file, args.since));
     }
     match args.cluster {
         Some(nodes) => runtime.block_on(demo::cluster::run(args, plan, nodes, lang)),

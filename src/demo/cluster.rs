@@ -37,12 +37,12 @@ fn log_time(since_ms: u64, speed: u32) -> Timestamp {
 }
 
 /// One node, until it is told to end: what this program does when it starts itself.
-pub async fn node(plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure> {
+pub async fn node(args: &Demo, plan: &Plan, file: &Path, since_ms: u64) -> Result<(), Failure> {
     // Whoever started it ends it, and does so by dying, too.
     set_parent_process_death_signal(Some(Signal::TERM)).context("cannot tie the node to its parent process")?;
     let checked = config::read_with(file, &Environment::new()).map_err(Failure::Input)?;
     let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster] section", file.display()))?;
-    let mut floor = floor_config(plan, None, None)?;
+    let mut floor = floor_config(args, plan, None, None)?;
     let cell = &mut floor.cells[0];
     cell.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     cell.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
@@ -68,6 +68,7 @@ fn start(args: &Demo, plan: &Plan, dir: &Path, many: u16, since_ms: u64) -> Resu
     ];
     arguments.extend(args.hours.map(|(from, to)| format!("--hours={from}-{to}")));
     arguments.extend(args.trace.as_ref().map(|trace| format!("--trace={}", trace.display())));
+    arguments.extend(args.history.as_ref().map(|url| format!("--history={url}")));
     Ok(Nodes::start(begin(dir, many, 1, port)?, port, arguments, dir)?)
 }
 
@@ -113,12 +114,17 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
     players.shutdown().await;
     progress.finish_and_clear();
     nodes.leader().await?;
+    let mut reports = Vec::new();
+    for base in &nodes.bases {
+        reports.push(super::reports::Reported::read(base, &nodes.token).await?);
+    }
     nodes.end().await?;
 
     let logs: Vec<Log> =
         nodes.files.iter().map(|file| crate::commands::open_log(&file.with_extension(""))).collect::<Result<_, _>>()?;
     let (first, others) = logs.split_first().ok_or_else(|| anyhow!("the cluster has no nodes"))?;
-    let live = verdict::Live::told_by(others.iter().map(AsRef::as_ref), TENANT)?;
+    let mut live = verdict::Live::told_by(others.iter().map(AsRef::as_ref), TENANT)?;
+    live.reports = reports;
     verdict::judge(args, &plan, &live, &histories, first.as_ref(), clock, lang)
 }
 

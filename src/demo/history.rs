@@ -94,6 +94,8 @@ pub struct Findings {
     pub exits: BTreeMap<String, u64>,
     /// Faults of connections.
     pub faults: Vec<String>,
+    /// What the reports must add up to.
+    pub seen: super::reports::Seen,
 }
 
 impl Histories {
@@ -188,6 +190,12 @@ fn visit_into(found: &mut Findings, row: u32, visit: &Visit, claims: &[Claim]) {
             found.ended_twice += 1;
         }
     }
+    let ended = |exits: &[&str]| u64::from(visit.exits.first().is_some_and(|exit| exits.contains(&exit.as_str())));
+    found.seen.contacts += 1;
+    found.seen.offered += u64::from(visit.queued.is_some());
+    found.seen.answered += ended(&["served", "customer_left"]);
+    found.seen.abandoned += ended(&["abandoned_waiting"]);
+    found.seen.assignments += visit.assigned.len() as u64;
     if let Some(fault) = &visit.fault {
         found.faults.push(format!("row {row}: {fault}"));
     }

@@ -13,6 +13,7 @@ mod desk;
 mod flush;
 mod history;
 mod plan;
+mod reports;
 mod summary;
 pub mod talks;
 mod verdict;
@@ -63,15 +64,15 @@ const REST: Duration = Duration::from_secs(30);
 pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     let (dir, _kept) = directory(args.dir.as_deref(), lang).map_err(Failure::Input)?;
     announce(args, &plan, &dir, lang);
-    // Whoever watches needs a token; one that reads figures is drawn for this run.
-    let viewer = if args.open { Some(random_token()?) } else { None };
+    // For the wall and the reports.
+    let viewer = random_token()?;
     let (phones, line) = if args.voice { Some(voice::Phones::start(&plan, &dir).await?) } else { None }.unzip();
-    let floor = Server::assemble(floor_config(&plan, viewer.as_deref(), line)?, &dir).await?;
+    let floor = Server::assemble(floor_config(args, &plan, Some(&viewer), line)?, &dir).await?;
     phones.iter().zip(floor.listener("sip")).for_each(|(phones, address)| _ = phones.server.set(address));
     // The agents' phones must outlive the last caller.
     let phones = phones.map(Arc::new);
-    if let Some(token) = &viewer {
-        wall(&format!("{}/wall/#token={token}", floor.base()), lang);
+    if args.open {
+        wall(&format!("{}/wall/#token={viewer}", floor.base()), lang);
     }
     let flushes = flush::Flushes::begin(&dir).context("cannot measure disk latency in the data directory")?;
     let clock = Scaled::new(floor.cells.first().cell().log_time(), plan.speed, plan.first_ms(), LEAD);
@@ -113,7 +114,8 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     players.shutdown().await;
     progress.finish_and_clear();
 
-    let live = verdict::Live::of(&floor, flushes.end().context("cannot measure disk latency in the data directory")?).await?;
+    let mut live = verdict::Live::of(&floor, flushes.end().context("cannot measure disk latency in the data directory")?).await?;
+    live.reports.push(reports::Reported::read(&floor.base(), &viewer).await?);
     floor.drain().await?;
     verdict::judge(args, &plan, &live, &histories, &dir, clock, lang)
 }
@@ -149,7 +151,7 @@ fn wall(address: &str, lang: Lang) {
     }
 }
 
-fn floor_config(plan: &Plan, viewer: Option<&str>, line: Option<tidegate_voice::Config>) -> anyhow::Result<Parts> {
+fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tidegate_voice::Config>) -> anyhow::Result<Parts> {
     let mut agents = std::collections::BTreeMap::new();
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
@@ -188,7 +190,11 @@ fn floor_config(plan: &Plan, viewer: Option<&str>, line: Option<tidegate_voice::
     );
     line.into_iter().for_each(|line| accounts.put::<tidegate_voice::Voice>(voice::account(), line));
     let admins = viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect();
-    Ok(Parts { listen: "127.0.0.1:0".into(), cells: vec![node], accounts, secret: random()?.to_vec(), admins, ..Parts::default() })
+    let mut parts =
+        Parts { listen: "127.0.0.1:0".into(), cells: vec![node], accounts, secret: random()?.to_vec(), admins, ..Parts::default() };
+    let database = args.history.clone().map(|url| tidegate_history::Database::postgres(url, None, None));
+    parts.history.database = database.transpose().context("--history")?;
+    Ok(parts)
 }
 
 fn announce(args: &Demo, plan: &Plan, dir: &Path, lang: Lang) {

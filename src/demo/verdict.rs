@@ -2,6 +2,7 @@
 
 use super::clock::Scaled;
 use super::history::{Findings, Histories};
+use super::reports::Reported;
 use super::summary::Closing;
 use super::{Plan, TENANT, desk};
 use crate::cli::Demo;
@@ -32,6 +33,8 @@ pub struct Live {
     stages: Vec<StageSummary>,
     /// Bare writes with their syncs, on its disk in the same minutes.
     flushes: Vec<Duration>,
+    /// What each node reported.
+    pub reports: Vec<Reported>,
 }
 
 impl Live {
@@ -50,6 +53,7 @@ impl Live {
             sound,
             stages: floor.cells.first().cell().stages().summaries(),
             flushes,
+            reports: Vec::new(),
         })
     }
 }
@@ -74,6 +78,7 @@ impl Live {
                 sound: Ok(()),
                 stages: Vec::new(),
                 flushes: Vec::new(),
+                reports: Vec::new(),
             };
             let same = live.as_ref().is_none_or(|other| other.decisions == told.decisions);
             anyhow::ensure!(same, "two nodes made different routing decisions");
@@ -178,6 +183,14 @@ fn faults(
         "contacts received and contacts sent differ",
         "收到与发出的会话数不符",
         format!("{} / {rows}", ledger.offered),
+    );
+    let replayed = Summary::of(&tenant.contacts.iter().map(Passage::of).collect::<Vec<_>>(), WITHIN_MS);
+    let differing: Vec<_> = live.reports.iter().flat_map(|report| report.differences(&found.seen, &replayed)).collect();
+    must(
+        differing.is_empty(),
+        "reported totals that differ from the clients' records",
+        "与客户端记录不符的报表总数",
+        differing.join(", "),
     );
     let differing = format!("{} / {}", proof.mismatches, proof.decisions);
     must(proof.holds(), "routing decisions that differ on replay", "重放后不一致的路由决策", differing);
@@ -340,6 +353,7 @@ fn report(
         "speed": plan.speed,
         "rows": plan.script.visits.len(),
         "exits": found.exits,
+        "reports_checked": live.reports.len(),
         "lost": found.lost.len(),
         "double_assignments": found.double_assignments,
         "over_capacity": found.over_capacity,

@@ -8,7 +8,7 @@ use std::path::Path;
 use tidegate_journal::{Journal, Options, RealDisk, SnapshotStore};
 
 /// Removes the segments before the older snapshot, as retention does.
-fn expire(data: &Path) {
+pub fn expire(data: &Path) {
     let disk = RealDisk::open(data).expect("the directory");
     let floor = SnapshotStore::new(disk.clone()).purge_floor().expect("two snapshots");
     Journal::open(disk, Options { segment_bytes: 1 << 20, max_payload_bytes: 1 << 19, ..Options::default() })

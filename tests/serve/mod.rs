@@ -31,6 +31,7 @@
 //! | `breaker.rs` | an AI agent whose provider is down: the seat pauses, and no offer comes after that input; silence is no success |
 //! | `connections.rs` | a small open-file limit: surplus connections are refused and the log goes on; idle clients are closed |
 //! | `overload/` | a late node refuses new customers on every channel, fairly, and keeps serving the others |
+//! | `history/` | reports, search, erasure and retention on SQLite and PostgreSQL, through kills, outages and an expired log |
 //! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
 //!
@@ -53,6 +54,7 @@ mod expired_log;
 mod explained;
 mod files;
 mod golden;
+mod history;
 mod identity;
 mod kill;
 mod life;

@@ -3,5 +3,6 @@
 pub mod golden;
 pub mod mail;
 pub mod node;
+pub mod postgres;
 pub mod run;
 pub mod sip;

@@ -37,6 +37,7 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
     }
     mail_servers()?;
     telephones()?;
+    postgres()?;
     let python = venv(
         "peers",
         "oidc-provider-mock==0.3.4 rotel==0.0.1a15 pyarrow==26.0.1 openpyxl==3.1.5 wechatpy[cryptography]==1.8.18 \
@@ -75,6 +76,12 @@ fn mail_servers() -> Result<()> {
         as_root("debconf-set-selections")?.arg(answers).run()?;
     }
     if missing.is_empty() { Ok(()) } else { apt_install(&missing.join(" ")) }
+}
+
+/// Tests start their own servers on loopback.
+fn postgres() -> Result<()> {
+    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    if versions.into_iter().any(|version| version.path().join("bin/initdb").exists()) { Ok(()) } else { apt_install("postgresql") }
 }
 
 fn telephones() -> Result<()> {

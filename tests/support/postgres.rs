@@ -1,0 +1,90 @@
+//! A real PostgreSQL server of a test's own, on loopback. `./verify tools` installs it.
+
+use std::net::TcpListener;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Stopped when dropped.
+pub struct Postgres {
+    dir: tempfile::TempDir,
+    port: u16,
+}
+
+fn run(command: &mut Command) -> String {
+    let output = command.output().expect("it runs");
+    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+fn is_root() -> bool {
+    Path::new("/proc/self").metadata().expect("this process").uid() == 0
+}
+
+impl Postgres {
+    pub fn new() -> Self {
+        // Below the ports that the system hands out by itself: one of those may be taken while the server is down.
+        let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
+        let port = (15_000 + (std::process::id() % 400) as u16 * 10..20_000).find(is_free).expect("a free port");
+        let server = Self { dir: tempfile::tempdir().expect("a temporary directory"), port };
+        if is_root() {
+            run(Command::new("chown").arg("postgres").arg(server.dir.path()));
+        }
+        run(server.program("initdb").args([
+            "--auth=trust",
+            "--no-sync",
+            "-U",
+            "tidegate",
+            "-E",
+            "UTF8",
+            "--locale=C",
+            "-D",
+            "data",
+        ]));
+        server.start("");
+        server
+    }
+
+    /// One of the server's programs, in its directory. The server refuses to run as root.
+    pub fn program(&self, name: &str) -> Command {
+        let versions = std::fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed; run ./verify tools");
+        let own = versions.flatten().map(|version| version.path().join("bin").join(name)).filter(|path| path.exists()).max();
+        let program = own.unwrap_or_else(|| name.into());
+        let mut command = Command::new(if is_root() { Path::new("setpriv") } else { &program });
+        if is_root() {
+            command.args(["--reuid=postgres", "--regid=postgres", "--init-groups"]).arg(program);
+        }
+        command.current_dir(self.dir.path());
+        command
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    pub fn url(&self) -> String {
+        format!("postgres://tidegate@127.0.0.1:{}/postgres", self.port)
+    }
+
+    /// With further options of the server.
+    pub fn start(&self, options: &str) {
+        let options = format!("-p {} -h 127.0.0.1 -k '' -c fsync=off {options}", self.port);
+        run(self.program("pg_ctl").args(["-s", "-w", "-D", "data", "-l", "log", "-o", &options, "start"]));
+    }
+
+    /// As a crash does.
+    pub fn stop(&self) {
+        run(self.program("pg_ctl").args(["-s", "-w", "-D", "data", "-m", "immediate", "stop"]));
+    }
+
+    /// A line for each row, with `|` between its columns.
+    pub fn query(&self, sql: &str) -> String {
+        run(self.program("psql").args(["-AtX", "-c", sql, &self.url()])).trim_end().to_owned()
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        let _stopped = self.program("pg_ctl").args(["-s", "-w", "-D", "data", "-m", "immediate", "stop"]).output();
+    }
+}
