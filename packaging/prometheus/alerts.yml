@@ -48,6 +48,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded and refuses new customers of tenant {{ $labels.tenant }}"
           action: "Admitted customers and agents are served. Do not restart the node; add gateways (docs/operating/peak.md)."
+      - alert: TidegateHistoryBehind
+        expr: tidegate_history_lag_milliseconds > 300000
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has not written its history for five minutes, and its log is growing"
+          action: "Routing is not affected until the disk is full. The node's log names the cause (docs/operating/history.md)."
       - alert: TidegateRefusing
         expr: rate(tidegate_inputs_refused_total[1m]) > 0
         for: 1m

@@ -129,7 +129,7 @@ async fn an_outage_delays_reports_only_and_the_log_is_kept_for_it() {
     assert_eq!(texts(&get(&node.base(), &format!("conversations/{}/messages", page.conversation()))), ["nobody notices", "Noted"]);
     ask(&node.base(), Site::ADMIN, "reports/queues").problem(503, "history-unavailable");
     node.says("the history in PostgreSQL cannot be written");
-    let gauge = |node: &Node, name| {
+    let gauge = |node: &Node, name: &str| {
         metric(&node.admin_request("GET", "/metrics", Site::ADMIN, "", "").text, &format!("tidegate_history_{name}"))
     };
     until("the lag", || {

@@ -34,6 +34,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-model",
         ],
     ),
+    ("tidegate-history", &["tidegate-cell", "tidegate-core", "tidegate-http", "tidegate-model", "tidegate-outcomes"]),
     (
         "tidegate-cluster",
         &["tidegate-cell", "tidegate-core", "tidegate-journal", "tidegate-model", "tidegate-replica", "tidegate-store"],
@@ -56,6 +57,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-cell",
             "tidegate-cluster",
             "tidegate-core",
+            "tidegate-history",
             "tidegate-http",
             "tidegate-matcher",
             "tidegate-model",
