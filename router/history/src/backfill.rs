@@ -6,11 +6,13 @@
 use crate::change::{Change, What, symbols_of};
 use crate::fold::{Agent, Changed, Open};
 use crate::projector::{Cursor, Projector};
+use crate::rows::{Contact, WRITE_CONTACT};
 use crate::sql::{Db, params};
 use crate::{Error, store};
 use std::collections::{HashMap, HashSet};
 use tidegate_cell::cell::Machines;
 use tidegate_cell::transcript::body_of;
+use tidegate_core::tenant::{OpenContact, OpenStage};
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::input::Input;
 use tidegate_model::output::{Item, Presence, SeatNotice};
@@ -35,7 +37,7 @@ pub(crate) struct Gap {
 /// What one tenant has open there.
 struct Seed {
     tenant: TenantId,
-    contacts: HashSet<ContactId>,
+    contacts: HashMap<ContactId, Contact>,
     /// They make its agents, their presence and their claims.
     changes: Vec<Change>,
 }
@@ -64,8 +66,30 @@ impl Seed {
             }
             found.extend(notices.into_iter().map(|notice| What::Seat(seat, notice)));
         }
-        let (tenant, contacts) = (machine.id(), machine.open_contacts(0, u32::MAX).0.iter().map(|open| open.contact).collect());
-        Self { tenant, contacts, changes: found.into_iter().map(|what| Change { tenant, seq, at, what }).collect() }
+        let tickets: HashMap<_, _> =
+            machine.orders().iter().map(|order| (order.contact, (order.kind, order.due, order.from))).collect();
+        let contact = |open: OpenContact| {
+            let OpenContact { contact: id, conversation, account, queue, began_at, requested_at, stage, .. } = open;
+            let customer = machine.conversation(conversation).map_or(CustomerId::NONE, |view| view.customer);
+            let (ticket, is_waiting) = (tickets.get(&id).copied(), stage == OpenStage::Waiting);
+            (
+                id,
+                Contact {
+                    id,
+                    conversation,
+                    customer,
+                    account,
+                    queue,
+                    began_at,
+                    requested_at,
+                    ticket,
+                    is_waiting,
+                    ..Contact::default()
+                },
+            )
+        };
+        let (tenant, contacts) = (machine.id(), machine.open_contacts(0, u32::MAX).0.into_iter().map(contact).collect());
+        Self { tenant, contacts, changes: found.into_iter().map(|what| Change { tenant, seq, logged_at: at, at, what }).collect() }
     }
 
     fn agents(&self) -> HashMap<SeatId, Agent> {
@@ -99,7 +123,9 @@ pub(crate) fn fill(projector: &mut Projector, cursor: Cursor, gap: Gap) -> Resul
                 let mut items =
                     transcripts.entries(seed.tenant, *conversation).map_err(|error| Error::Unavailable(error.to_string()))?;
                 items.retain(|item| cursor.at < item.at && item.at <= gap.at);
-                retell(*conversation, &items, |at, what| changes.push(Change { tenant: seed.tenant, seq: gap.seq, at, what }));
+                retell(*conversation, &items, |at, what| {
+                    changes.push(Change { tenant: seed.tenant, seq: gap.seq, logged_at: at, at, what })
+                });
             }
             let (mut open, mut changed) = (Open::new(Vec::new(), Vec::new(), seed.agents()), Changed::default());
             changes.iter().for_each(|change| open.apply(change, &mut changed));
@@ -109,19 +135,23 @@ pub(crate) fn fill(projector: &mut Projector, cursor: Cursor, gap: Gap) -> Resul
     }
     projector.commit(Cursor { seq: gap.seq, at: gap.at, since: gap.at }, |this, db| {
         gap.tenants.iter().try_for_each(|seed| {
-            close_stale(db, seed, cursor.at, gap.at)?;
+            reconcile(db, seed, cursor.at, gap.at)?;
             this.apply(db, &seed.changes)
         })
     })
 }
 
-/// Closes the rows that were open at the cursor, `from`. How their contacts ended before `until` is not known.
-fn close_stale(db: &mut Db, seed: &Seed, from: Timestamp, until: Timestamp) -> Result<(), Error> {
+/// Closes the rows that were open at the cursor, `from`. How their contacts ended before `until` is not known. Adds the open contacts
+/// of which no transcript is left.
+fn reconcile(db: &mut Db, seed: &Seed, from: Timestamp, until: Timestamp) -> Result<(), Error> {
     let tenant = seed.tenant.0;
     let open =
         db.all("SELECT id FROM contact WHERE tenant = ?1 AND ended_ms IS NULL", params![tenant], |row| ContactId(row.int(0)))?;
-    let ended: Vec<_> = open.iter().filter(|id| !seed.contacts.contains(id)).map(|id| params![tenant, id.0, until]).collect();
+    let ended: Vec<_> = open.iter().filter(|id| !seed.contacts.contains_key(id)).map(|id| params![tenant, id.0, until]).collect();
     db.run_all("UPDATE contact SET ended_ms = ?3 WHERE tenant = ?1 AND id = ?2", &ended)?;
+    let open: HashSet<ContactId> = open.into_iter().collect();
+    let missing = seed.contacts.values().filter(|contact| !open.contains(&contact.id));
+    db.run_all(&WRITE_CONTACT, &missing.map(|contact| contact.values(seed.tenant)).collect::<Vec<_>>())?;
     db.run(
         "UPDATE segment SET released_ms = ?2, active_ms = NULL WHERE tenant = ?1 AND released_ms IS NULL",
         params![tenant, from],

@@ -19,6 +19,8 @@ pub(crate) const QUEUE_BYTES_MAX: usize = 32 << 20;
 pub(crate) struct Change {
     pub tenant: TenantId,
     pub seq: Seq,
+    /// The time of its entry. What a timer does may be dated earlier.
+    pub logged_at: Timestamp,
     pub at: Timestamp,
     pub what: What,
 }
@@ -63,7 +65,7 @@ pub(crate) fn symbols_of(policy: &Policy) -> What {
 
 /// Gives `take` the changes of one entry, in order.
 pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
-    let mut take = |at, what| take(Change { tenant: step.tenant, seq: step.seq, at, what });
+    let mut take = |at, what| take(Change { tenant: step.tenant, seq: step.seq, logged_at: step.at, at, what });
     let input = |seq| Some(codec::decode((step.entry)(seq)?).ok()?.input);
     for output in step.outputs {
         let what = match *output {

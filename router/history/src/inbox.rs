@@ -57,6 +57,10 @@ impl Follower for Inbox {
     fn stored(&self) -> Seq {
         self.state.lock().stored()
     }
+
+    fn stored_before(&self) -> Timestamp {
+        self.cursor().map_or(Timestamp(0), |cursor| cursor.at)
+    }
 }
 
 impl Inbox {

@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 pub struct Cursor {
     /// The last entry that is stored.
     pub seq: Seq,
-    /// No stored entry is later than this log time.
+    /// No stored entry is later than this log time, and no other is earlier.
     pub at: Timestamp,
     /// Nothing is missing after this log time; 0 if the history is whole.
     pub since: Timestamp,
@@ -109,7 +109,7 @@ impl Projector {
             .changes
             .iter()
             .take_while(|change| change.seq <= cursor.seq)
-            .try_for_each(|change| cursor.check(change.seq, change.at))?;
+            .try_for_each(|change| cursor.check(change.seq, change.logged_at))?;
         self.inbox.set_stored(cursor);
         self.backlog.trim(cursor.seq);
         if !writes || !self.shared.host.has_keys() {
@@ -156,8 +156,8 @@ impl Projector {
             // A tenant's arrival begins a batch, so that everything before it is stored while it waits.
             let is_cut =
                 |(place, change): &(usize, &Change)| change.seq > first && (*place >= BATCH || matches!(change.what, What::Came));
-            let cut = changes.iter().enumerate().find(is_cut).map(|(_, change)| Seq(change.seq.0 - 1));
-            let (seq, at) = (cut.unwrap_or(queue.last), queue.last_at);
+            let cut = changes.iter().enumerate().find(is_cut).map(|(_, change)| (Seq(change.seq.0 - 1), change.logged_at));
+            let (seq, at) = cut.unwrap_or((queue.last, queue.last_at));
             let changes = &changes[..changes.partition_point(|change| change.seq <= seq)];
             if let Some(came) = changes.iter().find(|change| matches!(change.what, What::Came)) {
                 let (tenant, cell) = (came.tenant, self.cell);

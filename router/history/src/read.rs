@@ -120,6 +120,21 @@ impl History {
         Ok(page.map(|item| self.shared.open(tenant, conversation, item)).collect())
     }
 
+    /// The number of a conversation's newest item; 0 if there is none. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be read.
+    pub fn head(&self, tenant: TenantId, conversation: ConversationId) -> Result<u32, Error> {
+        let sql = "SELECT n FROM item WHERE tenant = ?1 AND contact = ?3 AND conversation = ?2 ORDER BY at_ms DESC, n DESC LIMIT 1";
+        self.read(|db| {
+            let text = conversation_text(conversation);
+            let last = "SELECT id FROM contact WHERE tenant = ?1 AND conversation = ?2 ORDER BY id DESC LIMIT 1";
+            let contact = db.int(last, params![tenant.0, &*text])?;
+            Ok(db.int(sql, params![tenant.0, if contact.is_some() { "" } else { &*text }, contact.unwrap_or(0)])?.unwrap_or(0)
+                as u32)
+        })
+    }
+
     /// The newest item of a conversation with this file; an erased one if it has expired. Blocking.
     ///
     /// # Errors

@@ -23,6 +23,10 @@ impl Archive for NodeArchive {
         self.history.transcript(tenant, conversation, after, max).map_err(io::Error::other)
     }
 
+    fn head(&self, tenant: TenantId, conversation: ConversationId) -> io::Result<u32> {
+        self.history.head(tenant, conversation).map_err(io::Error::other)
+    }
+
     fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp {
         self.history.expired_before(tenant, item)
     }

@@ -33,12 +33,19 @@ async fn a_replaced_node_gets_the_history_from_another_and_an_erasure_reaches_al
         stand.restart_all();
     }
     let new = (stand.leader() + 1) % 3;
+    let open =
+        |stand: &Stand, at| rusqlite::Connection::open(stand.directory(at).join("history/history.sqlite")).expect("the database");
+    // The log has no such row, so only a copy can bring it.
+    (0..3).for_each(|at| open(&stand, at).execute_batch("INSERT INTO label VALUES (9, 'symbol', 9, 'copied')").expect("written"));
     stand.kill(new);
     stand.empty(new);
     stand.restart(new);
-    stand.node(new).says("the history was copied from another node");
     serve_at(&stand, stand.leader(), "last").await;
     (0..3).for_each(|at| expect_served(&stand, at, 5));
+    assert_eq!(
+        open(&stand, new).query_row("SELECT name FROM label WHERE tenant = 9", [], |row| row.get(0)),
+        Ok("copied".to_owned())
+    );
     expect(
         &stand,
         new,
@@ -50,7 +57,7 @@ async fn a_replaced_node_gets_the_history_from_another_and_an_erasure_reaches_al
 
     assert_eq!(stand.ask(new, "POST", &format!("/v1/tenants/1/conversations/{first}/erase"), &json!({})).status, 200);
     for at in 0..3 {
-        let db = rusqlite::Connection::open(stand.directory(at).join("history/history.sqlite")).expect("the database");
+        let db = open(&stand, at);
         until("the index entry to go", || {
             db.query_row("SELECT count(*) FROM search", [], |row| row.get::<_, i64>(0)).ok().filter(|rows| *rows == 4)
         });

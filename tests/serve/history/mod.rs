@@ -18,6 +18,8 @@ macro_rules! on_both {
 }
 
 mod cluster;
+mod golden;
+mod nightly;
 mod reports;
 mod retention;
 mod search;
@@ -70,6 +72,9 @@ impl Centre {
     /// A server in this process, whose log time begins at an RFC 3339 time.
     async fn start_at(&self, time: &str) -> Server {
         let at = time.parse::<jiff::Timestamp>().expect("a time").as_millisecond().cast_unsigned();
+        // Tasks of the server before may take a moment to let go of its files.
+        let keys = self.site.path("data/keys");
+        until("the directory to be free", || (!keys.exists() || tidegate_journal::RealDisk::open(&keys).is_ok()).then_some(()));
         let builder = Server::builder().config_file(self.site.path("tidegate.toml")).listen("127.0.0.1:0");
         builder.clock(Arc::new(Shifted(at, std::time::Instant::now()))).start().await.expect("it starts")
     }
@@ -122,7 +127,8 @@ fn fields<const N: usize>(row: &Value, names: [&str; N]) -> Value {
 
 /// The ids of the contacts that a search finds.
 fn found(base: &str, query: &str) -> Vec<u64> {
-    let escape = |byte: u8| if byte.is_ascii_graphic() { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+    let escape =
+        |byte: u8| if byte.is_ascii_graphic() && byte != b'"' { char::from(byte).to_string() } else { format!("%{byte:02X}") };
     let page = get(base, &format!("history?{}", query.bytes().map(escape).collect::<String>()));
     page["contacts"]
         .as_array()

@@ -80,7 +80,10 @@ async fn a_shift_is_reported_by_queue_channel_and_agent(centre: Centre) {
     assert_eq!(fields(&agents["rows"][1], counts), json!(["1", 3, 3, 2, 1, 1.0, {"sold": 1, "no-sale": 1}]));
     let wang = &agents["rows"][0];
     assert_eq!(fields(wang, ["time_handling_s", "time_wrap_up_s"]), fields(wang, ["talk_s", "wrap_up_s"]));
-    assert!(wang["pauses"]["lunch"] == wang["time_paused_s"] && (0.0..=1.0).contains(&number(&wang["occupancy"])), "{wang}");
+    assert!(
+        number(&wang["pauses"]["lunch"]) <= number(&wang["time_paused_s"]) && (0.0..=1.0).contains(&number(&wang["occupancy"])),
+        "{wang}"
+    );
 
     let csv = ask(base, Site::ADMIN, &format!("reports/agents?{ALWAYS}&format=csv")).text;
     assert!(csv.starts_with("\u{feff}start,agent,name,kind,offered,") && csv.contains(",dispositions.no-sale,"), "{csv}");

@@ -107,7 +107,7 @@ async fn an_erased_customer_is_in_no_table_and_no_search(centre: Centre) {
 
     // On a stopped node, it is finished at the next start.
     assert!(node.terminate().0.success());
-    tidegate(["erase", centre.site.path("data").to_str().expect("UTF-8"), "--conversation", pages[2].conversation()]).ends(0, &[]);
+    tidegate(["erase", pages[2].conversation(), "--dir", centre.site.path("data").to_str().expect("UTF-8")]).ends(0, &[]);
     let _node = centre.site.start();
     until("the erasure", || (stored(&centre, 3) == nothing).then_some(()));
     assert_eq!(stored(&centre, 2), kept);

@@ -4,7 +4,7 @@ use super::{ALWAYS, Centre, ask, fields, found, get, serve_new, texts};
 use crate::serve::configured::Site;
 use crate::serve::connections::{customers, fill_segments};
 use crate::serve::expired_log::expire;
-use crate::serve::talk::{meet, soon};
+use crate::serve::talk::{meet, page_items, soon};
 use crate::support::node::Node;
 use crate::support::postgres::Postgres;
 use crate::support::run::tidegate;
@@ -74,6 +74,7 @@ async fn the_first_transcript_outlives_the_log_and_an_upgrade_backfills_it(centr
     fill_segments(&mut others, &centre.site.path("")).await;
     soon("a reply", lin.send_text(&claim.claim, "a late reply")).await;
     soon("end", lin.end(&claim.claim)).await;
+    soon("wrap-up", lin.wrap_up(&claim.claim, "sold")).await;
     soon("leave", others[0].leave()).await;
     assert!(node.terminate().0.success());
     assert!(centre.site.start().terminate().0.success());
@@ -219,4 +220,28 @@ async fn a_backup_of_a_running_node_holds_its_history() {
         (found(&node.base(), "q=hello"), centre.query("SELECT name FROM label WHERE tenant = 9")),
         (vec![4, 3, 2, 1], "kept".into())
     );
+}
+
+#[tokio::test]
+async fn a_customer_who_returns_after_the_log_has_forgotten_them_goes_on_in_the_same_conversation() {
+    let centre = Centre::new(None);
+    centre.site.edit("policy.toml", "default_queue", "idle_close_after = '2s'\ndefault_queue");
+    let node = centre.site.start();
+    let mut lin = node.desk("Lin").await;
+    let page = serve_new(&node, &mut lin, "long ago").await;
+    let path = format!("conversations/{}", page.conversation());
+    until("it to close", || (ask(&node.base(), Site::ADMIN, &path).status == 404).then_some(()));
+    soon("pause", lin.pause("lunch")).await;
+    fill_segments(&mut customers(&node).await, &centre.site.path("")).await;
+    assert!(node.terminate().0.success());
+    assert!(centre.site.start().terminate().0.success());
+    expire(&centre.site.path("data"));
+
+    let node = centre.site.start();
+    let mut page = soon("a page", WebClient::connect(&node.base(), page.token(), 0)).await;
+    let old = page_items(&mut page, 7).await;
+    assert!(old.iter().any(|item| item.text == "long ago"), "{old:?}");
+    // A new contact begins and is queued before the message.
+    assert_eq!(soon("a message", page.send_text("back again")).await.n, 10);
+    assert_eq!(texts(&get(&node.base(), &format!("{path}/messages"))), ["long ago", "Noted", "back again"]);
 }

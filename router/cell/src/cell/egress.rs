@@ -245,7 +245,9 @@ impl Egress {
         }
         if let Some(wanted) = decided.snapshot {
             let order = match wanted {
-                Wanted::RollTo(last) => Order::RollTo { last, digests: self.digests.clone() },
+                Wanted::RollTo(last) => {
+                    Order::RollTo { last, digests: self.digests.clone(), stored_before: self.shared.stored_before() }
+                }
                 Wanted::Keep(last, mut bytes) => {
                     self.shared.transcripts.snapshot(&mut bytes);
                     Order::Keep { last, bytes }

@@ -43,6 +43,9 @@ pub trait Follower: Send + Sync + 'static {
 
     /// The newest entry whose effects the follower has stored durably.
     fn stored(&self) -> Seq;
+
+    /// It has stored every entry before this log time, so the transcript index need not keep their items.
+    fn stored_before(&self) -> Timestamp;
 }
 
 /// Receives a part of the log again.
@@ -132,6 +135,11 @@ impl<D: Disk> DiskVault<D> {
 }
 
 impl Shared {
+    /// See [`Follower::stored_before`]; 0 without one.
+    pub fn stored_before(&self) -> Timestamp {
+        self.follower.as_ref().map_or(Timestamp(0), |follower| follower.stored_before())
+    }
+
     /// Whether a new snapshot would let the log go before the follower has read it.
     pub fn is_held_by_follower(&self) -> bool {
         let newest = self.snapshot.load(crate::primitive::atomic::Ordering::Acquire);

@@ -24,7 +24,7 @@ use super::snapshots::{self, NAME};
 use super::tap::TapError;
 use crate::primitive::Arc;
 use crate::primitive::atomic::Ordering;
-use crate::transcript::Transcripts;
+use crate::transcript::{CONVERSATIONS_KEPT, Transcripts};
 use std::collections::{BTreeMap, BTreeSet};
 use std::task::Poll;
 use std::time::Duration;
@@ -33,10 +33,12 @@ use tidegate_journal::chain;
 use tidegate_journal::{Disk, Position, Scrub, SnapshotError, SnapshotId, SnapshotStore};
 use tidegate_matcher::ring::{Pop, mpsc, spsc};
 use tidegate_model::output::Output;
-use tidegate_model::{NodeId, Seq, TenantId, Term};
+use tidegate_model::{NodeId, Seq, TenantId, Term, Timestamp};
 
 /// How often the keeper looks after the log's house.
 const HOUSE: Duration = Duration::from_millis(100);
+/// So many of those looks pass between two evictions from the transcript index.
+const EVICT_EVERY: u64 = 20;
 /// Entries between two looks at the house, and whether to go on, while it replays.
 const SLICE: u64 = 2_048;
 /// Bytes between two such looks while it writes.
@@ -53,8 +55,8 @@ pub(crate) struct Digests {
 /// What the keeper is asked for.
 pub(crate) enum Order {
     /// A snapshot up to an entry that is durable and applied, made from the log; of each tenant the newest digests that the
-    /// live cell gave up to there.
-    RollTo { last: Last, digests: BTreeMap<TenantId, Digests> },
+    /// live cell gave up to there, and the time before which a follower has the transcripts.
+    RollTo { last: Last, digests: BTreeMap<TenantId, Digests>, stored_before: Timestamp },
     /// A state, serialised.
     Keep { last: Last, bytes: Vec<u8> },
 }
@@ -160,8 +162,8 @@ impl<D: Disk> Vault for DiskVault<D> {
             let is_serving = matches!(order, Order::RollTo { .. });
             let bytes = match order {
                 Order::Keep { bytes, .. } => bytes,
-                Order::RollTo { digests, .. } => {
-                    let (bytes, passed_over) = self.roll(last.seq, &digests, term, go_on)?;
+                Order::RollTo { digests, stored_before, .. } => {
+                    let (bytes, passed_over) = self.roll(last.seq, &digests, (term, stored_before), go_on)?;
                     for old in passed_over {
                         // Else it would count as one of the two that are kept, and the log be let go up to it.
                         if old.damaged {
@@ -223,7 +225,7 @@ impl<D: Disk> DiskVault<D> {
         &self,
         upto: Seq,
         digests: &BTreeMap<TenantId, Digests>,
-        term: Term,
+        (term, stored_before): (Term, Timestamp),
         go_on: &mut dyn FnMut() -> bool,
     ) -> Result<(Vec<u8>, Vec<PassedOver>), KeepError> {
         let source = self.source();
@@ -251,6 +253,8 @@ impl<D: Disk> DiskVault<D> {
         if let Some(last) = last {
             snapshots::state(&mut bytes, self.node, &machines, last, seen.max(term), unanswered.into_iter());
         }
+        let has_stayed = |tenant| machines.get(tenant).is_some_and(|machine| machine.moves().is_empty());
+        transcripts.evict(stored_before, CONVERSATIONS_KEPT, has_stayed);
         drop(machines);
         transcripts.snapshot(&mut bytes);
         Ok((bytes, passed_over))
@@ -310,7 +314,7 @@ pub(crate) fn run(
     mut scrubber: Scrubber,
     shared: &Shared,
 ) {
-    let parker = Parker::here();
+    let (parker, mut looks) = (Parker::here(), 0_u64);
     loop {
         match orders.poll_pop(&mut parker.context()) {
             Poll::Ready(Some(order)) => serve(order, vault, files, shared),
@@ -321,6 +325,11 @@ pub(crate) fn run(
                     parker.park(Some(HOUSE));
                     prepare(files);
                     scrubber.step(shared);
+                    looks += 1;
+                    if looks.is_multiple_of(EVICT_EVERY) {
+                        let index = &shared.transcripts;
+                        index.evict(shared.stored_before(), CONVERSATIONS_KEPT, |tenant| !index.is_shared(tenant));
+                    }
                 }
             },
         }
@@ -386,7 +395,7 @@ fn serve(order: Order, vault: &dyn Vault, files: &dyn LogFiles, shared: &Shared)
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, Digests, DiskVault, KeepError, Position, Seq, SnapshotId, SnapshotStore, TenantId, Term};
+    use super::{BTreeMap, Digests, DiskVault, KeepError, Position, Seq, SnapshotId, SnapshotStore, TenantId, Term, Timestamp};
     use crate::cell::single::Files;
     use crate::cell::snapshots::read_state;
     use crate::cell::{Cell, CellConfig, CellSink, Machines, Retain, TenantSeed};
@@ -505,7 +514,7 @@ mod tests {
                 all
             });
         assert_eq!(digests.len(), 2);
-        let roll = |digests: &BTreeMap<TenantId, Digests>| vault.roll(Seq(last), digests, Term(1), &mut || true);
+        let roll = |digests: &BTreeMap<TenantId, Digests>| vault.roll(Seq(last), digests, (Term(1), Timestamp(0)), &mut || true);
         let (rolled, _) = roll(&digests).unwrap();
         assert!(rolled == live, "from the snapshot before: {} and {} bytes", rolled.len(), live.len());
         vault.store.remove(&ids[1]).unwrap();
@@ -520,7 +529,7 @@ mod tests {
                 assert!(matches!(roll(&digests), Err(KeepError::Differs { tenant: found, .. }) if found == *tenant));
             }
         }
-        assert!(matches!(vault.roll(Seq(last + 1), &digests, Term(1), &mut || true), Err(KeepError::Short { .. })));
-        assert!(matches!(vault.roll(Seq(last), &digests, Term(1), &mut || false), Err(KeepError::Stopped)));
+        assert!(matches!(vault.roll(Seq(last + 1), &digests, (Term(1), Timestamp(0)), &mut || true), Err(KeepError::Short { .. })));
+        assert!(matches!(vault.roll(Seq(last), &digests, (Term(1), Timestamp(0)), &mut || false), Err(KeepError::Stopped)));
     }
 }

@@ -26,6 +26,11 @@ impl Transcripts {
         self.former.any.store(true, Ordering::Release);
     }
 
+    /// Whether a tenant's items stand in other cells too.
+    pub(crate) fn is_shared(&self, tenant: TenantId) -> bool {
+        !self.others(tenant).is_empty()
+    }
+
     pub(super) fn others(&self, tenant: TenantId) -> Vec<Arc<Self>> {
         if !self.former.any.load(Ordering::Acquire) {
             return Vec::new();

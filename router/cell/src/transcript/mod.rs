@@ -9,9 +9,12 @@
 //! Drive it: `Transcripts::add` from the egress, [`Transcripts::read`] from any thread (it may read the disk). It refuses to
 //! know who may read a transcript: that is the ports' matter.
 
+mod eviction;
 mod former;
 pub(crate) mod tail;
 pub(crate) mod thread;
+
+pub(crate) use eviction::CONVERSATIONS_KEPT;
 
 use crate::ports::{LogError, LogFiles, Sealer};
 use crate::primitive::{Arc, PoisonError, RwLock};

@@ -287,6 +287,13 @@ impl Thread {
         found.filter(|found| found.item.is_file()).filter_map(|found| found.position).collect()
     }
 
+    /// Whether its last contact has not ended, as far as its items say. O(items).
+    pub fn has_open_contact(&self) -> bool {
+        let bound =
+            self.after(0, usize::MAX).into_iter().rfind(|found| matches!(found.item, Item::Began { .. } | Item::Ended { .. }));
+        bound.is_some_and(|found| matches!(found.item, Item::Began { .. }))
+    }
+
     pub fn encode(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.first.to_le_bytes());
         out.extend_from_slice(&self.head.to_le_bytes());

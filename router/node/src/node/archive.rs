@@ -20,6 +20,9 @@ pub trait Archive: Send + Sync + 'static {
     /// Decrypted items after number `after`, counted since the conversation's numbers last began at 1.
     fn items(&self, tenant: TenantId, conversation: ConversationId, after: u32, max: usize) -> io::Result<Vec<TranscriptItem>>;
 
+    /// The number of a conversation's newest item; 0 if there is none.
+    fn head(&self, tenant: TenantId, conversation: ConversationId) -> io::Result<u32>;
+
     /// Bodies of this kind of item that are older than this have expired.
     fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp;
 
@@ -63,7 +66,7 @@ impl NodeHandle {
         self.inner.archive.get()
     }
 
-    /// As [`Ingress::transcript`], also for a conversation that only the history still knows.
+    /// As [`Ingress::transcript`], also for a conversation that only the history knows and that has no key.
     ///
     /// Channels do not get such a one: if its customer writes again, its numbers begin anew.
     #[doc(hidden)]
@@ -75,13 +78,7 @@ impl NodeHandle {
         max: usize,
     ) -> Result<Vec<TranscriptItem>, PortError> {
         match self.transcript(tenant, conversation, after, max).await {
-            Err(PortError::Unknown) => {
-                let page = Page { tenant, conversation, after, max };
-                let items = self.archived(page).await?;
-                let is_known =
-                    !items.is_empty() || after > 0 && !self.archived(Page { after: 0, max: 1, ..page }).await?.is_empty();
-                if is_known { Ok(items) } else { Err(PortError::Unknown) }
-            }
+            Err(PortError::Unknown) => self.known(Page { tenant, conversation, after, max }).await?.ok_or(PortError::Unknown),
             read => read,
         }
     }
@@ -93,11 +90,13 @@ impl NodeHandle {
         logged: Result<Vec<TranscriptItem>, PortError>,
     ) -> Result<Vec<TranscriptItem>, PortError> {
         let Some(archive) = self.archive() else { return logged };
+        let is_known =
+            || self.inner.live.has_contact(page.tenant, page.conversation) || self.is_archived(page.tenant, page.conversation);
         let mut items = match logged {
             Ok(items) => items,
-            Err(PortError::Unknown) if !self.inner.live.has_contact(page.tenant, page.conversation) => return logged,
+            Err(PortError::Unknown) if !is_known() => return logged,
             Err(PortError::Unknown | PortError::AskAgain { .. }) => {
-                return self.archived(page).await.ok().filter(|items| !items.is_empty()).map_or(logged, Ok);
+                return self.known(page).await.ok().flatten().map_or(logged, Ok);
             }
             Err(_) => return logged,
         };
@@ -120,6 +119,14 @@ impl NodeHandle {
             }
         }
         Ok(items)
+    }
+
+    /// A page from the history, if that knows the conversation and reaches the page's start.
+    async fn known(&self, page: Page) -> Result<Option<Vec<TranscriptItem>>, PortError> {
+        let items = self.archived(page).await?;
+        let is_known =
+            !items.is_empty() || page.after > 0 && self.archived_head(page.tenant, page.conversation).await == page.after;
+        Ok(is_known.then_some(items))
     }
 
     async fn archived(&self, page: Page) -> Result<Vec<TranscriptItem>, PortError> {

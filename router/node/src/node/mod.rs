@@ -21,6 +21,7 @@ mod members;
 mod places;
 mod policy;
 mod ports;
+mod returning;
 mod watchers;
 
 pub use accounts::AccountStatus;
@@ -181,6 +182,7 @@ struct Inner {
     accounts: OnceLock<accounts::Reporter>,
     admission: OnceLock<Arc<Admission>>,
     archive: OnceLock<Arc<dyn Archive>>,
+    returning: returning::Returning,
     draining: AtomicBool,
     started: Instant,
     recovery: RecoveryReport,
@@ -320,6 +322,7 @@ where
             accounts: OnceLock::new(),
             admission: OnceLock::new(),
             archive: OnceLock::new(),
+            returning: returning::Returning::default(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,
@@ -434,10 +437,10 @@ impl NodeHandle {
 
     /// Submits any input; resolves once it is durable and decided.
     pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        match &self.inner.cluster {
+        self.numbered(tenant, input, |node, tenant, input| match &node.inner.cluster {
             Some(cluster) => cluster.submit(tenant, input),
-            None => Box::pin(self.inner.cell.submit(tenant, input)),
-        }
+            None => Box::pin(node.inner.cell.submit(tenant, input)),
+        })
     }
 
     /// Runs `f` on a tenant's machine between two batches, in whichever cell it is.

@@ -78,11 +78,10 @@ impl Ingress for NodeHandle {
         if let Err(error) = check_inbound(&inbound) {
             return Box::pin(std::future::ready(Err(error)));
         }
-        let input = Input::Inbound(inbound);
-        let committed: BoxFuture<_> = match self.cluster() {
-            Some(cluster) => cluster.commit(tenant, &input),
-            None => Box::pin(self.inner.cell.commit(tenant, &input)),
-        };
+        let committed = self.numbered(tenant, &Input::Inbound(inbound), |node, tenant, input| match node.cluster() {
+            Some(cluster) => cluster.commit(tenant, input),
+            None => Box::pin(node.inner.cell.commit(tenant, input)),
+        });
         Box::pin(async move { committed.await.map(drop) })
     }
 
@@ -180,13 +179,17 @@ impl SeatPort for NodeHandle {
         conversation: ConversationId,
     ) -> BoxFuture<Result<Vec<OtherConversation>, PortError>> {
         let linked = self.query(tenant, move |machine| machine.linked_for(seat, conversation));
-        let cell = self.inner.cell.clone();
+        let node = self.clone();
         Box::pin(async move {
-            let other = |other: LinkedView| {
-                let LinkedView { conversation, account, by } = other;
-                OtherConversation { conversation, account, by, n: cell.transcript_head(tenant, conversation) }
-            };
-            Ok(linked.await?.ok_or(PortError::Unknown)?.into_iter().map(other).collect())
+            let mut others = Vec::new();
+            for LinkedView { conversation, account, by } in linked.await?.ok_or(PortError::Unknown)? {
+                let n = match node.inner.cell.transcript_head(tenant, conversation) {
+                    0 => node.archived_head(tenant, conversation).await,
+                    n => n,
+                };
+                others.push(OtherConversation { conversation, account, by, n });
+            }
+            Ok(others)
         })
     }
 
