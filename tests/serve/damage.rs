@@ -16,7 +16,7 @@ use tidegate_channels::client::{NewVisitor, WebClient, open_session};
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
 /// The node makes these anew, or does not need them.
-const REPLACEABLE: [&str; 5] = ["lock", "spare-", "watermark", "snap-", "inventory"];
+const REPLACEABLE: [&str; 6] = ["key-index.", "lock", "spare-", "watermark", "snap-", "inventory"];
 
 /// What a node says when it refuses to start.
 #[track_caller]
@@ -197,7 +197,6 @@ fn an_operator_can_go_on_without_a_lost_file_and_put_it_back_later() {
     site.accept_loss();
     assert_eq!(site.conversations(&site.serve().start()), whole);
 
-    // On a new log the node would destroy all keys as unused.
     run(Command::new("sh").args(["-c", "rm wal-* snap-* watermark"]).current_dir(&site.data));
     assert!(refusal(site.serve()).contains("the log (wal-*.seg)"));
 }

@@ -31,6 +31,7 @@
 //! | `breaker.rs` | an AI agent whose provider is down: the seat pauses, and no offer comes after that input; silence is no success |
 //! | `connections.rs` | a small open-file limit: surplus connections are refused and the log goes on; idle clients are closed |
 //! | `overload/` | a late node refuses new customers on every channel, fairly, and keeps serving the others |
+//! | `lifetime.rs` | memory and restart time after five million customers (long tier) |
 //! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
 //!
@@ -56,6 +57,7 @@ mod golden;
 mod identity;
 mod kill;
 mod life;
+mod lifetime;
 mod look_ahead;
 pub mod mail;
 mod models;

@@ -72,6 +72,22 @@ pub trait Shelf: Send + Sync + 'static {
     /// Every object of an owner, graves included. O(objects).
     fn owned(&self, tenant: TenantId, owner: u64) -> Vec<Object>;
 
+    /// As [`Self::read`], where a failed read must not pass for a missing object.
+    ///
+    /// # Errors
+    /// Of the disk.
+    fn try_read(&self, names: &[Name]) -> io::Result<Vec<Object>> {
+        Ok(self.read(names))
+    }
+
+    /// The same for [`Self::owned`].
+    ///
+    /// # Errors
+    /// Of the disk.
+    fn try_owned(&self, tenant: TenantId, owner: u64) -> io::Result<Vec<Object>> {
+        Ok(self.owned(tenant, owner))
+    }
+
     /// Keeps objects that are newer than what is there, and passes over the others. What was there before is overwritten, not let go;
     /// all of it is durable when this returns.
     ///
@@ -99,18 +115,30 @@ fn digest(parts: &[u64]) -> u64 {
     parts.iter().fold(0x9e37_79b9_7f4a_7c15, |sum, part| mix(sum ^ part).wrapping_add(0x9e37_79b9_7f4a_7c15))
 }
 
+pub(crate) fn name_digest(name: &Name) -> u64 {
+    digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64])
+}
+
+/// What one version of an object adds to the digest of its bucket.
+pub(crate) fn version_digest(name: &Name, version: &Version) -> u64 {
+    let Version { generation, is_grave, term, revision } = *version;
+    let which = u64::from(generation) << 32 | u64::from(revision);
+    digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64, which, term, is_grave.into()])
+}
+
 /// The bucket of a name.
 pub fn bucket_of(name: &Name) -> usize {
-    digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64]) as usize % BUCKETS
+    name_digest(name) as usize % BUCKETS
 }
 
 impl Digests {
+    pub(crate) fn from_buckets(digests: Vec<u64>) -> Self {
+        Self(digests)
+    }
+
     /// Adds a version that is there from now on, or takes away one that is not.
     pub fn turn(&mut self, name: &Name, version: &Version) {
-        let Version { generation, is_grave, term, revision } = *version;
-        let which = u64::from(generation) << 32 | u64::from(revision);
-        let sum = digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64, which, term, is_grave.into()]);
-        self.0[bucket_of(name)] ^= sum;
+        self.0[bucket_of(name)] ^= version_digest(name, version);
     }
 
     /// As they stand.

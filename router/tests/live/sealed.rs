@@ -5,7 +5,8 @@
 
 use crate::live::cluster::{Hub, NODES, join, leader};
 use crate::live::support::*;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use tidegate_journal::FaultyDisk;
 use tidegate_model::codec;
 use tidegate_model::ids::{ConversationId, CustomerId, EventId};
@@ -220,6 +221,67 @@ async fn keys_of_a_lost_disk_come_from_the_others() {
         within("a drain", node.drain()).await.expect("clean");
     }
     assert!(keys(&place.keys).text(&sealed).is_some(), "on its disk");
+}
+
+/// Keys on a clock that a test sets, with the conversations whose keys were reported destroyed.
+fn watched_keys(is_shared: bool, now: &Arc<AtomicU64>) -> (Keys, Arc<Mutex<Vec<ConversationId>>>) {
+    let (now, destroyed) = (Arc::clone(now), Arc::<Mutex<Vec<_>>>::default());
+    let open = if is_shared { Keys::open_shared } else { Keys::open };
+    let (keys, _) = open(FaultyDisk::new(1), Arc::new(move || now.load(Ordering::SeqCst))).expect("the disk is well");
+    let reported = Arc::clone(&destroyed);
+    keys.on_destroy(Arc::new(move |_, conversations| reported.lock().unwrap().extend(conversations)));
+    (keys, destroyed)
+}
+
+/// One customer has three conversations with old keys: 7 is still open, 8 was used just now, and 9 is idle. Only 9 expires.
+async fn only_an_idle_key_expires(leader: &NodeHandle, asked: &NodeHandle, now: &AtomicU64) {
+    says(leader, message(7, 50, 1, b"kestrel")).await;
+    let [used, idle] = [8, 9].map(|conversation| message(conversation, 50, 2, b"plover"));
+    for inbound in [used, idle] {
+        // This draws a key and opens no conversation.
+        says(leader, Inbound { act: InboundAct::Leave, ..inbound }).await;
+    }
+    let text = logged(leader, idle);
+    now.store(60_000, Ordering::SeqCst);
+    logged(leader, used);
+    let keys = leader.keys().expect("keys");
+    let old = keys.made_before(TENANT, 1, ConversationId::NONE, 10);
+    assert_eq!(old, [7, 8, 9].map(ConversationId));
+    until("the open conversation", async || asked.query(TENANT, |machine| machine.conversations()).await == Ok(1)).await;
+    assert_eq!(within("an expiry", asked.expire_keys(TENANT, old)).await.expect("expired"), 1);
+    assert_eq!(keys.made_before(TENANT, 1, ConversationId::NONE, 10), [7, 8].map(ConversationId));
+    says(asked, message(9, 50, 3, b"avocet")).await;
+    assert_eq!((keys.text(&text), bodies(&said(leader, 9).await)), (None, vec![&b"avocet"[..]]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_single_node_expires_only_idle_keys() {
+    let (now, mut config) = (Arc::default(), config(vec![tenant(1, 1, 1)]));
+    let (keys, destroyed) = watched_keys(false, &now);
+    config.keys = Some(keys);
+    let node = node_with(config).await;
+    only_an_idle_key_expires(&node, &node, &now).await;
+    assert_eq!(*destroyed.lock().unwrap(), [ConversationId(9)]);
+    within("a drain", node.drain()).await.expect("clean");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_expires_only_idle_keys_on_every_node() {
+    let (hub, now) = (Arc::<Hub>::default(), Arc::default());
+    let watched = [(); 3].map(|()| watched_keys(true, &now));
+    let joining = [0, 1, 2].map(|at| {
+        let keys = watched[at].0.clone();
+        join(&hub, NODES[at], FaultyDisk::new(at as u64), |config| config.keys = Some(keys))
+    });
+    let nodes = within("three nodes", futures_util::future::join_all(joining)).await;
+    hub.until("nodes that serve", async || nodes.iter().all(NodeHandle::is_ready)).await;
+    lead(&hub, &nodes, 0).await;
+    only_an_idle_key_expires(&nodes[0], &nodes[1], &now).await;
+    let is_reported = || watched.iter().all(|(_, destroyed)| *destroyed.lock().unwrap() == [ConversationId(9)]);
+    hub.until("every node to report the key", async || is_reported()).await;
+    for node in nodes {
+        within("a drain", node.drain()).await.expect("clean");
+    }
 }
 
 #[tokio::test]

@@ -50,7 +50,7 @@ fn of_each_cell(dir: &Path, name: &str) -> Vec<String> {
 /// Whether a name is of something that a start clears away or makes anew.
 fn is_passing(name: &str) -> bool {
     const NAMES: [&str; 6] = ["lock", "unfinished", "lost+found", restore::UNFINISHED, inventory::FILE, inventory::ACCEPT_LOSS];
-    const BEGINS: [&str; 3] = ["spare-", "trust-copy-", "tmp-"];
+    const BEGINS: [&str; 4] = ["key-index.", "spare-", "trust-copy-", "tmp-"];
     const ENDS: [&str; 2] = [".tmp", ".new"];
     NAMES.contains(&name) || BEGINS.iter().any(|begin| name.starts_with(begin)) || ENDS.iter().any(|end| name.ends_with(end))
 }
@@ -66,7 +66,9 @@ mod tests {
 
     #[test]
     fn only_what_a_start_makes_anew_is_left_out() {
-        for name in ["lock", "spare-00000001.seg", "snap-cell-00000000000000ff.tmp", "tokens.json.new", "trust-copy-x1"] {
+        for name in
+            ["lock", "spare-00000001.seg", "snap-cell-00000000000000ff.tmp", "tokens.json.new", "trust-copy-x1", "key-index.db-wal"]
+        {
             assert!(is_passing(name), "{name}");
         }
         for name in ["token.key", "tokens.json", "watermark", "wal-00000001.seg", "keys-0000", "wrap.key", "00000001.cur"] {

@@ -304,7 +304,7 @@ impl Cluster {
         let late: Vec<&Object> = objects.iter().filter(may_bury).collect();
         if let Some(rack) = self.inner.depot.files.get().filter(|_| !late.is_empty()) {
             let names: Vec<_> = late.iter().map(|object| object.name).collect();
-            let held = tidegate_store::replicated::newest(shelf.read(&names));
+            let held = tidegate_store::replicated::newest(shelf.try_read(&names)?);
             for new in late {
                 let old = held.get(&new.name).map(|old| old.version).unwrap_or_default();
                 // A later generation begins behind a grave that this node has not seen.

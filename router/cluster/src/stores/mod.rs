@@ -6,6 +6,7 @@
 //! what is newer: keys he lacks, graves of those he has. Keys and notes go this way alike; what an object holds is its shelf's matter.
 
 pub(crate) mod files;
+mod key_sync;
 mod keys;
 pub(crate) mod notes;
 mod tokens;
@@ -26,7 +27,7 @@ use tidegate_cell::gauge::Gauges;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{ConversationId, CustomerId, Millis, NodeId, TenantId};
-use tidegate_store::keys::Keys;
+use tidegate_store::keys::{KeyRange, Keys, RangeSummary};
 use tidegate_store::replicated::{AT_ONCE, BODY_BYTES_MAX, BUCKETS, Name, Object, Shelf, newest};
 use tokio::sync::Semaphore;
 
@@ -94,6 +95,8 @@ pub(crate) enum Asked {
     Expire(TenantId, Vec<ConversationId>),
     /// The leader of a term is about to expire these keys: stop sealing under them, and name those in use.
     Retire(u64, Vec<Name>),
+    /// Describe the keys in these ranges.
+    KeyRanges(Vec<KeyRange>),
 }
 
 /// What it is answered.
@@ -111,6 +114,8 @@ pub(crate) enum Told {
     File(files::Told),
     /// The keys that must not expire now.
     InUse(Vec<Name>),
+    /// One summary for each range that was asked for.
+    KeyRanges(Vec<RangeSummary>),
 }
 
 /// A node's part of it.
@@ -329,20 +334,26 @@ impl Cluster {
         let own = Arc::clone(&shelf);
         let ours = tokio::task::spawn_blocking(move || own.digests()).await.ok()?;
         let differ: Vec<usize> = (0..BUCKETS).filter(|bucket| ours.get(*bucket) != theirs.get(*bucket)).collect();
+        if kind == Kind::Keys && self.copy_differing_keys(peer, &differ).await? == key_sync::Copied::All {
+            return Some(());
+        }
         let mut rest = &differ[..];
         while !rest.is_empty() {
             let asked = Asked::Buckets(kind, rest.to_vec());
             let Told::Buckets(count, objects) = self.ask_depot(peer, &asked, PATIENCE).await? else { return None };
-            let (cluster, shelf) = (self.clone(), Arc::clone(&shelf));
-            let keep = move || objects.chunks(AT_ONCE).try_for_each(|part| cluster.keep_objects(kind, &*shelf, part));
-            let kept = tokio::task::spawn_blocking(keep).await;
-            if let Err(error) = kept.ok()? {
-                tracing::warn!(%peer, ?kind, %error, "data from another node could not be copied; will retry");
-                return None;
-            }
+            self.keep_copies(peer, kind, objects).await?;
             rest = rest.get(count.max(1)..).unwrap_or_default();
         }
         Some(())
+    }
+
+    /// Keeps those of another node's objects that are newer.
+    async fn keep_copies(&self, peer: NodeId, kind: Kind, objects: Vec<Object>) -> Option<()> {
+        let (cluster, shelf) = (self.clone(), self.inner.depot.shelf(kind)?);
+        let keep = move || objects.chunks(AT_ONCE).try_for_each(|part| cluster.keep_objects(kind, &*shelf, part));
+        let kept = tokio::task::spawn_blocking(keep).await.ok()?;
+        kept.inspect_err(|error| tracing::warn!(%peer, ?kind, %error, "data from another node could not be copied; will retry"))
+            .ok()
     }
 
     /// What this node answers. Blocks for the disk.
@@ -356,11 +367,11 @@ impl Cluster {
         Ok(match asked {
             Asked::Newest(kind, term, names) => {
                 let (shelf, _gate) = (shelf(kind)?, gate());
-                if is_now(term) { Told::Objects(shelf.read(&names)) } else { Told::No }
+                if is_now(term) { shelf.try_read(&names).map_or(Told::No, Told::Objects) } else { Told::No }
             }
             Asked::Owned(kind, term, tenant, owner) => {
                 let (shelf, _gate) = (shelf(kind)?, gate());
-                if is_now(term) { Told::Objects(shelf.owned(tenant, owner)) } else { Told::No }
+                if is_now(term) { shelf.try_owned(tenant, owner).map_or(Told::No, Told::Objects) } else { Told::No }
             }
             Asked::Keep(kind, term, objects) => {
                 let (shelf, _gate) = (shelf(kind)?, gate());
@@ -382,8 +393,14 @@ impl Cluster {
                     Told::No
                 }
             },
-            Asked::Look(kind, names) => Told::Objects(shelf(kind)?.read(&names)),
+            Asked::Look(kind, names) => shelf(kind)?.try_read(&names).map_or(Told::No, Told::Objects),
             Asked::Digests(kind) => Told::Digests(shelf(kind)?.digests()),
+            Asked::KeyRanges(ranges) => depot.keys().ok_or(Refused::Busy)?.summarize(&ranges).map_or(Told::No, Told::KeyRanges),
+            Asked::Buckets(Kind::Keys, mut wanted) => {
+                wanted.sort_unstable();
+                let first = depot.keys().ok_or(Refused::Busy)?.first_buckets(&wanted, key_sync::BUCKET_KEYS);
+                first.map_or(Told::No, |(count, objects)| Told::Buckets(count, objects))
+            }
             Asked::Buckets(kind, mut wanted) => {
                 wanted.sort_unstable();
                 let (count, objects) = fitting(&wanted, shelf(kind)?.buckets(&wanted));
@@ -409,6 +426,7 @@ fn check(asked: &Asked) -> Result<(), Refused> {
         Asked::Expire(_, conversations) => [("conversations", conversations.len(), AT_ONCE), ("", 0, 0)],
         Asked::Keep(kind, _, objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())],
         Asked::Tell(objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), Kind::Tokens.body_bytes_max())],
+        Asked::KeyRanges(ranges) => [("ranges", ranges.len(), key_sync::RANGES_MAX), ("", 0, 0)],
         Asked::Buckets(_, wanted) => [("buckets", wanted.len(), BUCKETS), ("", 0, 0)],
         _ => return Ok(()),
     };
@@ -490,6 +508,9 @@ mod tests {
         let hook = |bytes: usize| Asked::Keep(Kind::Hooks, 1, vec![object(1, bytes)]);
         let tokens = |count: usize| Asked::Tell(vec![object(1, 0); count]);
         let buckets = |count: usize| Asked::Buckets(Kind::Keys, vec![0; count]);
+        let ranges = |count: usize| Asked::KeyRanges(vec![KeyRange::bucket(0); count]);
+        let expired = |count: usize| Asked::Expire(TenantId(1), vec![ConversationId(1); count]);
+        let retired = |count: usize| Asked::Retire(1, vec![object(1, 0).name; count]);
         for (asked, most, what) in [
             (&names as &dyn Fn(usize) -> Asked, AT_ONCE, "names: "),
             (&objects, AT_ONCE, "objects: "),
@@ -497,6 +518,9 @@ mod tests {
             (&hook, HOOK_BYTES_MAX, "body: "),
             (&tokens, AT_ONCE, "objects: "),
             (&buckets, BUCKETS, "buckets: "),
+            (&ranges, key_sync::RANGES_MAX, "ranges: "),
+            (&expired, AT_ONCE, "conversations: "),
+            (&retired, AT_ONCE, "names: "),
         ] {
             assert_eq!(check(&asked(most)), Ok(()));
             for more in [most + 1, most * 10] {

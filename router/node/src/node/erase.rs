@@ -74,7 +74,7 @@ impl NodeHandle {
             let mut expired = keys.expire(tenant, &idle)?;
             let count = expired.len() as u64;
             // A customer who already has a new key may be uploading under it.
-            expired.retain(|id| keys.threads_of(tenant, Whom::Conversation(*id)).is_empty());
+            expired.retain(|id| keys.try_threads_of(tenant, Whom::Conversation(*id)).is_ok_and(|new| new.is_empty()));
             Ok((count, expired))
         };
         let (count, expired) = self.inner.runtime.spawn_blocking(expire).await.unwrap_or_else(|_| Err(going_down()))?;
@@ -113,7 +113,7 @@ impl NodeHandle {
         if let Some(cluster) = self.cluster() {
             return cluster.erase(tenant, whom).await;
         }
-        let threads = keys.threads_of(tenant, whom);
+        let threads = self.threads_of(tenant, vec![whom], keys).await?;
         if threads.is_empty() {
             return Err(EraseError::Unknown);
         }
@@ -125,12 +125,20 @@ impl NodeHandle {
         erased.unwrap_or_else(|_| Err(going_down()))
     }
 
+    /// The conversations of these customers, looked up off the async threads.
+    async fn threads_of(&self, tenant: TenantId, customers: Vec<Whom>, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
+        let keys = keys.clone();
+        let look_up = move || customers.into_iter().map(|whom| keys.try_threads_of(tenant, whom)).collect::<Result<Vec<_>, _>>();
+        let found = self.inner.runtime.spawn_blocking(look_up).await.map_err(|_| going_down())?;
+        Ok(found.map_err(EraseError::Disk)?.concat())
+    }
+
     /// Conversations that proofs link to somebody's own and that have a key. A customer who is known links all of his.
     async fn linked_to(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
-        let own: BTreeSet<ConversationId> = match whom {
-            Whom::Customer(_) => keys.threads_of(tenant, whom).into_iter().collect(),
-            Whom::Conversation(conversation) => keys.threads_of(tenant, whom).into_iter().chain([conversation]).collect(),
-        };
+        let mut own: BTreeSet<ConversationId> = self.threads_of(tenant, vec![whom], keys).await?.into_iter().collect();
+        if let Whom::Conversation(conversation) = whom {
+            own.insert(conversation);
+        }
         let mut seen = own.clone();
         let mut fresh: Vec<ConversationId> = own.iter().copied().collect();
         while !fresh.is_empty() {
@@ -144,8 +152,8 @@ impl NodeHandle {
                 Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
                 Err(_) => return Err(going_down()),
             };
-            let with_his_others = linked.iter().flat_map(|id| keys.threads_of(tenant, Whom::Conversation(*id)));
-            fresh = with_his_others.filter(|id| seen.insert(*id)).collect();
+            let with_his_others = self.threads_of(tenant, linked.into_iter().map(Whom::Conversation).collect(), keys).await?;
+            fresh = with_his_others.into_iter().filter(|id| seen.insert(*id)).collect();
         }
         Ok(seen.difference(&own).copied().collect())
     }

@@ -1,6 +1,8 @@
 //! Retention: finding old keys, and destroying them without harming a customer who has just returned.
 
+use super::index::Kind;
 use super::{EraseError, Keys};
+use std::collections::HashSet;
 use std::sync::Arc;
 use tidegate_model::ids::{ConversationId, TenantId};
 
@@ -34,12 +36,18 @@ impl Keys {
     /// Up to `max` conversations greater than `after`, in ascending order, whose live key was created before a wall-clock time. Blocking.
     #[must_use]
     pub fn made_before(&self, tenant: TenantId, before_ms: u64, after: ConversationId, max: usize) -> Vec<ConversationId> {
-        let book = self.inner.book.read();
-        let old = book.slots.iter().flatten().filter(|held| held.tenant == tenant && held.made_ms < before_ms && !held.is_grave());
-        let mut found: Vec<_> = old.map(|held| held.conversation).filter(|conversation| *conversation > after).collect();
-        found.sort_unstable();
-        found.truncate(max);
-        found
+        let list = || {
+            let (changed, _) = self.table.cache.read().changed_rows();
+            let outdated: HashSet<u32> = changed.iter().map(|row| row.slot).collect();
+            let mut found = self.table.index.made_before((tenant, after), before_ms, max, |slot| !outdated.contains(&slot))?;
+            let old = changed.iter().filter(|row| row.kind == Kind::Key && row.tenant == tenant && row.made_ms < before_ms);
+            found.extend(old.map(|row| row.conversation).filter(|conversation| *conversation > after));
+            found.sort_unstable();
+            found.dedup();
+            found.truncate(max);
+            Ok(found)
+        };
+        self.table.repairing(list).unwrap_or_default()
     }
 
     /// Destroys the keys of exactly these conversations on a standalone node, except those that are in use. Returns the conversations
@@ -48,7 +56,6 @@ impl Keys {
     /// # Errors
     /// [`EraseError::Disk`].
     pub fn expire(&self, tenant: TenantId, conversations: &[ConversationId]) -> Result<Vec<ConversationId>, EraseError> {
-        let now = (self.inner.clock)();
-        self.destroy(|book, held| held.tenant == tenant && conversations.contains(&held.conversation) && !book.is_in_use(held, now))
+        self.destroy(tenant, conversations, true).map_err(EraseError::Disk)
     }
 }

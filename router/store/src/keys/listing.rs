@@ -43,9 +43,12 @@ impl Listing {
     pub fn read<D: Disk>(disk: &D, wrap_disk: &D, is_shared: bool) -> Result<Self, KeysError> {
         let wrap = slots::read_wrap(wrap_disk)?.ok_or(KeysError::Wrap)?;
         let mut listing = Self { wrap: blake3::hash(&wrap.0).into(), ..Self::default() };
-        slots::read(disk, &wrap, is_shared, |slot| {
+        let (mut keys, mut garbled) = (0_u64, 0);
+        let mut add = |slot| {
+            keys += u64::from(matches!(slot, Slot::Key(_)));
+            garbled += u64::from(matches!(slot, Slot::Garbled));
             let entry = match slot {
-                Slot::Unused | Slot::Broken => Entry::Nothing,
+                Slot::Unused | Slot::Broken | Slot::Garbled => Entry::Nothing,
                 Slot::Destroyed => Entry::Destroyed,
                 Slot::Key(held) => match held.shared.map(|mark| mark.version) {
                     None => Entry::Key { draw: held.draw, is_first: held.is_first },
@@ -57,7 +60,13 @@ impl Listing {
                 },
             };
             listing.slots.push(entry);
-        })?;
+        };
+        for file in 0..slots::lengths(disk)?.len() as u32 {
+            slots::read_file(&disk.open(&slots::name(file))?, file, &wrap, is_shared)?.into_iter().for_each(&mut add);
+        }
+        if garbled > 0 && keys == 0 {
+            return Err(KeysError::OtherWrap { keys: garbled });
+        }
         Ok(listing)
     }
 
@@ -79,8 +88,8 @@ impl Listing {
 }
 
 /// The files that hold these slots, each with their number.
-pub(super) fn by_file(slots: impl Iterator<Item = u32>) -> Vec<(String, u64)> {
+fn by_file(slots: impl Iterator<Item = u32>) -> Vec<(String, u64)> {
     let mut files = BTreeMap::new();
-    slots.for_each(|slot| *files.entry((slot / FILE_SLOTS) as usize).or_default() += 1);
+    slots.for_each(|slot| *files.entry(slot / FILE_SLOTS).or_default() += 1);
     files.into_iter().map(|(file, count)| (slots::name(file), count)).collect()
 }

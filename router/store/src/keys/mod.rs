@@ -9,15 +9,26 @@
 //! batch in which somebody is new, none for any other. What is written under a claim that nobody has is refused by the machine and logged
 //! all the same: it is sealed under nobody's key, which goes with the next key that is destroyed.
 //!
+//! Only recently used keys are in memory (`cache`). The others are read from their slots, which an index finds (`index`, `table`,
+//! `upkeep`), so neither memory nor the time to open grows with the number of keys.
+//!
 //! Nodes of a cluster have their keys in common (`shared`): there a key is on a majority of disks before anything is sealed under it.
 //!
 //! Drive it: [`Keys::open`], [`Keys::erase`]. It refuses to know the log, tokens and who may erase whom.
 
+mod cache;
 mod expiry;
+mod files;
 mod form;
+mod index;
 mod listing;
+mod ranges;
 mod shared;
 mod slots;
+mod table;
+#[cfg(test)]
+mod tests;
+mod upkeep;
 
 pub use expiry::DestroyHook;
 pub use form::{MARK, OVERHEAD};
@@ -26,18 +37,22 @@ pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
 
 pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, opened_length};
 #[doc(hidden)]
-pub use shared::Need;
+pub use {
+    ranges::{KeyRange, RangeSummary},
+    shared::Need,
+};
 
-use crate::replicated::Digests;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
+use cache::By;
 use form::{KeyId, Sealed, Secret, seal};
-use parking_lot::{Mutex, RwLock};
-use slots::{Held, SLOT_BYTES as BYTES, Slot, Slots};
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use parking_lot::Mutex;
+use slots::Held;
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use table::{Limits, Table};
 use tidegate_cell::cell::{LogError, Sealer};
 use tidegate_journal::Disk;
 use tidegate_model::file::FileRef;
@@ -48,16 +63,18 @@ use tidegate_model::output::{Item, Moved, Output, SeatNotice};
 use tidegate_model::port::{ERASED, PortError};
 use tidegate_model::time::Millis;
 
-/// Most keys of a node: 512 MiB on the disk and about as much in memory.
-pub const KEYS_MAX: u32 = 1 << 22;
-/// The part of a key's id that says its slot.
-const SLOTS: u32 = KEYS_MAX - 1;
+/// Most keys that a node holds at one time: every whole key file that 32-bit slot numbers reach.
+pub const KEYS_MAX: u32 = u32::MAX / FILE_SLOTS * FILE_SLOTS;
+/// The bits of a key's id that a directory's mark changes. Ids that were stored with slots below 2^22 depend on them.
+const MARK_BITS: u32 = u32::MAX << 22;
 /// How begins a file's name that is sealed: no name that people give holds this character.
 const NAME_MARK: char = '\u{1}';
 /// Claims that are over and still known: their seats may say something again.
 const RELEASED_KEPT: usize = 1 << 16;
 /// What somebody new is told while there is no room for his key.
 const FULL_AGAIN: Millis = Millis(60_000);
+/// The answer while a key cannot be read.
+const UNREADABLE: PortError = PortError::Busy { retry_after: Millis(1_000) };
 
 /// Wall-clock milliseconds since the Unix epoch.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
@@ -66,44 +83,22 @@ pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 #[derive(Clone)]
 pub struct Keys {
     inner: Arc<Inner>,
+    table: Arc<Table>,
 }
 
 struct Inner {
-    book: RwLock<Book>,
-    /// Held while slots are written: what one writer has taken from the book is on the disk before another one takes anything.
-    files: Mutex<Box<dyn Slots>>,
+    _upkeep: upkeep::Worker,
     claims: Mutex<Claims>,
-    wrap: Secret,
-    /// Stands above the slots of all key ids: a text of another directory's keys is not taken for an erased one. Ten bits, so one
-    /// directory in 1,024 takes it for one; it opens nothing all the same.
+    /// Combined with the slot in every key id by XOR, so that a text of another directory's keys names a slot that is not in use and is
+    /// not taken for an erased one. Ten bits, so one directory in 1,024 fails at this, and more among millions of keys; it opens
+    /// nothing all the same.
     mark: u32,
     clock: Clock,
     /// That something cannot be opened was said.
     has_told: AtomicBool,
-    /// Whether a key is not on the disk yet.
-    is_dirty: AtomicBool,
-    /// A write failed: which keys are on the disk is not known.
-    has_failed: AtomicBool,
     /// What only a node among others has.
     shared: Option<shared::Shared>,
     on_destroy: OnceLock<DestroyHook>,
-}
-
-#[derive(Default)]
-struct Book {
-    slots: Vec<Option<Held>>,
-    threads: HashMap<(TenantId, ConversationId), u32>,
-    free: Vec<u32>,
-    dirty: Vec<u32>,
-    broken: HashSet<u32>,
-    /// Free slots in which a key was destroyed.
-    destroyed: HashSet<u32>,
-    limit: u32,
-    /// Where keys are that nodes have in common, by what texts name.
-    bases: HashMap<u64, u32>,
-    digests: Digests,
-    /// Until when each key that was used cannot expire.
-    in_use: Mutex<HashMap<(TenantId, ConversationId), u64>>,
 }
 
 #[derive(Default)]
@@ -156,34 +151,11 @@ enum Unsealed {
     Elsewhere,
 }
 
-impl Book {
-    fn held(&self, slot: u32) -> Option<&Held> {
-        self.slots.get(slot as usize)?.as_ref()
-    }
-
-    fn hold(&self, held: &Held, until_ms: u64) {
-        let mut in_use = self.in_use.lock();
-        let until = in_use.entry((held.tenant, held.conversation)).or_default();
-        *until = until_ms.max(*until);
-    }
-
-    fn is_in_use(&self, held: &Held, now_ms: u64) -> bool {
-        self.in_use.lock().get(&(held.tenant, held.conversation)).is_some_and(|until| now_ms < *until)
-    }
-
-    fn place(&mut self) -> Option<u32> {
-        self.free.pop().or_else(|| {
-            let next = self.slots.len() as u32;
-            (next < self.limit).then(|| {
-                self.slots.push(None);
-                next
-            })
-        })
-    }
-}
-
 impl Keys {
-    /// Opens the keys of a directory, and makes what a new one needs. O(keys). Blocking.
+    /// Opens the keys of a directory, and makes what a new one needs. Blocking.
+    ///
+    /// On a [`RealDisk`](tidegate_journal::RealDisk) the index is stored beside the keys, and only key files that changed behind it are
+    /// read. On any other disk it is built in memory from all of them.
     ///
     /// # Errors
     /// [`KeysError`]; then nothing sealed could be read, and the node must not start.
@@ -196,68 +168,35 @@ impl Keys {
     /// # Errors
     /// As [`Self::open`].
     pub fn open_limited<D: Disk>(disk: D, clock: Clock, limit: u32) -> Result<(Self, Found), KeysError> {
-        Self::open_as(disk, clock, limit, None)
+        Self::open_as(disk, clock, Limits { slots: limit, ..Limits::default() }, None)
     }
 
-    fn open_as<D: Disk>(disk: D, clock: Clock, limit: u32, shared: Option<shared::Shared>) -> Result<(Self, Found), KeysError> {
-        let slots::Opened { files, wrap, slots } = slots::open(disk, shared.is_some())?;
-        let mut book = Book { limit: limit.min(KEYS_MAX), ..Book::default() };
-        for (number, slot) in (0..).zip(slots) {
-            let held = match slot {
-                Slot::Key(held) if held.shared.is_some() != shared.is_some() => {
-                    let whose = if shared.is_some() { "a standalone node" } else { "a cluster node" };
-                    return Err(KeysError::Whose { whose });
-                }
-                Slot::Key(held) => {
-                    book.note(number, &held);
-                    Some(held)
-                }
-                Slot::Unused => None,
-                Slot::Destroyed => {
-                    book.destroyed.insert(number);
-                    None
-                }
-                Slot::Broken => {
-                    book.broken.insert(number);
-                    None
-                }
-            };
-            match &held {
-                Some(held) => drop(book.threads.insert((held.tenant, held.conversation), number)),
-                None if book.broken.contains(&number) => {}
-                None => book.free.push(number),
-            }
-            book.slots.push(held);
-        }
-        // The lowest first, so that files fill one after the other.
-        book.free.reverse();
-        let found = Found { keys: book.threads.len() as u64, broken: book.broken.len() as u64 };
+    fn open_as<D: Disk>(disk: D, clock: Clock, limits: Limits, shared: Option<shared::Shared>) -> Result<(Self, Found), KeysError> {
+        let (table, upkeep) = upkeep::open(disk, shared.is_some(), limits)?;
         let inner = Inner {
-            book: RwLock::new(book),
-            files: Mutex::new(files),
+            _upkeep: upkeep,
             claims: Mutex::default(),
-            mark: u32::from_le_bytes(std::array::from_fn(|i| blake3::hash(&wrap.0).as_bytes()[16 + i])) & !SLOTS,
-            wrap,
+            mark: u32::from_le_bytes(std::array::from_fn(|i| blake3::hash(&table.files.wrap.0).as_bytes()[16 + i])) & MARK_BITS,
             clock,
             has_told: AtomicBool::new(false),
-            is_dirty: AtomicBool::new(false),
-            has_failed: AtomicBool::new(false),
             shared,
             on_destroy: OnceLock::new(),
         };
-        Ok((Self { inner: Arc::new(inner) }, found))
+        let keys = Self { inner: Arc::new(inner), table };
+        let found = Found { keys: keys.len(), broken: keys.damaged_files().iter().map(|(_, slots)| slots).sum() };
+        Ok((keys, found))
     }
 
-    /// The key files that have damaged slots, each with their number.
+    /// The key files that are known to have damaged slots, each with their number.
     #[must_use]
     pub fn damaged_files(&self) -> Vec<(String, u64)> {
-        listing::by_file(self.inner.book.read().broken.iter().copied())
+        self.table.damaged.lock().iter().map(|(file, slots)| (slots::name(*file), u64::from(*slots))).collect()
     }
 
     /// How many there are.
     #[must_use]
     pub fn len(&self) -> u64 {
-        self.inner.book.read().threads.len() as u64
+        self.table.cache.read().count
     }
 
     /// Whether there is none.
@@ -266,7 +205,7 @@ impl Keys {
         self.len() == 0
     }
 
-    /// The key of a thread, drawn when there is none; it is durable once [`Self::settle`] returned.
+    /// The key of a thread, drawn when there is none; it is durable once [`Self::settle`] returned. It cannot expire for `hold_ms`.
     fn key(
         &self,
         tenant: TenantId,
@@ -277,142 +216,136 @@ impl Keys {
         if let Some(shared) = &self.inner.shared {
             return self.settled_key(shared, tenant, conversation);
         }
-        let thread = (tenant, conversation);
-        let until_ms = (self.inner.clock)().saturating_add(hold_ms);
-        let told = |slot: u32, held: &Held| (KeyId { slot: slot | self.inner.mark, draw: held.draw }, held.secret);
-        {
-            let book = self.inner.book.read();
-            let known = book.threads.get(&thread).and_then(|slot| Some((*slot, book.held(*slot)?)));
-            if let Some((slot, held)) = known.filter(|(_, held)| customer.is_none() || held.customer == customer) {
-                book.hold(held, until_ms);
-                return Ok(told(slot, held));
-            }
-        }
-        if self.inner.has_failed.load(Ordering::Acquire) {
-            return Err(PortError::LogFailed);
+        let (by, now) = (By::Conversation(tenant, conversation), (self.inner.clock)());
+        let usable = |cache: &cache::Cache| {
+            let (slot, held) = cache.held(by).filter(|(_, held)| customer.is_none() || held.customer == customer)?;
+            cache.use_until(slot, now.saturating_add(hold_ms));
+            Some((KeyId { slot: slot ^ self.inner.mark, draw: held.draw }, held.secret))
+        };
+        if let Some(key) = usable(&self.table.cache.read()) {
+            return Ok(key);
         }
         let mut drawn = [0; 36];
         getrandom::fill(&mut drawn).map_err(|_| PortError::Closed)?;
-        let mut book = self.inner.book.write();
-        let slot = match book.threads.get(&thread) {
-            Some(slot) => *slot,
-            None => book.place().ok_or(PortError::Busy { retry_after: FULL_AGAIN })?,
-        };
-        let draw = u32::from_le_bytes(std::array::from_fn(|i| drawn[32 + i]));
-        let secret = Secret(std::array::from_fn(|i| drawn[i]));
-        let is_first = !book.destroyed.remove(&slot);
-        let new = Held { tenant, conversation, customer, draw, is_first, made_ms: (self.inner.clock)(), secret, shared: None };
-        let held = book.slots[slot as usize].get_or_insert(new);
-        if !customer.is_none() {
-            held.customer = customer;
+        let mut cache = self.table.find_mut(by).map_err(|_| UNREADABLE)?;
+        if let Some(key) = usable(&cache) {
+            return Ok(key);
         }
-        let key = told(slot, held);
-        book.hold(&new, until_ms);
-        book.threads.insert(thread, slot);
-        book.dirty.push(slot);
-        self.inner.is_dirty.store(true, Ordering::Release);
-        Ok(key)
+        self.table.check_writable().map_err(|_| PortError::LogFailed)?;
+        let (slot, held) = match cache.held(by) {
+            Some((slot, held)) => (slot, Held { customer, ..*held }),
+            None => {
+                let (slot, is_first) = cache.take_slot().ok_or(PortError::Busy { retry_after: FULL_AGAIN })?;
+                let draw = u32::from_le_bytes(std::array::from_fn(|i| drawn[32 + i]));
+                let secret = Secret(std::array::from_fn(|i| drawn[i]));
+                (slot, Held { tenant, conversation, customer, draw, is_first, made_ms: now, secret, shared: None })
+            }
+        };
+        cache.set(slot, Some(held));
+        self.table.is_dirty.store(true, Ordering::Release);
+        usable(&cache).ok_or(UNREADABLE)
     }
 
-    /// Makes every key durable that was drawn before the call. Blocks for one sync when there is one, else O(1).
+    /// Makes every key durable that was drawn before the call. Blocks for the disk when there is one, else O(1).
     ///
     /// # Errors
     /// Of the disk; no new key is given any more then.
     pub fn settle(&self) -> io::Result<()> {
-        if self.inner.shared.is_some() && self.inner.has_failed.load(Ordering::Acquire) {
-            return Err(io::Error::other("an earlier write of keys failed; restart the node"));
+        if self.inner.shared.is_some() {
+            // A cluster's keys are durable before they are used.
+            return self.table.check_writable();
         }
-        if !self.inner.is_dirty.load(Ordering::Acquire) {
+        if !self.table.is_dirty.load(Ordering::Acquire) {
             return Ok(());
         }
-        let mut files = self.inner.files.lock();
-        let slots: Vec<_> = {
-            let dirty = std::mem::take(&mut self.inner.book.write().dirty);
-            let book = self.inner.book.read();
-            dirty.into_iter().filter_map(|slot| Some((slot, *book.held(slot)?))).collect()
-        };
-        // Encrypted here, so that nobody waits for it who wants a key.
-        let slots: Vec<_> = slots.iter().map(|(slot, held)| (*slot, slots::encode(held, *slot, &self.inner.wrap))).collect();
-        self.write(&mut **files, &slots)?;
-        // Only now: whoever asks meanwhile waits for this writing, and after one that failed everybody hears so.
-        let book = self.inner.book.write();
-        self.inner.is_dirty.store(!book.dirty.is_empty(), Ordering::Release);
-        Ok(())
-    }
-
-    fn write(&self, files: &mut dyn Slots, slots: &[(u32, [u8; BYTES])]) -> io::Result<()> {
-        if self.inner.has_failed.load(Ordering::Acquire) {
-            return Err(io::Error::other("an earlier write of keys failed; restart the node"));
-        }
-        files.write(slots).inspect_err(|error| {
-            self.inner.has_failed.store(true, Ordering::Release);
-            tracing::error!(%error, "keys cannot be written: new customers are refused until the node is restarted");
-        })
+        self.table.wait_for_index();
+        self.table.write(&mut self.table.writer.lock())
     }
 
     /// Destroys the keys of somebody. What was sealed under them can never be read again, wherever it lies; who writes after it has a new
-    /// key. Returns once it is durable, with the conversations. O(keys). Blocking.
+    /// key. Returns once it is durable, with the conversations. Blocking.
     ///
     /// # Errors
     /// [`EraseError`].
     pub fn erase(&self, tenant: TenantId, whom: Whom) -> Result<Vec<ConversationId>, EraseError> {
-        let threads = self.threads_of(tenant, whom);
+        let threads = self.try_threads_of(tenant, whom).map_err(EraseError::Disk)?;
         if threads.is_empty() {
             return Err(EraseError::Unknown);
         }
-        self.destroy(|_, held| held.tenant == tenant && (held.conversation.is_none() || threads.contains(&held.conversation)))?;
+        self.destroy(tenant, &[&threads[..], &[ConversationId::NONE]].concat(), false).map_err(EraseError::Disk)?;
+        // The index should not keep the customer's id either. If this fails, its next update removes it.
+        let _updated = self.table.update_index(1);
         Ok(threads)
     }
 
-    /// Tenants that have keys, in order. O(keys).
+    /// Tenants that have keys, in order. Blocking.
     #[must_use]
     pub fn tenants(&self) -> Vec<TenantId> {
-        let all: BTreeSet<_> = self.inner.book.read().slots.iter().flatten().map(|held| held.tenant).collect();
-        all.into_iter().collect()
+        let list = || {
+            self.table.update_index(1)?;
+            let mut tenants = Vec::new();
+            while let Some(next) = self.table.index.tenant_after(tenants.last().copied())? {
+                tenants.push(next);
+            }
+            Ok(tenants)
+        };
+        self.table.repairing(list).unwrap_or_default()
     }
 
-    /// The conversations that [`Self::erase`] would end, in no order.
+    /// The conversations that [`Self::erase`] would end, in no order; none if the disk cannot be read. Blocking.
     #[must_use]
     pub fn threads_of(&self, tenant: TenantId, whom: Whom) -> Vec<ConversationId> {
-        let book = self.inner.book.read();
-        let customer = match whom {
-            Whom::Customer(customer) => customer,
-            Whom::Conversation(conversation) => {
-                let held = book.threads.get(&(tenant, conversation)).and_then(|slot| book.held(*slot));
-                match held.filter(|held| !held.conversation.is_none()) {
-                    None => return Vec::new(),
-                    Some(held) if held.customer.is_none() => return vec![conversation],
-                    Some(held) => held.customer,
-                }
-            }
-        };
-        let is_his = |held: &&Held| held.tenant == tenant && held.customer == customer && !customer.is_none();
-        book.slots.iter().flatten().filter(is_his).map(|held| held.conversation).collect()
+        self.try_threads_of(tenant, whom).unwrap_or_default()
     }
 
-    fn destroy(&self, is_gone: impl Fn(&Book, &Held) -> bool) -> Result<Vec<ConversationId>, EraseError> {
-        // Whoever writes slots has written them by now, and the next one takes from the book what is left.
-        let mut files = self.inner.files.lock();
-        let (mut gone, mut threads) = (Vec::new(), Vec::new());
-        {
-            let mut book = self.inner.book.write();
-            for slot in 0..book.slots.len() as u32 {
-                if let Some(held) = book.held(slot).filter(|held| is_gone(&book, held)).copied() {
-                    let thread = (held.tenant, held.conversation);
-                    book.slots[slot as usize] = None;
-                    book.threads.remove(&thread);
-                    book.in_use.get_mut().remove(&thread);
-                    book.destroyed.insert(slot);
-                    gone.push(slot);
-                    threads.push(thread);
+    /// As [`Self::threads_of`], where a failed read must not pass for an unknown customer.
+    ///
+    /// # Errors
+    /// Of the disk.
+    pub fn try_threads_of(&self, tenant: TenantId, whom: Whom) -> io::Result<Vec<ConversationId>> {
+        self.table.repairing(|| {
+            let customer = match whom {
+                Whom::Customer(customer) => customer,
+                Whom::Conversation(conversation) => {
+                    let by = By::Conversation(tenant, conversation);
+                    match self.table.find(by)?.held(by).filter(|_| !conversation.is_none()) {
+                        None => return Ok(Vec::new()),
+                        Some((_, held)) if held.customer.is_none() => return Ok(vec![conversation]),
+                        Some((_, held)) => held.customer,
+                    }
                 }
-            }
-        }
-        self.report_destroyed(threads.clone());
-        let records: Vec<_> = gone.iter().map(|slot| (*slot, slots::DESTROYED)).collect();
-        self.write(&mut **files, &records).map_err(EraseError::Disk)?;
-        self.inner.book.write().free.extend(&gone);
-        Ok(threads.into_iter().map(|thread| thread.1).collect())
+            };
+            Ok(self.table.of_customer(tenant, customer)?.iter().map(|held| held.conversation).collect())
+        })
+    }
+
+    /// Destroys the keys of conversations, and returns those that had one.
+    fn destroy(&self, tenant: TenantId, conversations: &[ConversationId], spares_used: bool) -> io::Result<Vec<ConversationId>> {
+        let mut destroyed = Vec::new();
+        self.table.wait_for_index();
+        self.table.repairing(|| {
+            let mut writer = self.table.writer.lock();
+            let (now, mut gone) = ((self.inner.clock)(), Vec::new());
+            let looked_up = conversations.iter().try_for_each(|conversation| {
+                for slot in self.table.slots_of(tenant, *conversation)? {
+                    let mut cache = self.table.find_mut(By::Slot(slot))?;
+                    let is_its = |(_, held)| By::Conversation(tenant, *conversation).matches(held);
+                    if cache.held(By::Slot(slot)).is_some_and(is_its) && !(spares_used && cache.is_in_use(slot, now)) {
+                        cache.set(slot, None);
+                        gone.push((slot, *conversation));
+                    }
+                }
+                Ok(())
+            });
+            // Also after a failed lookup: what is gone from memory must go from the disk.
+            self.report_destroyed(gone.iter().map(|(_, conversation)| (tenant, *conversation)).collect());
+            self.table.write(&mut writer)?;
+            self.table.cache.write().free.extend(gone.iter().map(|(slot, _)| (*slot, false)));
+            destroyed.extend(gone.iter().map(|(_, conversation)| *conversation));
+            looked_up
+        })?;
+        destroyed.dedup();
+        Ok(destroyed)
     }
 
     fn unseal(&self, bytes: &[u8]) -> Unsealed {
@@ -424,22 +357,22 @@ impl Keys {
     }
 
     fn secret(&self, key: KeyId) -> Result<Secret, Unsealed> {
-        let book = self.inner.book.read();
         if self.inner.shared.is_some() {
-            return book.shared_secret(key);
+            return self.shared_secret(key);
         }
-        let slot = key.slot & SLOTS;
-        match book.held(slot) {
-            _ if key.slot & !SLOTS != self.inner.mark || book.broken.contains(&slot) => Err(Unsealed::Broken),
-            Some(held) if held.draw == key.draw => Ok(held.secret),
-            Some(held) if !held.is_first => Err(Unsealed::Erased),
-            None if book.destroyed.contains(&slot) => Err(Unsealed::Erased),
+        let by = By::Slot(key.slot ^ self.inner.mark);
+        let cache = self.table.find(by).map_err(|_| Unsealed::Broken)?;
+        match cache.get(by).map(|(_, entry)| &entry.held) {
+            Some(Some(held)) if held.draw == key.draw => Ok(held.secret),
+            Some(Some(held)) if !held.is_first => Err(Unsealed::Erased),
+            Some(None) => Err(Unsealed::Erased),
             // Nothing was erased in this slot: the key file is older than the text.
             _ => Err(Unsealed::Broken),
         }
     }
 
     /// A text as it was given; nothing when its key is destroyed or it cannot be opened. One that was never sealed stays as it is.
+    /// Reads the disk unless the key was used recently.
     #[must_use]
     pub fn text(&self, body: &[u8]) -> Option<Vec<u8>> {
         match body.first() {
@@ -667,7 +600,7 @@ impl Sealer for Keys {
             .known
             .extend(claims.iter().map(|(tenant, claim, conversation)| ((*tenant, *claim), *conversation)));
         // Converts key files of the first format; a failure is logged there.
-        let _converted = self.write(&mut **self.inner.files.lock(), &[]);
+        let _converted = self.table.write(&mut self.table.writer.lock());
     }
 }
 

@@ -5,10 +5,12 @@
 //! only under a key of which he knows in his own term that a majority has it on the disk (`settled`). A grave holds a base and no key. It
 //! refuses to know other nodes: `tidegate_cluster` asks them.
 
+use super::cache::By;
 use super::expiry::{INPUT_HOLD_MS, UPLOAD_HOLD_MS};
 use super::form::{KeyId, Sealed, Secret};
-use super::slots::{self, Held};
-use super::{Book, Clock, FULL_AGAIN, Found, KEYS_MAX, Keys, KeysError, NAME_MARK, Unsealed};
+use super::slots::Held;
+use super::table::Limits;
+use super::{Clock, FULL_AGAIN, Found, Keys, KeysError, NAME_MARK, UNREADABLE, Unsealed};
 use crate::replicated::{Name, Object, Shelf, Version};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
@@ -37,23 +39,14 @@ const LOST_MAX: usize = 1 << 16;
 pub(in crate::keys) struct Mark {
     pub base: u64,
     pub version: Version,
-    /// The term in which this node, leading, saw it on a majority; 0 for none. In memory only.
-    pub settled: u64,
 }
 
 impl Mark {
-    fn is_settled(&self, term: u64) -> bool {
-        self.settled == term && term > 0
-    }
-
     /// How texts name it.
     fn key(&self) -> KeyId {
         KeyId::of(self.base << GENERATION_BITS | u64::from(self.version.generation))
     }
 }
-
-/// Slots that are looked through under one lock.
-const SCANNED: usize = 8_192;
 
 type Lead = Box<dyn Fn() -> u64 + Send + Sync>;
 
@@ -86,16 +79,23 @@ pub(crate) fn name(tenant: TenantId, conversation: ConversationId) -> Name {
     Name { tenant, of: conversation.0 }
 }
 
+fn by_name(name: &Name) -> By {
+    By::Conversation(name.tenant, ConversationId(name.of))
+}
+
 impl Held {
+    pub(super) fn name(&self) -> Name {
+        name(self.tenant, self.conversation)
+    }
+
     pub(super) fn is_grave(&self) -> bool {
         self.shared.is_some_and(|mark| mark.version.is_grave)
     }
 
-    fn object(&self) -> Option<Object> {
+    pub(super) fn object(&self) -> Option<Object> {
         let mark = self.shared?;
         let body = [&mark.base.to_le_bytes()[..], &self.made_ms.to_le_bytes(), &self.secret.0].concat();
-        let name = name(self.tenant, self.conversation);
-        Some(Object { name, owner: self.customer.0, version: mark.version, body })
+        Some(Object { name: self.name(), owner: self.customer.0, version: mark.version, body })
     }
 
     /// Nothing for what is no key.
@@ -113,42 +113,8 @@ impl Held {
             is_first: false,
             made_ms: long(8),
             secret: Secret(secret),
-            shared: Some(Mark { base, version: object.version, settled: 0 }),
+            shared: Some(Mark { base, version: object.version }),
         })
-    }
-}
-
-impl Book {
-    /// A key stands in a slot from now on.
-    pub(in crate::keys) fn note(&mut self, slot: u32, held: &Held) {
-        if let Some(mark) = &held.shared {
-            self.bases.insert(mark.base, slot);
-            self.digests.turn(&name(held.tenant, held.conversation), &mark.version);
-        }
-    }
-
-    fn forget(&mut self, held: &Held) {
-        if let Some(mark) = &held.shared {
-            self.bases.remove(&mark.base);
-            self.digests.turn(&name(held.tenant, held.conversation), &mark.version);
-        }
-    }
-
-    pub(in crate::keys) fn shared_secret(&self, key: KeyId) -> Result<Secret, Unsealed> {
-        let (base, generation) = (key.number() >> GENERATION_BITS, key.number() as u32 % GENERATIONS);
-        let held = self.bases.get(&base).and_then(|slot| self.held(*slot));
-        let Some((held, mark)) = held.and_then(|held| Some((held, held.shared?))) else { return Err(Unsealed::Elsewhere) };
-        match generation.cmp(&mark.version.generation) {
-            std::cmp::Ordering::Equal if !held.is_grave() => Ok(held.secret),
-            // Sealed under a key that was drawn behind the one that is here.
-            std::cmp::Ordering::Greater => Err(Unsealed::Elsewhere),
-            _ => Err(Unsealed::Erased),
-        }
-    }
-
-    fn named(&self, name: &Name) -> Option<(u32, &Held)> {
-        let slot = *self.threads.get(&(name.tenant, ConversationId(name.of)))?;
-        Some((slot, self.held(slot)?))
     }
 }
 
@@ -158,7 +124,7 @@ impl Keys {
     /// # Errors
     /// As [`Keys::open`].
     pub fn open_shared<D: Disk>(disk: D, clock: Clock) -> Result<(Self, Found), KeysError> {
-        Self::open_as(disk, clock, KEYS_MAX, Some(Shared::default()))
+        Self::open_as(disk, clock, Limits::default(), Some(Shared::default()))
     }
 
     pub(in crate::keys) fn settled_key(
@@ -167,24 +133,37 @@ impl Keys {
         tenant: TenantId,
         conversation: ConversationId,
     ) -> Result<(KeyId, Secret), PortError> {
-        let term = shared.term();
-        let book = self.inner.book.read();
-        let held = book.named(&name(tenant, conversation)).map(|(_, held)| held).filter(|held| !held.is_grave());
-        let mark = held.and_then(|held| held.shared).filter(|mark| mark.is_settled(term));
         // Whoever asks again has it settled first.
-        let (Some(held), Some(mark)) = (held, mark) else { return Err(PortError::AskAgain { leader: None }) };
-        book.hold(held, (self.inner.clock)().saturating_add(INPUT_HOLD_MS));
-        Ok((mark.key(), held.secret))
+        self.live_key(By::Conversation(tenant, conversation), Some(shared.term()), INPUT_HOLD_MS)
     }
 
     /// The key of a thread for what lies in a file of its own: any that lives here. Whoever asks was lent it just before, so a majority has it.
     pub(in crate::keys) fn lent_key(&self, tenant: TenantId, conversation: ConversationId) -> Result<(KeyId, Secret), PortError> {
-        let book = self.inner.book.read();
-        let held = book.named(&name(tenant, conversation)).map(|(_, held)| held).filter(|held| !held.is_grave());
-        held.inspect(|held| book.hold(held, (self.inner.clock)().saturating_add(UPLOAD_HOLD_MS)));
-        let living = held.and_then(|held| Some((held.shared?, held.secret)));
-        let (mark, secret) = living.ok_or(PortError::AskAgain { leader: None })?;
-        Ok((mark.key(), secret))
+        self.live_key(By::Conversation(tenant, conversation), None, UPLOAD_HOLD_MS)
+    }
+
+    fn live_key(&self, by: By, settled_in: Option<u64>, hold_ms: u64) -> Result<(KeyId, Secret), PortError> {
+        let until_ms = (self.inner.clock)().saturating_add(hold_ms);
+        let cache = self.table.find(by).map_err(|_| UNREADABLE)?;
+        let live =
+            cache.held(by).filter(|(slot, held)| !held.is_grave() && settled_in.is_none_or(|term| cache.is_settled(*slot, term)));
+        let Some((slot, Held { shared: Some(mark), secret, .. })) = live else { return Err(PortError::AskAgain { leader: None }) };
+        cache.use_until(slot, until_ms);
+        Ok((mark.key(), *secret))
+    }
+
+    pub(in crate::keys) fn shared_secret(&self, key: KeyId) -> Result<Secret, Unsealed> {
+        let (by, generation) = (By::Base(key.number() >> GENERATION_BITS), key.number() as u32 % GENERATIONS);
+        let cache = self.table.find(by).map_err(|_| Unsealed::Elsewhere)?;
+        let Some((held, mark)) = cache.held(by).and_then(|(_, held)| Some((held, held.shared?))) else {
+            return Err(Unsealed::Elsewhere);
+        };
+        match generation.cmp(&mark.version.generation) {
+            std::cmp::Ordering::Equal if !held.is_grave() => Ok(held.secret),
+            // Sealed under a key that was drawn behind the one that is here.
+            std::cmp::Ordering::Greater => Err(Unsealed::Elsewhere),
+            _ => Err(Unsealed::Erased),
+        }
     }
 
     pub(in crate::keys) fn is_elsewhere(
@@ -202,18 +181,6 @@ impl Keys {
         // Until this node has heard what it missed, others know better who is erased.
         let is_answered_here = is_known && shared.is_current.load(Ordering::Acquire) || shared.lost.lock().contains(&thread);
         !is_answered_here
-    }
-
-    fn objects(&self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Object> {
-        let (mut found, mut from) = (Vec::new(), 0);
-        loop {
-            // A part at a time: whoever seals waits for this lock.
-            let book = self.inner.book.read();
-            let Some(part) = book.slots.get(from..).filter(|rest| !rest.is_empty()) else { return found };
-            let part = &part[..part.len().min(SCANNED)];
-            found.extend(part.iter().flatten().filter(|held| is_wanted(held)).filter_map(Held::object));
-            from += part.len();
-        }
     }
 }
 
@@ -256,12 +223,12 @@ impl Keys {
         let shared = self.inner.shared.as_ref()?;
         let need = Need { name: name(tenant, conversation), customer };
         let term = shared.term();
-        let is_settled = |held: &Held| {
-            let is_known = customer.is_none() || held.customer == customer;
-            is_known && !held.is_grave() && held.shared.is_some_and(|mark| mark.is_settled(term))
+        let by = by_name(&need.name);
+        let Ok(cache) = self.table.find(by) else { return Some(need) };
+        let is_settled = |(slot, held): (u32, &Held)| {
+            (customer.is_none() || held.customer == customer) && !held.is_grave() && cache.is_settled(slot, term)
         };
-        let book = self.inner.book.read();
-        (!book.named(&need.name).is_some_and(|(_, held)| is_settled(held))).then_some(need)
+        (!cache.held(by).is_some_and(is_settled)).then_some(need)
     }
 
     /// What a thread's object must be for a need, from the newest that a majority has. It is written anew in each term, used before or not:
@@ -274,8 +241,9 @@ impl Keys {
             let owner = if need.customer.is_none() { there.owner } else { need.customer.0 };
             return Ok(Object { owner, version: there.version.next(term), ..there.clone() });
         }
-        let book = self.inner.book.read();
-        let has_room = book.named(&need.name).is_some() || !book.free.is_empty() || book.slots.len() < book.limit as usize;
+        let is_here = |by| self.table.find(by).map(|cache| cache.held(by).is_some()).map_err(|_| UNREADABLE);
+        let has_room = self.table.cache.read().has_room();
+        let has_room = has_room || is_here(by_name(&need.name))?;
         let generation = newest.map_or(0, |grave| grave.version.generation) + 1;
         if !has_room || generation >= GENERATIONS {
             return Err(PortError::Busy { retry_after: FULL_AGAIN });
@@ -285,7 +253,7 @@ impl Keys {
         let mut base = u64::from_le_bytes(std::array::from_fn(|i| drawn[i])) >> GENERATION_BITS;
         if let Some(held) = newest.and_then(Held::of).and_then(|held| held.shared) {
             base = held.base;
-        } else if book.bases.contains_key(&base) {
+        } else if is_here(By::Base(base))? {
             return Err(PortError::AskAgain { leader: None });
         }
         let made = (self.inner.clock)();
@@ -303,12 +271,14 @@ impl Keys {
 
     /// A majority has these objects, as this node saw while it leads in a term.
     pub fn settled<'a>(&self, objects: impl IntoIterator<Item = &'a Object>, term: u64) {
-        let mut book = self.inner.book.write();
         for object in objects {
-            let slot = book.named(&object.name).map(|(slot, _)| slot);
-            let held = slot.and_then(|slot| book.slots[slot as usize].as_mut());
-            if let Some(mark) = held.and_then(|held| held.shared.as_mut()).filter(|mark| mark.version == object.version) {
-                mark.settled = term;
+            let by = by_name(&object.name);
+            // A key that cannot be read stays unsettled.
+            let Ok(mut cache) = self.table.find_mut(by) else { continue };
+            if let Some((slot, _)) =
+                cache.held(by).filter(|(_, held)| held.shared.is_some_and(|mark| mark.version == object.version))
+            {
+                cache.settle(slot, term);
             }
         }
     }
@@ -317,17 +287,16 @@ impl Keys {
     /// until they are settled again.
     pub fn retire(&self, names: &[Name]) -> Vec<Name> {
         let now = (self.inner.clock)();
-        let mut book = self.inner.book.write();
-        let mut in_use = Vec::new();
-        for name in names {
-            let Some((slot, held)) = book.named(name) else { continue };
-            if book.is_in_use(held, now) {
-                in_use.push(*name);
-            } else if let Some(mark) = book.slots[slot as usize].as_mut().and_then(|held| held.shared.as_mut()) {
-                mark.settled = 0;
+        let is_in_use = |name: &&Name| {
+            let Ok(mut cache) = self.table.find_mut(by_name(name)) else { return true };
+            let Some((slot, _)) = cache.held(by_name(name)) else { return false };
+            let is_in_use = cache.is_in_use(slot, now);
+            if !is_in_use {
+                cache.unsettle(slot);
             }
-        }
-        in_use
+            is_in_use
+        };
+        names.iter().filter(is_in_use).copied().collect()
     }
 
     /// Every other node was asked for the key of a thread, and none has it.
@@ -344,65 +313,67 @@ impl Keys {
 
 impl Shelf for Keys {
     fn read(&self, names: &[Name]) -> Vec<Object> {
+        self.try_read(names).unwrap_or_default()
+    }
+
+    fn try_read(&self, names: &[Name]) -> io::Result<Vec<Object>> {
         // What somebody is writing is not durable yet.
-        let _written = self.inner.files.lock();
-        if self.inner.has_failed.load(Ordering::Acquire) {
-            return Vec::new();
-        }
-        let book = self.inner.book.read();
-        names.iter().filter_map(|name| book.named(name)?.1.object()).collect()
+        let _written = self.table.writer.lock();
+        self.table.check_writable()?;
+        let read = |by| self.table.find(by).map(|cache| cache.held(by).and_then(|(_, held)| held.object())).transpose();
+        names.iter().map(by_name).filter_map(read).collect()
     }
 
     fn owned(&self, tenant: TenantId, owner: u64) -> Vec<Object> {
-        self.objects(|held| held.tenant == tenant && held.customer.0 == owner && owner != 0)
+        self.try_owned(tenant, owner).unwrap_or_default()
+    }
+
+    fn try_owned(&self, tenant: TenantId, owner: u64) -> io::Result<Vec<Object>> {
+        let owned = self.table.of_customer(tenant, CustomerId(owner)).inspect_err(|error| self.table.read_failed(error))?;
+        Ok(owned.iter().filter_map(Held::object).collect())
     }
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
         let no_key = || io::Error::new(io::ErrorKind::InvalidData, "a replicated object is not a valid key");
         let new = objects.iter().map(|object| Held::of(object).ok_or_else(no_key)).collect::<io::Result<Vec<_>>>()?;
-        let mut files = self.inner.files.lock();
-        let (mut written, mut destroyed) = (Vec::new(), Vec::new());
-        let mut is_full = false;
-        {
-            let mut book = self.inner.book.write();
-            for (object, new) in objects.iter().zip(new) {
-                let old = book.named(&object.name).map(|(slot, held)| (slot, *held));
-                let slot = match &old {
-                    Some((_, held)) if held.shared.is_some_and(|mark| mark.version >= object.version) => continue,
-                    Some((slot, _)) => *slot,
-                    None => match book.place() {
-                        Some(slot) => slot,
-                        None => {
-                            is_full = true;
-                            continue;
-                        }
-                    },
-                };
-                if let Some((_, held)) = &old {
-                    book.forget(held);
-                    if !held.is_grave()
-                        && (new.is_grave() || held.shared.is_some_and(|mark| mark.version.generation < object.version.generation))
-                    {
-                        destroyed.push((held.tenant, held.conversation));
-                    }
+        self.table.wait_for_index();
+        let mut writer = self.table.writer.lock();
+        let (mut destroyed, mut result) = (Vec::new(), Ok(()));
+        for (object, new) in objects.iter().zip(new) {
+            let by = by_name(&object.name);
+            let mut cache = match self.table.find_mut(by) {
+                Ok(cache) => cache,
+                Err(error) => {
+                    result = Err(error);
+                    break;
                 }
-                book.note(slot, &new);
-                book.threads.insert((new.tenant, new.conversation), slot);
-                book.slots[slot as usize] = Some(new);
-                written.push((slot, slots::encode(&new, slot, &self.inner.wrap)));
+            };
+            let slot = match cache.held(by).and_then(|(slot, held)| Some((slot, held.shared?.version))) {
+                Some((_, old)) if old >= object.version => continue,
+                Some((slot, old)) => {
+                    if !old.is_grave && (object.version.is_grave || old.generation < object.version.generation) {
+                        destroyed.push((new.tenant, new.conversation));
+                    }
+                    Some(slot)
+                }
+                None => cache.take_slot().map(|(slot, _)| slot),
+            };
+            match slot {
+                Some(slot) => cache.set(slot, Some(new)),
+                None => result = Err(io::Error::new(io::ErrorKind::StorageFull, "the key store is full")),
             }
         }
         self.report_destroyed(destroyed);
         // Also when all of it was here already: whoever wrote that may have failed.
-        self.write(&mut **files, &written)?;
-        if is_full { Err(io::Error::new(io::ErrorKind::StorageFull, "the key store is full")) } else { Ok(()) }
+        self.table.write(&mut writer)?;
+        result
     }
 
     fn digests(&self) -> Vec<u64> {
-        self.inner.book.read().digests.all()
+        self.table.cache.read().digests.all()
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        self.objects(|held| wanted.binary_search(&crate::replicated::bucket_of(&name(held.tenant, held.conversation))).is_ok())
+        self.first_buckets(wanted, usize::MAX).map(|(_, objects)| objects).unwrap_or_default()
     }
 }

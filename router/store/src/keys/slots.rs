@@ -27,15 +27,15 @@ use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 pub const SLOT_BYTES: usize = 128;
 /// Slots of a file.
 pub const FILE_SLOTS: u32 = 8_192;
-const FILE_BYTES: u64 = FILE_SLOTS as u64 * SLOT_BYTES as u64;
+pub(super) const FILE_BYTES: u64 = FILE_SLOTS as u64 * SLOT_BYTES as u64;
 const WRAP: &str = "wrap.key";
 /// The wrap key of a directory whose creation has not finished.
 const NEW_WRAP: &str = "wrap.new";
 /// Follows the slots of a file. Only the file's length is read, so damage to these bytes changes nothing.
-const TRAILER: &[u8] = b"tidegate keys, format 2\n";
+pub(super) const TRAILER: &[u8] = b"tidegate keys, format 2\n";
 /// Follows the trailer in every file but the last.
-const CONTINUED: &[u8] = b"continued in the next file\n";
-const ZEROES: [u8; SLOT_BYTES] = [0; SLOT_BYTES];
+pub(super) const CONTINUED: &[u8] = b"continued in the next file\n";
+pub(super) const ZEROES: [u8; SLOT_BYTES] = [0; SLOT_BYTES];
 /// A slot that never held a key.
 const UNUSED: [u8; SLOT_BYTES] = filler(*b"[unused]");
 /// The record of an erasure: a slot whose key was destroyed on purpose.
@@ -80,8 +80,10 @@ pub(super) enum Slot {
     Unused,
     Destroyed,
     Key(Held),
-    /// None of these: damaged, or wrapped under another key.
+    /// Cut off or zeroed.
     Broken,
+    /// None of these: damaged, or wrapped under another key.
+    Garbled,
 }
 
 /// Why keys cannot be opened.
@@ -158,7 +160,7 @@ fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Option<Held> {
     let long = |at: usize| u64::from_le_bytes(std::array::from_fn(|i| bytes[at + i]));
     let shared = (bytes[0] == SHARED_VERSION).then(|| {
         let version = Version { generation: word(56), is_grave: bytes[1] != 0, term: long(64), revision: word(60) };
-        Mark { base: long(48), version, settled: 0 }
+        Mark { base: long(48), version }
     });
     let held = Held {
         tenant: TenantId(word(4)),
@@ -177,160 +179,89 @@ fn decode(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret) -> Option<Held> {
     (is_ours && wrap.unlock(nonce, &head[..length], &mut secret, tag)).then_some(Held { secret: Secret(secret), ..held })
 }
 
-/// Files of slots, as whoever writes them sees them.
-pub(super) trait Slots: Send {
-    /// Writes slots in their places; they are durable when this returns.
-    fn write(&mut self, slots: &[(u32, [u8; SLOT_BYTES])]) -> io::Result<()>;
-}
-
-struct Files<D: Disk> {
-    disk: D,
-    files: Vec<D::File>,
-    is_shared: bool,
-    /// Whether every file has the trailer that it should have.
-    is_marked: bool,
-}
-
-impl<D: Disk> Files<D> {
-    /// Adds a file of unused slots, durable before it has its name.
-    fn grow(&mut self) -> io::Result<()> {
-        match self.disk.remove(UNFINISHED) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
+impl Slot {
+    /// What the bytes of a slot hold, in a file of this length.
+    pub fn of(bytes: &[u8; SLOT_BYTES], slot: u32, wrap: &Secret, is_shared: bool, file_length: u64) -> Self {
+        match *bytes {
+            LOST => Self::Broken,
+            UNUSED => Self::Unused,
+            DESTROYED => Self::Destroyed,
+            ZEROES if is_shared => Self::Unused,
+            ZEROES if file_length > FILE_BYTES => Self::Broken,
+            ZEROES => Self::Destroyed,
+            _ => decode(bytes, slot, wrap).map_or(Self::Garbled, Self::Key),
         }
-        let file = self.disk.create(UNFINISHED)?;
-        let slot = if self.is_shared { ZEROES } else { UNUSED };
-        file.write_all_at(&[&slot.repeat(FILE_SLOTS as usize), TRAILER].concat(), 0)?;
-        file.sync_data()?;
-        self.disk.rename(UNFINISHED, &name(self.files.len()))?;
-        self.disk.sync_dir()?;
-        self.files.push(file);
-        self.is_marked = false;
-        Ok(())
-    }
-
-    /// Gives each file its trailer, which also converts those of the first format. Every step may be cut and repeated.
-    fn mark(&mut self) -> io::Result<()> {
-        for (number, file) in self.files.iter().enumerate() {
-            let length = file.len()?;
-            if length <= FILE_BYTES {
-                let mut bytes = vec![0; FILE_BYTES as usize];
-                read_slots(file, &mut bytes)?;
-                let zeroed = bytes.as_chunks_mut().0.iter_mut().filter(|slot| !self.is_shared && **slot == ZEROES);
-                zeroed.for_each(|slot| *slot = DESTROYED);
-                file.write_all_at(&bytes, 0)?;
-                file.sync_data()?;
-            }
-            let trailer = [TRAILER, if number + 1 < self.files.len() { CONTINUED } else { b"" }].concat();
-            if length < FILE_BYTES + trailer.len() as u64 {
-                file.write_all_at(&trailer, FILE_BYTES)?;
-                file.sync_data()?;
-            }
-        }
-        self.is_marked = true;
-        Ok(())
     }
 }
 
 /// The name of a key file.
-pub(super) fn name(file: usize) -> String {
+pub(super) fn name(file: u32) -> String {
     format!("keys-{file:04}")
 }
 
-impl<D: Disk> Slots for Files<D> {
-    fn write(&mut self, slots: &[(u32, [u8; SLOT_BYTES])]) -> io::Result<()> {
-        while slots.iter().any(|(slot, _)| (slot / FILE_SLOTS) as usize >= self.files.len()) {
-            self.grow()?;
-        }
-        // No key goes into a file before the one in front of it says that it exists.
-        if !self.is_marked {
-            self.mark()?;
-        }
-        let mut touched = vec![false; self.files.len()];
-        for (slot, bytes) in slots {
-            let file = (slot / FILE_SLOTS) as usize;
-            self.files[file].write_all_at(bytes, u64::from(slot % FILE_SLOTS) * SLOT_BYTES as u64)?;
-            touched[file] = true;
-        }
-        let touched = self.files.iter().zip(touched).filter(|(_, touched)| *touched);
-        touched.map(|(file, _)| file).try_for_each(DiskFile::sync_data)
+/// The number in a key file's name.
+fn number(name: &str) -> Option<u32> {
+    let number = name.strip_prefix("keys-")?.parse().ok()?;
+    (self::name(number) == name && number < KEYS_MAX / FILE_SLOTS).then_some(number)
+}
+
+/// Adds a file of unused slots, durable before it has its name.
+pub(super) fn add_file(disk: &impl Disk, number: u32, is_shared: bool) -> io::Result<()> {
+    match disk.remove(UNFINISHED) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let file = disk.create(UNFINISHED)?;
+    let slot = if is_shared { ZEROES } else { UNUSED };
+    file.write_all_at(&[&slot.repeat(FILE_SLOTS as usize), TRAILER].concat(), 0)?;
+    file.sync_data()?;
+    disk.rename(UNFINISHED, &name(number))?;
+    disk.sync_dir()
+}
+
+/// The wrap key of a directory. Makes what a new directory needs; an existing one is not changed.
+pub(super) fn open_wrap(disk: &impl Disk, is_shared: bool) -> Result<Secret, KeysError> {
+    let names = disk.list()?;
+    let is_new = !names.iter().any(|name| number(name).is_some()) || names.iter().any(|name| name == NEW_WRAP);
+    match read_wrap(disk)? {
+        Some(wrap) => Ok(wrap),
+        None if is_new => create(disk, is_shared),
+        None => Err(KeysError::Wrap),
     }
 }
 
-/// What lies in a directory of keys.
-pub(super) struct Opened {
-    pub files: Box<dyn Slots>,
-    pub wrap: Secret,
-    pub slots: Vec<Slot>,
-}
-
-/// Opens a directory of keys, and makes what a new one needs; an existing one is not changed. O(keys).
-pub(super) fn open<D: Disk>(disk: D, is_shared: bool) -> Result<Opened, KeysError> {
-    let names = disk.list()?;
-    let mut files = Files { files: Vec::new(), disk, is_shared, is_marked: false };
-    let is_new = !names.iter().any(|name| number(name).is_some()) || names.iter().any(|name| name == NEW_WRAP);
-    let wrap = match read_wrap(&files.disk)? {
-        Some(wrap) => wrap,
-        None if is_new => create(&mut files)?,
-        None => return Err(KeysError::Wrap),
-    };
-    let mut slots = Vec::new();
-    files.files = read(&files.disk, &wrap, is_shared, |slot| slots.push(slot))?;
-    Ok(Opened { files: Box::new(files), wrap, slots })
-}
-
-/// The number in a key file's name.
-fn number(name: &str) -> Option<usize> {
-    let number = name.strip_prefix("keys-")?.parse().ok()?;
-    (self::name(number) == name && number < (KEYS_MAX / FILE_SLOTS) as usize).then_some(number)
-}
-
-/// Reads the slots of all key files in order, and returns the files.
-pub(super) fn read<D: Disk>(
-    disk: &D,
-    wrap: &Secret,
-    is_shared: bool,
-    mut each: impl FnMut(Slot),
-) -> Result<Vec<D::File>, KeysError> {
+/// The length of each key file. There is at least one, and none may be missing.
+pub(super) fn lengths(disk: &impl Disk) -> Result<Vec<u64>, KeysError> {
     let mut count = disk.list()?.iter().filter_map(|name| number(name)).max().unwrap_or(0) + 1;
-    let (mut files, mut bytes) = (Vec::new(), vec![0; FILE_BYTES as usize]);
-    let (mut keys, mut garbled) = (0_u64, 0);
-    while files.len() < count {
-        let file = disk.open(&name(files.len())).map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => KeysError::Missing { file: name(files.len()) },
+    let mut lengths = Vec::new();
+    while lengths.len() < count as usize {
+        let number = lengths.len() as u32;
+        let file = disk.open(&name(number)).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => KeysError::Missing { file: name(number) },
             _ => error.into(),
         })?;
         let length = file.len()?;
         if length > FILE_BYTES + TRAILER.len() as u64 {
-            count = count.max(files.len() + 2);
+            count = count.max(number + 2);
         }
-        read_slots(&file, &mut bytes)?;
-        for (at, bytes) in (files.len() as u32 * FILE_SLOTS..).zip(bytes.as_chunks().0) {
-            each(match *bytes {
-                LOST => Slot::Broken,
-                UNUSED => Slot::Unused,
-                DESTROYED => Slot::Destroyed,
-                ZEROES if is_shared => Slot::Unused,
-                ZEROES if length > FILE_BYTES => Slot::Broken,
-                ZEROES => Slot::Destroyed,
-                _ => {
-                    let held = decode(bytes, at, wrap);
-                    *(if held.is_some() { &mut keys } else { &mut garbled }) += 1;
-                    held.map_or(Slot::Broken, Slot::Key)
-                }
-            });
-        }
-        files.push(file);
+        lengths.push(length);
     }
-    if garbled > 0 && keys == 0 {
-        return Err(KeysError::OtherWrap { keys: garbled });
-    }
-    Ok(files)
+    Ok(lengths)
 }
 
-/// Reads a file's slots. One that is shorter was cut: the slots that it lacks are lost, and stay so.
-fn read_slots(file: &impl DiskFile, bytes: &mut [u8]) -> io::Result<()> {
-    let read = file.read_full_at(bytes, 0)?;
+/// Reads every slot of a key file.
+pub(super) fn read_file(file: &dyn DiskFile, number: u32, wrap: &Secret, is_shared: bool) -> io::Result<Vec<Slot>> {
+    let (length, mut bytes) = (file.len()?, vec![0; FILE_BYTES as usize]);
+    read_bytes(file, &mut bytes, 0)?;
+    Ok((number * FILE_SLOTS..)
+        .zip(bytes.as_chunks().0)
+        .map(|(slot, bytes)| Slot::of(bytes, slot, wrap, is_shared, length))
+        .collect())
+}
+
+/// Reads whole slots. A file that is shorter was cut: the slots that it lacks are lost, and stay so.
+pub(super) fn read_bytes(file: &dyn DiskFile, bytes: &mut [u8], offset: u64) -> io::Result<()> {
+    let read = file.read_full_at(bytes, offset)?;
     bytes[read - read % SLOT_BYTES..].fill(LOST[0]);
     Ok(())
 }
@@ -349,20 +280,20 @@ pub(super) fn read_wrap(disk: &impl Disk) -> Result<Option<Secret>, KeysError> {
 }
 
 /// Makes a new directory's files. The wrap key gets its name last, so it never exists without the first key file.
-fn create<D: Disk>(files: &mut Files<D>) -> Result<Secret, KeysError> {
+fn create(disk: &impl Disk, is_shared: bool) -> Result<Secret, KeysError> {
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(|_| KeysError::Entropy)?;
-    let file = match files.disk.open(NEW_WRAP) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => files.disk.create(NEW_WRAP)?,
+    let file = match disk.open(NEW_WRAP) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => disk.create(NEW_WRAP)?,
         file => file?,
     };
     file.write_all_at(&[&secret, &blake3::hash(&secret).as_bytes()[..16]].concat(), 0)?;
     file.sync_data()?;
-    files.disk.sync_dir()?;
-    if !files.disk.list()?.contains(&name(0)) {
-        files.grow()?;
+    disk.sync_dir()?;
+    if !disk.list()?.contains(&name(0)) {
+        add_file(disk, 0, is_shared)?;
     }
-    files.disk.rename(NEW_WRAP, WRAP)?;
-    files.disk.sync_dir()?;
+    disk.rename(NEW_WRAP, WRAP)?;
+    disk.sync_dir()?;
     Ok(Secret(secret))
 }
