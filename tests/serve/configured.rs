@@ -47,6 +47,11 @@ impl Site {
         fs::write(self.path(name), text.replacen(from, to, 1)).expect("written");
     }
 
+    /// Lets a start add at most a day to log time, so that a recording is the same however old it is.
+    pub fn ignore_downtime(&self) {
+        self.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = \"data\"\nmax_downtime_days = 1");
+    }
+
     /// Cuts the configuration from one text up to another.
     pub fn remove_between(&self, from: &str, to: &str) {
         let text = self.read("tidegate.toml");

@@ -113,6 +113,7 @@ async fn record(archive: &Path) {
 async fn read_back(archive: &Path) {
     let site = site();
     tar("-xzf", archive, &site);
+    site.ignore_downtime();
     let node = site.start();
     assert_eq!(are_on(&node), [true, true]);
     let contacts = get(&node, "/v1/tenants/1/contacts");

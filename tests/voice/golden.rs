@@ -36,6 +36,7 @@ fn record(archive: &Path) {
 fn read_back(archive: &Path) {
     let site = configured();
     tar("-xzf", archive, &site);
+    site.ignore_downtime();
     let centre = Centre::of(site);
     let [cut, message] = <[String; 2]>::try_from(centre.conversations()).expect("two calls");
     let start = ["started +15550123\nWei", "began", "queued"];

@@ -24,6 +24,12 @@ pub trait ClockSource: Send + Sync + 'static {
 
     /// Milliseconds since the Unix epoch, as the node's wall clock believes. Read once, at the start.
     fn wall_ms(&self) -> u64;
+
+    /// The longest downtime that the wall clock is believed about. A start takes such a gap whole, even past
+    /// [`ClockLimits::gap_max`]; a longer one is more likely a wrong clock.
+    fn believed_gap(&self) -> Millis {
+        Millis(0)
+    }
 }
 
 /// The operating system's clocks.
@@ -131,7 +137,7 @@ impl State {
         let last_ms = last.map_or(target, |t| t.0);
         // A wall clock that stands before the log's own time moves nothing: log time goes on from where it was.
         let behind = target.saturating_sub(last_ms);
-        let gap = behind.min(limits.gap_max.0);
+        let gap = if behind <= source.believed_gap().0 { behind } else { behind.min(limits.gap_max.0) };
         let state = Self {
             read_ns: source.monotonic_ns(),
             rest_ns: 0,

@@ -43,6 +43,8 @@ pub struct Checked {
     pub retain: Retain,
     /// Memory written ahead at the start, in bytes.
     pub prefault_bytes: u64,
+    /// The longest downtime that the wall clock is believed about.
+    pub max_downtime: Millis,
     /// Connection limits and timeouts.
     pub http: super::HttpSettings,
     /// Admission control.
@@ -147,6 +149,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         faults.add(&Field::key("retain_gib"), "retain_gib", problem);
     }
     let ranges = [
+        (Field::key("max_downtime_days"), file.max_downtime_days, 1, 36_500, "days"),
         (Field::key("prefault_mib"), file.prefault_mib, 0, 1 << 20, "MiB"),
         (Field::key("events").then("retain_mib"), file.events.retain_mib, 64, 1 << 20, "MiB"),
         (Field::key("events").then("retain_days"), file.events.retain_days, 1, 3_650, "days"),
@@ -194,6 +197,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         data_dir: base.join(file.data_dir),
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),
         retain: if file.retain_gib == 0 { Retain::All } else { Retain::Bytes(file.retain_gib.saturating_mul(1 << 30)) },
+        max_downtime: Millis(file.max_downtime_days.saturating_mul(86_400_000)),
         prefault_bytes: file.prefault_mib.saturating_mul(1 << 20),
         http: super::http::read_http(file.http, faults),
         events: file.events,

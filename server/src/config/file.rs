@@ -36,6 +36,11 @@ pub struct File {
     #[serde(default)]
     #[schemars(range(min = 0, max = 1048576))]
     pub prefault_mib: u64,
+    /// The longest downtime, in days, after which log time jumps to the system clock. A longer gap is taken for a wrong clock: log time
+    /// then advances by one day, and the node warns.
+    #[serde(default = "max_downtime_days")]
+    #[schemars(range(min = 1, max = 36500))]
+    pub max_downtime_days: u64,
     /// Connection limits and timeouts.
     #[serde(default)]
     pub http: super::HttpSettings,
@@ -108,6 +113,10 @@ const fn one_cell() -> u32 {
 
 const fn admission_weight() -> u32 {
     1
+}
+
+const fn max_downtime_days() -> u64 {
+    90
 }
 
 const fn retain_gib() -> u64 {

@@ -139,10 +139,12 @@ impl Builder {
             history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
-        if let Some(clock) = &self.clock {
-            parts.cells.iter_mut().for_each(|node| node.cell.source = clock.clone());
+        for cell in parts.cells.iter_mut().map(|node| &mut node.cell) {
+            let source = self.clock.as_ref().unwrap_or(&cell.source).clone();
+            cell.source = std::sync::Arc::new(super::clock::Believed(source, checked.max_downtime));
         }
         let mut server = Server::assemble(parts, dir).await?;
+        super::clock::warn_if_behind(&server.cells);
         server.api.mark_for_drills(checked.drills.iter().copied());
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();

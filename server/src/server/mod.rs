@@ -5,6 +5,7 @@
 
 mod apply;
 mod builder;
+mod clock;
 mod record;
 mod reload;
 

@@ -9,8 +9,13 @@ use std::path::Path;
 use std::process::Command;
 
 fn tar(centre: &Centre, mode: &str, archive: &Path, names: &[&str]) {
-    let status =
-        Command::new("tar").args(["--no-same-owner", mode]).arg(archive).arg("-C").arg(centre.site.path("")).args(names).status();
+    let status = Command::new("tar")
+        .args(["--no-same-owner", "--exclude=spare-*", mode])
+        .arg(archive)
+        .arg("-C")
+        .arg(centre.site.path(""))
+        .args(names)
+        .status();
     assert!(status.expect("it runs").success());
 }
 

@@ -64,6 +64,12 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
         ""
     );
 
+    // So long a gap is taken for a wrong clock, which must delete nothing.
+    let server = centre.start_at(&days(401)).await;
+    assert!(server.cells.first().cell().status().log_time_behind.0 > 338 * 86_400_000);
+    assert_eq!(texts(&get(&server.base(), "history/2")), ["a new secret", "Noted"]);
+    server.drain().await.expect("drained");
+    centre.site.edit("tidegate.toml", "segment_mib = 1", "segment_mib = 1\nmax_downtime_days = 400");
     let server = centre.start_at(&days(401)).await;
     until("the record to go", || (found(&server.base(), "") == [2]).then_some(()));
     ask(&server.base(), Site::ADMIN, "history/1").problem(404, "not-in-history");

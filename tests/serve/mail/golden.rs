@@ -38,6 +38,7 @@ async fn record(archive: &Path) {
 async fn read_back(archive: &Path) {
     let site = configured(&local(""));
     tar("-xzf", archive, &site);
+    site.ignore_downtime();
     let shop = Shop::of(site);
     let reply = Message::parse(shop.sent(1)[0].as_bytes()).expect("readable");
     assert!(reply.text.starts_with("今天发货"), "{}", reply.text);
