@@ -48,7 +48,8 @@ mod nightly {
     async fn visit(node: &NodeHandle, number: u64) {
         let (conversation, customer) = ids(number);
         for (event, act) in [(1, InboundAct::Message { body: TEXT }), (2, InboundAct::Leave)] {
-            let inbound = Inbound { account: AccountId(1), conversation, event: EventId(event), customer, known_n: 0, act };
+            let event = EventId(conversation.0 ^ event);
+            let inbound = Inbound { account: AccountId(1), conversation, event, customer, known_n: 0, act };
             let outcome = node.accept(TENANT, inbound).await;
             assert!(matches!(outcome, Ok(Outcome::Done { .. })), "customer {number} was refused: {outcome:?}");
         }

@@ -6,7 +6,7 @@ use crate::live::events::{api, stream};
 use crate::live::support::*;
 use crate::support::oracle::kept;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tidegate_core::SEM_VERSION;
@@ -15,7 +15,7 @@ use tidegate_model::ids::{EffectId, NodeId};
 use tidegate_model::input::{InboundAct, SeatAct};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::time::Millis;
-use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
+use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_router::cell::Retain;
 use tidegate_router::cluster::{ClusterConfig, Transport};
 use tidegate_router::events::{EventNo, EventsConfig};
@@ -33,6 +33,8 @@ pub struct Hub {
     cut: AtomicU64,
     /// Rings with every answer between two nodes.
     answered: Notify,
+    /// Whether nodes refuse the requests for stores that the first release does not know.
+    pub is_first_release: AtomicBool,
 }
 
 /// One node's end of it.
@@ -46,6 +48,10 @@ impl Wire for End {
         Box::pin(async move {
             if is_cut {
                 return Err(WireError::Unreachable);
+            }
+            // The first byte is the variant, and that release has eleven.
+            if hub.is_first_release.load(Ordering::SeqCst) && request.service == ServiceId::Blob && request.body[0] >= 11 {
+                return Err(WireError::Refused(Refused::Invalid("unknown variant".into())));
             }
             let answer = service.ok_or(WireError::Unreachable)?.serve(from, request);
             let answer = tokio::time::timeout(Duration::from_millis(deadline.0), answer).await;

@@ -19,6 +19,8 @@ use tidegate_model::name::mix;
 
 /// One byte for each key file: not zero while the file may be ahead of the index.
 pub(super) const PENDING: &str = "key-index.pending";
+/// [`PENDING`] grows in whole blocks of the file system.
+const BLOCK_BYTES: usize = 4_096;
 /// Key files that are kept open.
 const OPEN_MAX: usize = 16;
 
@@ -164,8 +166,11 @@ impl Files {
             }
             pending => pending?,
         };
-        let mut flags = vec![0; self.count() as usize];
-        pending.read_full_at(&mut flags, 0)?;
+        let mut flags = vec![0; (self.count() as usize + 1).next_multiple_of(BLOCK_BYTES)];
+        let read = pending.read_full_at(&mut flags, 0)?;
+        // Written ahead, so that setting a flag needs no room on a full disk.
+        pending.write_all_at(&flags[read..], read as u64)?;
+        flags.truncate(self.count() as usize);
         writer.flagged = (0..).zip(flags).filter(|(_, flag)| *flag != 0).map(|(file, _)| file).collect();
         writer.pending = Some(pending);
         Ok(())
