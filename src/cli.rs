@@ -3,6 +3,7 @@
 pub mod calibrate;
 mod cluster;
 mod help;
+mod history;
 pub mod intervals;
 pub mod plan;
 pub mod reading;
@@ -12,6 +13,7 @@ pub mod values;
 pub use calibrate::Calibrate;
 pub use cluster::{Asked, Cluster, Listed, Waits};
 pub use help::parse;
+pub use history::{DateOrTime, RunningNode};
 pub use intervals::{Convert, Intervals};
 pub use plan::Plan;
 pub use reading::{IntervalFile, TextEncoding};
@@ -30,6 +32,21 @@ pub struct Cli {
     pub lang: crate::say::Lang,
     #[command(subcommand)]
     pub command: Command,
+}
+
+impl Cli {
+    /// Finds the wrong use that clap cannot express.
+    fn checked(self) -> Result<Self, clap::Error> {
+        let problem = match &self.command {
+            Command::Forecast(args) => match (&args.node.at, args.read.from) {
+                (None, Some(reading::Origin::Start(_))) => "a date in --from needs --at",
+                (Some(_), Some(reading::Origin::Dialect(_))) => "with --at, --from takes a date",
+                _ => return Ok(self),
+            },
+            _ => return Ok(self),
+        };
+        Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, format!("{problem}\n")))
+    }
 }
 
 /// What to do.
@@ -65,9 +82,11 @@ pub enum Command {
     Backup(crate::commands::backup::Backup),
     /// Verify a backup and restore it into a new data directory.
     Restore(crate::commands::backup::Restore),
-    /// Check a stopped node's conversations against quality rules.
+    /// Report on a running node's queues, agents or channels for a range of dates.
+    Report(crate::commands::report::Report),
+    /// Check a node's conversations against quality rules.
     Review(Review),
-    /// Report service level, resolution and survey results from a stopped node's log.
+    /// Report service level, resolution and survey results from a node's history or log.
     Outcomes(crate::commands::outcomes::Outcomes),
     /// Check and test the FAQ that an AI agent answers from.
     #[command(subcommand)]
@@ -427,7 +446,16 @@ fn contact(text: &str) -> Result<tidegate_model::ContactId, String> {
 #[derive(Debug, Args)]
 pub struct Review {
     /// Data directory of a stopped node.
-    pub dir: PathBuf,
+    #[arg(required_unless_present = "at", conflicts_with_all = ["at", "token_file", "from", "to", "zone"])]
+    pub dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub node: RunningNode,
+    /// With --at: the first day, such as 2026-11-01, or an RFC 3339 time.
+    #[arg(long, value_name = "DATE")]
+    pub from: Option<DateOrTime>,
+    /// With --at: the time zone of --from and --to, such as Asia/Shanghai; defaults to UTC.
+    #[arg(long, allow_hyphen_values = true)]
+    pub zone: Option<tidegate_exchange::moment::Zone>,
     /// Quality rules (TOML); see examples/review/rules.toml.
     #[arg(long, value_name = "FILE")]
     pub rules: PathBuf,

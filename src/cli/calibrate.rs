@@ -1,15 +1,25 @@
 //! Arguments of `calibrate`.
 
 use super::reading::CallLog;
+use super::{DateOrTime, RunningNode};
 use clap::Args;
 use std::path::PathBuf;
 
 /// `tidegate calibrate`.
 #[derive(Debug, Args)]
+#[command(mut_arg("at", |at| at.conflicts_with_all(["format", "map", "columns", "sheet", "dates", "decimal", "encoding"])))]
 pub struct Calibrate {
     /// Contact records in time order: files, or data directories of stopped nodes.
-    #[arg(required = true)]
+    #[arg(required_unless_present = "at", conflicts_with_all = ["at", "token_file", "from", "to", "tenant"])]
     pub records: Vec<PathBuf>,
+    #[command(flatten)]
+    pub node: RunningNode,
+    /// With --at: the first day, such as 2026-11-01, or an RFC 3339 time.
+    #[arg(long, value_name = "DATE")]
+    pub from: Option<DateOrTime>,
+    /// With --at: tenant id; needed if there are several.
+    #[arg(long)]
+    pub tenant: Option<u32>,
     #[command(flatten)]
     pub log: CallLog,
     /// Interval length of the weekday profile, in minutes.

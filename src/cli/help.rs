@@ -16,7 +16,10 @@ const GROUPS: [(&str, &str, &[&str]); 3] = [
     (
         "operate",
         "Operate and investigate:",
-        &["cluster", "drill", "backup", "restore", "erase", "audit", "journal", "replay", "explain", "review", "outcomes"],
+        &[
+            "cluster", "drill", "backup", "restore", "erase", "audit", "journal", "replay", "explain", "report", "review",
+            "outcomes",
+        ],
     ),
     (
         "plan",
@@ -44,7 +47,7 @@ const GROUPS: [(&str, &str, &[&str]); 3] = [
 pub fn parse() -> Cli {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let lang = language(&arguments, std::env::var_os("TIDEGATE_LANG"));
-    let parsed = command(lang).try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    let parsed = command(lang).try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches)?.checked());
     parsed.unwrap_or_else(|error| {
         if lang == Lang::En || !error.use_stderr() {
             error.exit();

@@ -1,9 +1,11 @@
 //! How a table is read: the options that every command shares which takes an interval file, a call log or another table.
 
+use super::DateOrTime;
 use crate::failure::Failure;
 use clap::Args;
 use clap::builder::{PossibleValue, TypedValueParser};
 use std::ffi::OsStr;
+use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{Encoding, Reading};
 use tidegate_exchange::moment::Hour;
 use tidegate_exchange::table::{Charset, DateOrder, Decimal, Options};
@@ -62,8 +64,8 @@ impl TableFile {
 pub struct IntervalFile {
     /// Input dialect: generic, genesys, calabrio, iex, connect, connect-history or forecast; detected from the first row by
     /// default.
-    #[arg(long, value_name = "DIALECT")]
-    pub from: Option<tidegate_exchange::dialect::Dialect>,
+    #[arg(long, value_name = "DIALECT", value_parser = dialect)]
+    pub from: Option<Origin>,
     /// Time zone of local times, such as Asia/Shanghai, Europe/Berlin or +08:00.
     #[arg(long, allow_hyphen_values = true)]
     pub zone: Option<tidegate_exchange::moment::Zone>,
@@ -89,11 +91,28 @@ pub struct IntervalFile {
     pub faults: usize,
 }
 
+/// The value of `--from`.
+#[derive(Clone, Copy, Debug)]
+pub enum Origin {
+    /// The dialect of a file.
+    Dialect(Dialect),
+    /// The start of a range of a running node's history; only `forecast` takes one.
+    Start(DateOrTime),
+}
+
+fn dialect(text: &str) -> Result<Origin, String> {
+    text.parse::<Dialect>().map(Origin::Dialect).map_err(|error| error.to_string())
+}
+
+pub fn dialect_or_date(text: &str) -> Result<Origin, String> {
+    if text.starts_with(|first: char| first.is_ascii_digit()) { Ok(Origin::Start(text.parse()?)) } else { dialect(text) }
+}
+
 impl IntervalFile {
     /// The same for the reader of intervals.
     pub fn reading(&self) -> Reading {
         Reading {
-            dialect: self.from,
+            dialect: if let Some(Origin::Dialect(dialect)) = self.from { Some(dialect) } else { None },
             zone: self.zone.clone(),
             hour: self.hour.map_or_else(Default::default, Into::into),
             interval_s: self.interval.map(|minutes| minutes * 60),
@@ -119,8 +138,7 @@ impl IntervalFile {
             Some(DoubledHour::Second) => Some(CountedHour::Second),
             Some(DoubledHour::Both) | None => None,
         };
-        let zone = self.zone.as_ref().and_then(|zone| zone.to_string().parse().ok());
-        let (columns, table) = (self.columns.clone(), self.table.clone());
+        let (columns, table, zone) = (self.columns.clone(), self.table.clone(), self.zone.clone());
         Ok(CallLog { format: None, map, columns, table, zone, hour, findings: self.faults, strict: false })
     }
 }
@@ -148,7 +166,7 @@ pub struct CallLog {
     /// The contact centre's time zone, for converting UTC timestamps, such as Asia/Shanghai, Europe/Berlin or +08:00. Defaults to
     /// UTC.
     #[arg(long, allow_hyphen_values = true)]
-    pub zone: Option<read::Zone>,
+    pub zone: Option<tidegate_exchange::moment::Zone>,
     /// Which of the two repeated hours to keep when daylight saving time ends.
     #[arg(long, value_enum, requires = "zone")]
     pub hour: Option<CountedHour>,
@@ -158,6 +176,18 @@ pub struct CallLog {
     /// Exit with code 3 if any row is rejected.
     #[arg(long)]
     pub strict: bool,
+}
+
+impl CallLog {
+    /// The clock on which contacts are counted.
+    pub fn clock(&self) -> read::Zone {
+        let zone: Option<read::Zone> = self.zone.as_ref().and_then(|zone| zone.to_string().parse().ok());
+        zone.unwrap_or_default().with_hour(match self.hour {
+            None => read::Hour::Refuse,
+            Some(CountedHour::First) => read::Hour::First,
+            Some(CountedHour::Second) => read::Hour::Second,
+        })
+    }
 }
 
 /// What a record is.

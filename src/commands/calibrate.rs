@@ -3,16 +3,18 @@
 //! Several files are one record, in the order given. Findings go to stderr, figures to stdout: a text by default, `--json` whole.
 
 use super::columns::{left, right};
+use super::history::{Client, Period, replay};
 use super::print_json;
 use super::readers::Readers;
 use crate::cli::Calibrate;
 use crate::failure::Failure;
 use crate::say::Lang;
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use std::fmt::Write;
 use tidegate_server::ai::{AiConfig, trust};
 use tidegate_server::config::{self, Environment};
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
+use tidegate_sim::calibrate::read::{ReadReport, from_records};
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, Estimate, FittedClass, Tally, calibrate};
 use tidegate_sim::kernel::Streams;
@@ -24,8 +26,13 @@ pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<()
     let mut watch = Watch::default();
     let interval_s = args.interval * 60;
     let mut tally = Tally::new(interval_s);
+    let client = Client::of(&args.node, args.tenant, lang)?;
+    let of_node = client.map(|client| read_history(&client, args, &mut tally, &mut watch, lang)).transpose()?;
     let readers = Readers::of(&args.records);
-    let report = readers.calls(&args.records, &args.log, &mut tally, &mut watch, lang)?;
+    let report = match of_node {
+        Some(read) => readers.merged([Ok(read)], &args.log, lang)?,
+        None => readers.calls(&args.records, &args.log, &mut tally, &mut watch, lang)?,
+    };
     readers.fits();
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
     drop(readers);
@@ -51,6 +58,33 @@ pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<()
         print!("{}", machines_text(&machines, lang).context("the AI agent metrics cannot be written")?);
     }
     Ok(())
+}
+
+/// Reads a running node's contacts, and returns its address with what was read. Only the AI metrics need transcripts.
+fn read_history(
+    client: &Client,
+    args: &Calibrate,
+    tally: &mut Tally,
+    watch: &mut Watch,
+    lang: Lang,
+) -> Result<(String, ReadReport), Failure> {
+    let (tenant, period) = (client.tenant()?, Period::new(args.from, args.node.to, args.log.zone.as_ref())?);
+    let (mut records, mut has_automation, mut report) = (Vec::new(), false, ReadReport::default());
+    client.contacts(tenant, &period, |contact| {
+        has_automation |= contact.automation.is_some();
+        records.extend(contact.record());
+    })?;
+    if records.iter().all(|record| record.requested_at.is_none()) {
+        return Err(Failure::Input(anyhow!("{}: no contact asked for an agent in this range; check --from and --to", client.at)));
+    }
+    from_records(&records, &client.at, &args.log.clock(), &mut report, tally).map_err(|error| Failure::Input(error.into()))?;
+    if has_automation && client.may_read_transcripts(tenant)? {
+        replay(client, tenant, &period, watch)?;
+    } else if has_automation {
+        let english = "the AI agent metrics are left out, because this token may not read transcripts";
+        eprintln!("{}", lang.say(english, "此令牌无权读取会话内容，因此未统计 AI 坐席指标"));
+    }
+    Ok((client.at.clone(), report))
 }
 
 /// Questions a minute that all AI agents together may ask; 0 where one of them has no limit.

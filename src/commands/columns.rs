@@ -21,6 +21,12 @@ pub fn aligned(rows: &[Vec<String>], labels: usize) -> String {
     rows.iter().map(line).collect()
 }
 
+/// The text without the characters that would control a terminal or reorder its line.
+pub fn printable(text: &str) -> String {
+    let is_control = |c: char| c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.replace(is_control, "?")
+}
+
 fn padding(text: &str, width: usize) -> String {
     " ".repeat(width.saturating_sub(width_of(text)))
 }

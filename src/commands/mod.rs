@@ -19,6 +19,7 @@ pub mod erlang;
 pub mod example;
 mod explain;
 pub mod forecast;
+mod history;
 pub mod intervals;
 mod journal;
 mod judged;
@@ -29,6 +30,7 @@ mod plan;
 mod readers;
 mod recorded;
 mod replay;
+pub mod report;
 pub mod review;
 mod said;
 mod serve;
@@ -81,6 +83,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Erase(args) => erase::run(&args, lang),
         Command::Backup(args) => backup::back_up(&args, lang),
         Command::Restore(args) => backup::put_back(&args, lang),
+        Command::Report(args) => report::run(&args, lang),
         Command::Review(args) => review::run(&args, lang),
         Command::Outcomes(args) => outcomes::run(&args, &environment, lang),
         Command::Answers(command) => answers::run(&command, lang),

@@ -1,8 +1,10 @@
-//! `tidegate outcomes`: what became of the contacts of a stopped node's log, by the code that counts for a running node.
+//! `tidegate outcomes`: what became of the contacts of a stopped node's log or a running node's history.
 //!
-//! The log is handled again by the twin; each tenant's outputs go into a book, and the book is judged at the end of the log. Read-only.
+//! Either is replayed; each tenant's outputs go into a book, which is judged at the end of the log, or now. Read-only.
 
+use super::history::{Client, Period, replay};
 use super::{heard, print_json};
+use crate::cli::{DateOrTime, RunningNode};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
@@ -12,12 +14,14 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use tidegate_model::{ReasonName, TenantId};
-use tidegate_outcomes::{Figures, Gap, Machines, Measure, Report, Share, WaitFigures};
+use tidegate_model::codec::Entry;
+use tidegate_model::output::Output;
+use tidegate_model::{Millis, ReasonName, TenantId};
+use tidegate_outcomes::{Book, EVIDENCE, Figures, Gap, KEPT_MAX, Machines, Measure, Report, Share, WaitFigures};
 use tidegate_server::ai::outcomes::{Books, Tenant, WITHIN_S};
 use tidegate_server::ai::trust::{self, TrustFile};
 use tidegate_server::config::{self, Environment};
-use tidegate_sim::twin::{Keep, ReplayReport};
+use tidegate_sim::twin::{Keep, ReplayReport, Witness};
 
 /// Seconds of the acceptable wait at most: a day.
 const WITHIN_MAX_S: u64 = 86_400;
@@ -26,7 +30,16 @@ const WITHIN_MAX_S: u64 = 86_400;
 #[derive(Debug, Args)]
 pub struct Outcomes {
     /// Data directory of a stopped node.
-    pub dir: PathBuf,
+    #[arg(required_unless_present = "at", conflicts_with_all = ["at", "token_file", "from", "to", "zone"])]
+    pub dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub node: RunningNode,
+    /// With --at: the first day, such as 2026-11-01, or an RFC 3339 time.
+    #[arg(long, value_name = "DATE")]
+    pub from: Option<DateOrTime>,
+    /// With --at: the time zone of --from and --to, such as Asia/Shanghai; defaults to UTC.
+    #[arg(long, allow_hyphen_values = true)]
+    pub zone: Option<tidegate_exchange::moment::Zone>,
     /// Tenant id; defaults to all tenants.
     #[arg(long)]
     pub tenant: Option<u32>,
@@ -34,7 +47,7 @@ pub struct Outcomes {
     #[arg(long, value_name = "SECONDS", default_value_t = WITHIN_S, value_parser = clap::value_parser!(u64).range(0..=WITHIN_MAX_S))]
     pub within: u64,
     /// Update the `trust` files of this configuration's AI agents from the outcomes. Its FAQs supply the intent names.
-    #[arg(long, value_name = "CONFIGURATION")]
+    #[arg(long, value_name = "CONFIGURATION", conflicts_with = "at")]
     pub learn: Option<PathBuf>,
     /// Exit with code 1 if one customer class is served worse than the others.
     #[arg(long)]
@@ -44,7 +57,62 @@ pub struct Outcomes {
     pub json: bool,
 }
 
+/// What is reported of one tenant.
+struct Counted {
+    id: TenantId,
+    report: Report,
+    machines: Machines,
+}
+
+impl Counted {
+    fn of(id: TenantId, tenant: &Tenant) -> Self {
+        Self { id, report: tenant.report(), machines: tenant.machines() }
+    }
+}
+
+/// Fills one tenant's book.
+struct Filling(Book);
+
+impl Witness for Filling {
+    fn entry(&mut self, entry: &Entry<'_>) {
+        self.0.entry(&entry.input);
+    }
+
+    fn output(&mut self, _: &Entry<'_>, output: &Output) {
+        self.0.output(output);
+    }
+}
+
 pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(), Failure> {
+    let period = Period::new(args.from, args.node.to, args.zone.as_ref())?;
+    let tenants = match Client::of(&args.node, args.tenant, lang)? {
+        Some(client) => of_history(args, &client, &period, lang)?,
+        None => of_log(args, environment, lang)?,
+    };
+    let gaps: usize = tenants.iter().map(|tenant| tenant.report.gaps.len()).sum();
+    if args.check && gaps > 0 {
+        return Err(Failure::check(format!("{gaps} service gap(s) between customer classes")));
+    }
+    Ok(())
+}
+
+/// Counts and prints the outcomes of a running node.
+fn of_history(args: &Outcomes, client: &Client, period: &Period, lang: Lang) -> Result<Vec<Counted>, Failure> {
+    let mut tenants = Vec::new();
+    for &id in &client.tenants {
+        let mut book = Filling(Book::new(Millis::from_secs(args.within), KEPT_MAX));
+        let classes = replay(client, id, period, &mut book)?;
+        let report = book.0.report(client.now, |class| classes.get(&class).cloned().unwrap_or_default());
+        // Without --from, intents cover the same recent weeks as those of a log.
+        let since = period.from.unwrap_or_else(|| period.to.unwrap_or(client.now).min(client.now).before(EVIDENCE));
+        tenants.push(Counted { id, report, machines: book.0.machines(client.now, since) });
+    }
+    print(&tenants, &BTreeMap::new(), &[], args.json, lang)?;
+    Ok(tenants)
+}
+
+/// Counts and prints the outcomes of a stopped node, and learns from them.
+fn of_log(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<Vec<Counted>, Failure> {
     let learning = args.learn.as_ref().map(|path| config::read_with(path, environment)).transpose().map_err(Failure::Input)?;
     let agents = learning.map(|checked| checked.ai).unwrap_or_default();
     if args.learn.is_some() && agents.iter().all(|ai| ai.trust.is_none()) {
@@ -52,17 +120,10 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
             "no AI agent in the configuration has a trust file; add trust = \"trust.toml\" to one"
         )));
     }
-    let (books, replay, is_partial) = read(&args.dir, args.within, args.tenant.map(TenantId), lang)?;
-    let names = trust::by_symbol(&agents);
+    let (books, replay, is_partial) = read(&args.dir.clone().unwrap_or_default(), args.within, args.tenant.map(TenantId), lang)?;
     let unreadable: Vec<String> = replay.unreadable.iter().map(ToString::to_string).collect();
-    if args.json {
-        let tenants = books.tenants.iter().map(|(id, tenant)| json(tenant, *id, &names));
-        print_json(&json!({ "tenants": tenants.collect::<Vec<_>>(), "unreadable": unreadable }))?;
-    } else {
-        let told: String = books.tenants.iter().map(|(id, tenant)| told(tenant, *id, &names, lang)).collect();
-        heard(std::io::stdout().lock().write_all(told.as_bytes()))?;
-        unreadable.iter().for_each(|place| eprintln!("unreadable: {place}"));
-    }
+    let tenants: Vec<Counted> = books.tenants.iter().map(|(id, tenant)| Counted::of(*id, tenant)).collect();
+    print(&tenants, &trust::by_symbol(&agents), &unreadable, args.json, lang)?;
     if replay.unreadable_total > 0 {
         let parts = replay.unreadable_total;
         return Err(Failure::check(format!("{parts} part(s) of the log cannot be read, and were left out")));
@@ -77,10 +138,23 @@ pub fn run(args: &Outcomes, environment: &Environment, lang: Lang) -> Result<(),
         before.renewed(&trust::names(ai), &tenant.machines(), tenant.last).write(path).map_err(Failure::Input)?;
         eprintln!("{}: {}", path.display(), lang.say("written; reload the node to apply it", "已写入；重载后生效"));
     }
-    let gaps: usize = books.tenants.values().map(|tenant| tenant.report().gaps.len()).sum();
-    if args.check && gaps > 0 {
-        return Err(Failure::check(format!("{gaps} service gap(s) between customer classes")));
+    Ok(tenants)
+}
+
+fn print(
+    tenants: &[Counted],
+    names: &BTreeMap<ReasonName, String>,
+    unreadable: &[String],
+    as_json: bool,
+    lang: Lang,
+) -> Result<(), Failure> {
+    if as_json {
+        let tenants: Vec<Value> = tenants.iter().map(|tenant| json(tenant, names)).collect();
+        return print_json(&json!({ "tenants": tenants, "unreadable": unreadable }));
     }
+    let told: String = tenants.iter().map(|tenant| told(tenant, names, lang)).collect();
+    heard(std::io::stdout().lock().write_all(told.as_bytes()))?;
+    unreadable.iter().for_each(|place| eprintln!("unreadable: {place}"));
     Ok(())
 }
 
@@ -99,18 +173,19 @@ fn read(dir: &Path, within_s: u64, only: Option<TenantId>, lang: Lang) -> Result
 pub fn of(dir: &Path, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> Result<(Value, String), Failure> {
     let (books, ..) = read(dir, WITHIN_S, Some(id), lang)?;
     let tenant = books.tenants.get(&id).ok_or_else(|| Failure::Input(anyhow!("the log has no tenant {}", id.0)))?;
-    Ok((json(tenant, id, names), told(tenant, id, names, lang)))
+    let tenant = Counted::of(id, tenant);
+    Ok((json(&tenant, names), told(&tenant, names, lang)))
 }
 
-fn json(tenant: &Tenant, id: TenantId, names: &BTreeMap<ReasonName, String>) -> Value {
-    let mut value = serde_json::to_value(tenant.report()).unwrap_or_default();
-    value["tenant"] = json!(id.0);
-    value["intents"] = intents_json(&tenant.machines(), names);
+fn json(tenant: &Counted, names: &BTreeMap<ReasonName, String>) -> Value {
+    let mut value = serde_json::to_value(&tenant.report).unwrap_or_default();
+    value["tenant"] = json!(tenant.id.0);
+    value["intents"] = intents_json(&tenant.machines, names);
     value
 }
 
-fn told(tenant: &Tenant, id: TenantId, names: &BTreeMap<ReasonName, String>, lang: Lang) -> String {
-    tell(id, &tenant.report(), lang) + &tell_intents(&tenant.machines(), names, lang)
+fn told(tenant: &Counted, names: &BTreeMap<ReasonName, String>, lang: Lang) -> String {
+    tell(tenant.id, &tenant.report, lang) + &tell_intents(&tenant.machines, names, lang)
 }
 
 fn intents_json(machines: &Machines, names: &BTreeMap<ReasonName, String>) -> Value {

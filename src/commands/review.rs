@@ -1,8 +1,9 @@
-//! `tidegate review`: every conversation of a stopped node's log against a quality team's rules, with the messages that show a finding.
+//! `tidegate review`: every conversation of a node's log or history against a quality team's rules, with the messages that show a finding.
 //!
 //! One conversation is in memory for each that is open. Texts never leave: a finding names the conversation and numbers of messages.
 
-use super::said::{Listener, Missed, Place, Said, listen};
+use super::history::{Client, Period};
+use super::said::{Listener, Missed, Place, Said, listen, listen_to_history};
 use super::{heard, print_json};
 use crate::cli::Review;
 use crate::failure::Failure;
@@ -20,7 +21,16 @@ pub fn run(args: &Review, lang: Lang) -> Result<(), Failure> {
     let text = std::fs::read_to_string(&args.rules).with_context(|| format!("{shown} cannot be read")).map_err(Failure::Input)?;
     let reviewer = Reviewer::read(&text).map_err(|error| Failure::Input(anyhow!("{shown}: {error}")))?;
     let mut review = Conversations::new(&reviewer);
-    let missed = listen(&args.dir, args.tenant.map(TenantId), &mut review)?;
+    let period = Period::new(args.from, args.node.to, args.zone.as_ref())?;
+    let missed = match Client::of(&args.node, args.tenant, lang)? {
+        Some(client) => {
+            let missed = listen_to_history(&client, &period, &mut review)?;
+            // A log has them in the order of time, the history contact by contact.
+            review.placed.sort_by_key(|(place, _)| place.at);
+            missed
+        }
+        None => listen(&args.dir.clone().unwrap_or_default(), args.tenant.map(TenantId), &mut review)?,
+    };
     if args.json {
         print_json(&review.json(&missed, args.rows))?;
     } else {

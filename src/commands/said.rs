@@ -1,9 +1,10 @@
-//! What was said in a stopped node's log: each message with its conversation, in the order of the log.
+//! What was said in a stopped node's log, or in a running node's history: each message with its conversation.
 //!
 //! The log is handled again by the twin, which says which entry became which message; so nothing is heard that was refused. Read-only; a
 //! body is held until its entry has become a message, and no longer. What was said under a key is opened with the keys beside the log;
 //! who was erased says nothing here. Who is an AI agent, the roster in the log says. It refuses to know what anybody makes of it.
 
+use super::history::{Client, Period};
 use crate::failure::Failure;
 use anyhow::Context;
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,6 +77,26 @@ pub(super) fn listen(dir: &Path, only: Option<TenantId>, listener: &mut dyn List
         .map_err(Failure::Input)?;
     let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
     Ok(Missed { without_text: reader.without_text, unreadable, unreadable_total: report.unreadable_total })
+}
+
+/// The same for a period of a running node's history, contact by contact.
+pub(super) fn listen_to_history(client: &Client, period: &Period, listener: &mut dyn Listener) -> Result<Missed, Failure> {
+    let mut without_text = 0;
+    for &tenant in &client.tenants {
+        client.transcripts(tenant, period, |contact| {
+            for row in &contact.items {
+                let place = Place { tenant, conversation: contact.conversation, at: Timestamp(row.at_ms) };
+                match (row.item().and_then(|item| heard(&item, |seat| contact.is_ai(seat))), &row.text) {
+                    (Some(Heard::Message(side)), Some(text)) => listener.hear(place, Said::Message { number: row.n, side, text }),
+                    (Some(Heard::Message(_)), None) => without_text += 1,
+                    (Some(Heard::AgentCame), _) => listener.hear(place, Said::AgentCame),
+                    (Some(Heard::Ended), _) => listener.hear(place, Said::Ended),
+                    (None, _) => {}
+                }
+            }
+        })?;
+    }
+    Ok(Missed { without_text, unreadable: Vec::new(), unreadable_total: 0 })
 }
 
 struct Reader<'a> {

@@ -218,17 +218,22 @@ fn say(text: &str) -> Result<(), Failure> {
     heard(writeln!(std::io::stdout().lock(), "{text}"))
 }
 
-/// One request to a node's API, and the answer that it should give.
-pub(super) fn ask(at: &Asked, method: &str, path: &str, body: Vec<u8>, expected: u16) -> Result<Value, Failure> {
-    let token = std::fs::read_to_string(&at.token_file)
+/// The `Authorization` header for the token in a file.
+pub(super) fn bearer(file: &Path) -> Result<String, Failure> {
+    let token = std::fs::read_to_string(file)
         .with_context(|| {
             format!(
                 "{} cannot be read; use --token-file to name a file whose first line is an administration token",
-                at.token_file.display()
+                file.display()
             )
         })
         .map_err(Failure::Input)?;
-    let bearer = format!("Bearer {}", token.lines().next().unwrap_or("").trim());
+    Ok(format!("Bearer {}", token.lines().next().unwrap_or("").trim()))
+}
+
+/// One request to a node's API, and the answer that it should give.
+pub(super) fn ask(at: &Asked, method: &str, path: &str, body: Vec<u8>, expected: u16) -> Result<Value, Failure> {
+    let bearer = bearer(&at.token_file)?;
     let headers = [("authorization", bearer.as_str())];
     let (code, answer) = runtime()?.block_on(send(&at.at, method, path, &headers, body)).map_err(anyhow::Error::from)?;
     if code == expected {

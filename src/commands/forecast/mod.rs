@@ -1,4 +1,4 @@
-//! `tidegate forecast`: what comes in the next days or weeks, from interval files of what came.
+//! `tidegate forecast`: what comes in the next days or weeks, from interval files or a running node's history.
 //!
 //! Each queue is forecast by itself, judged on weeks that were held out beside what chance alone leaves, and put into a scenario
 //! that `simulate` and `plan` take. Another engine's answer is judged where history knows better, and used for the days ahead.
@@ -6,10 +6,13 @@
 
 pub mod history;
 pub mod inputs;
+mod node;
 mod text;
 
+use super::history::Client;
 use super::{intervals, plan, print_json, simulate};
-use crate::cli::IntervalFile;
+use crate::cli::reading::dialect_or_date;
+use crate::cli::{IntervalFile, RunningNode};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
@@ -35,12 +38,27 @@ const JUDGED_PATHS: usize = 200;
 /// Days without which there is neither a fit nor a week before.
 const LEAST_DAYS: usize = 14;
 
+const FROM_HELP: &str = "Input dialect: generic, genesys, calabrio, iex, connect, connect-history or forecast; detected from the \
+    first row by default. With --at: the first day, such as 2026-09-01, or an RFC 3339 time";
+const INTERVAL_HELP: &str =
+    "Interval length in minutes, if the file does not give it. With --at: 5, 15, 30 (the default), 60 or 1440";
+
 /// `tidegate forecast`.
 #[derive(Debug, Args)]
+#[command(
+    mut_arg("from", |from| from.value_parser(dialect_or_date).value_name("DIALECT|DATE").help(FROM_HELP)),
+    mut_arg("interval", |interval| interval.help(INTERVAL_HELP)),
+    mut_arg("at", |at| at.conflicts_with_all(["columns", "map", "sheet", "encoding", "hour", "skip_bad"]))
+)]
 pub struct Forecast {
     /// Historical interval files, in any dialect that `intervals convert` reads; several files form one history.
-    #[arg(required = true, value_name = "HISTORY")]
+    #[arg(value_name = "HISTORY", required_unless_present = "at", conflicts_with_all = ["at", "token_file", "to", "tenant"])]
     pub history: Vec<PathBuf>,
+    #[command(flatten)]
+    pub node: RunningNode,
+    /// With --at: tenant id; needed if there are several.
+    #[arg(long)]
+    pub tenant: Option<u32>,
     #[command(flatten)]
     pub read: IntervalFile,
     /// Treat intervals without a row as zero contacts instead of missing data.
@@ -89,6 +107,13 @@ pub struct Forecast {
     /// Print the forecast as JSON.
     #[arg(long)]
     pub json: bool,
+}
+
+impl Forecast {
+    /// Where the history comes from, for messages.
+    fn sources(&self) -> Vec<PathBuf> {
+        self.history.iter().cloned().chain(self.node.at.iter().map(PathBuf::from)).collect()
+    }
 }
 
 pub fn date(text: &str) -> Result<DayNumber, String> {
@@ -149,7 +174,10 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
 
 /// The history's series, those that were asked for.
 fn series(args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure> {
-    let all = history::read_with_aht(&args.history, &args.read, lang)?;
+    let all = match Client::of(&args.node, args.tenant, lang)? {
+        Some(client) => node::read(&client, args, lang)?,
+        None => history::read_with_aht(&args.history, &args.read, lang)?,
+    };
     for name in &args.queues {
         if !all.iter().any(|(series, _)| series.id == *name) {
             let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
@@ -157,7 +185,7 @@ fn series(args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure
         }
     }
     let wanted = all.into_iter().filter(|(series, _)| args.queues.is_empty() || args.queues.contains(&series.id));
-    wanted.map(|(series, handled)| Ok((checked(series, &args.history, args.sparse)?, handled))).collect()
+    wanted.map(|(series, handled)| Ok((checked(series, &args.sources(), args.sparse)?, handled))).collect()
 }
 
 /// Refuses a series that spans too many days, and fills the gaps of a sparse one.
@@ -208,13 +236,17 @@ fn ahead(
                     "the history has fewer than eight complete days with contacts before",
                     "历史数据中有来量的完整日不足八天，截至",
                 );
-                let remedy = lang.say(
-                    "add more history, or use --sparse if missing rows mean no contacts",
-                    "请提供更多数据；若缺少的行表示没有呼入，请加 --sparse",
-                );
+                let remedy = match args.node.at {
+                    Some(_) => lang
+                        .say("widen the range, or choose other queues with --queue", "请扩大日期范围，或用 --queue 选择其他技能组"),
+                    None => lang.say(
+                        "add more history, or use --sparse if missing rows mean no contacts",
+                        "请提供更多数据；若缺少的行表示没有呼入，请加 --sparse",
+                    ),
+                };
                 format!(
                     "{}: {}: {what} {}; {remedy}",
-                    listed(args.history.iter().map(|path| path.display())),
+                    listed(args.sources().iter().map(|path| path.display())),
                     series.id,
                     first.date()
                 )

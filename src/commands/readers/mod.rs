@@ -7,7 +7,7 @@ mod progress;
 pub use progress::Readers;
 
 use super::intervals::told;
-use crate::cli::reading::{CallLog, CountedHour, IntervalFile, RecordFormat, TableFile};
+use crate::cli::reading::{CallLog, IntervalFile, RecordFormat, TableFile};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
@@ -22,7 +22,7 @@ use tidegate_exchange::table::{Options, Source, Table, Understood};
 use tidegate_exchange::{Kind, calls, intervals, roster};
 use tidegate_plan::exchange::ROSTER_BYTES_MAX;
 use tidegate_sim::calibrate::machines::Watch;
-use tidegate_sim::calibrate::read::{self, Hour, Limits, ReadReport};
+use tidegate_sim::calibrate::read::{self, Limits, ReadReport};
 
 /// Opens a file. A pipe is copied first, because a table is read from its beginning more than once.
 fn opened(path: &Path) -> Result<File, Failure> {
@@ -165,13 +165,24 @@ impl Readers {
         watch: &mut Watch,
         lang: Lang,
     ) -> Result<ReadReport, Failure> {
+        let read = |path: &PathBuf| Ok((path.display().to_string(), self.call_log(path, log, sink, watch, lang)?));
+        self.merged(paths.iter().map(read), log, lang)
+    }
+
+    /// Prints the findings of each named source as it is read, and adds up the reports.
+    pub fn merged(
+        &self,
+        sources: impl IntoIterator<Item = Result<(String, ReadReport), Failure>>,
+        log: &CallLog,
+        lang: Lang,
+    ) -> Result<ReadReport, Failure> {
         let mut report = ReadReport::default();
-        for path in paths {
-            let one = self.call_log(path, log, sink, watch, lang)?;
+        for source in sources {
+            let (name, one) = source?;
             one.findings.iter().for_each(|finding| self.says(&finding.to_string()));
             let more = one.problems.values().sum::<u64>().saturating_sub(one.findings.len() as u64);
             if more > 0 {
-                self.says(&format!("{}: {more} {}", path.display(), lang.say("more problems", "个其他问题")));
+                self.says(&format!("{name}: {more} {}", lang.say("more problems", "个其他问题")));
             }
             report.merge(one, Limits { findings: log.findings, ..Limits::default() });
         }
@@ -193,11 +204,7 @@ impl Readers {
         lang: Lang,
     ) -> Result<ReadReport, Failure> {
         let (shown, limits) = (path.display().to_string(), Limits { findings: log.findings, ..Limits::default() });
-        let zone = log.zone.clone().unwrap_or_default().with_hour(match log.hour {
-            None => Hour::Refuse,
-            Some(CountedHour::First) => Hour::First,
-            Some(CountedHour::Second) => Hour::Second,
-        });
+        let zone = log.clock();
         let input = |error: read::ReadError| Failure::Input(error.into());
         if log.format.map_or(path.is_dir(), |format| format == RecordFormat::Journal) {
             self.begins(path);

@@ -224,14 +224,38 @@ tidegate-explain = 解释某个会话是如何分配的，以及原因
     .rows = 每个列表最多显示的坐席或会话数
     .json = 以 JSON 输出，格式与 API 相同
 
-tidegate-review = 按质检规则检查已停止节点的全部会话
+tidegate-report = 按日期范围生成运行中节点的技能组、坐席或渠道报表
+    .subject = 每行的统计对象：queues 技能组，agents 坐席，channels 渠道
+    .tenant = 租户编号；有多个租户时必须指定
+    .from = 第一天，如 2026-11-11；或 RFC 3339 时间。默认与最后一天相同
+    .to = 最后一天；或 RFC 3339 时间（不含该时刻）。默认为今天
+    .zone = 日期和时段所用的时区，如 Asia/Shanghai；默认为 UTC
+    .interval = 按此长度的时段分行统计
+    .queue = 只统计此技能组
+    .channel = 只统计此名称或编号的渠道账号，或此类型的全部账号，如 email
+    .agent = 只统计此编号的坐席
+    .within = 服务水平的时间阈值（秒）；默认为各技能组的目标
+    .output = 将全部列写入 .csv、.xlsx 或 .json 文件
+    .json = 以 JSON 输出全部列
+
+tidegate-review = 按质检规则检查节点的全部会话
+    .at = 改为读取运行中节点的历史数据，地址格式为 http://HOST:PORT
+    .token-file = 配合 --at：令牌文件，第一行为管理令牌
+    .to = 配合 --at：最后一天，如 2026-11-11；或 RFC 3339 时间（不含该时刻）
+    .from = 配合 --at：第一天，如 2026-11-01；或 RFC 3339 时间
+    .zone = 配合 --at：--from 和 --to 所用的时区，如 Asia/Shanghai；默认为 UTC
     .dir = 已停止节点的数据目录
     .rules = 质检规则（TOML）；参见 examples/review/rules.toml
     .tenant = 租户编号；默认为所有租户
     .rows = 列出的问题数，最严重的在前；默认 20 条，使用 --json 时为全部。所有问题都会计数
     .check = 存在不低于此严重度的问题时退出码为 1：notice、minor、major 或 critical
 
-tidegate-outcomes = 根据已停止节点的日志，统计服务水平、解决率和满意度
+tidegate-outcomes = 根据节点的历史数据或日志，统计服务水平、解决率和满意度
+    .at = 改为读取运行中节点的历史数据，地址格式为 http://HOST:PORT
+    .token-file = 配合 --at：令牌文件，第一行为管理令牌
+    .to = 配合 --at：最后一天，如 2026-11-11；或 RFC 3339 时间（不含该时刻）
+    .from = 配合 --at：第一天，如 2026-11-01；或 RFC 3339 时间
+    .zone = 配合 --at：--from 和 --to 所用的时区，如 Asia/Shanghai；默认为 UTC
     .dir = 已停止节点的数据目录
     .tenant = 租户编号；默认为所有租户
     .within = 服务水平的时间阈值（秒）
@@ -295,6 +319,11 @@ tidegate-tune = 针对某个场景优化路由策略的参数
     .seed = 随机种子；默认取场景中的设置
 
 tidegate-calibrate = 根据您的会话或话务记录，拟合到达率、处理时长和耐心
+    .at = 改为读取运行中节点的历史数据，地址格式为 http://HOST:PORT
+    .token-file = 配合 --at：令牌文件，第一行为管理令牌
+    .to = 配合 --at：最后一天，如 2026-11-11；或 RFC 3339 时间（不含该时刻）
+    .from = 配合 --at：第一天，如 2026-11-01；或 RFC 3339 时间
+    .tenant = 配合 --at：租户编号；有多个租户时必须指定
     .records = 按时间排序的记录：文件，或已停止节点的数据目录
     .format = 记录的格式：bank 银行话务记录，csv 表格（CSV、XLSX、Parquet，或 Asterisk 的 queue_log 和 CDR），journal 节点日志；默认自动识别
     .map = 以逗号分隔的 NAME=COLUMN 指明未能识别的列。NAME 可为：time date class outcome wait_s answered handle_s talk_s hold_s wrap_s ended agent customer priority。用 served=VALUE|VALUE、abandoned=、left= 和 high= 映射单元格的值
@@ -311,6 +340,12 @@ tidegate-calibrate = 根据您的会话或话务记录，拟合到达率、处�
     .json = 以 JSON 输出全部拟合结果
 
 tidegate-forecast = 根据历史数据，按时段预测会话量
+    .at = 改为读取运行中节点的历史数据，地址格式为 http://HOST:PORT
+    .token-file = 配合 --at：令牌文件，第一行为管理令牌
+    .to = 配合 --at：最后一天，如 2026-11-11；或 RFC 3339 时间（不含该时刻）
+    .tenant = 配合 --at：租户编号；有多个租户时必须指定
+    .from = 输入格式：generic、genesys、calabrio、iex、connect、connect-history 或 forecast；默认根据首行识别。配合 --at 时为第一天，如 2026-09-01，或 RFC 3339 时间
+    .interval = 时段长度（分钟），用于文件未注明的情况。配合 --at 时可为 5、15、30（默认）、60 或 1440
     .history = 历史时段数据文件，支持 `intervals convert` 能读取的所有格式；多个文件合为一份历史
     .sparse = 将没有数据行的时段视为零，而不是缺失
     .queue = 只预测此技能组；可多次指定

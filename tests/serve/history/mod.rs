@@ -18,6 +18,7 @@ macro_rules! on_both {
 }
 
 mod cluster;
+mod commands;
 mod reports;
 mod retention;
 mod search;
