@@ -1,7 +1,7 @@
 //! A node that has served many customers needs no more memory, and restarts no slower, than one that has served few.
 
 mod nightly {
-    use crate::support::node::Serve;
+    use crate::support::node::{Answer, Serve};
     use crate::support::sip::until;
     use futures_util::stream::{self, StreamExt};
     use std::fs;
@@ -12,6 +12,7 @@ mod nightly {
     use tidegate_model::input::{Inbound, InboundAct};
     use tidegate_model::output::Outcome;
     use tidegate_model::port::Ingress;
+    use tidegate_router::auth::Role;
     use tidegate_router::node::NodeHandle;
     use tidegate_server::Server;
 
@@ -20,7 +21,7 @@ mod nightly {
                                  [[tenant.inbox]]\nname = 'shop'\naccount = 1\n";
     const POLICY: &str = "name = 'shop'\ndefault_queue = 'shop'\ndefault_class = 'regular'\nidle_close_after = '1s'\n\
                           [[class]]\nname = 'regular'\n[[queue]]\nname = 'shop'\n";
-    const TEXT: &[u8] = b"Where is my order?";
+    const TOKEN: &str = "0123456789abcdef0123456789abcdef";
     /// Customers who are served at the same time.
     const AT_ONCE: usize = 256;
     const GROWTH_MAX: f64 = 1.5;
@@ -45,9 +46,37 @@ mod nightly {
         (ConversationId(conversation), CustomerId(u64::from_le_bytes(std::array::from_fn(|at| hash[16 + at]))))
     }
 
+    fn text(customer: u64) -> String {
+        format!("Where is order {customer}? 还没发货")
+    }
+
+    /// Checks the history's answers at this size, and prints how long each takes at best.
+    fn query(server: &Server, total: u64) {
+        let get = |path: &str| {
+            Answer::of(&server.base()["http://".len()..], "GET", &format!("/v1/tenants/1/{path}"), TOKEN, "", "").json()
+        };
+        let timed = |what: &str, path: &str| {
+            let once = |_| (Instant::now(), get(path));
+            let (took, answer) =
+                (0..3).map(once).map(|(began, answer)| (began.elapsed(), answer)).min_by_key(|(took, _)| *took).expect("three");
+            println!("{total} customers: {what} in {took:?}");
+            answer
+        };
+        for count in [total / 150, total / 5] {
+            let began = get(&format!("history/{count}"))["began_ms"].as_i64().expect("a time");
+            let to = jiff::Timestamp::from_millisecond(began + 1).expect("a time");
+            let report = timed(&format!("a report of {count} contacts"), &format!("reports/queues?from=2020-01-01&to={to}"));
+            assert!(report["total"]["abandoned"].as_u64() >= Some(count), "{report}");
+        }
+        for (words, found) in [("order+7", 1), ("order", 50), ("%E5%8F%91%E8%B4%A7", 50), ("refund", 0)] {
+            assert_eq!(timed(words, &format!("history?q={words}"))["contacts"].as_array().map(Vec::len), Some(found), "{words}");
+        }
+    }
+
     async fn visit(node: &NodeHandle, number: u64) {
         let (conversation, customer) = ids(number);
-        for (event, act) in [(1, InboundAct::Message { body: TEXT }), (2, InboundAct::Leave)] {
+        let text = text(number);
+        for (event, act) in [(1, InboundAct::Message { body: text.as_bytes() }), (2, InboundAct::Leave)] {
             let event = EventId(conversation.0 ^ event);
             let inbound = Inbound { account: AccountId(1), conversation, event, customer, known_n: 0, act };
             let outcome = node.accept(TENANT, inbound).await;
@@ -58,14 +87,28 @@ mod nightly {
     /// Serves more customers in this process, and then restarts the binary on the same directory.
     fn serve(home: &Path, customers: Range<u64>) -> Cost {
         let (runtime, file) = (tokio::runtime::Runtime::new().expect("a runtime"), home.join("tidegate.toml"));
-        let server = runtime.block_on(Server::builder().config_file(&file).listen("127.0.0.1:0").start()).expect("it starts");
+        let builder = Server::builder().config_file(&file).listen("127.0.0.1:0").admin_token("ops", Role::Admin, TOKEN);
+        let server = runtime.block_on(builder.start()).expect("it starts");
         let (node, total, began) = (server.cells.of(TENANT).clone(), customers.end, Instant::now());
         runtime.block_on(stream::iter(customers).for_each_concurrent(AT_ONCE, |number| visit(&node, number)));
         let open = || runtime.block_on(node.query(TENANT, |machine| machine.conversations())).expect("an answer");
         until("every conversation to close", || (open() == 0).then_some(()));
+        println!("{total} customers served after {:?}", began.elapsed());
+        // This load is far above what sockets allow, so the history may be well behind. Memory is measured when it has caught up.
+        let lag =
+            || node.gauges().exported().into_iter().find(|(name, ..)| *name == "tidegate_history_lag_entries").expect("a metric").2;
+        let mut left = lag();
+        while left > 0 {
+            left = until("the history to go on", || Some(lag()).filter(|now| *now < left));
+        }
+        until("idle conversations to leave memory", || (node.cell().transcripts().size().conversations < 150_000).then_some(()));
         let serving_kib = resident_kib("self");
+        query(&server, total);
         let first = runtime.block_on(node.transcript(TENANT, ids(0).0, 0, 10)).expect("a transcript");
-        assert!(first.iter().any(|item| *item.body == *TEXT), "the first customer's message cannot be read: {first:?}");
+        assert!(
+            first.iter().any(|item| *item.body == *text(0).as_bytes()),
+            "the first customer's message cannot be read: {first:?}"
+        );
         assert_eq!(node.keys().expect("keys").len(), total);
         println!("{total} customers after {:?}; {:?}", began.elapsed(), node.cell().transcripts().size());
         drop(node);
