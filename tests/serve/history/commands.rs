@@ -12,7 +12,6 @@ use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::path::Path;
 use tidegate_channels::client::{Begin, WebClient};
-use tidegate_server::Server;
 
 const RULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/review/rules.toml");
 
@@ -135,7 +134,7 @@ async fn an_ai_agents_work_gives_the_same_results_as_its_log() {
 
 /// Contacts at 17:10 UTC from 1 to 9 October: two on odd days and one on even days. Only the first customer comes again, on the
 /// third day. The server that is returned runs on 20 October.
-async fn nine_days(centre: &Centre) -> Server {
+async fn nine_days(centre: &Centre) -> super::Embedded {
     let mut first = None;
     for day in 1..=9 {
         let server = centre.start_at(&format!("2026-10-0{day}T17:10:00Z")).await;
