@@ -1,18 +1,17 @@
 //! `tidegate report`, and the commands that read a running node with `--at`: they agree with the stopped node's log.
 
-use super::{ALWAYS, Centre, customer, fields, get, lin, serve, serve_new};
+use super::{ALWAYS, Centre, Embedded, customer, fields, get, lin, serve, serve_new};
 use crate::serve::ai::{heard, served};
 use crate::serve::configured::Site;
 use crate::serve::talk::{meet, soon, take};
-use crate::support::node::{Node, Serve};
+use crate::support::node::{Answer, Node, Serve};
 use crate::support::postgres::Postgres;
 use crate::support::run::{Ran, tidegate};
 use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tidegate_channels::client::{Begin, WebClient};
-use tidegate_server::Server;
 
 const RULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/review/rules.toml");
 
@@ -48,11 +47,15 @@ fn same_when_stopped(node: Node, token: &Path, dir: &Path) -> [Value; 3] {
     running
 }
 
-fn add_token(centre: &Centre, name: &str, settings: &str) {
-    let table = format!("[[admin]]\nname = '{name}'\n{settings}\ntoken_file = '{name}.token'\n[[tenant]]");
-    centre.site.edit("tidegate.toml", "[[tenant]]", &table);
-    std::fs::write(centre.site.path(&format!("{name}.token")), format!("{name}-0123456789abcdef0123456789abcdef"))
-        .expect("written");
+/// A file with a new planner's token, which may be limited to one tenant.
+fn planner_token(centre: &Centre, base: &str, tenant: Option<u32>) -> PathBuf {
+    let mut wanted = json!({ "name": "plans", "role": "planner" });
+    tenant.into_iter().for_each(|tenant| wanted["tenant"] = tenant.into());
+    let made =
+        Answer::of(base.trim_start_matches("http://"), "POST", "/v1/tokens", Site::ADMIN, "application/json", &wanted.to_string());
+    let file = centre.site.path("plans.token");
+    std::fs::write(&file, made.json()["token"].as_str().expect(&made.text)).expect("written");
+    file
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -128,14 +131,15 @@ async fn an_ai_agents_work_gives_the_same_results_as_its_log() {
     let [outcomes, review, calibrated] = same_when_stopped(node, &token, &data);
     let tenant = &outcomes["tenants"][0];
     assert_eq!(fields(&tenant["all"]["containment"], ["had", "contained", "handed_over"]), json!([3, 2, 1]));
-    assert!(tenant["intents"].as_array().is_some_and(|intents| intents.len() > 1), "{tenant}");
+    assert_eq!(fields(&tenant["intents"][0], ["had", "questions"]), json!([3, 4]));
+    assert_ne!(tenant["intents"][0]["intent"], "(nothing answered)");
     assert!(review["messages"]["machines"].as_u64() >= Some(3), "{review}");
     assert_eq!(calibrated["ai"]["all"]["contacts"], 3);
 }
 
 /// Contacts at 17:10 UTC from 1 to 9 October: two on odd days and one on even days. Only the first customer comes again, on the
-/// third day. The server that is returned runs on 20 October.
-async fn nine_days(centre: &Centre) -> Server {
+/// third day. The server that is returned runs at noon on the day `today` of that month.
+async fn nine_days(centre: &Centre, today: u8) -> Embedded {
     let mut first = None;
     for day in 1..=9 {
         let server = centre.start_at(&format!("2026-10-0{day}T17:10:00Z")).await;
@@ -150,7 +154,10 @@ async fn nine_days(centre: &Centre) -> Server {
         }
         server.drain().await.expect("drained");
     }
-    let server = centre.start_at("2026-10-20T12:00:00Z").await;
+    for day in 10..today {
+        centre.start_at(&format!("2026-10-{day}T17:10:00Z")).await.drain().await.expect("drained");
+    }
+    let server = centre.start_at(&format!("2026-10-{today}T12:00:00Z")).await;
     get(&server.base(), "history");
     server
 }
@@ -158,8 +165,7 @@ async fn nine_days(centre: &Centre) -> Server {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_range_selects_contacts_by_the_day_of_the_zone() {
     let centre = Centre::new(None);
-    add_token(&centre, "plans", "scope = 'planner'");
-    let server = nine_days(&centre).await;
+    let server = nine_days(&centre, 18).await;
     let (base, token) = (server.base(), centre.site.path("ops.token"));
     for (range, contacts, repeated) in [
         ("--from 2020-01-01", 14, 1),
@@ -178,18 +184,19 @@ async fn the_range_selects_contacts_by_the_day_of_the_zone() {
     }
     at(&base, &token, "calibrate --from 2026-10-10").ends(3, &["no contact asked for an agent in this range"]);
 
-    let planner = centre.site.path("plans.token");
+    let planner = planner_token(&centre, &base, None);
     assert_eq!(json_of(at(&base, &planner, "calibrate --json"))["asked"], 14);
     at(&base, &planner, "review --rules RULES").ends(3, &["403", "--token-file"]);
     let running = results(|line| at(&base, &token, line));
     server.drain().await.expect("drained");
+    until("the directory to be free", || tidegate_journal::RealDisk::open(centre.site.path("data/keys")).ok().map(drop));
     assert_eq!(running, results(|line| run(line, &[&centre.site.path("data")])));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_forecast_equals_that_of_the_same_intervals_in_a_file() {
     let centre = Centre::new(None);
-    let server = nine_days(&centre).await;
+    let server = nine_days(&centre, 12).await;
     let (base, token, file) = (server.base(), centre.site.path("ops.token"), centre.site.path("intervals.csv"));
     let page = get(&base, &format!("history?{ALWAYS}"));
     // In Shanghai the contacts come at 01:10, from 2 to 10 October.
@@ -200,10 +207,10 @@ async fn a_forecast_equals_that_of_the_same_intervals_in_a_file() {
         let (count, handle_ms) = &mut days[began.in_tz("Asia/Shanghai").expect("a zone").day() as usize];
         (*count, *handle_ms) = (*count + 1, *handle_ms + ms("talk_ms") + ms("wrap_up_ms"));
     }
-    for (range, minutes, wanted) in [("--interval 15", 15, 2..=19), ("--from 2026-10-03 --to 2026-10-10", 30, 3..=10)] {
+    for (range, minutes, wanted) in [("--interval 5", 5, 2..=11), ("--from 2026-10-03 --to 2026-10-10", 30, 3..=10)] {
         let mut text = "queue,interval_start,offered,handle_s\n".to_owned();
         for (day, minute) in wanted.clone().flat_map(|day| (0..1_440).step_by(minutes).map(move |minute| (day, minute))) {
-            let (offered, handle_ms) = if minute == 60 { days[day] } else { (0, 0) };
+            let (offered, handle_ms) = if (minute..minute + minutes).contains(&70) { days[day] } else { (0, 0) };
             let handle_s = if offered > 0 { (handle_ms as f64 / 1e3).to_string() } else { String::new() };
             writeln!(text, "sales,2026-10-{day:02} {:02}:{:02},{offered},{handle_s}", minute / 60, minute % 60).expect("written");
         }
@@ -215,7 +222,7 @@ async fn a_forecast_equals_that_of_the_same_intervals_in_a_file() {
     }
     let daily = json_of(at(&base, &token, "forecast --json --interval 1440 --to 2026-10-09"));
     assert_eq!(fields(&daily["series"][0]["history"], ["from", "until"]), json!(["2026-10-01", "2026-10-09"]));
-    assert_eq!(json_of(at(&base, &token, "forecast --json --today"))["series"][0]["days"][0]["date"], "2026-10-20");
+    assert_eq!(json_of(at(&base, &token, "forecast --json --today --zone +08:00"))["series"][0]["days"][0]["date"], "2026-10-12");
     at(&base, &token, "forecast --to 2026-10-03").ends(3, &["fewer than eight complete days", "widen the range"]);
     at(&base, &token, "forecast --from 2026-10-15").ends(3, &["no contact asked for an agent in this range"]);
     at(&base, &token, "forecast --interval 20").ends(3, &["5, 15, 30, 60 or 1440"]);
@@ -272,7 +279,6 @@ async fn a_report_is_a_table_json_or_a_file() {
 #[test]
 fn errors_say_what_to_do() {
     let centre = Centre::new(Some(Postgres::new()));
-    add_token(&centre, "shop", "scope = 'viewer'\ntenant = 1");
     let node = centre.site.start();
     let (base, token) = (node.base(), centre.site.path("ops.token"));
     get(&base, "history");
@@ -295,7 +301,7 @@ fn errors_say_what_to_do() {
     run("outcomes data --from 2026-11-01", &[]).ends(2, &["cannot be used with"]);
     run("outcomes", &[]).ends(2, &["<DIR>"]);
 
-    let (limited, wrong) = (centre.site.path("shop.token"), centre.site.path("wrong.token"));
+    let (limited, wrong) = (planner_token(&centre, &base, Some(1)), centre.site.path("wrong.token"));
     at(&base, &limited, "report queues").ends(3, &["name it with --tenant"]);
     assert_eq!(json_of(at(&base, &limited, "report queues --tenant 1 --json"))["current"], true);
     at(&base, &wrong, "report queues").ends(3, &["wrong.token cannot be read", "--token-file"]);

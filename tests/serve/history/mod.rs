@@ -45,6 +45,34 @@ pub struct Centre {
     postgres: Option<Postgres>,
 }
 
+/// A server on a runtime of its own, whose end closes all its files.
+struct Embedded {
+    server: Server,
+    _runtime: OwnRuntime,
+}
+
+struct OwnRuntime(Option<tokio::runtime::Runtime>);
+
+impl Drop for OwnRuntime {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(tokio::runtime::Runtime::shutdown_background);
+    }
+}
+
+impl std::ops::Deref for Embedded {
+    type Target = Server;
+
+    fn deref(&self) -> &Server {
+        &self.server
+    }
+}
+
+impl Embedded {
+    async fn drain(self) -> Result<(), tidegate_server::Error> {
+        self.server.drain().await
+    }
+}
+
 /// A clock that begins at a given time.
 struct Shifted(u64, std::time::Instant);
 
@@ -69,10 +97,16 @@ impl Centre {
     }
 
     /// A server in this process, whose log time begins at an RFC 3339 time.
-    async fn start_at(&self, time: &str) -> Server {
+    async fn start_at(&self, time: &str) -> Embedded {
         let at = time.parse::<jiff::Timestamp>().expect("a time").as_millisecond().cast_unsigned();
+        // Tasks of the server before may take a moment to let go of its files.
+        let keys = self.site.path("data/keys");
+        until("the directory to be free", || (!keys.exists() || tidegate_journal::RealDisk::open(&keys).is_ok()).then_some(()));
         let builder = Server::builder().config_file(self.site.path("tidegate.toml")).listen("127.0.0.1:0");
-        builder.clock(Arc::new(Shifted(at, std::time::Instant::now()))).start().await.expect("it starts")
+        let runtime = OwnRuntime(Some(tokio::runtime::Runtime::new().expect("a runtime")));
+        let starting =
+            runtime.0.as_ref().expect("it runs").spawn(builder.clock(Arc::new(Shifted(at, std::time::Instant::now()))).start());
+        Embedded { server: starting.await.expect("no panic").expect("it starts"), _runtime: runtime }
     }
 
     /// A line for each row, with `|` between its columns.
@@ -123,7 +157,8 @@ fn fields<const N: usize>(row: &Value, names: [&str; N]) -> Value {
 
 /// The ids of the contacts that a search finds.
 fn found(base: &str, query: &str) -> Vec<u64> {
-    let escape = |byte: u8| if byte.is_ascii_graphic() { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+    let escape =
+        |byte: u8| if byte.is_ascii_graphic() && byte != b'"' { char::from(byte).to_string() } else { format!("%{byte:02X}") };
     let page = get(base, &format!("history?{}", query.bytes().map(escape).collect::<String>()));
     page["contacts"]
         .as_array()
