@@ -11,6 +11,8 @@ mod backfill;
 mod change;
 mod erasure;
 mod fold;
+#[cfg(test)]
+mod growth_tests;
 mod inbox;
 mod periods;
 mod projector;

@@ -19,6 +19,14 @@ const MARKS: [(&str, &str, &str); 5] = [
     ),
 ];
 
+/// Tells SQLite's planner that a tenant has many rows, and that the next column of an index leaves few of them. Without statistics,
+/// or with those of a young database, it reads all of a tenant's rows in primary key order instead of using an index.
+const STATISTICS: &str = "ANALYZE sqlite_schema; DELETE FROM sqlite_stat1;
+    INSERT INTO sqlite_stat1 SELECT t.name, iif(i.origin = 'pk', t.name, i.name), iif(i.partial, '10000 10000 10', '10000000 10000000 10')
+    FROM sqlite_schema t, pragma_index_list(t.name) i, pragma_index_info(i.name) c
+    WHERE t.type = 'table' AND c.seqno = 0 AND c.name = 'tenant';
+    ANALYZE sqlite_schema";
+
 pub(crate) fn migrate(db: &mut Db) -> Result<(), Error> {
     let is_sqlite = db.dialect() == Dialect::Sqlite;
     // Nodes that share a server start together. The number spells "tidegate".
@@ -37,6 +45,9 @@ pub(crate) fn migrate(db: &mut Db) -> Result<(), Error> {
         };
         db.script(&MARKS.into_iter().fold(sql.to_owned(), fill))?;
         db.run("INSERT INTO schema_version VALUES (?1)", params![version])?;
+    }
+    if is_sqlite {
+        db.script(STATISTICS)?;
     }
     db.script("COMMIT")
 }

@@ -3,6 +3,7 @@
 use super::{Connection, Dialect, Row, Value};
 use crate::Error;
 use rusqlite::OpenFlags;
+use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -42,6 +43,8 @@ impl Sqlite {
         create_private(path)?;
         let connection = rusqlite::Connection::open(path)?;
         connection.set_prepared_statement_cache_capacity(64);
+        // A statement is then planned once, not again for each set of parameters.
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.execute_batch(SETTINGS)?;
         Ok(Self(connection))
     }
@@ -102,6 +105,8 @@ impl Connection for Sqlite {
                 row(place, found);
             }
         }
+        #[cfg(test)]
+        crate::growth_tests::count(sql, statement.reset_status(rusqlite::StatementStatus::VmStep));
         Ok(())
     }
 }
