@@ -15,8 +15,8 @@ use std::process::{Command, Stdio};
 use tidegate_channels::client::{NewVisitor, WebClient, open_session};
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
-/// The node makes these anew, or does not need them.
-const REPLACEABLE: [&str; 6] = ["key-index.", "lock", "spare-", "watermark", "snap-", "inventory"];
+/// The node makes these anew, or does not need them. This log is whole, so the history is among them.
+const REPLACEABLE: [&str; 7] = ["history.sqlite", "key-index.", "lock", "spare-", "watermark", "snap-", "inventory"];
 
 /// What a node says when it refuses to start.
 #[track_caller]

@@ -212,6 +212,13 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Get a token for this inbox or tenant.", "请获取该收件箱或租户的令牌。"],
     ),
     row(
+        "history-unavailable",
+        503,
+        ["The history is unavailable", "历史数据暂不可用"],
+        ["The history database cannot be read. Routing is not affected.", "无法读取历史数据库，路由不受影响。"],
+        ["Retry later. The node's log names the cause.", "请稍后重试，原因见节点日志。"],
+    ),
+    row(
         "idempotency-conflict",
         422,
         ["The idempotency key was used for another request", "该幂等键已用于其他请求"],
@@ -363,6 +370,13 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Not a WebSocket request", "不是 WebSocket 请求"],
         ["This path supports only WebSocket (RFC 6455).", "此路径只支持 WebSocket（RFC 6455）。"],
         ["Open it with a WebSocket client.", "请用 WebSocket 客户端连接。"],
+    ),
+    row(
+        "not-in-history",
+        404,
+        ["No such contact in the history", "历史会话中没有该会话"],
+        ["The contact never existed, or its record has expired.", "该会话从未存在，或其记录已过期。"],
+        ["Check the id, or search the history.", "请检查编号，或搜索历史会话。"],
     ),
     row(
         "not-movable",
@@ -624,20 +638,6 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["No such open contact", "没有该进行中的会话"],
         ["No open contact has this id. It has ended or never existed.", "没有该编号的进行中会话：已结束或从未存在。"],
         ["Read ended contacts from the history.", "已结束的会话请在历史会话中查看。"],
-    ),
-    row(
-        "not-in-history",
-        404,
-        ["No such contact in the history", "历史会话中没有该会话"],
-        ["The contact never existed, or its record has expired.", "该会话从未存在，或其记录已过期。"],
-        ["Check the id, or search the history.", "请检查编号，或搜索历史会话。"],
-    ),
-    row(
-        "history-unavailable",
-        503,
-        ["The history is unavailable", "历史数据暂不可用"],
-        ["The history database cannot be read. Routing is not affected.", "无法读取历史数据库，路由不受影响。"],
-        ["Retry later. The node's log names the cause.", "请稍后重试，原因见节点日志。"],
     ),
     row(
         "unknown-conversation",

@@ -157,7 +157,7 @@ impl CellConfig {
     /// Gives the cell a follower. Set [`Self::events`] first.
     #[doc(hidden)]
     pub fn set_follower(&mut self, follower: Arc<dyn Follower>) {
-        let followed: std::sync::Arc<dyn EntryTap> = std::sync::Arc::new(Followed { events: self.events.take(), follower });
+        let followed: Arc<dyn EntryTap> = Arc::new(Followed { events: self.events.take(), follower });
         self.events = Some(followed);
     }
 

@@ -7,11 +7,10 @@ use super::cache::{By, Cache};
 use super::files::{Files, Writer};
 use super::index::Index;
 use super::slots::{self, FILE_SLOTS, Held, Slot};
-use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use parking_lot::{Condvar, Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::SyncSender;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 
 /// The sizes of a table.
@@ -45,7 +44,7 @@ pub(super) struct Table {
     /// The number of damaged slots in each file that has any.
     pub damaged: Mutex<BTreeMap<u32, u32>>,
     /// Wakes the thread that keeps the index up.
-    pub wake: SyncSender<()>,
+    pub wake: (Mutex<bool>, Condvar),
     /// Whether a key that may have sealed something is not on the disk yet.
     pub is_dirty: AtomicBool,
     /// A write failed: which keys are on the disk is not known.
@@ -147,7 +146,8 @@ impl Table {
     }
 
     pub fn wake(&self) {
-        let _already = self.wake.try_send(());
+        *self.wake.0.lock() = true;
+        self.wake.1.notify_one();
     }
 
     pub fn read_failed(&self, error: &io::Error) {

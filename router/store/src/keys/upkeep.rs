@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use tidegate_journal::Disk;
@@ -76,7 +75,6 @@ pub(super) fn open<D: Disk>(disk: D, is_shared: bool, limits: Limits) -> Result<
     if garbled > 0 && totals.files.values().all(|file| file.keys == 0) {
         return Err(KeysError::OtherWrap { keys: garbled });
     }
-    let (wake, woken) = sync_channel(1);
     let table = Arc::new(Table {
         cache: RwLock::new(Cache::new(limits.cached, limits.slots)),
         index,
@@ -86,14 +84,14 @@ pub(super) fn open<D: Disk>(disk: D, is_shared: bool, limits: Limits) -> Result<
         limits,
         suspects: Mutex::default(),
         damaged: Mutex::default(),
-        wake,
+        wake: Default::default(),
         is_dirty: AtomicBool::new(false),
         has_failed: AtomicBool::new(false),
         has_logged: AtomicBool::new(false),
     });
     table.adopt(totals);
     table.repairing(|| table.refill_free())?;
-    Ok((Arc::clone(&table), Worker::start(table, woken)?))
+    Ok((Arc::clone(&table), Worker::start(table)?))
 }
 
 /// Indexes the last file, the suspects and every file that changed behind the index.
@@ -259,20 +257,23 @@ impl Table {
 }
 
 impl Worker {
-    fn start(table: Arc<Table>, woken: Receiver<()>) -> io::Result<Self> {
+    fn start(table: Arc<Table>) -> io::Result<Self> {
         let is_closing = Arc::new(AtomicBool::new(false));
         let (own_table, own_flag) = (Arc::clone(&table), Arc::clone(&is_closing));
-        let thread = std::thread::Builder::new().name("key-index".into()).spawn(move || work(&own_table, &woken, &own_flag))?;
+        let thread = std::thread::Builder::new().name("key-index".into()).spawn(move || work(&own_table, &own_flag))?;
         Ok(Self { table, is_closing, thread: Some(thread) })
     }
 }
 
-fn work(table: &Table, woken: &Receiver<()>, is_closing: &AtomicBool) {
+fn work(table: &Table, is_closing: &AtomicBool) {
     // A random first file, so that a node that restarts often still checks them all.
     let mut checked = getrandom::u32().unwrap_or(0);
     let (mut due, mut paused_until) = (Instant::now() + PERIOD, Instant::now());
     loop {
-        let _woken = woken.recv_timeout(due.saturating_duration_since(Instant::now()));
+        let mut is_woken = table.wake.0.lock();
+        table.wake.1.wait_while_until(&mut is_woken, |is_woken| !*is_woken, due);
+        *is_woken = false;
+        drop(is_woken);
         if is_closing.load(Ordering::Acquire) {
             return;
         }
