@@ -25,7 +25,10 @@ pub(super) type Give = fn(&NodeHandle, TenantId, &Input<'_>) -> BoxFuture<Result
 
 /// For each conversation with waiting inputs: how many they are, and what resolves to the number once the last of them is answered.
 #[derive(Default)]
-pub(super) struct Returning(Mutex<HashMap<(TenantId, ConversationId), (usize, oneshot::Receiver<u32>)>>);
+pub(super) struct Returning(Mutex<HashMap<(TenantId, ConversationId), Lookup>>);
+
+/// How many inputs wait, and where the newest item's number arrives.
+type Lookup = (usize, oneshot::Receiver<u32>);
 
 impl NodeHandle {
     /// Whether the history may know a conversation that the transcript index does not.
