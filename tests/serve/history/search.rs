@@ -4,6 +4,7 @@ use super::{Centre, ask, found, get, serve, serve_new, texts};
 use crate::serve::access::done;
 use crate::serve::configured::Site;
 use crate::serve::talk::{meet, soon};
+use crate::support::node::Answer;
 use crate::support::run::tidegate;
 use crate::support::sip::until;
 use serde_json::json;
@@ -65,6 +66,12 @@ async fn contacts_are_found_by_words_and_filters(centre: Centre) {
     }
     let record = ask(base, planner, "history/4").json();
     assert!(record["outcome"] == "served" && record.get("items").is_none(), "{record}");
+
+    // The audit has who searched, and not for what.
+    let audit =
+        Answer::of(base.trim_start_matches("http://"), "GET", "/v1/audit?limit=500", Site::ADMIN, "", "").json().to_string();
+    assert!(["history.search", "history.read", "q=…&max=2"].iter().all(|part| audit.contains(part)), "{audit}");
+    assert!(!audit.to_lowercase().contains("refund"), "{audit}");
 }
 
 /// How many of a contact's bodies are stored, and the hashes that the index has of it.

@@ -279,7 +279,9 @@ fn outcome_of(response: &Response) -> (&'static str, Vec<(&'static str, String)>
 fn details_of(request: &Request) -> Vec<(&'static str, String)> {
     let mut details = vec![("path", mask_text(request.uri().path()))];
     if let Some(query) = request.uri().query().filter(|query| !query.is_empty()) {
-        details.push(("query", mask_text(query)));
+        // What is searched for may be a customer's words, and the audit cannot be erased.
+        let pairs: Vec<_> = query.split('&').map(|pair| if pair.starts_with("q=") { "q=…" } else { pair }).collect();
+        details.push(("query", mask_text(&pairs.join("&"))));
     }
     if let Some(tag) = request.headers().get(header::IF_MATCH).and_then(|tag| tag.to_str().ok()) {
         details.push(("if_match", mask_text(tag)));

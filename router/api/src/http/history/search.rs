@@ -123,6 +123,7 @@ struct Snippet {
 
 pub(super) fn operations() -> Vec<Op> {
     let search = get("/v1/tenants/{tenant}/history", search)
+        .audited("history.search")
         .named("history", "searchHistory", "Search past contacts")
         .says("`from` and `to` apply to a contact's beginning. `q` and `items` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
@@ -135,6 +136,7 @@ pub(super) fn operations() -> Vec<Op> {
         .query("max", shape::integer(1, PAGE_MAX), "Contacts on a page; the default is 50.")
         .answers::<HistoryPage>(200, "A page of contacts, newest first.");
     let one = get("/v1/tenants/{tenant}/history/{contact}", one)
+        .audited("history.read")
         .named("history", "getPastContact", "Read a contact from the history")
         .says("It has its transcript if the token may read transcripts.")
         .needs(Permission::ReadFloor)
