@@ -89,8 +89,18 @@ impl Dedup {
     /// Reads a serialised [`Self::dump`] into a table that is empty.
     pub(crate) fn read(&mut self, fields: &mut Fields<'_>) -> Result<(), Malformed> {
         for _ in 0..fields.next::<usize>()? {
-            let (bucket, oldest, ids, kept): (u32, u8, [u64; WAYS], [Kept; WAYS]) = fields.next()?;
-            *self.buckets.get_mut(bucket as usize).ok_or(Malformed)? = [ids, kept.map(Kept::to_word)];
+            let (bucket, oldest): (u32, u8) = fields.next()?;
+            let [ids, outcomes] = self.buckets.get_mut(bucket as usize).ok_or(Malformed)?;
+            for id in ids {
+                *id = fields.number()?;
+            }
+            for outcome in outcomes {
+                let (content, n) = (fields.number()?, fields.number()?);
+                if (content | n) >> 32 != 0 {
+                    return Err(Malformed);
+                }
+                *outcome = Kept { content: content as u32, n: n as u32 }.to_word();
+            }
             self.oldest[bucket as usize] = oldest % WAYS as u8;
         }
         Ok(())

@@ -242,7 +242,7 @@ fn walk_older<F: DiskFile>(
     Ok(())
 }
 
-/// The newest segment twice over: once to learn what its marks prove, once to count what is kept.
+/// Learns what the newest segment's marks prove. From its first bad range on it is walked again, to count what is kept.
 fn walk_newest<F: DiskFile>(
     segment: &Segment<F>,
     sure: bool,
@@ -266,8 +266,9 @@ fn walk_newest<F: DiskFile>(
                     batch_end = (offset + HEAD_BYTES as u32).saturating_add(batch_bytes);
                 }
                 last_end = offset + head.frame_bytes() as u32;
-                if let Some(bad) = bads.last_mut() {
-                    bad.frames_behind += 1;
+                match bads.last_mut() {
+                    Some(bad) => bad.frames_behind += 1,
+                    None => groups.frame(recovery, segment.number, offset, head),
                 }
             }
             Step::Bad { offset, end, head } => {
@@ -286,6 +287,7 @@ fn walk_newest<F: DiskFile>(
     let tear = bads.iter().position(|bad| bad.end > proved_here).unwrap_or(bads.len());
     let end = bads.get(tear).map_or(segment.bytes, |bad| bad.offset.max(proved_here));
     recovery.watermark = proved;
+    walk.restart(bads.first().map_or(end, |bad| bad.offset), end);
     count_kept(segment, end, proved_here, walk, recovery, groups)?;
     segment.set_end(end);
     recovery.end = Position { segment: segment.number, offset: end };
@@ -314,7 +316,6 @@ fn count_kept<F: DiskFile>(
     recovery: &mut Recovery,
     groups: &mut Groups,
 ) -> Result<(), OpenError> {
-    walk.restart(FIRST_FRAME, end);
     loop {
         match walk.step(segment)? {
             Step::Frame { offset, head, .. } => groups.frame(recovery, segment.number, offset, head),

@@ -276,7 +276,9 @@ impl<D: Disk> SnapshotStore<D> {
     /// See [`SnapshotError`].
     pub fn load(&self, id: &SnapshotId) -> Result<(SnapshotInfo, Vec<u8>), SnapshotError> {
         let mut reader = self.read(id)?;
+        // Room at once: growing would copy the bytes several times.
         let mut bytes = Vec::new();
+        let _grows_otherwise = bytes.try_reserve_exact(reader.file.len().map_or(0, |length| length as usize));
         while let Some(block) = reader.next_block()? {
             bytes.extend_from_slice(block);
         }
