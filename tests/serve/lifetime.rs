@@ -1,5 +1,9 @@
 //! A node that has served many customers needs no more memory, and restarts no slower, than one that has served few.
 
+/// The binary's allocator, because this measures the memory of a server in the tests' own process.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 mod nightly {
     use crate::support::node::{Answer, Serve};
     use crate::support::sip::until;
@@ -8,6 +12,7 @@ mod nightly {
     use std::ops::Range;
     use std::path::Path;
     use std::time::{Duration, Instant};
+    use tempfile::TempDir;
     use tidegate_model::ids::{AccountId, ConversationId, CustomerId, EventId, TenantId};
     use tidegate_model::input::{Inbound, InboundAct};
     use tidegate_model::output::Outcome;
@@ -15,6 +20,7 @@ mod nightly {
     use tidegate_router::auth::Role;
     use tidegate_router::node::NodeHandle;
     use tidegate_server::Server;
+    use tokio::runtime::Runtime;
 
     const TENANT: TenantId = TenantId(1);
     const CONFIGURATION: &str = "data_dir = 'data'\n[[tenant]]\nid = 1\npolicy = 'policy.toml'\n\
@@ -24,6 +30,8 @@ mod nightly {
     const TOKEN: &str = "0123456789abcdef0123456789abcdef";
     /// Customers who are served at the same time.
     const AT_ONCE: usize = 256;
+    /// Customers between two looks at the history's lag.
+    const WAVE: u64 = 10_000;
     const GROWTH_MAX: f64 = 1.5;
 
     #[derive(Debug)]
@@ -84,63 +92,85 @@ mod nightly {
         }
     }
 
-    /// Serves more customers in this process, and then restarts the binary on the same directory.
-    fn serve(home: &Path, customers: Range<u64>) -> Cost {
-        let (runtime, file) = (tokio::runtime::Runtime::new().expect("a runtime"), home.join("tidegate.toml"));
-        let builder = Server::builder().config_file(&file).listen("127.0.0.1:0").admin_token("ops", Role::Admin, TOKEN);
-        let server = runtime.block_on(builder.start()).expect("it starts");
-        let (node, total, began) = (server.cells.of(TENANT).clone(), customers.end, Instant::now());
-        runtime.block_on(stream::iter(customers).for_each_concurrent(AT_ONCE, |number| visit(&node, number)));
-        let open = || runtime.block_on(node.query(TENANT, |machine| machine.conversations())).expect("an answer");
-        until("every conversation to close", || (open() == 0).then_some(()));
-        println!("{total} customers served after {:?}", began.elapsed());
-        // This load is far above what sockets allow, so the history may be well behind. Memory is measured when it has caught up.
+    /// Serves more customers, and returns this process's memory afterwards.
+    fn serve(runtime: &Runtime, server: &Server, customers: Range<u64>) -> u64 {
+        let (node, total, began) = (server.cells.of(TENANT), customers.end, Instant::now());
         let lag =
             || node.gauges().exported().into_iter().find(|(name, ..)| *name == "tidegate_history_lag_entries").expect("a metric").2;
-        let mut left = lag();
-        while left > 0 {
-            left = until("the history to go on", || Some(lag()).filter(|now| *now < left));
+        let wait_for_history = |lag_max| {
+            let mut left = lag();
+            while left > lag_max {
+                left = until("the history to go on", || Some(lag()).filter(|now| *now < left));
+            }
+        };
+        // Without sockets, customers come faster than any database stores them. The backlog would be measured, not the node's age.
+        for first in customers.step_by(WAVE as usize) {
+            let wave = stream::iter(first..total.min(first + WAVE));
+            runtime.block_on(wave.for_each_concurrent(AT_ONCE, |number| visit(node, number)));
+            wait_for_history(4 * WAVE);
+            if (first + WAVE).is_multiple_of(total / 10) {
+                println!("{} customers: {} KiB after {:?}", first + WAVE, resident_kib("self"), began.elapsed());
+            }
         }
+        let open = || runtime.block_on(node.query(TENANT, |machine| machine.conversations())).expect("an answer");
+        until("every conversation to close", || (open() == 0).then_some(()));
+        wait_for_history(0);
         until("idle conversations to leave memory", || (node.cell().transcripts().size().conversations < 150_000).then_some(()));
         let serving_kib = resident_kib("self");
-        query(&server, total);
+        query(server, total);
         let first = runtime.block_on(node.transcript(TENANT, ids(0).0, 0, 10)).expect("a transcript");
         assert!(
             first.iter().any(|item| *item.body == *text(0).as_bytes()),
             "the first customer's message cannot be read: {first:?}"
         );
         assert_eq!(node.keys().expect("keys").len(), total);
-        println!("{total} customers after {:?}; {:?}", began.elapsed(), node.cell().transcripts().size());
-        drop(node);
-        runtime.block_on(server.drain()).expect("it drains");
-        drop(runtime);
+        serving_kib
+    }
 
+    /// Runs `work` on a new server in this process, and returns its directory when it has stopped.
+    fn with_server<T>(work: impl FnOnce(&Runtime, &Server) -> T) -> (TempDir, T) {
+        let (home, runtime) = (tempfile::tempdir().expect("a temporary directory"), Runtime::new().expect("a runtime"));
+        fs::write(home.path().join("tidegate.toml"), CONFIGURATION).expect("written");
+        fs::write(home.path().join("policy.toml"), POLICY).expect("written");
+        let builder = Server::builder().config_file(home.path().join("tidegate.toml")).listen("127.0.0.1:0");
+        let server = runtime.block_on(builder.admin_token("ops", Role::Admin, TOKEN).start()).expect("it starts");
+        let result = work(&runtime, &server);
+        runtime.block_on(server.drain()).expect("it drains");
+        (home, result)
+    }
+
+    /// The best of three starts of the binary.
+    fn cost(home: &Path, serving_kib: u64) -> Cost {
         let restart = |_| {
             let began = Instant::now();
-            let node = Serve::on(&home.join("data")).arg("-c").arg(&file).start();
+            let node = Serve::on(&home.join("data")).arg("-c").arg(home.join("tidegate.toml")).start();
             let cost = (began.elapsed(), resident_kib(&node.pid()));
             assert!(node.terminate().0.success());
             cost
         };
         let (restart, restarted_kib) = (0..3).map(restart).min().expect("three restarts");
-        let cost = Cost { serving_kib, restarted_kib, restart };
-        println!("{total} customers: {cost:?}");
-        cost
+        Cost { serving_kib, restarted_kib, restart }
     }
 
     /// `TIDEGATE_CUSTOMERS` replaces the five million.
     #[test]
     fn five_million_customers_cost_little_more_than_half_a_million() {
         let total = std::env::var("TIDEGATE_CUSTOMERS").map_or(5_000_000, |count| count.parse().expect("a number"));
-        let home = tempfile::tempdir().expect("a temporary directory");
-        fs::write(home.path().join("tidegate.toml"), CONFIGURATION).expect("written");
-        fs::write(home.path().join("policy.toml"), POLICY).expect("written");
-        let (few, many) = (serve(home.path(), 0..total / 10), serve(home.path(), total / 10..total));
+        // As in the binary. Huge pages would add the same 200 MB to both sizes, and hide growth.
+        rustix::thread::disable_transparent_huge_pages(true).expect("small pages");
+        // Both sizes are measured on the process's first server, so that nothing of an earlier one counts.
+        let (mut old, [few_kib, many_kib]) =
+            with_server(|runtime, server| [0..total / 10, total / 10..total].map(|customers| serve(runtime, server, customers)));
+        let (young, _) = with_server(|runtime, server| serve(runtime, server, 0..total / 10));
+        let (few, many) = (cost(young.path(), few_kib), cost(old.path(), many_kib));
         let growth = [
             many.serving_kib as f64 / few.serving_kib as f64,
             many.restarted_kib as f64 / few.restarted_kib as f64,
             many.restart.div_duration_f64(few.restart),
         ];
-        assert!(growth.iter().all(|growth| *growth <= GROWTH_MAX), "{growth:.2?} times as much: {few:?}, then {many:?}");
+        println!("{growth:.2?} times as much: {few:?}, then {many:?}");
+        let has_grown = growth.iter().any(|growth| *growth > GROWTH_MAX);
+        old.disable_cleanup(has_grown);
+        assert!(!has_grown, "the data is kept in {}", old.path().display());
     }
 }

@@ -18,7 +18,8 @@ async fn the_first_transcript_is_whole_after_three_times_the_retained_log() {
     serve(&mut page, &mut desk, "the very first").await;
     desk.sign_out().await.expect("signed out");
 
-    let body = &b"1234567 ".repeat(512);
+    // Few words, because indexing them would take most of the test's time.
+    let body = &[&b"1234567"[..], &[b'-'; 4_089]].concat();
     let visit = async |number: u128| {
         let conversation = ConversationId(number.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835));
         for event in 0..=MESSAGES {
@@ -40,7 +41,8 @@ async fn the_first_transcript_is_whole_after_three_times_the_retained_log() {
         cell.request_snapshot();
         until("a snapshot", || (cell.status().snapshot >= applied).then_some(()));
     }
-    until("the log's start to go", || (!centre.site.path("data/wal-00000030.seg").exists()).then_some(()));
+    let thirtieth = centre.site.path(&format!("data/wal-{:08x}.seg", 30));
+    until("the log's start to go", || (!thirtieth.exists()).then_some(()));
     assert_eq!(texts(&get(base, &format!("conversations/{}/messages", page.conversation()))), ["the very first", "Noted"]);
     assert_eq!(found(base, "q=first"), [1]);
     server.drain().await.expect("drained");
