@@ -8,16 +8,17 @@ const TEXT_BYTES_MAX = 4096;
 export const NAME_BYTES_MAX = 255;
 
 // Written as escapes: this file must not hold what it looks for.
-const TRICKS = new RegExp(
-  "[\\u0000-\\u0008\\u000B-\\u001F\\u007F-\\u009F\\u00AD\\u034F\\u061C\\u115F\\u1160\\u17B4\\u17B5\\u180E\\u200B\\u200E\\u200F" +
-    "\\u2028-\\u202E\\u2060-\\u206F\\u3164\\uFEFF\\uFFA0\\uFFF9-\\uFFFB\\u{E0000}-\\u{E007F}]" +
-    "|(?<!\\p{Script=Arabic})\\u200C|\\u200C(?!\\p{Script=Arabic})" +
-    "|(?<![\\p{Extended_Pictographic}\\p{Emoji_Modifier}\\uFE0F])\\u200D|\\u200D(?!\\p{Extended_Pictographic})",
-  "gu",
-);
+/** Scripts that are spelled with joiners: Arabic to Sinhala, Tibetan, Myanmar, Khmer and Mongolian. */
+const JOINING = "[\\u0620-\\u0DFF\\u0F00-\\u109F\\u1780-\\u18AF]";
+/** Invisible characters that belong where they stand: a region's flag, a joiner in an emoji or a word, one variation selector. */
+const NEEDED =
+  "\\u{1F3F4}[\\u{E0061}-\\u{E007A}]{4,5}\\u{E007F}|(?<=[\\p{ExtPict}\\p{EMod}]\\uFE0F?)\\u200D(?=\\p{ExtPict})" +
+  `|(?<=${JOINING})\\p{Join_C}|\\p{Join_C}(?=${JOINING})|(?<=[\\p{Emoji}\\p{S}\\p{Ideo}\\u1000-\\u18AF])(?<!\\p{VS})\\p{VS}`;
+const TRICKS = new RegExp(`(${NEEDED})|[\\0-\\x08\\x0B-\\x1F\\x7F-\\x9F\\u2028\\u2029\\uFFF9-\\uFFFB\\p{DI}]`, "gu");
 const PILES = /(\p{M}{4})\p{M}+/gu;
 
-function symbol(trick) {
+function symbol(trick, needed) {
+  if (needed) return needed;
   const code = trick.codePointAt(0);
   if (code < 0x20) return String.fromCharCode(0x2400 + code);
   return `[U+${code.toString(16).toUpperCase().padStart(4, "0")}]`;
