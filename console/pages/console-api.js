@@ -65,8 +65,10 @@ export async function request(method, path, body, headers) {
   if (body !== undefined) sent.set("Content-Type", typeof body === "string" ? "application/toml" : "application/json");
   for (const [name, value] of Object.entries(headers ?? {})) sent.set(name, value);
   const address = base + path.replace(/^~/, `v1/tenants/${session.tenant}`);
-  const options = { method, headers: sent, body: typeof body === "object" ? JSON.stringify(body) : body };
-  const response = await fetch(address, { ...options, cache: "no-store" }).catch(() => {
+  const text = typeof body === "object" ? JSON.stringify(body) : body;
+  // A short command that is sent as the page closes must still arrive.
+  const keepalive = text !== undefined && text.length < 256;
+  const response = await fetch(address, { method, headers: sent, body: text, keepalive, cache: "no-store" }).catch(() => {
     throw failure({ type: "unreachable" });
   });
   if (response.ok) return response;
@@ -118,7 +120,11 @@ export function chooseTenant(id) {
   kept(TENANT, id);
 }
 
+/** @type {Set<() => Promise<unknown>>} What must be done while the token is still valid. */
+export const beforeSignOut = new Set();
+
 export async function signOut() {
+  await Promise.allSettled([...beforeSignOut].map((finish) => finish()));
   // Signing a desk token out would end the agent's links too.
   if (session.me.role !== "agent") await api("POST", "v1/auth/sign-out", {});
   toSignIn();

@@ -1,5 +1,6 @@
 // The console's shell: sign-in, navigation by role, tenant and language. Each section is loaded when it is first opened.
 
+/// <reference path="../types.d.ts" />
 import { chooseTenant, may, session, signIn, signOut } from "./console-api.js";
 import { Problem, useAction, useLoad } from "./console-ui.js";
 import { html, render } from "./htm-preact.js";
@@ -8,6 +9,10 @@ import { chosen, firstLanguage, language, speak, t } from "./words.js";
 
 /** @type {{name: string, needs: string, load: () => Promise<unknown>}[]} */
 const SECTIONS = [
+  { name: "live", needs: "read_floor", load: async () => (await import("./console-live.js")).Live },
+  { name: "peak", needs: "simulate", load: async () => (await import("./console-peak.js")).Peak },
+  { name: "reports", needs: "read_figures", load: async () => (await import("./console-reports.js")).Reports },
+  { name: "conversations", needs: "read_transcripts", load: async () => (await import("./console-search.js")).Conversations },
   { name: "settings", needs: "read_policy", load: async () => (await import("./console-settings.js")).Settings },
 ];
 
@@ -53,7 +58,8 @@ function Console() {
         aria-current=${one === section ? "page" : undefined}>${t(`section-${one.name}`)}</a>`)}</nav>
       <div class="row">
         ${me.tenants.length > 1 && html`<${TenantPicker} />`}
-        ${me.role && html`<span class="hint" id="me"><bdi>${visibleName(me.login ?? me.name)}</bdi> · ${t(`role-${me.role}`)}</span>`}
+        ${me.role && html`<span class="hint" id="me">
+          <bdi>${visibleName(me.login ?? me.name)}</bdi> · ${t(`role-${me.role}`)}</span>`}
         <button id="language" onClick=${() => use(language() === "zh" ? "en" : "zh")}>${t("language")}</button>
         ${me.role && html`<button id="sign-out" onClick=${() => leaving.run(signOut)}>${t("sign-out")}</button>`}
       </div>
