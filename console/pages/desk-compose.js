@@ -57,11 +57,6 @@ function keep() {
 /** @param {Draft} draft */
 const size = (draft) => draft.files.reduce((sum, file) => sum + file.base64.length, 0);
 
-export function forgetMailDrafts() {
-  sessionStorage.removeItem(KEPT);
-  state = blank();
-}
-
 /** @param {Chat | null} chat @returns {Item | undefined} What a reply answers: the customer's last e-mail, or else ours. */
 export function answered(chat) {
   const items = chat?.items ?? [];

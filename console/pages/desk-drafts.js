@@ -12,6 +12,7 @@ const KEPT = "tidegate.desk.drafts";
  * @property {{ reply: string, note: string }} drafts
  * @property {string[]} unsent Messages that the node refused.
  * @property {boolean} [internal] Whether the agent writes to colleagues. Undefined until the agent has chosen.
+ * @property {string} [handover] The note for a transfer or an invitation.
  * @property {string | null} [role] Set when the chat is another agent's.
  * @property {{ kind: string, seat?: string, role?: string }[]} items
  */
@@ -43,9 +44,10 @@ export function inConsult(chat) {
 
 /** @param {string} seat @param {Chat[]} chats */
 export function saveDrafts(seat, chats) {
-  const kept = chats.filter((chat) => chat.internal || leftovers(chat).length);
+  const kept = chats.filter((chat) => chat.internal !== undefined || chat.handover || leftovers(chat).length);
   /** @param {Chat} chat */
-  const fields = ({ claim, contact, conversation, drafts, unsent, internal }) => ({ claim, contact, conversation, drafts, unsent, internal });
+  const fields = ({ claim, contact, conversation, drafts, unsent, internal, handover }) =>
+    ({ claim, contact, conversation, drafts, unsent, internal, handover });
   sessionStorage.setItem(KEPT, JSON.stringify({ seat, chats: kept.map(fields) }));
 }
 
@@ -54,5 +56,3 @@ export function savedDrafts(seat) {
   const kept = JSON.parse(sessionStorage.getItem(KEPT) ?? "null");
   return kept?.seat === seat ? kept.chats : [];
 }
-
-export const forgetDrafts = () => sessionStorage.removeItem(KEPT);

@@ -5,7 +5,8 @@
 /// <reference path="../types.d.ts" />
 import { html } from "./htm-preact.js";
 import { seat, toast, update } from "./desk.js";
-import { bytesText, visible, visibleName } from "./text.js";
+import { richText } from "./rich-text.js";
+import { bytesText, visibleName } from "./text.js";
 import { clockText, dayText, t } from "./words.js";
 
 /**
@@ -122,7 +123,7 @@ async function draw(canvas, item, part) {
 /** @param {{ item: Item & { text?: string } }} props An item from `withMails`. */
 export function MailItem({ item }) {
   const { mail, failed } = item.erased ? {} : mailOf(item);
-  const summary = html`<div class="text"><bdi>${visible(item.text)}</bdi></div>`;
+  const summary = html`<div class="text"><bdi>${richText(item.text)}</bdi></div>`;
   return html`<li class=${item.seat ? "mail out" : "mail"} data-n=${item.n} data-kind="mail" data-delivery=${item.seat && item.why}>
     <span class="who"><time>${dayText(item.at)} ${clockText(item.at)}</time>
       ${item.seat && html`<span class="delivery" role="status">${deliveryText(item.why ?? "waiting")}</span>`}</span>
@@ -137,7 +138,7 @@ function Content({ item, mail, summary }) {
   const hasText = mail.parts.some((part) => part.kind === "text" && part.text.trim());
   /** @param {Mail["parts"][0]} part */
   const stretch = (part) => {
-    const text = html`<div class="text"><bdi>${visible(part.text.trim())}</bdi></div>`;
+    const text = html`<div class="text"><bdi>${richText(part.text.trim())}</bdi></div>`;
     return part.kind === "text" || !hasText ? text : html`<details><summary>${t(`mail-fold-${part.kind}`)}</summary>${text}</details>`;
   };
   /** @param {[string, string]} check */

@@ -32,7 +32,7 @@ export class Seat {
   ended = [];
   made = 0;
   told = new Map();
-  /** As what the seat takes part, by the number of the offer. */
+  /** Invitations, by offer: the `role` in which the seat takes part, and `by` whom it was asked. */
   roles = new Map();
   outbox = [];
   resume = null;
@@ -84,8 +84,9 @@ export class Seat {
 
   // --- Commands.
 
-  command(type, fields = {}) {
-    const entry = { id: freshId(), frame: { type, ...fields } };
+  /** `next` is a command that is sent only when this one has succeeded. */
+  command(type, fields = {}, next = undefined) {
+    const entry = { id: freshId(), frame: { type, ...fields }, next };
     this.outbox.push(entry);
     this.keep();
     this.flush();
@@ -107,8 +108,10 @@ export class Seat {
   settle(id, problem, n) {
     const entry = this.outbox.find((one) => one.id === id);
     if (!entry) return;
+    const next = !entry.done && !problem && entry.next;
     entry.done = true;
     entry.n = n;
+    if (next) this.command(next.type, next);
     this.keep();
     if (problem) {
       const { claim, text } = entry.frame;
@@ -160,11 +163,12 @@ export class Seat {
         break;
       case "rescinded":
         this.offers.delete(said.offer);
+        this.roles.delete(said.offer);
         this.hooks.rescinded(said.why);
         break;
       case "assigned":
         this.offers.delete(said.claim);
-        this.hooks.assigned(this.assigned({ ...said, role: this.roles.get(said.claim) }));
+        this.hooks.assigned(this.assigned({ ...said, role: this.roles.get(said.claim)?.role }));
         this.roles.delete(said.claim);
         break;
       case "wrap_up": {
@@ -173,7 +177,7 @@ export class Seat {
         break;
       }
       case "invited":
-        this.roles.set(said.offer, said.role);
+        this.roles.set(said.offer, { role: said.role, by: said.by });
         break;
       case "parked":
       case "resumed": {
@@ -225,7 +229,8 @@ export class Seat {
 
   snapshot(said) {
     this.clock = { at: said.at, heard: performance.now() };
-    if (!this.restored) this.ended.push(...savedDrafts(this.seat).map((kept) => this.blank({ ...kept, ended: true })));
+    const isFirst = !this.restored;
+    if (isFirst) this.ended.push(...savedDrafts(this.seat).map((kept) => this.blank({ ...kept, ended: true })));
     this.restored = true;
     Object.assign(this, { presence: said.presence, reason: said.reason ?? null });
     this.offers.clear();
@@ -240,6 +245,7 @@ export class Seat {
       chat.wrapUntil = claim.wrap_up_until ? this.due(claim.wrap_up_until, said.at) : null;
       chat.parked = claim.parked ?? null;
     }
+    if (isFirst) this.hooks.restored();
   }
 
   offered(said) {

@@ -4,14 +4,21 @@
 // their end; what is further up comes at a press.
 
 import { html } from "./htm-preact.js";
-import { KEYS, act, choices, close, current, label, mails, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
+import { KEYS, act, choices, close, current, isNumbered, label, mails, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
 import { CallBar, CallItem, DialButton, DialForm, MicrophoneBanner } from "./desk-call.js";
 import { Envelope, NewMail, NewMailButton, Unsent } from "./desk-compose.js";
+import { Connected, Handover, Profile, Tags } from "./desk-customer.js";
 import { advises, draft, leftovers } from "./desk-drafts.js";
+import { FileItem } from "./desk-files.js";
+import { History, searchHistory } from "./desk-history.js";
 import { MailItem, withMails } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
-import { bytesText, charactersLeft, limited, spoken, visible, visibleName } from "./text.js";
+import { Picker, agentName, isOwn } from "./desk-people.js";
+import { replies } from "./desk-replies.js";
+import { signInAddress } from "./desk-session.js";
+import { richText } from "./rich-text.js";
+import { charactersLeft, limited, spoken, visible, visibleName } from "./text.js";
 import { clockText, dueText, known, language, t, whyText } from "./words.js";
 
 const ITEMS_MORE = 200;
@@ -22,28 +29,12 @@ function span(ms) {
   return `${Math.floor(s / 60)}:${String(s % 60).padStart(2, "0")}`;
 }
 
-export function SignIn() {
-  const go = (event) => {
-    event.preventDefault();
-    const token = event.target.token.value.trim();
-    if (token) signIn(token);
-  };
-  return html`<main class="gate"><form onSubmit=${go}>
-    <h1><span class="mark"></span>${t("title")}</h1>
-    <p>${t("sign-in-lead")}</p>
-    <input name="token" type="password" autocomplete="off" aria-label=${t("token")} placeholder=${t("token")} autofocus />
-    <button>${t("sign-in")}</button>
-    ${ui.oidc && html`<a class="button" id="oidc" href=${ui.oidc}>${t("sign-in-company")}</a>`}
-    <button type="button" class="plain" id="language" onClick=${act.language}>${t("language")}</button>
-  </form></main>`;
-}
-
 export function Desk() {
   const state = seat.link.state;
   if (state === "replaced" || state === "refused") return html`<${Gone} state=${state} />`;
   // Each banner has a place of its own. If they shared one, its siblings would be moved and the text field would lose the focus.
   const isCut = ["reconnecting", "offline", "stale"].includes(state);
-  return html`<main class="desk" data-link=${state} data-presence=${seat.presence} data-chats=${seat.chats.size}>
+  return html`<main class="desk" data-link=${state} data-presence=${seat.presence} data-chats=${seat.chats.size} data-details=${ui.details || undefined}>
     <${Top} state=${state} />
     ${isCut && html`<div class="banner" data-state=${state} role="alert">${t(`banner-${state}`)}</div>`}
     ${!isCut && html`<${MicrophoneBanner} />`}
@@ -52,7 +43,7 @@ export function Desk() {
       <${Offers} />
       <${Chat} key=${current()?.id} chat=${current()} />
     </section>
-    <${Context} chat=${current()} />
+    <${Context} key=${current()?.id} chat=${current()} />
     <${Sheet} />
     <${NewMail} />
     <div class="toasts" aria-live="polite"><${Unsent} />${ui.toasts.map((one) => html`<div key=${one.id}>${one.text}</div>`)}</div>
@@ -65,8 +56,7 @@ function Gone({ state }) {
     <h1><span class="mark"></span>${t(`state-${state}`)}</h1>
     <p>${state === "replaced" ? t("replaced") : whyText(seat.refusal?.type)}</p>
     ${state === "replaced" && html`<button id="back" onClick=${back}>${t("replaced-back")}</button>`}
-    ${state === "refused" && html`<form onSubmit=${(event) => (event.preventDefault(), signIn(event.target.token.value.trim()))}>
-      <input name="token" type="password" autocomplete="off" aria-label=${t("token")} placeholder=${t("token")} /><button>${t("sign-in")}</button></form>`}
+    ${state === "refused" && html`<a class="button" id="sign-in" href=${signInAddress()}>${t("sign-in")}</a>`}
     <button type="button" class="plain" id="language" onClick=${act.language}>${t("language")}</button>
   </div></main>`;
 }
@@ -84,11 +74,13 @@ function Top({ state }) {
     <${DialButton} />
     <${NewMailButton} />
     <button id="pause" class="quiet" onClick=${() => open("pause")}>${t("pause")} <kbd>Alt P</kbd></button>
-    <button class="quiet" onClick=${act.sound} aria-pressed=${ui.sound}>${ui.sound ? t("sound-on") : t("sound-off")}</button>
-    ${globalThis.Notification?.permission !== "granted" && html`<button class="quiet" onClick=${act.notify}>${t("notify")}</button>`}
-    <button id="language" class="quiet" onClick=${act.language}>${t("language")}</button>
-    <button class="quiet" onClick=${() => open("palette")}><kbd>Ctrl K</kbd></button>
-    <button class="quiet" onClick=${() => open("help")}><kbd>?</kbd></button>
+    <button id="history" class="quiet wide" onClick=${() => act.history()}>${t("history")}</button>
+    <button class="quiet wide" onClick=${act.sound} aria-pressed=${ui.sound}>${ui.sound ? t("sound-on") : t("sound-off")}</button>
+    ${globalThis.Notification?.permission !== "granted" && html`<button class="quiet wide" onClick=${act.notify}>${t("notify")}</button>`}
+    <button id="language" class="quiet wide" onClick=${act.language}>${t("language")}</button>
+    <button id="palette" class="quiet" aria-label=${t("palette")} onClick=${() => open("palette")}><span class="narrow">${t("palette")}</span><kbd>Ctrl K</kbd></button>
+    <button class="quiet wide" aria-label=${t("help")} onClick=${() => open("help")}><kbd>?</kbd></button>
+    <button id="sign-out" class="quiet wide" onClick=${act.signOut}>${t("sign-out")}</button>
   </header>`;
 }
 
@@ -118,20 +110,22 @@ function Row({ chat }) {
 }
 
 function Offers() {
-  return html`<div class="offers" role="region" aria-live="assertive">${[...seat.offers.values()].map((offer) => html`<${Offer} key=${offer.offer} offer=${offer} />`)}</div>`;
+  return html`<div class="offers" role="region" aria-label=${t("offer")} aria-live="assertive">${[...seat.offers.values()].map((offer) => html`<${Offer} key=${offer.offer} offer=${offer} />`)}</div>`;
 }
 
 function Offer({ offer }) {
   const left = Math.max(0, offer.until - performance.now());
   const asked = seat.asked("accept", "offer", offer.offer);
-  return html`<article class="offer" data-offer=${offer.offer} data-left=${Math.round(left)}>
+  const { role, by } = seat.roles.get(offer.offer) ?? {};
+  const title = !role ? t("offer") : t(role === "consult" ? "offer-consult" : "offer-conference", { name: by ? agentName(by) : t("agent-other") });
+  return html`<article class="offer" data-role=${role} data-offer=${offer.offer} data-left=${Math.round(left)}>
     <div class="left" style=${{ width: `${(100 * left) / offer.total}%` }}></div>
-    <div class="what"><b>${t("offer")}</b>
+    <div class="what"><b>${title}</b>
       <span>${offer.queue && html`<bdi class="tag">${queueName(offer.queue)}</bdi>`}
         ${offer.channel && html`<bdi class="tag">${visibleName(offer.channel)}</bdi>`}${offer.class && html`<bdi class="tag">${visibleName(offer.class)}</bdi>`}
         ${offer.returned && html`<span class="tag warm">${t("offer-returned")}</span>`}
         ${offer.customer && html`<bdi class="tag">${visibleName(offer.customer)}</bdi>`}
-        <span class="soft">${t("offer-waited", { time: span((offer.waited_ms ?? offer.now - offer.waiting_since) + performance.now() - offer.seen) })}</span></span></div>
+        <span class="soft" hidden=${Boolean(role)}>${t("offer-waited", { time: span((offer.waited_ms ?? offer.now - offer.waiting_since) + performance.now() - offer.seen) })}</span></span></div>
     <strong class="count">${left > 0 ? Math.ceil(left / 1000) : "0"}</strong>
     <button class="accept" disabled=${asked || left === 0} onClick=${() => act.accept(offer)}>${left === 0 ? t("offer-expiring") : asked ? t("offer-accepting") : t("accept")} <kbd>Enter</kbd></button>
     <button class="quiet decline" onClick=${() => open("decline", offer)}>${t("decline")} <kbd>Esc</kbd></button>
@@ -142,18 +136,21 @@ function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
   const items = withMails(written(chat.items)).slice(-ui.shown);
   const live = serves(chat);
+  const customer = nameOf(chat);
   const unsent = live ? chat.unsent : [...chat.unsent, chat.drafts[chat.internal ? "reply" : "note"]].filter(Boolean);
   return html`<div class="chat" data-conversation=${chat.conversation}>
-    <div class="bar"><h2><bdi>${nameOf(chat)}</bdi></h2><span class="grow"></span>
+    <div class="bar"><h2 id="customer-name"><bdi>${nameOf(chat)}</bdi></h2>${live && html`<${Connected} chat=${chat} />`}<span class="grow"></span>
+      <button class="quiet" id="details" onClick=${act.details}>${t("details")}</button>
       ${live && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
       ${live && !chat.role && html`<button class="quiet" id="invite" onClick=${() => open("invite")}>${t("invite")} <kbd>Alt I</kbd></button>`}
       ${live && html`<button class="quiet" id="transfer" onClick=${() => open("transfer")}>${t("transfer")} <kbd>Alt T</kbd></button>
         <button class="quiet" id="end" disabled=${seat.asked("end", "claim", chat.claim)} onClick=${act.end}>${t("end")} <kbd>Alt E</kbd></button>`}
       <${CallBar} chat=${chat} /></div>
-    <ol class="log" role="log" aria-live="polite" tabindex="0">
+    ${live && html`<${Handover} chat=${chat} />`}
+    <ol class="log" aria-label=${t("transcript")} aria-live="polite" tabindex="0">
       <${Past} chat=${chat} />
       ${chat.items.length > ui.shown && html`<li class="event"><button class="quiet" onClick=${() => ((ui.shown += ITEMS_MORE), update())}>${t("earlier")}</button></li>`}
-      ${items.map((item) => html`<${Item} key=${item.n} item=${item} />`)}
+      ${items.map((item) => html`<${Item} key=${item.n} item=${item} customer=${customer} />`)}
       ${seat.pending(chat).map((one) => html`<li class="mine pending" key=${one.id}><span class="who">${t("me")} · ${t("pending")}</span><p><bdi>${visible(one.frame.text ?? one.frame.name)}</bdi></p></li>`)}
       ${unsent.map((text) => html`<li class="mine unsent"><span class="who">${t("unsent")}</span><p><bdi>${visible(text)}</bdi></p></li>`)}
       ${seat.isTyping(chat) && html`<li class="event typing">${t("customer")} ${t("typing")}</li>`}
@@ -177,16 +174,22 @@ function Compose({ chat }) {
   const isMail = mails(chat);
   const left = isMail ? Infinity : charactersLeft(draft(chat));
   const to = !live ? "nobody" : undecided(chat) ? "undecided" : chat.internal ? "colleagues" : "customer";
-  const shared = chat.role || chat.internal !== undefined || chat.items.some((item) => item.kind === "joined");
+  const input = (event) => {
+    wrote(event.target);
+    // A phone's keyboard sends text without keys.
+    if (live && event.data === "/" && event.target.value === "/" && !event.isComposing) open("canned");
+  };
   return html`<form class="compose" data-to=${to} data-mail=${isMail || undefined} onSubmit=${(event) => event.preventDefault()}>
-    <div class="readers" hidden=${!live || !shared}>
+    <div class="readers" hidden=${!live}>
       <button type="button" class="quiet" id="reply" aria-pressed=${to === "customer"} disabled=${advises(chat.role)} onClick=${() => act.writeTo(false)}>${t("reply")}</button>
       <button type="button" class="quiet" id="whisper" aria-pressed=${to === "colleagues"} onClick=${() => act.writeTo(true)}>${t("whisper")}</button>
-      <kbd>Alt N</kbd><span class="soft">${to === "colleagues" ? t("whisper-hint") : to === "undecided" && t("choose-reader")}</span>
+      <kbd>Alt N</kbd><span class="grow"></span>
+      <button type="button" class="quiet" id="canned" onClick=${() => open("canned")}>${t("canned")} <kbd>/</kbd></button>
+      <span class="mode" role="status">${to === "colleagues" ? t("whisper-hint") : to === "undecided" && t("choose-reader")}</span>
     </div>
     ${isMail && to === "customer" && html`<${Envelope} chat=${chat} />`}
     <label class="attach" title=${t("attach")} hidden=${to !== "customer" || !(seat.catalogue.file_bytes_max > 0)}>＋<input type="file" multiple=${isMail} aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>
-    <textarea id="field" key=${chat.internal ? "note" : "reply"} rows=${isMail ? 6 : 2} ref=${bind} aria-label=${chat.internal ? t("whisper") : t("field")} onInput=${(event) => wrote(event.target)}
+    <textarea id="field" key=${chat.internal ? "note" : "reply"} rows=${isMail ? 6 : 2} ref=${bind} aria-label=${chat.internal ? t("whisper") : t("field")} onInput=${input}
       placeholder=${!live ? t("failure-not-open") : chat.internal ? t("whisper") : isMail ? t("mail-text") : t("placeholder")}></textarea>
     <button id="send" disabled=${!live} onClick=${submit}>${chat.internal ? t("whisper-send") : t("send")} <kbd>${isMail ? "Ctrl Enter" : "Enter"}</kbd></button>
     <small class="soft" hidden=${!(left < 200)}>${left < 200 && t("left", { count: left })}</small>
@@ -213,24 +216,30 @@ function bind(field) {
   limited(field, (kept) => toast(t("cut", kept)), () => !mails(current()));
 }
 
-export function Item({ item }) {
+export function Item({ item, customer = t("customer") }) {
   if (item.kind === "mail") return html`<${MailItem} item=${item} />`;
   if (["call", "recording", "voicemail"].includes(item.kind)) return html`<${CallItem} item=${item} />`;
-  const own = item.kind === "agent" && item.seat === seat.seat?.replace(/^0+/, "");
   if (["customer", "agent", "ai", "whisper"].includes(item.kind)) {
     // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.
     const note = item.kind === "whisper" && item.ai ? item.text?.replace(/^.+?: [a-z]+(\n|$)/, "") : undefined;
     if (note === "") return null;
-    const who = item.kind === "whisper" ? (item.ai ? t("summary") : t("whispered")) : item.kind === "customer" ? t("customer") : item.kind === "ai" || item.ai ? t("ai") : own || !item.seat ? t("me") : t("agent-other");
+    const author = item.kind === "customer" ? customer : item.kind === "ai" || item.ai ? t("ai") : isOwn(item.seat) || !item.seat ? t("me") : agentName(item.seat);
+    const who = item.kind !== "whisper" ? author : item.ai ? t("summary") : t("whispered", { name: author });
     return html`<li class=${item.kind === "customer" ? "theirs" : "mine"} data-n=${item.n} data-kind=${item.kind}>
-      <span class="who">${who} <time>${clockText(item.at)}</time></span>
+      <span class="who"><bdi>${who}</bdi> <time>${clockText(item.at)}</time></span>
       ${item.erased
         ? html`<p class="erased">${t("erased")}</p>`
         : item.file
-        ? html`<button class="file" onClick=${() => act.save(item.file)}><bdi>${visibleName(item.file.name)}</bdi> <small>${bytesText(item.file.bytes)} · ${t("save")}</small></button>`
-        : html`<p><bdi>${visible(note ?? spoken(item))}</bdi></p>`}</li>`;
+        ? html`<${FileItem} file=${item.file} />`
+        : html`<p><bdi>${richText(note ?? spoken(item))}</bdi></p>`}</li>`;
   }
-  if (item.kind === "other") return null;
+  if (item.kind === "other" || item.kind === "profile" || (item.kind === "tags" && !item.tags)) return null;
+  if (["assigned", "joined", "gone", "tags"].includes(item.kind)) {
+    const words = item.tags
+      ? t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("kept-none") })
+      : t(item.kind === "joined" && advises(item.role) ? "item-advises" : `item-${item.kind}`, { name: item.ai ? t("ai") : agentName(item.seat) });
+    return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
+  }
   if (item.kind === "answer") {
     const value = item.question === "solved" ? t(item.value ? "asked-yes" : "asked-no") : item.value;
     return html`<li class="event" data-n=${item.n} data-kind="answer">${t(`asked-${item.question}`)} ${value} <time>${clockText(item.at)}</time></li>`;
@@ -239,7 +248,7 @@ export function Item({ item }) {
     const words = t(`item-${item.kind}`, { kind: visibleName(item.reason ?? ""), due: item.due ? dueText(item.due) : "" });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
-  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "assigned", "transferred", "peak_offer", "callback_asked", "callback_missed", "joined", "gone", "ended", "in_doubt", "linked", "unlinked"].includes(item.kind) ? t(`item-${item.kind}`) : "";
+  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "transferred", "peak_offer", "callback_asked", "callback_missed", "ended", "in_doubt", "linked", "unlinked"].includes(item.kind) ? t(`item-${item.kind}`) : "";
   return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
 }
 
@@ -263,7 +272,7 @@ function transferredFrom(items) {
   const at = items.findLastIndex((item) => item.kind === "transferred" || item.kind === "began");
   const from = items[at]?.kind === "transferred" && items.slice(0, at).findLast((item) => item.kind === "assigned");
   if (!from) return undefined;
-  return from.ai ? t("context-from-ai") : t("context-from", { seat: BigInt(`0x${from.seat}`).toString() });
+  return from.ai ? t("context-from-ai") : t("context-from", { name: agentName(from.seat) });
 }
 
 function Context({ chat }) {
@@ -276,7 +285,6 @@ function Context({ chat }) {
   const origin = serves(chat) && (transferredFrom(chat.items) ?? (about.returned && t("offer-returned")));
   const rows = [
     ["context-due", due && dueText(due)],
-    ["context-customer", about.customer && visibleName(about.customer)],
     ["context-contact", chat.contact],
     ["context-queue", about.queue && queueName(about.queue)],
     ["context-channel", about.channel && visibleName(about.channel)],
@@ -286,39 +294,46 @@ function Context({ chat }) {
     ["context-replies", (chat.replies ?? about.replies)?.left],
     ["context-began", began > 1 ? began - 1 : t("kept-none")],
   ];
-  return html`<aside class="context"><h2>${t("context")}</h2>
+  return html`<aside class="context">
+    <button class="quiet" id="details-close" onClick=${close}>${t("back")}</button>
+    <${Profile} chat=${chat} />
+    <${Tags} chat=${chat} />
+    <h2>${t("context")}</h2>
     <dl>${rows.filter(([, value]) => value !== undefined && value !== "" && value !== null).map(([id, value]) => html`<dt>${t(id)}</dt><dd><bdi>${value ?? unknown}</bdi></dd>`)}</dl>
     ${origin && html`<p class="tag warm">${origin}</p>`}
+    ${!chat.ended && html`<button class="quiet" id="customer-history" onClick=${() => act.history(chat.conversation)}>${t("history-of")}</button>`}
     <h3>${t("canned")}</h3>
-    <ul class="canned">${[1, 2, 3].map((n) => html`<li><button class="quiet" onClick=${() => act.insert(t(`canned-${n}`))}>${t(`canned-${n}`)}</button></li>`)}</ul>
+    <ul class="canned">${replies("").slice(0, 3).map((one) => html`<li><button class="quiet" onClick=${one.run}><bdi>${one.text}</bdi></button></li>`)}</ul>
   </aside>`;
 }
 
-const SHEETS = { palette: "palette", pause: "pause", decline: "decline-why", canned: "canned", transfer: "transfer-to", invite: "invite-to", order: "order-to", dial: "dial", help: "help" };
+const SHEETS = { palette: "palette", pause: "pause", decline: "decline-why", canned: "canned", transfer: "transfer-to", invite: "invite-to", order: "order-to", dial: "dial", help: "help", history: "history", leave: "leave" };
+/** The dialogs that have a search, and its hint. */
+const SEARCHES = { palette: "palette-hint", canned: "canned-search", transfer: "transfer-search", invite: "invite-search", history: "history-search" };
 
 function Sheet() {
   if (!ui.open) return null;
   const title = t(SHEETS[ui.open]);
-  const search = (event) => (Object.assign(ui, { search: event.target.value, picked: 0 }), update());
-  const toSeat = (event) => {
-    event.preventDefault();
-    const number = Number(event.target.seat.value);
-    if (number) act.transfer({ seat: number.toString(16) });
-    else toast(t("transfer-nobody"));
+  const search = (event) => {
+    Object.assign(ui, { search: event.target.value, picked: 0 });
+    if (ui.open === "history") searchHistory();
+    update();
   };
-  const invited = (event) => (event.preventDefault(), act.invite(event.target.seat.value, event.submitter?.value || "consult"));
+  const list = choices();
+  const row = (one, at) => html`<li>${one.group !== list[at - 1]?.group && html`<h3>${one.group}</h3>`}
+    <button class=${at === ui.picked ? "quiet picked" : "quiet"} ...${one.data} onClick=${one.run}>
+      ${at < 9 && isNumbered(one) && html`<kbd>${at + 1}</kbd>`}<span><bdi>${one.text}</bdi></span>${one.detail}${one.key && html`<kbd class="end">${one.key}</kbd>`}</button></li>`;
   return html`<div class="veil" onClick=${(event) => event.target === event.currentTarget && close()}>
     <div class="sheet" role="dialog" aria-modal="true" aria-label=${title} data-open=${ui.open} lang=${language() === "zh" ? "zh-CN" : "en"}>
       <h2>${title}<button class="quiet" onClick=${close}>${t("close")} <kbd>Esc</kbd></button></h2>
       ${ui.open === "help" ? html`<p class="soft">${t("help-lead")}</p><dl class="keys">${KEYS.map(([keys, id]) => html`<dt><kbd>${keys}</kbd></dt><dd>${t(id)}</dd>`)}</dl>` : null}
       <p class="soft" role="status" hidden=${!outdated()}>${outdated()}</p>
-      ${ui.open === "palette" && html`<input type="text" value=${ui.search} onInput=${search} aria-label=${t("palette")} placeholder=${t("palette-hint")} />`}
-      <ul class="choices">${choices().map((one, at) => html`<li><button class=${at === ui.picked ? "quiet picked" : "quiet"} onClick=${one.run}>
-        ${ui.open !== "palette" && at < 9 && html`<kbd>${at + 1}</kbd>`} <span>${one.text}</span>${one.key && html`<kbd class="end">${one.key}</kbd>`}</button></li>`)}</ul>
-      ${ui.open === "transfer" && html`<form class="inline" onSubmit=${toSeat}><input name="seat" type="number" min="1" data-own aria-label=${t("transfer-seat")} placeholder=${t("transfer-seat")} /><button>${t("transfer-go")}</button></form>`}
+      ${ui.open === "leave" && html`<p>${t("leave-lead")}</p>`}
+      ${SEARCHES[ui.open] && html`<input id="search" type="text" autocomplete="off" maxlength="64" value=${ui.search} onInput=${search} aria-label=${t(SEARCHES[ui.open])} placeholder=${t(SEARCHES[ui.open])} />`}
+      ${["transfer", "invite"].includes(ui.open) && html`<${Picker} />`}
+      ${ui.open === "history" && html`<${History} />`}
+      <ul class="choices">${list.map(row)}</ul>
+      ${ui.open === "canned" && !list.length && html`<p class="soft" role="status">${t("canned-none")}</p>`}
       ${ui.open === "dial" && html`<${DialForm} />`}
-      ${ui.open === "invite" && html`<p class="soft">${t("invite-lead")}</p><form class="inline" onSubmit=${invited}>
-        <input name="seat" type="number" min="1" required data-own aria-label=${t("transfer-seat")} placeholder=${t("transfer-seat")} />
-        <button value="consult">${t("invite-consult")}</button><button class="quiet" value="conference">${t("invite-conference")}</button></form>`}
     </div></div>`;
 }

@@ -8,18 +8,26 @@
 
 import { html, render } from "./htm-preact.js";
 import { callerOf, followCalls } from "./desk-call.js";
-import { answered, attachToMail, forgetMailDrafts, sendMail } from "./desk-compose.js";
-import { advises, draft, forgetDrafts, inConsult, leftovers, setDraft } from "./desk-drafts.js";
+import { answered, attachToMail, sendMail } from "./desk-compose.js";
+import { restoreContext, saveContext } from "./desk-context.js";
+import { profileOf } from "./desk-customer.js";
+import { advises, draft, inConsult, leftovers, setDraft } from "./desk-drafts.js";
+import { mediaType } from "./desk-files.js";
+import { leaveTranscript, pastContacts, resetHistory } from "./desk-history.js";
+import { resetPicker, targets } from "./desk-people.js";
+import { keepReply, loadReplies, replies, selectUnfilled } from "./desk-replies.js";
 import { Seat } from "./desk-seat.js";
-import { Desk, SignIn } from "./desk-view.js";
-import { bytesText, composing, fitting, NAME_BYTES_MAX, visible, visibleName } from "./text.js";
+import { endSession, firstToken, toSignIn } from "./desk-session.js";
+import { Desk } from "./desk-view.js";
+import { bytesText, composing, fitting, NAME_BYTES_MAX, visibleName } from "./text.js";
 import { chosen, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
 
-const TOKEN = "tidegate.desk.token";
 /** An Enter that was meant for something else must not accept an offer that has just slid under it. */
 const OFFER_SETTLES_MS = 400;
 const TYPING_EVERY_MS = 2_000;
 const ITEMS_SHOWN = 200;
+/** How long signing out waits for the node to take the agent's chats back. */
+const SIGN_OUT_MS = 2_000;
 
 /** What is open on the screen. */
 export const ui = {
@@ -33,15 +41,19 @@ export const ui = {
   declining: null,
   /** The palette's commands, fixed when it opens. */
   commands: [],
-  /** help, palette, pause, canned, decline, transfer, invite, order, dial; one at a time. */
+  /** help, palette, pause, canned, decline, transfer, invite, order, dial, history, leave; one at a time. */
   open: null,
   picked: 0,
   search: "",
   shown: ITEMS_SHOWN,
   toasts: [],
   sound: stored("desk.sound") !== "0",
-  /** Where people sign in, when the node has a provider. */
-  oidc: null,
+  /** Whether a narrow screen shows the customer's details over the chat. */
+  details: false,
+  /** The text that the agent was warned about, because it has a variable without a value. */
+  warned: null,
+  /** The command that signs out, while it is on its way. */
+  leaving: null,
 };
 export let seat = null;
 
@@ -60,8 +72,23 @@ export const act = {
   ready: () => (close(), seat.command("presence", { state: "ready" })),
   pause: (code) => (close(), seat.command("presence", { state: "paused", reason: code })),
   signOut() {
-    seat.command("sign_out");
-    leave();
+    if (ui.open !== "leave" && seat.all().some((chat) => !chat.ended || leftovers(chat).length)) return open("leave");
+    ui.leaving ??= seat.command("sign_out");
+    close();
+    setTimeout(leave, SIGN_OUT_MS);
+  },
+  /** @param {string} [conversation] Only its contacts; otherwise those that the agent handled. */
+  history(conversation) {
+    resetHistory(conversation);
+    open("history");
+  },
+  details() {
+    ui.details = true;
+    after(() => document.getElementById("details-close")?.focus());
+  },
+  tag() {
+    Object.assign(ui, { details: true, choosing: false });
+    after(() => document.getElementById("tag")?.focus());
   },
   go(chat) {
     Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null });
@@ -127,14 +154,16 @@ export const act = {
   wrapUp: (code) => current()?.wrapUntil && finish("wrap_up", { code }),
   transfer(to) {
     close();
-    if (serves(current())) finish("transfer", { to });
+    if (!serves(current())) return;
+    ui.awaited = current().claim;
+    handOver(current(), "transfer", { to });
   },
   /** A colleague is asked without the customer's notice (consult), or takes part (conference). */
   invite(colleague, role) {
     const chat = current();
     close();
     if (!serves(chat)) return;
-    seat.command("invite", { claim: chat.claim, seat: Number(colleague).toString(16), role });
+    handOver(chat, "invite", { seat: colleague, role });
     if (role === "consult") act.writeTo(true);
   },
   /** What stands in the field becomes the order's note. */
@@ -169,7 +198,7 @@ export const act = {
     url.searchParams.set("name", fitting(file.name, NAME_BYTES_MAX).text);
     url.searchParams.set("claim", chat.claim);
     try {
-      const headers = { authorization: `Bearer ${seat.token}`, "content-type": file.type || "application/octet-stream" };
+      const headers = { authorization: `Bearer ${seat.token}`, "content-type": mediaType(file) };
       const answer = await fetch(url, { method: "POST", headers, body: file });
       const said = await answer.json();
       if (!answer.ok) throw said;
@@ -179,8 +208,8 @@ export const act = {
     }
   },
   async save(file) {
-    const answer = await fetch(new URL(`../v1/desk/files/${file.file}`, location), { headers: { authorization: `Bearer ${seat.token}` } });
-    if (!answer.ok) return toast(t("save-failed"));
+    const answer = await fetch(new URL(`../v1/desk/files/${file.file}`, location), { headers: { authorization: `Bearer ${seat.token}` } }).catch(() => null);
+    if (!answer?.ok) return toast(t("save-failed"));
     const a = document.createElement("a");
     // Octets whatever the sender called them: saved, never opened here.
     a.href = URL.createObjectURL(new Blob([await answer.arrayBuffer()], { type: "application/octet-stream" }));
@@ -196,14 +225,24 @@ export const act = {
       field.focus();
       field.setRangeText(text, field.value === "/" ? 0 : field.selectionStart, field.selectionEnd, "end");
       field.dispatchEvent(new InputEvent("input", { bubbles: true }));
+      selectUnfilled(field);
     });
   },
   keepReply() {
     const text = current() && draft(current()).trim();
     close();
-    if (text) store("desk.canned", JSON.stringify([...ownReplies(), text].slice(-20)));
+    if (text) keepReply(text);
   },
 };
+
+/** Sends the picker's note as an internal message, and the command once the note is stored. */
+function handOver(chat, type, fields) {
+  const [text, claim] = [chat.handover?.trim(), chat.claim];
+  chat.handover = "";
+  seat.save();
+  if (text) seat.command("whisper", { claim, text }, { type, claim, ...fields });
+  else seat.command(type, { claim, ...fields });
+}
 
 /** @param {string} type A command that closes the chat on screen. @param {object} [fields] */
 function finish(type, fields) {
@@ -227,8 +266,6 @@ export const undecided = (chat) => chat.internal === undefined && inConsult(chat
 /** @param {import("./desk-drafts.js").Chat | null} chat @returns {boolean} Whether its text field holds an e-mail. */
 export const mails = (chat) => Boolean(answered(chat)) && !chat.internal;
 
-const ownReplies = () => JSON.parse(stored("desk.canned") ?? "[]");
-export const replies = () => [1, 2, 3, 4, 5].map((n) => t(`canned-${n}`)).concat(ownReplies());
 export const current = () => ui.active;
 export const first = () => [...seat.offers.values()][0];
 /** A choice's words: the node's in the language spoken, else ours by its code, else the code. */
@@ -236,17 +273,19 @@ export const label = (choice, group) => visibleName(choice[language()] ?? (known
 /** A queue's name in the language spoken, as the policy says it. */
 export const queueName = (name) => visibleName(seat.catalogue.queues.find((one) => one.name === name)?.[language()] ?? name);
 export const nameOf = (chat) => {
-  const name = seat.about(chat).customer ?? callerOf(chat);
+  const name = profileOf(chat).name || callerOf(chat);
   return name ? visibleName(name) : t("customer-n", { contact: chat.contact });
 };
 
 export function open(what, offer = first()) {
   Object.assign(ui, { open: what, picked: 0, search: "", awaited: null, declining: offer, commands: acts() });
+  resetPicker();
+  if (what === "canned") loadReplies();
   after(() => ["input[type=text]", ".picked", "input", "button"].map((what) => document.querySelector(`.sheet ${what}`)).find(Boolean)?.focus());
 }
 
 export function close() {
-  Object.assign(ui, { open: null, choosing: false });
+  Object.assign(ui, { open: null, choosing: false, details: false });
   after(() => document.getElementById("field")?.focus());
 }
 
@@ -262,9 +301,12 @@ export function acts() {
     list.push({ text: t("transfer"), key: "Alt T", run: () => open("transfer") }, { text: t("end"), key: "Alt E", run: act.end });
     if (!chat.role) list.push({ text: t("invite-to"), key: "Alt I", run: () => open("invite") });
     list.push({ text: t("canned"), key: "/", run: () => open("canned") });
+    if (!advises(chat.role)) list.push({ text: chat.internal ? t("reply") : t("whisper"), key: "Alt N", run: () => act.writeTo(!chat.internal) });
   }
+  if (chat && !chat.ended) list.push({ text: t("tag-add"), key: "Alt G", run: act.tag });
   if (chat?.wrapUntil) for (const choice of seat.wrapUps(chat)) list.push({ text: `${t("in-wrap-up")}: ${label(choice, "wrap")}`, run: () => act.wrapUp(choice.code) });
   list.push(
+    { text: t("history"), key: "Alt H", run: () => act.history() },
     { text: t("jump"), key: "Alt J", run: act.overdue },
     { text: t("next-chat"), key: "Alt ↓", run: () => act.step(1) },
     { text: t("previous-chat"), key: "Alt ↑", run: () => act.step(-1) },
@@ -296,8 +338,8 @@ export function choices() {
     case "decline":
       return seat.catalogue.decline.map((one) => ({ text: label(one, "decline"), run: () => act.decline(ui.declining, one.code) }));
     case "canned": {
-      const list = replies().map((text) => ({ text: visible(text), run: () => act.insert(text) }));
-      if (current() && draft(current()).trim().length > 1) list.push({ text: t("canned-keep"), run: act.keepReply });
+      const list = replies(ui.search);
+      if (!ui.search && current() && draft(current()).trim().length > 1) list.push({ text: t("canned-keep"), run: act.keepReply });
       return list;
     }
     case "order":
@@ -305,10 +347,14 @@ export function choices() {
         { text: visibleName(kind), run: () => act.order(kind, "normal") },
         { text: t("order-urgent", { kind: visibleName(kind) }), run: () => act.order(kind, "urgent") },
       ]);
-    case "transfer": {
-      const queues = seat.catalogue.queues.filter((one) => one.transfer !== false).map((one) => (typeof one === "string" ? { name: one } : one));
-      return queues.map((one) => ({ text: visibleName(one[language()] ?? one.name), run: () => act.transfer({ queue: one.name }) }));
-    }
+    case "transfer":
+      return targets(seat.catalogue.queues);
+    case "invite":
+      return targets([]);
+    case "history":
+      return pastContacts();
+    case "leave":
+      return [{ text: t("leave-stay"), run: close }, { text: t("sign-out"), data: { id: "leave" }, run: act.signOut }];
   }
   return [];
 }
@@ -322,7 +368,9 @@ export const KEYS = [
   ["Ctrl Enter", "key-send-mail"],
   ["Alt 1–9 · Alt ↓ · Alt ↑", "key-chats"],
   ["Alt J", "key-overdue"],
-  ["/", "key-canned"],
+  ["/ · Alt /", "key-canned"],
+  ["Alt G", "tag-add"],
+  ["Alt H", "history"],
   ["Ctrl K", "key-palette"],
   ["Alt R", "key-ready"],
   ["Alt P", "key-pause"],
@@ -342,6 +390,9 @@ const ALT = {
   KeyI: () => serves(current()) && !current().role && open("invite"),
   KeyE: () => (current()?.ended ? act.dismiss() : act.end()),
   KeyN: () => act.writeTo(!current()?.internal),
+  KeyG: () => current() && act.tag(),
+  KeyH: () => act.history(),
+  Slash: () => serves(current()) && open("canned"),
   KeyW: () => act.choose(),
   KeyJ: () => act.overdue(),
   ArrowDown: () => act.step(1),
@@ -368,6 +419,7 @@ function meaning(event) {
     const chat = digit && seat.all().find((one) => one.number === Number(digit));
     return chat ? () => act.go(chat) : ALT[event.code];
   }
+  if (event.key === "Escape" && ui.details && event.target.closest?.(".context")) return close;
   if (event.key === "Escape") return offer && (() => open("decline"));
   if (event.key === "Enter" && !event.shiftKey) {
     if (field?.id === "field" && writing) return submit;
@@ -376,7 +428,7 @@ function meaning(event) {
   }
   if (writing) return null;
   const chat = current();
-  if (event.key === "/" && serves(chat)) return () => open("canned");
+  if (event.key === "/" && serves(chat) && (!field || field.id === "field")) return () => open("canned");
   if (field) return null;
   if (event.key === "?") return () => open("help");
   if (/^[1-9]$/.test(event.key) && ui.choosing && chat?.wrapUntil && !event.repeat) {
@@ -400,12 +452,26 @@ function inSheet(event, field) {
       if (!field) picked?.focus();
     });
   };
-  if (event.key === "Escape") return close;
+  if (event.key === "Escape") return leaveTranscript() ?? close;
+  if (event.key === "Tab") return wrapFocus(event);
+  if (field?.dataset.own !== undefined || leaveTranscript()) return null;
   if (event.key === "ArrowDown") return pick(1);
   if (event.key === "ArrowUp") return pick(-1);
-  if (event.key === "Enter" && field?.dataset.own === undefined) return () => (list[ui.picked] ? list[ui.picked].run() : close());
-  if (/^[1-9]$/.test(event.key) && !field && list[event.key - 1]) return list[event.key - 1].run;
-  return null;
+  // A button that was reached with Tab is pressed itself. A search that has found nothing yet stays open.
+  if (event.key === "Enter" && event.target.closest?.(".sheet button, .sheet a")) return null;
+  if (event.key === "Enter") return list[ui.picked]?.run ?? (field && !outdated() ? () => {} : close);
+  const numbered = /^[1-9]$/.test(event.key) && list[event.key - 1];
+  return numbered && isNumbered(numbered) ? numbered.run : null;
+}
+
+/** Whether a number key chooses this row. Once a search is begun, digits are part of it. */
+export const isNumbered = (choice) => ui.open !== "palette" && !ui.search && !choice.isUnnumbered;
+
+/** Keeps Tab inside the open dialog. */
+function wrapFocus(event) {
+  const stops = [...document.querySelectorAll(".sheet :is(button, input, textarea, select, a, [tabindex]):not(:disabled, [hidden])")];
+  const [from, to] = event.shiftKey ? [stops[0], stops.at(-1)] : [stops.at(-1), stops[0]];
+  return event.target === from || !stops.includes(event.target) ? () => to?.focus() : null;
 }
 
 function onKey(event) {
@@ -430,6 +496,14 @@ export function submit() {
   const chat = current();
   if (!serves(chat)) return toast(t("failure-not-open"));
   if (undecided(chat)) return toast(t("choose-reader"));
+  const field = document.getElementById("field");
+  const variable = !chat.internal && ui.warned !== field.value && selectUnfilled(field);
+  if (variable) {
+    ui.warned = field.value;
+    field.focus();
+    return toast(t("canned-unfilled", { variable: visibleName(variable) }));
+  }
+  ui.warned = null;
   if (mails(chat)) return sendMail(chat);
   const text = take();
   if (!chat.internal) act.send(text);
@@ -503,16 +577,24 @@ function draw() {
   cancelAnimationFrame(drawing?.frame);
   clearTimeout(drawing?.timer);
   drawing = null;
+  if (ui.leaving?.done) leave();
+  if (!seat) return;
+  // A link that is refused says why; any other token has ended, and the agent signs in again.
+  if (seat.link.state === "refused" && !ui.leaving && (seat.restored || !seat.isLink)) {
+    seat = null;
+    return toSignIn();
+  }
   // With nothing on screen a chat is shown, but it does not take the focus.
-  ui.active ??= seat?.ordered()[0] ?? null;
+  ui.active ??= seat.ordered()[0] ?? null;
   if (ui.active && document.visibilityState === "visible") ui.active.unread = 0;
-  seat?.tidy(ui.active);
+  seat.tidy(ui.active);
+  if (seat.restored) saveContext();
   followCalls();
   const log = document.querySelector(".log");
   const low = !log || log.scrollHeight - log.scrollTop - log.clientHeight < 80;
-  render(html`<${seat ? Desk : SignIn} />`, document.getElementById("page"));
+  render(html`<${Desk} />`, document.getElementById("page"));
   if (low) scrollDown();
-  const waits = seat ? seat.offers.size + [...seat.chats.values()].filter((chat) => chat.unread).length : 0;
+  const waits = seat.offers.size + [...seat.chats.values()].filter((chat) => chat.unread).length;
   document.title = waits ? `(${waits}) ${t("title")}` : t("title");
 }
 
@@ -523,8 +605,8 @@ function scrollDown() {
 
 // --- In and out.
 
-export function signIn(token) {
-  sessionStorage.setItem(TOKEN, token);
+/** @param {string} token @param {boolean} [isLink] Whether the agent has just opened it as a link. */
+export function signIn(token, isLink = false) {
   seat?.link.stop();
   seat = new Seat(token, {
     change: update,
@@ -532,26 +614,27 @@ export function signIn(token) {
     rescinded: (why) => known(`rescinded-${why}`) && toast(t(`rescinded-${why}`)),
     assigned: (chat) => chat.claim === ui.awaited && act.go(chat),
     over,
+    restored: () => {
+      ui.active = restoreContext() ?? null;
+      loadReplies();
+    },
     refused: (entry, problem) => {
       ui.awaited = null;
       toast(t("failed", { why: whyText(problem.type) }));
     },
   });
   Object.assign(ui, { active: null, awaited: null, choosing: false, open: null });
+  seat.isLink = isLink;
   seat.link.start();
   update();
 }
 
 function leave() {
-  sessionStorage.removeItem(TOKEN);
-  forgetDrafts();
-  forgetMailDrafts();
-  ui.active = null;
-  const old = seat;
-  // Its last command must still go out.
-  setTimeout(() => old.link.finish("refused"), 300);
+  if (!seat) return;
+  seat.link.stop();
   seat = null;
-  update();
+  render(null, document.getElementById("page"));
+  endSession();
 }
 
 async function use(to) {
@@ -560,27 +643,10 @@ async function use(to) {
   update();
 }
 
-async function methods() {
-  try {
-    const answer = await fetch(new URL("../v1/auth/methods", location));
-    const said = answer.ok ? await answer.json() : {};
-    // A path of this node, whatever stands before it: back here, and nowhere else, afterwards.
-    ui.oidc = said.oidc && new URL(`..${said.oidc.start}?return=${encodeURIComponent(location.pathname)}`, location).href;
-  } catch {
-    // A token still works.
-  }
-  update();
-}
-
-await use(firstLanguage());
-addEventListener("keydown", onKey);
-setInterval(() => seat && update(), 500);
-const given = new URLSearchParams(location.hash.slice(1)).get("token");
-// At once: an address is copied, logged and looked at over shoulders.
-if (given) history.replaceState(null, "", location.pathname + location.search);
-const token = given ?? sessionStorage.getItem(TOKEN);
-if (token) signIn(token);
-else {
-  methods();
-  update();
-}
+const { token, isLink } = firstToken();
+if (token) {
+  await use(firstLanguage());
+  addEventListener("keydown", onKey);
+  setInterval(() => seat && update(), 500);
+  signIn(token, isLink);
+} else toSignIn();
