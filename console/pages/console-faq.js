@@ -55,7 +55,8 @@ export function Unanswered() {
   const mayWrite = may("write_policy");
   const form = editing && html`<${EntryForm} entry=${editing.entry} saved=${faq.reload} close=${() => edit(undefined)} />`;
   /** @param {string[]} texts */
-  const listed = (texts) => texts.map((text, at) => html`<p dir="auto" class=${at ? "hint" : "lead"}>${visible(text)}</p>`);
+  const listed = (texts) => texts.map((text, at) => html`<p dir="auto" class=${at ? "hint" : "lead"}>
+    ${visible(text)}</p>`);
   /** @param {Group} group */
   const groupRow = (group) => {
     const questions = group.questions.map(asQuestion);

@@ -122,7 +122,8 @@ export function Reports({ route }) {
           ${[...INTERVALS.keys()].map((one) => html`<option value=${one}>${t(`interval-${one}`)}</option>`)}</select></label>
         <${Filters} view=${view} bind=${bind} /></div>
       <div class="row">
-        ${[1, 7, 30].map((days) => html`<button onClick=${() => set({ from: isoDay(now(), days - 1), to: isoDay(now()) })}>
+        ${[1, 7, 30].map((days) => html`<button data-days=${days}
+          onClick=${() => set({ from: isoDay(now(), days - 1), to: isoDay(now()) })}>
           ${days === 1 ? t("today") : t("last-days", { days })}</button>`)}
         <span class="hint grow">${t("time-zone", { zone })}</span>
         <button id="refresh" onClick=${() => refresh(turn + 1)}>${t("refresh")}</button>
