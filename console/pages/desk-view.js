@@ -78,8 +78,8 @@ function Top({ state }) {
     <button class="quiet wide" onClick=${act.sound} aria-pressed=${ui.sound}>${ui.sound ? t("sound-on") : t("sound-off")}</button>
     ${globalThis.Notification?.permission !== "granted" && html`<button class="quiet wide" onClick=${act.notify}>${t("notify")}</button>`}
     <button id="language" class="quiet wide" onClick=${act.language}>${t("language")}</button>
-    <button id="palette" class="quiet" aria-label=${t("palette")} onClick=${() => open("palette")}><span class="narrow">${t("palette")}</span><kbd>Ctrl K</kbd></button>
-    <button class="quiet wide" aria-label=${t("help")} onClick=${() => open("help")}><kbd>?</kbd></button>
+    <button id="palette" class="quiet" title=${t("palette")} onClick=${() => open("palette")}><span class="narrow">${t("palette")}</span><kbd>Ctrl K</kbd></button>
+    <button class="quiet wide" title=${t("help")} onClick=${() => open("help")}><kbd>?</kbd></button>
     <button id="sign-out" class="quiet wide" onClick=${act.signOut}>${t("sign-out")}</button>
   </header>`;
 }
@@ -139,7 +139,7 @@ function Chat({ chat }) {
   const customer = nameOf(chat);
   const unsent = live ? chat.unsent : [...chat.unsent, chat.drafts[chat.internal ? "reply" : "note"]].filter(Boolean);
   return html`<div class="chat" data-conversation=${chat.conversation}>
-    <div class="bar"><h2 id="customer-name"><bdi>${nameOf(chat)}</bdi></h2>${live && html`<${Connected} chat=${chat} />`}<span class="grow"></span>
+    <div class="bar"><div class="person"><h2 id="customer-name"><bdi>${nameOf(chat)}</bdi></h2>${live && html`<${Connected} chat=${chat} />`}</div>
       <button class="quiet" id="details" onClick=${act.details}>${t("details")}</button>
       ${live && seat.catalogue.orders?.length > 0 && html`<button class="quiet" id="order" onClick=${() => open("order")}>${t("order")}</button>`}
       ${live && !chat.role && html`<button class="quiet" id="invite" onClick=${() => open("invite")}>${t("invite")} <kbd>Alt I</kbd></button>`}

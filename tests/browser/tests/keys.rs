@@ -145,7 +145,8 @@ async fn an_aside_in_a_consult_never_reaches_the_customer() {
     colleague.ready().await.expect("ready");
     browser.type_keys("Let me ").await;
     browser.type_keys(&format!("{ALT}i")).await;
-    browser.keys(".sheet input", &format!("2{ENTER}")).await;
+    browser.until("document.querySelector('[data-to-seat=\"2\"]')").await;
+    browser.type_keys(&format!("chen{ENTER}")).await;
     let claim = takes(&mut colleague).await;
     browser.until("document.querySelector('.log [data-kind=joined]')").await;
     reply(&browser, "Is ten percent allowed?").await;

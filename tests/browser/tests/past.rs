@@ -51,7 +51,7 @@ async fn an_agent_reads_what_his_customer_said_elsewhere_and_the_customer_does_n
 async fn a_desk_shows_words_as_they_were_written() {
     let node = Node::start().await;
     let browser = Browser::start(800, 600, AWAKE).await;
-    browser.go(&format!("{}/desk/", node.base())).await;
+    browser.go(&format!("{}/wall/", node.base())).await;
     let items = json!([
         {"n": 1, "kind": "customer", "at": 1_000, "text": "a"}, {"n": 2, "kind": "agent", "at": 2_000, "text": "b"},
         {"n": 3, "kind": "customer", "at": 9_000, "text": "c"}, {"n": 4, "kind": "customer", "at": 10_500, "text": "e"},

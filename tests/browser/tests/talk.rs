@@ -201,10 +201,10 @@ async fn a_colleague_who_is_invited_joins_the_conversation() {
 
     browser.switch(&agent).await;
     browser.keys("body", &format!("{ALT}i")).await;
-    browser.until("document.activeElement.name === 'seat'").await;
+    browser.until("document.activeElement.id === 'search' && document.querySelector('[data-to-seat]')").await;
     pictures(&browser, "desk-invite").await;
-    browser.keys(".sheet input", "2").await;
     browser.press(".sheet button[value=conference]").await;
+    browser.press("[data-to-seat='2']").await;
 
     browser.switch(&colleague).await;
     browser.until("document.querySelector('.offer .accept:not(:disabled)')").await;
@@ -275,7 +275,7 @@ async fn a_desk_names_who_transferred_the_contact() {
     browser.press("#ready").await;
     browser.until(&says(".offer", "Requeued")).await;
     browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
-    browser.until(&says(".context", "Transferred from agent 1")).await;
+    browser.until(&says(".context", "Transferred from Lin")).await;
     pictures(&browser, "desk-transferred").await;
     browser.end().await;
 }
@@ -297,21 +297,23 @@ async fn a_desk_offers_the_choices_of_its_policy() {
     // Targets of a transfer, in the language spoken.
     browser.keys("body", &format!("{ALT}t")).await;
     browser.until("document.querySelector('.sheet[data-open=transfer]')").await;
-    assert_eq!(browser.ask(choices).await, json!(["Sales", "Support"]));
+    let queues = "[...document.querySelectorAll('[data-to-queue] span')].map((one) => one.textContent)";
+    assert_eq!(browser.ask(queues).await, json!(["Sales", "Support"]));
     browser.keys("body", ESCAPE).await;
     browser.until("!document.querySelector('.sheet')").await;
     browser.press("#language").await;
     browser.until("document.documentElement.lang === 'zh-CN'").await;
     browser.keys("body", &format!("{ALT}t")).await;
     browser.until("document.querySelector('.sheet[data-open=transfer]')").await;
-    assert_eq!(browser.ask(choices).await, json!(["销售", "售后"]));
+    assert_eq!(browser.ask(queues).await, json!(["销售", "售后"]));
     picture(&browser, "desk-transfer-zh.png").await;
-    // Mistakes are told in the page's language: one that the page sees, one that the node refuses.
-    let said = browser.watch(&says(".toasts", "请填写要转接的坐席号。")).await;
-    browser.press(".sheet .inline button").await;
-    browser.until(said).await;
-    let said = browser.watch(&says(".toasts", "操作失败：该坐席号不存在。")).await;
-    browser.keys(".sheet input", &format!("99{ENTER}")).await;
+    // What the node refuses is told in the page's language: here, a colleague who was removed while the list was open.
+    browser.until("document.querySelector('[data-to-seat]')").await;
+    let unknown = "const { send } = WebSocket.prototype;
+        WebSocket.prototype.send = function (text) { send.call(this, text.replace('\"seat\":\"2\"', '\"seat\":\"63\"')); };";
+    browser.run(unknown, vec![]).await;
+    let said = browser.watch(&says(".toasts", "操作失败：该坐席已不存在。")).await;
+    browser.press("[data-to-seat='2']").await;
     browser.until(said).await;
     picture(&browser, "desk-refused-zh.png").await;
     // Codes of the queue that the contact came from; the node hears the code.
@@ -357,7 +359,7 @@ async fn files_go_both_ways_byte_for_byte() {
     browser.keys(".attach input", &file).await;
     browser.until("document.querySelector('li.own .file')").await;
     browser.switch(&agent).await;
-    browser.until("document.querySelector('.log .theirs .file')").await;
+    browser.until("document.querySelector('.log .theirs img')?.naturalWidth === 1").await;
     pictures(&browser, "desk-file").await;
     let name = "document.querySelector('.log .theirs .file bdi').textContent";
     assert_eq!(browser.ask(name).await, cleaned);
@@ -397,7 +399,8 @@ async fn files_go_both_ways_byte_for_byte() {
     refuses(&lie, "document.querySelector('.toasts').textContent.includes('lie.png')").await;
     for window in [&agent, &customer] {
         browser.switch(window).await;
-        assert_eq!(browser.ask("window.hacked === undefined && document.querySelectorAll('li img').length === 0").await, true);
+        let harmless = "window.hacked === undefined && !document.querySelector('li img:not([src^=\"blob:\"])')";
+        assert_eq!(browser.ask(harmless).await, true);
     }
     // The same after a reload: files stand in the transcript.
     browser.reload().await;
@@ -458,9 +461,9 @@ async fn an_agent_signs_in_at_a_real_provider() {
         Node::with(&format!("127.0.0.1:{port}"), &config, &patient(), &[("oidc.secret", "the-node-at-its-provider\n")]).await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     browser.go(&format!("{}/desk/?lang=en", node.base())).await;
-    browser.until("document.querySelector('#oidc')").await;
+    browser.until("document.querySelector('#single-sign-on')").await;
     picture(&browser, "desk-signin-en.png").await;
-    browser.press("#oidc").await;
+    browser.press("#single-sign-on").await;
     browser.until(&format!("location.port === '{provider_port}' && document.querySelector('form')")).await;
     // The provider's own form: whoever it lets be chosen there.
     browser.run("const form = document.querySelector('form'); const sub = form.querySelector('[name=sub]');
@@ -477,7 +480,7 @@ async fn an_agent_signs_in_at_a_real_provider() {
     browser.go(&format!("{}/desk/?lang=zh", plain.base())).await;
     browser.until("document.querySelector('form')").await;
     assert_eq!(browser.run("return fetch('/v1/auth/methods').then((answer) => answer.json())", vec![]).await["oidc"], json!(null));
-    browser.until("!document.querySelector('#oidc')").await;
+    browser.until("!document.querySelector('#single-sign-on')").await;
     picture(&browser, "desk-signin-zh.png").await;
     browser.end().await;
 }
