@@ -35,6 +35,7 @@ export function Chart({ title, times, series, text, most }) {
     const options = {
       ...size(),
       ms: 1,
+      padding: [10, 32, 0, 0],
       scales: { y: { range } },
       axes: [
         { ...axis, space: 70, size: 30, values: labels(tick) },

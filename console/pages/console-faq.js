@@ -66,7 +66,8 @@ export function Unanswered() {
       <div class="row head"><span class="hint">${t("asked-times", { n: group.count, last: dateTime(group.last_ms) })}</span>
         <a class="grow" href=${`#/conversations/${group.contact}`}>${t("read-example")}</a>
         ${isCovered && html`<span class="chip active">${t("faq-added")}</span>`}
-        ${mayWrite && !isCovered && editing?.of !== group && html`<button data-answer onClick=${add}>${t("faq-add")}</button>`}</div>
+        ${mayWrite && !isCovered && editing?.of !== group && html`<button data-answer onClick=${add}>${t("faq-add")}</button>`}
+      </div>
       ${editing?.of === group && form}</li>`;
   };
   /** @param {Entry} entry */

@@ -62,7 +62,7 @@ function Charts({ filter, interval, turn }) {
   const lines = useMemo(() => data && overTime(data, (INTERVALS.get(step) ?? 60) * 60_000), [data]);
   if (!lines) return html`<${Problem} error=${error} />`;
   const { times, sums, shares } = lines;
-  const volume = [["contacts", "--sea"], ["answered", "--good"], ["abandoned", "--late"]];
+  const volume = [["contacts", "--edge"], ["answered", "--good"], ["abandoned", "--late"]];
   const quality = [["service_level", "--good", "answered_within"], ["abandonment", "--late", "abandoned"]];
   return html`<div class="columns">
     <${Chart} title=${t("chart-volume")} times=${times} text=${count}

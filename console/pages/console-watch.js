@@ -84,23 +84,25 @@ class Guest {
 
 /** @param {{guest: Guest, reload: () => Promise<void>}} props */
 function Speak({ guest, reload }) {
-  const [{ text }, bind, set] = useFields({ text: "" });
+  // One draft for each role, so that an internal message cannot slip to the customer.
+  const [drafts, bind, set] = useFields({ whisper: "", barge: "" });
   const action = useAction();
   const role = guest.claim?.role;
   /** @param {() => Promise<unknown>} work */
   const run = (work) => action.run(() => work().finally(reload));
-  const send = () => run(async () => {
-    await guest.send({ act: role === "barge" ? "send" : "whisper", claim: guest.claim?.claim, text });
-    set({ text: "" });
+  /** @param {"whisper"|"barge"} as */
+  const send = (as) => run(async () => {
+    await guest.send({ act: as === "barge" ? "send" : "whisper", claim: guest.claim?.claim, text: drafts[as] });
+    set({ [as]: "" });
   });
   return html`<div class="row">
       ${["whisper", "barge"].map((one) => html`<button id=${one} aria-pressed=${String(role === one)} disabled=${action.busy}
         onClick=${() => run(() => guest.join(one))}>${t(`join-${one}`)}</button>`)}
       ${role && html`<button id="leave" disabled=${action.busy} onClick=${() => run(guest.leave)}>${t("leave")}</button>`}
     </div>
-    ${(role === "whisper" || role === "barge") && html`<form class=${`row speak ${role}`} onSubmit=${submitted(send)}>
+    ${(role === "whisper" || role === "barge") && html`<form class=${`row speak ${role}`} onSubmit=${submitted(() => send(role))}>
       <label class="grow">${t(`speak-${role}`)}
-        <input id="say" required autocomplete="off" maxlength="1300" readonly=${action.busy} ...${bind("text")} /></label>
+        <input id="say" required autocomplete="off" maxlength="1300" readonly=${action.busy} ...${bind(role)} /></label>
       <button class="primary" disabled=${action.busy}>${t("send")}</button></form>`}
     <${Problem} error=${action.error} />`;
 }

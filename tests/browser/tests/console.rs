@@ -34,13 +34,13 @@ peak_plan = [{ name = "rush", rule = [{ queue = "sales", wait_over = "1s", actio
 [[demand]]
 name = "sales"
 handle = { kind = "exponential", mean = "15s" }
-patience = { kind = "exponential", mean = "3min" }
+patience = { kind = "exponential", mean = "10min" }
 arrivals = { rate = "4/min" }
 
 [[demand]]
 name = "support"
 handle = { kind = "exponential", mean = "15s" }
-patience = { kind = "exponential", mean = "3min" }
+patience = { kind = "exponential", mean = "10min" }
 arrivals = { rate = "10/min" }
 
 [[group]]
@@ -150,7 +150,7 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
     answers(&node, "/v1/tenants/1/reports/queues?from=2020-01-01", |report| report["total"]["handled"].as_u64() >= Some(35)).await;
     browser.press("[data-section=peak]").await;
     browser.press("#traffic summary").await;
-    fill(&browser, "[name='rate sales']", "100").await;
+    fill(&browser, "[name='rate sales']", "400").await;
     fill(&browser, "[name='rate support']", "100").await;
     browser.press("#traffic button").await;
     has(&browser, "[data-forecast=service_level]").await;
@@ -366,7 +366,8 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     ];
     let policy =
         patient() + "\n[[peak_plan]]\nname = 'rush'\nrule = [{ queue = 'sales', wait_over = '2min', action = 'message' }]\n";
-    let node = Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await;
+    let config = format!("{CONFIG}\n[[tenant]]\nid = 2\npolicy = 'policy.toml'\nagent = [{{ seat = 1, name = 'Zhao' }}]\n");
+    let node = Node::with("127.0.0.1:0", &config, &policy, &[]).await;
     let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     let _waiting = customer(&node).await;
     let browser = Browser::start(390, 844, &[AWAKE, &["--force-dark-mode"]].concat()).await;
@@ -408,6 +409,8 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     sees(&browser, "#status", "In service · Sales · Lin").await;
     sees(&browser, "#no-seat", "you need a seat").await;
     picture(&browser, "console-phone-watch.png").await;
+    browser.press("#tenant [value='2']").await;
+    sees(&browser, "[data-agent='1']", "Zhao").await;
     browser.end().await;
 }
 
