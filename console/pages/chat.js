@@ -10,10 +10,12 @@ import { chosen, clockText, dueText, firstLanguage, known, language, openingText
 
 const asked = new URLSearchParams(location.search);
 const inbox = asked.get("inbox") ?? "shop";
-/** A signed identity from the site, as `#identity=JWT`. Browsers send a fragment to nobody. */
-const identity = new URLSearchParams(location.hash.slice(1)).get("identity");
+const embed = asked.has("embed") && parent !== window ? await import("./chat-embed.js") : null;
+/** What the site says: through the widget, or a signed identity as `#identity=JWT`. Browsers send a fragment to nobody. */
+const site = embed?.site ?? { identity: new URLSearchParams(location.hash.slice(1)).get("identity") };
 // Two customers may share a browser: what one left unsent must not go out as the other's.
-const mine = identity ? `chat.${inbox}.as.${subject(identity)}` : `chat.${inbox}`;
+const keyOf = (identity) => (identity ? `chat.${inbox}.as.${subject(identity)}` : `chat.${inbox}`);
+const mine = keyOf(site.identity);
 addEventListener("hashchange", () => location.reload());
 
 /** Whom an identity names, as part of a storage key; the node checks the signature. @param {string} token */
@@ -70,6 +72,12 @@ function say(path, body = {}) {
   update();
 }
 
+/** Sends a message. A class or a queue is asked for before a contact's first one. */
+function tell(body) {
+  if ((asks().class || site.queue) && ["none", "ended"].includes(stage())) say("begin", asks());
+  say("message", body);
+}
+
 /** Sends what was not sent on this connection, in order. */
 function flush() {
   if (state.polling) return void post();
@@ -82,6 +90,7 @@ function flush() {
 }
 
 const bearer = (type = "application/json") => ({ authorization: `Bearer ${state.token}`, "content-type": type });
+const get = (url) => fetch(url, { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
 const PATHS = { message: "messages" };
 let posting = false;
 async function post() {
@@ -126,27 +135,29 @@ function refuse(id, problem) {
     state.outbox = state.outbox.filter((one) => one !== entry);
   }
   keep(entry);
+  embed?.refused(entry, problem);
   update();
 }
 
 // --- What is heard.
 
+async function session() {
+  const { identity, name } = site;
+  const visitor = stored(`${mine}.visitor`) ?? undefined;
+  const body = JSON.stringify(identity ? { inbox, name, identity } : { inbox, name, visitor });
+  const answer = await fetch(api("sessions"), { method: "POST", headers: { "content-type": "application/json" }, body });
+  if ([429, 503].includes(answer.status)) throw { state: "busy", after: answer.headers.get("retry-after") * 1000 };
+  if (!answer.ok) throw { final: answer.status < 500 };
+  const said = await answer.json();
+  if (said.visitor) store(`${mine}.visitor`, said.visitor);
+  state.token = said.token;
+  state.tokenUntil = performance.now() + said.expires_in_s * 800;
+}
+
 let tries = 0;
 async function hello() {
-  if (!state.token || performance.now() > state.tokenUntil) {
-    const visitor = stored(`${mine}.visitor`) ?? undefined;
-    const answer = await fetch(api("sessions"), {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(identity ? { inbox, identity } : { inbox, visitor }),
-    });
-    if ([429, 503].includes(answer.status)) throw { state: "busy", after: answer.headers.get("retry-after") * 1000 };
-    if (!answer.ok) throw { final: answer.status < 500 };
-    const said = await answer.json();
-    if (said.visitor) store(`${mine}.visitor`, said.visitor);
-    state.token = said.token;
-    state.tokenUntil = performance.now() + said.expires_in_s * 800;
-  }
+  if (site.idle) return;
+  if (!state.token || performance.now() > state.tokenUntil) await session();
   for (const entry of state.outbox) entry.sent = false;
   tries += 1;
   if (tries % OTHER_PATH_EVERY === 0) return void listen();
@@ -224,6 +235,7 @@ function item(said) {
     state.outbox = state.outbox.filter((one) => !one.done || !one.shown);
   }
   if (["assigned", "ended", "transferred", "began"].includes(said.kind)) state.standing = null;
+  if (said.kind === "survey") import("./chat-embed-survey.js").then((forms) => ((state.forms = forms), update()));
   if (said.reason === "closed" || said.kind === "queued") hours();
   update();
 }
@@ -231,8 +243,7 @@ function item(said) {
 const caller = { url: api("call"), headers: bearer, update, note };
 /** Shows the call button, if the inbox has a line. */
 async function offerCall() {
-  const said = await fetch(caller.url, { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
-  state.mayCall = said.available;
+  state.mayCall = (await get(caller.url)).available;
   update();
 }
 
@@ -247,7 +258,7 @@ let hoursTimer;
 function hours(after = 50) {
   clearTimeout(hoursTimer);
   hoursTimer = setTimeout(async () => {
-    const answer = await fetch(api("hours"), { headers: bearer() }).then((got) => got.json()).catch(() => ({}));
+    const answer = await get(api(site.queue ? `hours?queue=${encodeURIComponent(site.queue)}` : "hours"));
     state.closed = answer.open === false && answer;
     if (state.closed) hours(Math.min(HOURS_EVERY_MS, (answer.opens_at ?? Infinity) - answer.at));
     update();
@@ -260,7 +271,7 @@ const turnedAway = () => state.closed && !state.closed.takes_messages && stage()
 const same_body = (body, said) => (body.file ? body.file === said.file?.file : body.text === said.text);
 
 /** Elders are a class of their own where the inbox names one. */
-const asks = () => (state.elder && state.facts.elder_class ? { class: state.facts.elder_class } : {});
+const asks = () => ({ class: (state.elder && state.facts.elder_class) || undefined, queue: site.queue });
 
 /** Where the contact stands: none, bot, waiting, serving, ended. */
 function stage() {
@@ -286,7 +297,7 @@ async function attach(input) {
     const said = await answer.json();
     if (!answer.ok) throw said;
     note(null);
-    say("message", { file: said.file, name: said.name });
+    tell({ file: said.file, name: said.name });
   } catch (error) {
     note(t("file-failed", { name, why: whyText(error.type) }));
   }
@@ -338,20 +349,9 @@ function eventText(said) {
   return known(said.kind) ? t(said.kind) : null;
 }
 
-/** Questions about a contact that has ended; the last answer counts. */
-function Survey({ said }) {
-  const last = (question) => state.items.findLast((one) => one.kind === "answer" && one.contact === said.contact && one.question === question)?.value;
-  const give = (question, value) => () => say("answer", { contact: said.contact, question, value });
-  const values = { solved: [1, 0], satisfied: [1, 2, 3, 4, 5], recommends: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10] };
-  return html`<li class="survey" data-n=${said.n} data-kind="survey">${said.asks.filter((question) => values[question]).map((question) => html`<fieldset data-question=${question}>
-    <legend>${t(`survey-${question}`)}</legend>
-    ${values[question].map((value) => html`<button class="plain" data-value=${value} aria-pressed=${last(question) === value} onClick=${give(question, value)}>${question === "solved" ? t(value ? "solved-yes" : "solved-no") : value}</button>`)}
-  </fieldset>`)}</li>`;
-}
-
 function Item({ said }) {
   if (said.kind === "answer") return null;
-  if (said.kind === "survey") return html`<${Survey} said=${said} />`;
+  if (said.kind === "survey") return state.forms?.survey(said, state.items, say);
   if (["customer", "agent", "ai"].includes(said.kind)) return html`<${Message} said=${said} own=${said.kind === "customer"} />`;
   const text = eventText(said);
   return html`<li class="event" data-n=${said.n} data-kind=${said.kind}>${text}</li>`;
@@ -402,6 +402,7 @@ function Page() {
       ${state.facts.elder_mode !== false && html`<button class="plain" id="elder" aria-pressed=${state.elder} onClick=${elder}>${state.elder ? t("elder-off") : t("elder")}</button>`}
       ${bilingual && html`<button class="plain" id="language" onClick=${() => speakNow(language() === "zh" ? "en" : "zh")}>${t("language")}</button>`}
       ${open && html`<button class="plain" id="leave" onClick=${() => ((state.leaving = true), update())}>${t("leave")}</button>`}
+      ${embed?.closeButton()}
     </header>
     <div class="link" data-state=${link_state} role="status">${t(`state-${link_state}`)}</div>
     ${closed && at !== "serving" && html`<section class="closed" role="status">
@@ -413,7 +414,7 @@ function Page() {
       <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
       ${later || html`<button class="plain" id="later" onClick=${() => say("call_back", {})}>${t("answer-later")}</button>`}
     </section>`}
-    <ol role="log" aria-live="polite" aria-label=${t("log")} tabindex="0">
+    <ol aria-live="polite" aria-label=${t("log")} tabindex="0">
       ${state.items.length > state.shown && html`<li class="event"><button class="plain" onClick=${() => ((state.shown += ITEMS_SHOWN), update())}>↑</button></li>`}
       <li class="event greeting">${greeting ? visible(greeting) : t("greeting")}</li>
       ${items.map((said) => html`<${Item} key=${said.n} said=${said} />`)}
@@ -425,13 +426,13 @@ function Page() {
       <button onClick=${() => ((state.leaving = false), say("leave"))}>${t("yes")}</button>
       <button class="plain" onClick=${() => ((state.leaving = false), update())}>${t("no")}</button></div>`}
     ${state.note && html`<div class="note" role="alert">${state.note}</div>`}
-    <form onSubmit=${(event) => event.preventDefault()}>
+    ${embed?.form() ?? html`<form onSubmit=${(event) => event.preventDefault()}>
       ${!first && human_button}
       ${state.facts.file_bytes_max > 0 && html`<label class="attach" title=${t("attach")}>＋<input type="file" aria-label=${t("attach")} onChange=${(event) => attach(event.target)} /></label>`}
       <textarea id="field" ref=${bind} rows="1" placeholder=${t("placeholder")} aria-label=${t("field")} onKeyDown=${key} onInput=${input}></textarea>
       <button id="send" disabled=${turnedAway()} onClick=${submit}>${t("send")}</button>
       ${state.left < 200 && html`<small class="left">${t("left", { count: state.left })}</small>`}
-    </form>
+    </form>`}
   </main>`;
 }
 
@@ -472,9 +473,7 @@ function submit() {
   store(`${mine}.draft`, null);
   field.style.height = "auto";
   state.left = undefined;
-  // Elders say so before their first words.
-  if (asks().class && ["none", "ended"].includes(stage())) say("begin", asks());
-  say("message", { text });
+  tell({ text });
   // A message that a peak plan asked for is answered later: the customer need not stay.
   const last = state.items.findLast((one) => ["queued", "peak_offer", "callback_asked"].includes(one.kind));
   if (stage() === "waiting" && last?.offers?.includes("message")) say("call_back", {});
@@ -515,10 +514,11 @@ function draw() {
   render(html`<${Page} />`, document.getElementById("page"));
   if (low) document.querySelector("ol").scrollTop = 1e9;
   told();
+  embed?.drawn();
 }
 
 function told() {
-  if (document.visibilityState !== "visible" || link.state !== "live" || state.polling || state.told === state.n) return;
+  if (document.hidden || site.hidden || link.state !== "live" || state.polling || state.told === state.n) return;
   state.told = state.n;
   link.send({ type: "ack", n: state.n });
 }
@@ -546,4 +546,5 @@ const link = new Link("../v1/web/ws", {
 recall();
 await facts();
 await speakNow(firstLanguage(state.facts.languages));
+embed?.attach({ state, mine, link, api, bearer, keyOf, session, stage, say, tell, hours, update });
 link.start();

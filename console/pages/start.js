@@ -5,7 +5,9 @@ import { chosen, firstLanguage, language, speak, t } from "./words.js";
 
 const DOORS = [
   ["chat", "chat/"],
+  ["sign-in", "sign-in/"],
   ["desk", "desk/"],
+  ["console", "console/"],
   ["wall", "wall/"],
   ["api", "docs/api"],
 ];

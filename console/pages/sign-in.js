@@ -1,0 +1,187 @@
+// Signing in: with a password or single sign-on, by invitation, as the first administrator, or while changing a password.
+//
+// Each way ends with a token, which goes to the desk or the console in the address's fragment. This page stores none.
+
+/// <reference path="../types.d.ts" />
+import { html, render } from "./htm-preact.js";
+import { chosen, firstLanguage, language, speak, t } from "./words.js";
+
+/** @typedef {"password" | "change" | "invitation" | "first"} Mode */
+/** @typedef {{ id: string, args?: object, field?: string }} Failure A message's key, and the field to correct. */
+
+const PASSWORD_BYTES_MIN = 10;
+const PASSWORD_BYTES_MAX = 128;
+const LOGIN = /^[a-z0-9._@+-]{1,58}$/i;
+/** @type {Record<Mode, string[]>} */
+const FIELDS = {
+  password: ["login", "password"],
+  change: ["login", "password", "new", "repeat"],
+  invitation: ["new", "repeat"],
+  first: ["login", "new", "repeat"],
+};
+/** @type {Record<string, string>} */
+const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password" };
+
+/** @type {{ mode: Mode, invitation?: string, failure?: Failure, isBusy?: boolean, singleSignOn?: string }} */
+const state = { mode: "password" };
+
+/** @param {string} path */
+const api = (path) => new URL(`../v1/auth/${path}`, location.href);
+
+/** Takes the secrets out of the address. The tab's history entry keeps an invitation, so that a reload does not lose it. */
+function readAddress() {
+  const given = new URLSearchParams(location.hash.slice(1));
+  const [invitation, token] = [given.get("invitation"), given.get("token")];
+  if (invitation) remember({ mode: given.get("first") === "1" ? "first" : "invitation", invitation });
+  else remember((!location.hash && history.state) || { mode: given.has("change") ? "change" : "password" });
+  if (token) returnFromProvider(token);
+}
+
+/** @param {{ mode: Mode, invitation?: string }} step */
+function remember(step) {
+  history.replaceState(step, "", location.pathname + location.search);
+  Object.assign(state, { invitation: undefined, failure: undefined }, step);
+}
+
+/** Single sign-on comes back here, because only the token's role says which page is the right one. @param {string} token */
+async function returnFromProvider(token) {
+  state.isBusy = true;
+  try {
+    const answer = await fetch(api("me"), { headers: { authorization: `Bearer ${token}` } });
+    if (answer.ok) return enter({ token, role: (await answer.json()).role });
+    fail({ id: "error-single-sign-on" });
+  } catch {
+    fail({ id: "error-network" });
+  }
+}
+
+/** @param {{ token: string, role: string }} session */
+function enter({ token, role }) {
+  const fragment = `#token=${encodeURIComponent(token)}`;
+  const search = new URLSearchParams(location.search).has("lang") ? `?lang=${language()}` : "";
+  location.replace(role === "agent" ? `../desk/${search}${fragment}&session=1` : `../console/${search}${fragment}`);
+}
+
+/** @param {Failure} failure */
+function fail(failure) {
+  Object.assign(state, { failure, isBusy: false });
+  draw();
+  const field = document.getElementById(failure.field ?? "");
+  if (!(field instanceof HTMLInputElement)) return;
+  field.focus();
+  field.select();
+}
+
+/** What can be told without asking the node. @param {Record<string, string>} values @returns {Failure | undefined} */
+function check(values) {
+  const empty = FIELDS[state.mode].find((field) => !values[field]);
+  if (empty) return { id: "error-empty", field: empty };
+  if (state.mode === "first" && !LOGIN.test(values.login)) return { id: "error-login", field: "login" };
+  if (state.mode === "password") return undefined;
+  const bytes = new TextEncoder().encode(values.new).length;
+  if (bytes < PASSWORD_BYTES_MIN) return { id: "error-short", field: "new" };
+  if (bytes > PASSWORD_BYTES_MAX) return { id: "error-long", field: "new" };
+  return values.new === values.repeat ? undefined : { id: "error-differs", field: "repeat" };
+}
+
+/** @param {number} status @param {{ field?: string, retry_after_ms?: number }} problem @returns {Failure} */
+function explain(status, { field, retry_after_ms = 60_000 }) {
+  if (status === 429) return { id: "error-rate", args: { seconds: Math.max(1, Math.ceil(retry_after_ms / 1_000)) } };
+  if (status >= 500) return { id: "error-server" };
+  if (status === 403) return { id: "error-forbidden" };
+  if (!state.invitation) return { id: "error-refused", field: "password" };
+  if (status === 409) return { id: "error-taken", field: "login" };
+  return field === "/login" ? { id: "error-login", field: "login" } : { id: "error-invitation" };
+}
+
+/** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
+async function submit(event) {
+  event.preventDefault();
+  if (state.isBusy) return;
+  const values = Object.fromEntries([...event.currentTarget.querySelectorAll("input")].map((input) => [input.id, input.value]));
+  values.login &&= values.login.trim();
+  const mistake = check(values);
+  if (mistake) return fail(mistake);
+  const { invitation } = state;
+  const { login, password } = values;
+  const body = invitation ? { invitation, login, password: values.new } : { login, password, new_password: values.new };
+  Object.assign(state, { failure: undefined, isBusy: true });
+  draw();
+  try {
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    const answer = await fetch(api(invitation ? "invitation" : "password"), request);
+    if (answer.ok) enter(await answer.json());
+    else fail(explain(answer.status, await answer.json().catch(() => ({}))));
+  } catch {
+    fail({ id: "error-network" });
+  }
+}
+
+/** @param {{ field: string }} props */
+function Field({ field }) {
+  const hasHint = field === "new" || (field === "login" && state.mode === "first");
+  const isWrong = state.failure?.field === field;
+  const described = [isWrong && "failure", hasHint && `${field}-hint`].filter(Boolean).join(" ");
+  return html`<label for=${field}>${t(`field-${field}`)}</label>
+    <input id=${field} name=${field} type=${field === "login" ? "text" : "password"} autocomplete=${AUTOCOMPLETE[field]} required
+      autocapitalize="none" spellcheck=${false} aria-invalid=${isWrong} aria-describedby=${described || undefined} />
+    ${hasHint && html`<small id=${`${field}-hint`}>${t(`hint-${field}`)}</small>`}`;
+}
+
+function Page() {
+  const { mode, failure, isBusy, singleSignOn } = state;
+  const isPlain = mode === "password";
+  const other = () => {
+    remember({ mode: isPlain ? "change" : "password" });
+    begin();
+  };
+  return html`<main data-mode=${mode}>
+    <header>
+      <img src="../console/icon.svg" alt="" width="36" height="36" /><b>${t("product")}</b>
+      <button class="plain" id="language" onClick=${() => use(language() === "zh" ? "en" : "zh")}>${t("language")}</button>
+    </header>
+    <h1>${t(`title-${mode}`)}</h1>
+    ${!isPlain && html`<p>${t(`lead-${mode}`)}</p>`}
+    ${isPlain && singleSignOn && html`<a id="single-sign-on" href=${singleSignOn}>${t("single-sign-on")}</a>`}
+    <form key=${mode} novalidate aria-busy=${Boolean(isBusy)} onSubmit=${submit}>
+      ${FIELDS[mode].map((field) => html`<${Field} key=${field} field=${field} />`)}
+      <div id="failure" role="alert">${failure && t(failure.id, failure.args)}</div>
+      <button id="submit">${isBusy ? t("busy") : t(`submit-${mode}`)}</button>
+    </form>
+    <button class="plain" id="other" onClick=${other}>${isPlain ? t("title-change") : t("back")}</button>
+    ${!state.invitation && html`<p id="forgotten">${t("forgotten")}</p>`}
+  </main>`;
+}
+
+let hasWords = false;
+function draw() {
+  if (!hasWords) return;
+  document.title = `${t(`title-${state.mode}`)} · ${t("product")}`;
+  render(html`<${Page} />`, /** @type {Element} */ (document.getElementById("page")));
+}
+
+function begin() {
+  draw();
+  document.querySelector("input")?.focus();
+}
+
+/** @param {string} to */
+async function use(to) {
+  await speak("sign-in", to);
+  chosen(to);
+  // Choosing a language may rewrite the history entry.
+  history.replaceState({ mode: state.mode, invitation: state.invitation }, "");
+  hasWords = true;
+  draw();
+}
+
+async function offerSingleSignOn() {
+  const methods = await fetch(api("methods")).then((answer) => answer.json()).catch(() => ({}));
+  if (methods.oidc) state.singleSignOn = `..${methods.oidc.start}?${new URLSearchParams({ return: location.pathname })}`;
+}
+
+readAddress();
+addEventListener("hashchange", () => (readAddress(), begin()));
+await offerSingleSignOn();
+await use(firstLanguage());
+begin();

@@ -1,0 +1,111 @@
+//! The sign-in page: the first administrator, invitations, passwords and the return from single sign-on.
+
+use crate::support::{AWAKE, ENTER, LIVE, pictures, says};
+use serde_json::json;
+use tidegate_browser::{Browser, CONFIG, Node, patient};
+
+const PASSWORD: &str = "tide and gate 2026";
+const AT_CONSOLE: &str = "location.pathname === '/console/'";
+
+async fn visit(browser: &Browser, address: &str, mode: &str) {
+    browser.go(address).await;
+    browser.until(&format!("document.querySelector('main[data-mode={mode}]')")).await;
+}
+
+/// Replaces what these fields hold, and submits the form from the last.
+async fn submit(browser: &Browser, fields: &[(&str, &str)]) {
+    for (id, text) in fields {
+        browser.ask(&format!("document.getElementById('{id}').value = ''")).await;
+        browser.keys(&format!("#{id}"), text).await;
+    }
+    browser.type_keys(ENTER).await;
+}
+
+async fn look(browser: &Browser, name: &str) {
+    browser.assert_accessible().await;
+    pictures(browser, name).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_administrator_is_created_signs_in_and_changes_the_password() {
+    let node = Node::demonstration().await;
+    let page = format!("{}/sign-in/", node.base());
+    let browser = Browser::start(1000, 900, AWAKE).await;
+    visit(&browser, node.first_admin_link(), "first").await;
+    assert_eq!(browser.ask("location.href").await, page, "the code leaves the address");
+    look(&browser, "sign-in-first").await;
+    browser.reload().await;
+    browser.until("document.querySelector('main[data-mode=first]')").await;
+    for (login, new, repeat, words) in [
+        ("<b>ada</b>", PASSWORD, PASSWORD, "A login has up to 58 characters"),
+        ("ada", "short", "short", "too short"),
+        ("ada", PASSWORD, "another password", "differ"),
+    ] {
+        submit(&browser, &[("login", login), ("new", new), ("repeat", repeat)]).await;
+        browser.until(&says("#failure", words)).await;
+    }
+    submit(&browser, &[("repeat", PASSWORD)]).await;
+    browser.until(AT_CONSOLE).await;
+    let user = &node.ask("/v1/users").await["users"][0];
+    assert_eq!([&user["login"], &user["role"], &user["has_password"]], [&json!("ada"), &json!("admin"), &json!(true)]);
+
+    visit(&browser, node.first_admin_link(), "first").await;
+    submit(&browser, &[("login", "eve"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&says("#failure", "expired or was already used")).await;
+    browser.press("#other").await;
+    submit(&browser, &[("login", "ada"), ("password", "not the password")]).await;
+    browser.until(&says("#failure", "The login or the password is wrong.")).await;
+    assert_eq!(
+        browser.ask("[document.activeElement.id, document.querySelector('#single-sign-on')]").await,
+        json!(["password", null])
+    );
+    look(&browser, "sign-in-refused").await;
+
+    browser.press("#other").await;
+    look(&browser, "sign-in-change").await;
+    let changed = "another tide 2027";
+    submit(&browser, &[("login", "ada"), ("password", PASSWORD), ("new", changed), ("repeat", changed)]).await;
+    browser.until(AT_CONSOLE).await;
+    visit(&browser, &page, "password").await;
+    submit(&browser, &[("login", "Ada "), ("password", changed)]).await;
+    browser.until(AT_CONSOLE).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invited_agent_reaches_the_desk_and_guessing_is_slowed() {
+    // The provider is contacted only when somebody follows the link, which this test does not.
+    let oidc = "[oidc]\nissuer = \"https://id.shop.example\"\nclient_id = \"tidegate\"\nredirect = \"https://chat.shop.example\"\n\
+                [[oidc.map]]\nvalue = \"admins\"\nrole = \"admin\"\n[[tenant]]\n";
+    let node = Node::with("127.0.0.1:0", &CONFIG.replacen("[[tenant]]\n", oidc, 1), &patient(), &[]).await;
+    let page = format!("{}/sign-in/", node.base());
+    node.say("PUT", "/v1/users/lin", r#"{"role":"agent","tenant":1,"seat":"1"}"#).await;
+    let invited = node.say("POST", "/v1/users/lin/invitation", "{}").await;
+    let browser = Browser::start(375, 800, AWAKE).await;
+    visit(&browser, &format!("{page}#invitation={}", invited["invitation"].as_str().expect("a code")), "invitation").await;
+    look(&browser, "sign-in-invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&format!("location.pathname === '/desk/' && {LIVE}")).await;
+
+    // Single sign-on returns to this page with a token, whose role decides the next.
+    for (token, path) in [(node.agent(1), "/desk/"), (node.admin(), "/console/")] {
+        browser.go(&format!("{page}#token={token}")).await;
+        browser.until(&format!("location.pathname === '{path}'")).await;
+    }
+    visit(&browser, &format!("{page}#token=expired"), "password").await;
+    browser.until(&says("#failure", "Single sign-on failed")).await;
+    let start = format!("{}/v1/auth/oidc/start?return=%2Fsign-in%2F", node.base());
+    assert_eq!(browser.ask("document.querySelector('#single-sign-on').href").await, start);
+
+    submit(&browser, &[("login", "lin"), ("password", "not the password")]).await;
+    for attempt in 1.. {
+        browser.until("document.querySelector('form').ariaBusy === 'false'").await;
+        if browser.ask(&says("#failure", "Too many attempts. Try again in ")).await == true {
+            break;
+        }
+        assert!(attempt < 50, "guessing is never slowed");
+        browser.press("#submit").await;
+    }
+    look(&browser, "sign-in-limited").await;
+    browser.end().await;
+}
