@@ -2,7 +2,7 @@
 
 /// <reference path="../types.d.ts" />
 import { html, useState } from "./htm-preact.js";
-import { api, base, may, session } from "./console-api.js";
+import { api, base, may, query, session } from "./console-api.js";
 import { Problem, Table, useAction, useLoad } from "./console-ui.js";
 import { Check, Confirm, Copy, EditButton, Editor, Failure, Field, Levels, Refusal } from "./console-settings-forms.js";
 import { actionColumn, binder, column, usePages } from "./console-settings-forms.js";
@@ -28,8 +28,8 @@ const isHere = (user) => String(user.tenant) === String(session.tenant);
 async function readAgents() {
   /** @type {Json[]} */
   const agents = [];
-  for (let after = "0"; after !== null; ) {
-    const page = await api("GET", `~/agents?max=1000&after=${after}`);
+  for (let after = ""; after !== null; ) {
+    const page = await api("GET", `~/agents?${query({ max: 1000, after })}`);
     agents.push(...page.agents);
     after = page.next;
   }

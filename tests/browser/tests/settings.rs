@@ -1,0 +1,407 @@
+//! The console's Settings section, and a new team's way from an empty directory to its first report.
+
+use crate::support::{AWAKE, ENTER, LIVE, pictures, says};
+use serde_json::{Value, json};
+use tidegate_browser::{Browser, Node, Site};
+
+const TABS: [&str; 11] =
+    ["people", "skills", "queues", "hours", "replies", "faq", "widget", "policy", "channels", "status", "audit"];
+const SCRIPT: &str = "<img src=x onerror=window.hacked=1>";
+const PASSWORD: &str = "a long enough password";
+
+fn there(selector: &str) -> String {
+    format!("Boolean(document.querySelector({selector:?}))")
+}
+
+async fn console(browser: &Browser, node: &Node, token: &str) {
+    browser.go("about:blank").await;
+    browser.go(&format!("{}/console/?lang=en#token={token}", node.base())).await;
+    browser.press("[data-section=settings]").await;
+}
+
+async fn tab(browser: &Browser, name: &str) {
+    browser.press(&format!("[data-tab={name}]")).await;
+    browser.until(&there(&format!("[data-settings={name}] :is(table, .card)"))).await;
+}
+
+/// Replaces a field's value, and waits until the page has drawn the change.
+async fn set(browser: &Browser, selector: &str, value: &str) {
+    browser.until(&there(selector)).await;
+    let body = "const field = document.querySelector(arguments[0]); field.value = arguments[1];
+        for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, { bubbles: true }));
+        return new Promise((done) => setTimeout(done));";
+    browser.run(body, vec![json!(selector), json!(value)]).await;
+}
+
+async fn fill(browser: &Browser, fields: &[(&str, &str)]) {
+    for (name, value) in fields {
+        set(browser, &format!(".settings [name={name}]"), value).await;
+    }
+}
+
+async fn value(browser: &Browser, selector: &str) -> String {
+    let value = browser.until(&format!("document.querySelector({selector:?})?.value")).await;
+    value.as_str().expect("a text").to_owned()
+}
+
+async fn save(browser: &Browser) {
+    browser.press("#save").await;
+    browser.until("!document.querySelector('#editor')").await;
+}
+
+async fn save_is_refused(browser: &Browser, why: &str) {
+    browser.press("#save").await;
+    browser.until(&says("#editor [role=alert]", why)).await;
+}
+
+async fn confirm(browser: &Browser, button: &str) {
+    browser.press(button).await;
+    browser.press("[data-confirm]").await;
+}
+
+async fn remove(browser: &Browser, id: &str) {
+    let button = format!("[data-remove='{id}']");
+    let rows = browser.ask("document.querySelectorAll('tbody .actions').length").await;
+    confirm(browser, &button).await;
+    browser.until(&format!("document.querySelectorAll('tbody .actions').length < {rows} && !{}", there(&button))).await;
+}
+
+async fn policy(node: &Node) -> Value {
+    node.say("POST", "/v1/tenants/1/policy/edit", "{}").await
+}
+
+/// Changes the policy as another administrator would, behind the page's back.
+async fn change_elsewhere(browser: &Browser, node: &Node, path: &str, value: &str) {
+    let changes = json!({ "changes": [{ "path": path, "value": value }] });
+    let edited = node.say("POST", "/v1/tenants/1/policy/edit", &changes.to_string()).await;
+    let put = "return import('./console-api.js').then(({ api }) => api('PUT', '~/policy', arguments[0]))";
+    assert_eq!(browser.run(put, vec![edited["text"].clone()]).await["activated"], true);
+}
+
+/// Adds a user through the form that `button` opens, and returns their invitation link.
+async fn invite(browser: &Browser, button: &str, login: &str, fields: &[(&str, &str)]) -> String {
+    browser.press(button).await;
+    fill(browser, fields).await;
+    fill(browser, &[("login", login)]).await;
+    save(browser).await;
+    browser.until(&there(&format!("[data-invited={login}]"))).await;
+    value(browser, "#invitation").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn forms_change_the_policy_and_keep_what_others_changed() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "skills").await;
+    browser.keys("[name=skill]", &format!("returns{ENTER}")).await;
+    browser.until(&there("[data-remove=returns]")).await;
+    confirm(&browser, "[data-remove=sales]").await;
+    browser.until(&says(".faults", "queue.step.requires")).await;
+
+    tab(&browser, "hours").await;
+    browser.press("#add").await;
+    browser.press("#add-exception").await;
+    fill(&browser, &[("name", "office"), ("zone", "Asia/Shanghai"), ("sat", "10:00-12:00")]).await;
+    fill(&browser, &[("except-0-from", "2031-10-01"), ("except-0-to", "2031-10-07")]).await;
+    browser.assert_accessible().await;
+    pictures(&browser, "settings-hours-form").await;
+    save(&browser).await;
+
+    tab(&browser, "queues").await;
+    browser.press("#add").await;
+    browser.press("#add-step").await;
+    browser.press("#add-step").await;
+    fill(&browser, &[("name", "returns"), ("en", SCRIPT), ("zh", "退货"), ("offer_timeout", "soon"), ("hours", "office")]).await;
+    fill(&browser, &[("answer_percent", "90"), ("step-0-lasts", "45s"), ("step-0-requires", "returns")]).await;
+    set(&browser, "[data-skill=returns]", "4").await;
+    browser.press("[name=default]").await;
+    save_is_refused(&browser, "queue.offer_timeout").await;
+    browser.assert_accessible().await;
+    pictures(&browser, "settings-queue-form").await;
+    fill(&browser, &[("offer_timeout", "1min")]).await;
+    save(&browser).await;
+    browser.until(&says("tbody", SCRIPT)).await;
+    assert_eq!(browser.ask(&there("tbody img")).await, false);
+    let saved = policy(&node).await;
+    let document = &saved["document"];
+    let steps = json!([{ "name": "step-1", "lasts": "45s", "requires": { "returns": 4 } }, { "name": "step-2" }]);
+    assert_eq!(document["queue"][2], json!({ "name": "returns", "offer_timeout": "1min", "hours": "office", "step": steps }));
+    assert_eq!(document["desk"]["queue"][2], json!({ "name": "returns", "en": SCRIPT, "zh": "退货", "answer_percent": 90 }));
+    assert_eq!(document["default_queue"], "returns");
+    assert_eq!(document["hours"][0]["open"], json!({ "mon-fri": "09:00-18:00", "sat": "10:00-12:00" }));
+    assert_eq!(document["hours"][0]["except"], json!({ "2031-10-01..2031-10-07": "closed" }));
+    assert!(saved["text"].as_str().expect("a text").contains("# What agents' desks show."), "comments stay");
+
+    // Another field's change is merged. The same field's is overwritten only after a warning.
+    browser.press("[data-edit=sales]").await;
+    fill(&browser, &[("wrap_up", "7s")]).await;
+    browser.press("[data-step='1'] [data-remove-step]").await;
+    change_elsewhere(&browser, &node, "/queue/0/overdue_after", "11min").await;
+    change_elsewhere(&browser, &node, "/queue/0/wrap_up", "8s").await;
+    save_is_refused(&browser, "Someone else changed the same fields meanwhile: wrap_up.").await;
+    assert_eq!(value(&browser, "[name=wrap_up]").await, "7s");
+    save(&browser).await;
+    remove(&browser, "support").await;
+    let document = &policy(&node).await["document"];
+    let sales = &document["queue"][0];
+    assert_eq!((&sales["wrap_up"], &sales["overdue_after"]), (&json!("7s"), &json!("11min")));
+    assert_eq!(sales["step"], json!([saved["document"]["queue"][0]["step"][0], { "name": "anyone" }]));
+    assert_eq!((&document["queue"][1]["name"], &document["desk"]["queue"][1]["name"]), (&json!("returns"), &json!("returns")));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_policy_text_is_validated_compared_and_rolled_back() {
+    let node = Node::start().await;
+    let first = policy(&node).await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "policy").await;
+    let text = value(&browser, "#policy-text").await;
+    set(&browser, "#policy-text", &text.replace("\"15s\"", "\"soon\"")).await;
+    browser.press("#validate").await;
+    browser.press(".faults [data-line]").await;
+    let selected = "((area) => area.value.slice(area.selectionStart, area.selectionEnd))(document.getElementById('policy-text'))";
+    assert_eq!(browser.ask(selected).await, "preferred_for = \"soon\"");
+
+    let changed = text.replace("\"15s\"", "\"16s\"");
+    set(&browser, "#policy-text", &changed).await;
+    let diff = "[...document.querySelectorAll('.diff :is(ins, del)')].map((line) => line.textContent)";
+    assert_eq!(browser.ask(diff).await, json!(["- preferred_for = \"15s\"", "+ preferred_for = \"16s\""]));
+    change_elsewhere(&browser, &node, "/name", "theirs").await;
+    browser.press("#activate").await;
+    browser.until(&says(".faults", "Someone else activated a policy")).await;
+    browser.until(&says("#draft-diff del", "theirs")).await;
+    assert_eq!(value(&browser, "#policy-text").await, changed);
+    pictures(&browser, "settings-policy-diff").await;
+    browser.press("#activate").await;
+    browser.until(&says("#policy-result", "The policy is active.")).await;
+    assert_eq!(policy(&node).await["text"], changed);
+
+    browser.press(&format!("[data-version={}]", first["hash"])).await;
+    browser.until(&there("#version-diff")).await;
+    assert_eq!(browser.ask(diff).await, json!(["- preferred_for = \"16s\"", "+ preferred_for = \"15s\""]));
+    browser.assert_accessible().await;
+    browser.press("#roll-back").await;
+    browser.until(&there(&format!("[data-active={}]", first["hash"]))).await;
+    assert_eq!(policy(&node).await["text"], first["text"]);
+    assert_eq!(value(&browser, "#policy-text").await, text);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
+    let node = Node::start().await;
+    for seat in 10..40 {
+        node.say("PUT", &format!("/v1/tenants/1/agents/{seat}"), &json!({ "name": format!("Temp {seat}") }).to_string()).await;
+    }
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "people").await;
+    browser.press("#agents-next").await;
+    browser.until(&says("tbody", "Wang")).await;
+    set(&browser, "#agents-search", "img").await;
+    let link = invite(&browser, "#add", "ann", &[("name", SCRIPT), ("skills", "sales"), ("units", "2")]).await;
+    browser.until(&says("[data-agent='40']", SCRIPT)).await;
+    assert_eq!(browser.ask("document.querySelectorAll('[data-agent]').length").await, 1);
+    assert_eq!(browser.ask(&there("tbody img")).await, false);
+
+    browser.press("#add-staff").await;
+    fill(&browser, &[("login", "Ann")]).await;
+    save_is_refused(&browser, "The login ann is already in use.").await;
+    browser.press("#cancel").await;
+    browser.press("[data-edit='40']").await;
+    browser.press("[name=disabled]").await;
+    browser.assert_accessible().await;
+    save(&browser).await;
+    let agent = json!({ "seat": "40", "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
+    assert_eq!(node.ask("/v1/tenants/1/agents/40").await, agent);
+    confirm(&browser, "[data-reset=ann]").await;
+    assert_ne!(value(&browser, "#invitation").await, link);
+    remove(&browser, "40").await;
+    assert_eq!(node.ask("/v1/tenants/1/agents").await["of"], 33);
+    assert!(!node.ask("/v1/users").await.to_string().contains("\"ann\""), "the login goes with the agent");
+
+    tab(&browser, "replies").await;
+    browser.press("#add").await;
+    fill(&browser, &[("title", SCRIPT), ("text", "<script>window.hacked=1</script> {{customer}}")]).await;
+    save(&browser).await;
+    browser.until(&says("tbody", &format!("{SCRIPT}<script>window.hacked=1</script>"))).await;
+    assert_eq!(browser.ask("window.hacked === undefined && !document.querySelector('tbody :is(img, script)')").await, true);
+    let reply = &node.ask("/v1/tenants/1/replies").await["replies"][0];
+    assert_eq!(reply["title"], SCRIPT);
+    remove(&browser, reply["id"].as_str().expect("an id")).await;
+    assert_eq!(node.ask("/v1/tenants/1/replies").await["replies"], json!([]));
+
+    tab(&browser, "faq").await;
+    browser.press("#add").await;
+    fill(&browser, &[("questions", "Do you wrap gifts?\n\n可以包装吗？\n"), ("answer", "Yes, for free.")]).await;
+    save(&browser).await;
+    assert_eq!(node.ask("/v1/tenants/1/faq").await["entries"][0]["questions"], json!(["Do you wrap gifts?", "可以包装吗？"]));
+
+    tab(&browser, "audit").await;
+    let records = "[...document.querySelectorAll('[data-record]')].map((one) => Number(one.dataset.record))";
+    let newest: Vec<u64> = serde_json::from_value(browser.ask(records).await).expect("numbers");
+    assert!(newest.is_sorted_by(|one, next| one > next), "{newest:?}");
+    assert_eq!(browser.ask(&says("tbody", "/v1/tenants/1/agents/40")).await, true);
+    browser.press("#older").await;
+    browser.until(&format!("{records}[0] < {}", newest.last().expect("records"))).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_tab_is_accessible_and_a_viewer_only_reads() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    for name in TABS {
+        tab(&browser, name).await;
+        browser.assert_accessible().await;
+        pictures(&browser, &format!("settings-{name}")).await;
+    }
+    let viewer = node.say("POST", "/v1/tokens", r#"{"name":"viewer","role":"viewer"}"#).await;
+    console(&browser, &node, viewer["token"].as_str().expect("a token")).await;
+    for name in &TABS[..10] {
+        tab(&browser, name).await;
+        let offered = there("#add, #add-staff, [data-remove], #activate, [data-tab=audit], [role=alert]");
+        assert_eq!(browser.ask(&offered).await, false, "{name}");
+    }
+    tab(&browser, "queues").await;
+    browser.press("[data-edit=sales]").await;
+    browser.until(&there("[name=wrap_up]:disabled")).await;
+    assert_eq!(browser.ask(&there("#save")).await, false);
+    browser.end().await;
+}
+
+/// Opens an invitation in a new window and chooses a password. Only the first administrator chooses a login too.
+async fn accept_invitation(browser: &Browser, link: &str, login: Option<&str>) {
+    browser.another(false).await;
+    browser.size(1360, 900).await;
+    browser.go(link).await;
+    if let Some(login) = login {
+        browser.keys("#login", login).await;
+        pictures(browser, "journey-first-administrator").await;
+    }
+    browser.keys("#new", PASSWORD).await;
+    browser.keys("#repeat", &format!("{PASSWORD}{ENTER}")).await;
+    browser.until("location.pathname !== '/sign-in/'").await;
+}
+
+async fn start_work(browser: &Browser, link: &str) {
+    accept_invitation(browser, link, None).await;
+    browser.until(LIVE).await;
+    browser.press("#ready").await;
+    browser.until(&there("main[data-presence=ready]")).await;
+}
+
+async fn accept_offer(browser: &Browser) {
+    browser.until(&there(".offer .accept:not(:disabled)")).await;
+    browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
+    browser.until(&says("#customer-name", "Mei Tan")).await;
+}
+
+/// What the first administrator hands out: the invitations of two agents and a supervisor, and the snippet.
+async fn set_up_a_team(browser: &Browser, node: &Node) -> [String; 4] {
+    accept_invitation(browser, node.first_admin_link(), Some("owner")).await;
+    browser.press("[data-section=settings]").await;
+    tab(browser, "queues").await;
+    browser.press("#add").await;
+    fill(browser, &[("name", "returns"), ("en", "Returns"), ("zh", "退货"), ("offer_timeout", "10min")]).await;
+    save(browser).await;
+    tab(browser, "people").await;
+    let ann = invite(browser, "#add", "ann", &[("name", "Ann")]).await;
+    let bob = invite(browser, "#add", "bob", &[("name", "Bob")]).await;
+    let sue = invite(browser, "#add-staff", "sue", &[("name", "Sue")]).await;
+    pictures(browser, "journey-people").await;
+    tab(browser, "widget").await;
+    fill(browser, &[("queue", "returns")]).await;
+    browser.press("[name=name]").await;
+    browser.press("#snippet-copy").await;
+    browser.until(&says(".settings [role=status]", "Copied.")).await;
+    pictures(browser, "journey-snippet").await;
+    [ann, bob, sue, value(browser, "#snippet").await]
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_team_goes_from_an_empty_directory_to_its_first_report() {
+    const WIDGET: &str = "document.querySelector('tidegate-widget')?.shadowRoot";
+    let node = Node::demonstration().await;
+    let browser = Browser::start(1360, 900, AWAKE).await;
+    let visitor = browser.window().await;
+    let [ann, bob, sue, snippet] = set_up_a_team(&browser, &node).await;
+    accept_invitation(&browser, &sue, None).await;
+    let sue = browser.window().await;
+    browser.press("[data-section=reports]").await;
+    let first_day = value(&browser, "#filters [type=date]").await;
+    browser.until("document.querySelector('#report [data-total=contacts]')?.textContent === '0'").await;
+    browser.press("[data-section=live]").await;
+    start_work(&browser, &ann).await;
+    let ann = browser.window().await;
+
+    let site = Site::serve(&format!("<!doctype html><html lang=en><title>Shop</title><h1>Tea shop</h1>{snippet}")).await;
+    let frame = format!("{WIDGET}?.querySelector('iframe')");
+    browser.switch(&visitor).await;
+    browser.go(site.base()).await;
+    browser.until(&format!("{WIDGET}?.querySelector('button').offsetWidth")).await;
+    browser.ask(&format!("{WIDGET}.querySelector('button').focus()")).await;
+    browser.type_keys(ENTER).await;
+    browser.enter_frame(&frame).await;
+    browser.keys("[data-form] [name=name]", &format!("Mei Tan{ENTER}")).await;
+    browser.until(&format!("{LIVE} && !{}", there("[data-form]"))).await;
+    browser.keys("#field", &format!("My teapot arrived broken{ENTER}")).await;
+    browser.until(&there("[data-n][data-kind=customer]")).await;
+
+    browser.switch(&ann).await;
+    accept_offer(&browser).await;
+    browser.until(&says(".context", "Returns")).await;
+    start_work(&browser, &bob).await;
+    let bob = browser.window().await;
+    browser.switch(&ann).await;
+    browser.press("#transfer").await;
+    browser.keys("#transfer-note", "She wants a refund").await;
+    browser.until(&says("[data-to-seat='5']", "Bob")).await;
+    pictures(&browser, "journey-transfer").await;
+    browser.press("[data-to-seat='5']").await;
+    browser.switch(&bob).await;
+    accept_offer(&browser).await;
+    browser.until(&format!("{} && {}", says("#handover", "Note from Ann"), says("#handover", "She wants a refund"))).await;
+
+    browser.switch(&sue).await;
+    browser.press("[data-watch]").await;
+    browser.until(&format!("{} && {}", says("#transcript", "My teapot arrived broken"), there("#whisper"))).await;
+    browser.switch(&bob).await;
+    browser.keys("#field", &format!("Your money is on its way{ENTER}")).await;
+    browser.until(&there(".log [data-kind=agent][data-n]")).await;
+    pictures(&browser, "journey-note").await;
+    browser.switch(&sue).await;
+    browser.until(&says("#transcript", "Your money is on its way")).await;
+    pictures(&browser, "journey-watch").await;
+    browser.switch(&visitor).await;
+    browser.enter_frame(&frame).await;
+    browser.until(&says("ol", "Your money is on its way")).await;
+    assert_eq!(browser.ask(&says("body", "refund")).await, false, "the note is internal");
+    pictures(&browser, "journey-visitor").await;
+    browser.switch(&bob).await;
+    browser.press("#end").await;
+
+    // The history follows the log, so the supervisor asks again until it has the end.
+    browser.switch(&sue).await;
+    browser.until(&there("#watch[data-state=ended]")).await;
+    browser.press("[data-section=conversations]").await;
+    browser.keys("#search", &format!("teapot{ENTER}")).await;
+    let found = says("#results[data-for=teapot] [data-contact]", "Served");
+    let again = "document.querySelector('#results[data-for=teapot]') && document.getElementById('search').form.requestSubmit()";
+    browser.until(&format!("{found} || ({again})")).await;
+    browser.press("[data-contact]").await;
+    browser.until(&format!("{} && {}", says("#detail", "Mei Tan"), says("#transcript", "She wants a refund"))).await;
+    pictures(&browser, "journey-search").await;
+    browser.press("[data-section=reports]").await;
+    // Today, unless midnight has passed since.
+    set(&browser, "#filters [type=date]", &first_day).await;
+    browser.until(&says("#report tbody", "Returns")).await;
+    let totals = "['contacts', 'answered', 'transfers'].map((name) => document.querySelector(`[data-total=${name}]`).textContent)";
+    assert_eq!(browser.ask(totals).await, json!(["1", "1", "1"]));
+    pictures(&browser, "journey-report").await;
+    browser.end().await;
+}
