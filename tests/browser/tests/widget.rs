@@ -26,7 +26,8 @@ async fn shop(node: &Node, options: &str, script: &str) -> Site {
         "<!doctype html><html lang=en><meta http-equiv=content-security-policy content=\"{policy}\"><title>Shop</title>
         <meta name=viewport content='width=device-width,initial-scale=1'><main><h1>Harbour Shop</h1></main>
         <script nonce=shop>window.heard = []; window.tidegate = [];
-        for (const type of ['open', 'close', 'unread', 'error']) tidegate.push(['on', type, (detail) => heard.push([type, detail])]);
+        for (const type of ['open', 'close', 'unread', 'error'])
+            tidegate.push(['on', type, (detail) => heard.push([type, detail])]);
         addEventListener('securitypolicyviolation', (event) => heard.push(['violation', event.violatedDirective]));
         {script}</script><script src='{base}/widget.js' data-inbox=shop {options} async></script>"
     ))
