@@ -103,6 +103,8 @@ export function Editor({ title, writable = true, save, close, children }) {
     const first = form.current?.querySelector("input:enabled, select:enabled, button:enabled");
     if (first instanceof HTMLElement && !form.current?.contains(document.activeElement)) first.focus();
   }, []);
+  // Enter saves from anywhere in a long form, and the faults are at its end.
+  useEffect(() => void (error && form.current?.lastElementChild?.scrollIntoView({ block: "nearest" })), [error]);
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
