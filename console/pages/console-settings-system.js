@@ -11,6 +11,7 @@ import { t, timeText } from "./console-settings-words.js";
 
 const REFRESH_MS = 5000;
 const AUDIT_PAGE = 50;
+const NODE_ROLES = ["leader", "follower", "candidate", "learner", "gateway"];
 const OUTCOMES = ["asked", "done", "refused", "failed"];
 
 /** @param {unknown[]} parts */
@@ -39,8 +40,8 @@ function Cell({ part: { cell, cluster }, title }) {
     .filter(Boolean)
     .map((one) => health(false, typeof one === "string" ? one : JSON.stringify(one)));
   const columns = [
-    column(t("node"), (row) => html`<code>${row.node}</code> ${row.node === cluster.leader && html`<b>${t("leader")}</b>`}`),
-    column(t("role"), (row) => row.role),
+    column(t("node"), (row) => html`<code>${row.node}</code>`),
+    column(t("role"), (row) => (NODE_ROLES.includes(row.role) ? t(`member-${row.role}`) : row.role)),
     column(t("state"), (row) => health(row.ready, row.ready ? t("ready") : t("not-ready"))),
     column(t("applied"), (row) => row.applied),
     column(t("version"), (row) => row.release),
@@ -56,7 +57,7 @@ function Cell({ part: { cell, cluster }, title }) {
       <dd>${faults.length > 0 ? faults : t("none")}</dd>
     </dl>
     ${cluster && !cluster.leader && html`<p>${health(false, t("no-leader"))}</p>`}
-    ${cluster ? html`<${Table} caption=${title} columns=${columns} rows=${cluster.nodes} />`
+    ${cluster ? html`<${Table} caption=${t("nodes")} columns=${columns} rows=${cluster.nodes} />`
       : html`<p id="alone">${t("alone")}</p>`}
   </div>`;
 }
