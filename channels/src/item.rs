@@ -9,6 +9,7 @@ use crate::names::NameTable;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
+use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
 use tidegate_model::hours::REASONS;
 use tidegate_model::name::ReasonName;
@@ -70,6 +71,10 @@ struct Frame<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     late_ms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    profile: Option<Profile>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tags: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<FileFrame<'a>>,
@@ -108,6 +113,8 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         order: None,
         by: None,
         late_ms: None,
+        profile: None,
+        tags: None,
         text: None,
         file: None,
         erased: item.is_erased(),
@@ -186,6 +193,12 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         }
         Item::Recording { is_voicemail } if conversation.is_some() => {
             (frame.kind, frame.file) = (if is_voicemail { "voicemail" } else { "recording" }, item.file().map(FileFrame::from));
+        }
+        Item::Annotated { kind: Annotation::Profile } if conversation.is_some() => {
+            (frame.kind, frame.profile) = ("profile", text().map(|text| Profile::read(&text)));
+        }
+        Item::Annotated { kind: Annotation::Tags } if conversation.is_some() => {
+            (frame.kind, frame.tags) = ("tags", text().map(|text| annotation::tags(&text)));
         }
         Item::Sent { n } if conversation.is_some() => (frame.kind, frame.of) = ("sent", Some(n)),
         Item::InDoubt { n } if conversation.is_some() => (frame.kind, frame.of) = ("in_doubt", Some(n)),

@@ -154,6 +154,28 @@ impl<'a> Object<'a> {
         pairs.into_iter().map(pair).collect()
     }
 
+    /// Strings by name, `count` at most, within these lengths of a name and of a string; none when absent.
+    pub(crate) fn text_pairs(
+        &mut self,
+        field: &'static str,
+        count: usize,
+        (name_max, text_max): (usize, usize),
+    ) -> Result<Vec<(String, String)>, Problem> {
+        let wrong = || Problem::field(field, format!("{field} must be an object of names and strings"));
+        let value = self.take(field).filter(|value| *value != Json::Null);
+        let Json::Object(pairs) = value.unwrap_or(Json::Object(Vec::new())) else { return Err(wrong()) };
+        check_count(field, pairs.len(), count)?;
+        let pair = |(name, value): (Cow<'a, str>, Json<'_>)| {
+            let Json::Text(text) = value else { return Err(wrong()) };
+            check_length(field, &name, name_max)?;
+            if !text.is_empty() {
+                check_length(field, &text, text_max)?;
+            }
+            Ok((name.into_owned(), text.into_owned()))
+        };
+        pairs.into_iter().map(pair).collect()
+    }
+
     /// Refuses whatever has not been taken.
     ///
     /// # Errors

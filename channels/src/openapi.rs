@@ -5,6 +5,7 @@
 
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX, VISITOR_BYTES_MIN};
 use crate::web::frame::{CALL_BACK_MAX_MS, CONTACT_MAX};
+use crate::web::profile::{ATTRIBUTES_MAX, EMAIL_BYTES_MAX, VALUE_BYTES_MAX};
 use tidegate_http::operation::Operation;
 use tidegate_http::schema::{
     any_text, extensible, integer, levels, line, list, object, one_of, open_object, or_null, pattern, prose, switch, words,
@@ -14,7 +15,7 @@ use tidegate_model::limits::{REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::survey::Question;
 use utoipa::openapi::path::HttpMethod::{self, Get, Post};
 use utoipa::openapi::path::ParameterIn::Query;
-use utoipa::openapi::schema::ArrayBuilder;
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::tag::TagBuilder;
 use utoipa::openapi::{Components, OpenApi, OpenApiBuilder, Ref, RefOr, Schema};
@@ -88,7 +89,20 @@ fn commands() -> Vec<Operation> {
             ("value", true, value),
         ])
     };
+    let attributes = ObjectBuilder::new()
+        .max_properties(Some(ATTRIBUTES_MAX))
+        .property_names(match line(1, SHORT_BYTES_MAX) {
+            RefOr::T(name) => Some(name),
+            RefOr::Ref(_) => None,
+        })
+        .additional_properties(Some(line(0, VALUE_BYTES_MAX)));
+    let profile = body(vec![
+        ("name", false, or_null(line(1, SHORT_BYTES_MAX))),
+        ("email", false, or_null(line(1, EMAIL_BYTES_MAX))),
+        ("attributes", false, or_null(attributes.build().into())),
+    ]);
     vec![
+        command("/v1/web/profile", "webProfile", "Tell agents who the visitor is", "WebProfile", profile),
         // An inbox's allow-list can forbid the first two.
         command("/v1/web/begin", "webBegin", "Start a contact", "WebBegin", body(begin)).problems(&["forbidden"]),
         command("/v1/web/request_agent", "webRequestAgent", "Request an agent", "WebRequestAgent", body(request))

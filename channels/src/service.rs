@@ -339,6 +339,7 @@ pub fn router(
         .route("/v1/web/leave", crate::web::http::act(Kind::Leave))
         .route("/v1/web/call_back", crate::web::http::act(Kind::CallBack))
         .route("/v1/web/answer", crate::web::http::act(Kind::Answer))
+        .route("/v1/web/profile", post(crate::web::profile::profile))
         .route("/v1/web/typing", post(crate::web::http::typing))
         .route("/v1/web/inbox", get(crate::web::http::inbox))
         .route("/v1/web/hours", get(crate::web::hours::hours))

@@ -459,6 +459,7 @@ fn entries() -> Vec<(String, Vec<u8>)> {
         ("message", inbound(InboundAct::Message { body: "你好, is anyone there?".as_bytes() })),
         ("file", inbound(InboundAct::File { file, late_s: 0 })),
         ("address", inbound(InboundAct::Address { address: b"oia2TjjewbmiOUlr6X-1crbLOvLw" })),
+        ("annotate", inbound(InboundAct::Annotate { kind: tidegate_model::annotation::Annotation::Tags, body: b"vip\n" })),
         ("prove", inbound(InboundAct::Prove { identity: IdentityId(11), by: Evidence::Phone, witness: Witness::Platform })),
         ("late-message", inbound(InboundAct::LateMessage { by: Millis(9_000), body: b"first" })),
         ("undelivered", inbound(InboundAct::Undelivered { n: 7, why: Undelivered::TooLate })),

@@ -10,7 +10,7 @@ pub use tidegate_cell::{cell, gauge, log_time, primitive, transcript};
 pub use tidegate_cluster as cluster;
 pub use tidegate_node::{actors, actors as live, admission, blobs, node, queue_position, queue_position as standing};
 pub use tidegate_node::{statistics, statistics as tally, traces, webhook};
-pub use tidegate_store::{audit, events, files, keys, notes, replicated, replicated as depot};
+pub use tidegate_store::{audit, documents, events, files, keys, notes, replicated, replicated as depot};
 
 /// Roles, tokens and single sign-on.
 pub mod auth {

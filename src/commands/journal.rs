@@ -123,6 +123,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             InboundAct::Flag { .. } => "flag",
             InboundAct::Mail { .. } => "mail",
             InboundAct::Call(_) => "call",
+            InboundAct::Annotate { .. } => "annotate",
             InboundAct::Recording { .. } => "recording",
             InboundAct::Leave => "leave",
             _ => "inbound",

@@ -120,17 +120,29 @@ async fn serve(
             agents.push(json!({"seat": format!("{:016x}", seat.0), "name": name, "token": token}));
         }
     }
+    // A service manager's journal keeps what is printed, so the link goes there only when there is no other way in.
+    let first_admin = if supervise::is_there() && drawn.is_none() && !args.json { None } else { server.first_admin_link() };
+    let invite = || {
+        if let Some(link) = &first_admin {
+            println!(
+                "\n{}\n  {link}",
+                lang.say("create the first administrator (works once):", "创建第一位管理员（仅可使用一次）：")
+            );
+        }
+    };
     if args.json {
         let line = json!({
             "address": base, "data_dir": dir.path(), "recovered": recovered(&server),
             "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
             "smtp": smtp, "smtp_sink": sink, "sip": server.listener("sip"), "sips": server.listener("sips"),
+            "first_admin_link": first_admin,
         });
         println!("{line}");
     } else if supervise::is_there() {
         // No token: this goes into the manager's journal, and stays there.
         println!("{} {base}", lang.say("serving on", "服务地址"));
         println!("{} {}", lang.say("data directory", "数据目录"), dir.path().display());
+        invite();
     } else {
         greet(&server, &dir, lang, drawn.as_deref(), &inboxes, &agents);
         if let Some(phone) = &phone {
@@ -144,6 +156,8 @@ async fn serve(
             println!("  swaks --server {smtp} --from wei@example.com --to support@shop.example");
             println!("{} {}", lang.say("replies are written to", "回复写入"), sink.display());
         }
+        println!("\n{}\n  {base}/console/", lang.say("the console:", "控制台："));
+        invite();
     }
     supervise::ready(&base);
     let watchdog = supervise::watchdog(server.cells.clone(), tenants);

@@ -72,7 +72,8 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     // The agents' phones must outlive the last caller.
     let phones = phones.map(Arc::new);
     if args.open {
-        wall(&format!("{}/wall/#token={viewer}", floor.base()), lang);
+        eprintln!("{} {}/wall/#token={viewer}", lang.say("Live wallboard:", "实时大屏："), floor.base());
+        open_console(&format!("{}/console/#token={viewer}", floor.base()), lang);
     }
     let flushes = flush::Flushes::begin(&dir).context("cannot measure disk latency in the data directory")?;
     let clock = Scaled::new(floor.cells.first().cell().log_time(), plan.speed, plan.first_ms(), LEAD);
@@ -142,9 +143,9 @@ fn directory(named: Option<&Path>, lang: Lang) -> anyhow::Result<(PathBuf, Optio
     }
 }
 
-/// Prints the address of the large page, and asks the system to open it; a system without a browser is no fault.
-fn wall(address: &str, lang: Lang) {
-    eprintln!("{} {address}", lang.say("Live wallboard:", "实时大屏："));
+/// Prints the address of the console, and asks the system to open it; a system without a browser is no fault.
+fn open_console(address: &str, lang: Lang) {
+    eprintln!("{} {address}", lang.say("Console:", "控制台："));
     let opened = Command::new("xdg-open").arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     if let Err(error) = opened {
         eprintln!("{} ({error})", lang.say("Open this address in a browser.", "请在浏览器中打开此地址。"));
@@ -189,7 +190,7 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
         WebInbox::named(customer::INBOX),
     );
     line.into_iter().for_each(|line| accounts.put::<tidegate_voice::Voice>(voice::account(), line));
-    let admins = viewer.map(|token| ("wall".to_owned(), Role::Viewer, token.to_owned())).into_iter().collect();
+    let admins = viewer.map(|token| ("demo".to_owned(), Role::Supervisor, token.to_owned())).into_iter().collect();
     let mut parts =
         Parts { listen: "127.0.0.1:0".into(), cells: vec![node], accounts, secret: random()?.to_vec(), admins, ..Parts::default() };
     let database = args.history.clone().map(|url| tidegate_history::Database::postgres(url, None, None));

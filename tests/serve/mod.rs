@@ -75,3 +75,4 @@ mod trust;
 mod tuned;
 mod webhooks;
 mod wechat;
+mod workplace;

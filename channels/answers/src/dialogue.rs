@@ -172,6 +172,12 @@ pub struct Dialogue {
 /// What stands before a machine's words, in English and Chinese.
 pub const LABELS: [&str; 2] = ["[Assistant] ", "【智能助手】"];
 
+/// The reply to a question that has no answer, in English and Chinese. Such questions are found in the history by these words.
+pub const NOT_SURE: [&str; 2] = [
+    "I am not sure about that. Could you rephrase it? Or type \"agent\" to talk to a person.",
+    "这个问题我没有把握。您可以换个说法，或输入“人工”转人工。",
+];
+
 /// What stands in a summary before the skill, in English and Chinese.
 const ABOUT: [&str; 2] = ["about: ", "涉及: "];
 
@@ -323,10 +329,7 @@ impl Dialogue {
         if self.misses >= self.patience.misses_max {
             return self.hand_over(Reason::Misses);
         }
-        let text = self.words(
-            "I am not sure about that. Could you rephrase it? Or type \"agent\" to talk to a person.",
-            "这个问题我没有把握。您可以换个说法，或输入“人工”转人工。",
-        );
+        let text = self.words(NOT_SURE[0], NOT_SURE[1]);
         self.unless_long(text, None)
     }
 

@@ -27,13 +27,33 @@ pub enum MediaType {
     Text,
     /// `application/zip`: off unless a configuration allows it.
     Zip,
+    /// A Word document, `.docx`.
+    Docx,
+    /// An Excel workbook, `.xlsx`.
+    Xlsx,
+    /// A PowerPoint presentation, `.pptx`.
+    Pptx,
+    /// An old Word document, `.doc`.
+    Doc,
+    /// An old Excel workbook, `.xls`.
+    Xls,
+    /// An old PowerPoint presentation, `.ppt`.
+    Ppt,
 }
 
 impl MediaType {
-    /// Every kind.
+    /// Every kind but those of [`Self::OFFICE`]; see [`Self::known`].
     pub const ALL: [Self; 7] = [Self::Png, Self::Jpeg, Self::Gif, Self::Webp, Self::Pdf, Self::Text, Self::Zip];
-    /// Kinds that are allowed where nothing is configured.
+    /// Kinds that are allowed where nothing is configured, beside those of [`Self::OFFICE`].
     pub const DEFAULT: [Self; 6] = [Self::Png, Self::Jpeg, Self::Gif, Self::Webp, Self::Pdf, Self::Text];
+
+    /// Office files. Only their container is checked: the first bytes do not tell them apart.
+    pub const OFFICE: &[Self] = &[Self::Docx, Self::Xlsx, Self::Pptx, Self::Doc, Self::Xls, Self::Ppt];
+
+    /// Every kind.
+    pub fn known() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().chain(Self::OFFICE.iter().copied())
+    }
 
     /// The media type.
     pub const fn as_str(self) -> &'static str {
@@ -45,13 +65,19 @@ impl MediaType {
             Self::Pdf => "application/pdf",
             Self::Text => "text/plain",
             Self::Zip => "application/zip",
+            Self::Docx => "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+            Self::Xlsx => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+            Self::Pptx => "application/vnd.openxmlformats-officedocument.presentationml.presentation",
+            Self::Doc => "application/msword",
+            Self::Xls => "application/vnd.ms-excel",
+            Self::Ppt => "application/vnd.ms-powerpoint",
         }
     }
 
     /// The kind of a `Content-Type`; parameters are passed over, letters' case does not count.
     pub fn parse(content_type: &str) -> Option<Self> {
         let essence = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
-        Self::ALL.into_iter().find(|kind| kind.as_str() == essence)
+        Self::known().find(|kind| kind.as_str() == essence)
     }
 
     /// The `Content-Type` under which a stored media type is given out: its own when a browser cannot run it, else bytes.
@@ -97,7 +123,12 @@ impl Proof {
         if !std::mem::replace(&mut self.begun, true) {
             let head = &bytes[..bytes.len().min(HEAD_BYTES)];
             let found = infer::get(head).map(|kind| kind.mime_type());
-            let fits = if self.kind == MediaType::Text { found.is_none() } else { found == Some(self.kind.as_str()) };
+            let fits = match self.kind {
+                MediaType::Text => found.is_none(),
+                MediaType::Docx | MediaType::Xlsx | MediaType::Pptx => is_office_package(head),
+                MediaType::Doc | MediaType::Xls | MediaType::Ppt => head.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"),
+                kind => found == Some(kind.as_str()),
+            };
             if !fits {
                 return Err(NotThatKind);
             }
@@ -131,13 +162,20 @@ impl Proof {
     }
 }
 
+/// A ZIP file whose first entry is one that Word, Excel, PowerPoint, WPS or LibreOffice writes.
+fn is_office_package(head: &[u8]) -> bool {
+    const FIRST: [&str; 7] = ["[Content_Types].xml", "_rels/", "docProps/", "customXml/", "word/", "xl/", "ppt/"];
+    let name = head.get(30..).unwrap_or_default();
+    head.starts_with(b"PK\x03\x04") && FIRST.iter().any(|first| name.starts_with(first.as_bytes()))
+}
+
 /// Fuzz entry: the bytes as an upload of every kind, whole and cut in parts at every length that its first byte says.
 ///
 /// # Panics
 /// When a cut changes what is found, or a text that passes is not UTF-8.
 pub fn fuzz_upload(data: &[u8]) {
     let Some((&first, bytes)) = data.split_first() else { return };
-    for kind in MediaType::ALL {
+    for kind in MediaType::known() {
         let whole = passes(kind, std::iter::once(bytes));
         if kind == MediaType::Text {
             // The head is one part in an upload; what follows is cut anywhere.
@@ -191,6 +229,15 @@ mod tests {
             assert!(!check(MediaType::Text, &[page.as_bytes()]), "{page}");
         }
         assert!(!check(MediaType::Text, &[b"MZ\x90\0 a program"]));
+    }
+
+    #[test]
+    fn an_office_file_needs_its_container() {
+        let zip = |first: &str| [&b"PK\x03\x04"[..], &[0; 26], first.as_bytes()].concat();
+        assert!(check(MediaType::Docx, &[&zip("[Content_Types].xml")]) && check(MediaType::Xlsx, &[&zip("xl/workbook.xml")]));
+        assert!(!check(MediaType::Docx, &[&zip("setup.exe")]) && !check(MediaType::Doc, &[&zip("word/document.xml")]));
+        assert!(check(MediaType::Xls, &[b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1 and more"]));
+        assert!(MediaType::OFFICE.iter().all(|kind| MediaType::inert(kind.as_str()) == "application/octet-stream"));
     }
 
     #[test]

@@ -53,9 +53,9 @@ pub struct FileRules {
 impl Default for FileRules {
     fn default() -> Self {
         Self {
-            kinds: MediaType::DEFAULT.to_vec(),
+            kinds: [&MediaType::DEFAULT, MediaType::OFFICE].concat(),
             by_inbox: BTreeMap::new(),
-            desk_kinds: MediaType::DEFAULT.to_vec(),
+            desk_kinds: [&MediaType::DEFAULT, MediaType::OFFICE].concat(),
             uploads: 1_024,
             downloads: 1_024,
             stall: Millis(10_000),

@@ -101,7 +101,7 @@ pub(crate) fn admit(shared: &Shared, headers: &HeaderMap, query: Option<&str>) -
     shared.admit(token.ok_or_else(missing)?, origin.as_deref())
 }
 
-async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
+pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
     to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
         Problem::of("too-large", format!("the body is too large or incomplete: at most {FRAME_BYTES_MAX} bytes of JSON"))
     })

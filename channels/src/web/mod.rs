@@ -8,6 +8,7 @@ pub mod frame;
 pub(crate) mod hours;
 pub mod http;
 pub mod machine;
+pub(crate) mod profile;
 pub mod rim;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};

@@ -183,6 +183,11 @@ pub trait Texts: Send + Sync {
 #[doc(hidden)]
 pub trait Desks: Send + Sync {
     fn connected(&self) -> Vec<(TenantId, SeatId)>;
+
+    /// Whether a conversation's customer is connected here.
+    fn has_customer(&self, _tenant: TenantId, _conversation: tidegate_model::ConversationId) -> bool {
+        false
+    }
 }
 
 struct Inner {

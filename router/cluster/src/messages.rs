@@ -34,6 +34,8 @@ pub(super) enum Question {
     Events(TenantId, EventNo, EventNo),
     /// Keep the text of a policy that is about to be activated.
     Text(String),
+    /// Is this conversation's customer connected to you?
+    Connected(TenantId, ConversationId),
 }
 
 /// What it is answered.
@@ -48,6 +50,7 @@ pub(super) enum Answer {
     Transcript(Option<Vec<Written>>),
     /// With the number up to which none is missing.
     Events(Option<(Vec<Event>, EventNo)>),
+    Connected(bool),
 }
 
 /// An item of a transcript.

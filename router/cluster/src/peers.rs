@@ -13,7 +13,7 @@ use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Digested, Intake};
 use tidegate_model::port::{BoxFuture, TranscriptItem};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{Millis, NodeId, SeatId, TenantId, Timestamp};
+use tidegate_model::{ConversationId, Millis, NodeId, SeatId, TenantId, Timestamp};
 use tidegate_replica::Role;
 use tokio::time::Instant;
 
@@ -259,6 +259,14 @@ impl Cluster {
         held
     }
 
+    /// Whether a conversation's customer is connected to another node.
+    #[doc(hidden)]
+    pub async fn is_connected_elsewhere(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        let question = Question::Connected(tenant, conversation);
+        let answers = futures_util::future::join_all(self.others().into_iter().map(|peer| self.ask(peer, &question)));
+        answers.await.contains(&Some(Answer::Connected(true)))
+    }
+
     fn answer(&self, from: NodeId, question: Question) -> Answer {
         match question {
             Question::News(news) => {
@@ -272,6 +280,9 @@ impl Cluster {
                 Answer::Noted
             }
             Question::Desks => Answer::Desks(self.seats_held_here()),
+            Question::Connected(tenant, conversation) => {
+                Answer::Connected(self.inner.desks.get().is_some_and(|desks| desks.has_customer(tenant, conversation)))
+            }
             Question::Moved(tenant, seat) => {
                 self.inner.site.moved.lock().insert((tenant, seat));
                 Answer::Noted

@@ -71,6 +71,11 @@ fn text_of(item: &TranscriptItem) -> Option<String> {
     match item.item {
         _ if item.body.is_empty() || item.is_erased() => None,
         Item::Address | Item::Mail { .. } | Item::Recording { .. } => None,
+        // The names of attributes would match every contact.
+        Item::Annotated { .. } => {
+            let text = String::from_utf8_lossy(&item.body);
+            Some(text.lines().filter_map(|line| line.rsplit('\t').next()).collect::<Vec<_>>().join(" "))
+        }
         _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
         _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
     }

@@ -154,6 +154,7 @@ mod kind {
     // Customers' acts go on here.
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
+    pub const ANNOTATE: u8 = 82;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -212,6 +213,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::SEND_MAIL
                 | kind::CALL
                 | kind::RECORDING
+                | kind::ANNOTATE
                 | kind::WHISPER
                 | kind::ORDER)
         )
@@ -294,6 +296,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::File { late_s, .. } => (kind::FILE, late_s),
                 InboundAct::CallBack { .. } => (kind::CALL_BACK, 0),
                 InboundAct::Address { .. } => (kind::ADDRESS, 0),
+                InboundAct::Annotate { kind, .. } => (kind::ANNOTATE, u16::from(kind as u8)),
                 InboundAct::Answer { word, .. } => (kind::ANSWER, u16::from(word.code())),
                 InboundAct::Prove { by, witness, .. } => {
                     (kind::PROVE, u16::from(by as u8) << 8 | u16::from(witness == Witness::Platform))
@@ -312,7 +315,9 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             w.u32(i.known_n);
             match &i.act {
                 InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } => w.request(request),
-                InboundAct::Message { body } | InboundAct::Address { address: body } => w.out.extend_from_slice(body),
+                InboundAct::Message { body } | InboundAct::Address { address: body } | InboundAct::Annotate { body, .. } => {
+                    w.out.extend_from_slice(body)
+                }
                 InboundAct::Leave => {}
                 InboundAct::Mail { mail, request, retry_minutes, .. } => {
                     w.request(request);
@@ -572,7 +577,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL | kind::RECORDING => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::ANNOTATE => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
         kind::POLICY => Input::Admin(Admin::Policy { hash: r.take()?, plan: r.rest() }),
@@ -670,6 +675,10 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         }
         kind::RECORDING if small > 1 => return Err(CodecError::Field { offset: 2 }),
         kind::RECORDING => InboundAct::Recording { file: r.file()?, is_voicemail: small == 1 },
+        kind::ANNOTATE => {
+            let kind = *crate::annotation::Annotation::ALL.get(usize::from(small)).ok_or(CodecError::Field { offset: 2 })?;
+            InboundAct::Annotate { kind, body: r.rest() }
+        }
         kind::LEAVE => InboundAct::Leave,
         other => return Err(CodecError::Kind(other)),
     };

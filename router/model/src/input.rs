@@ -138,6 +138,13 @@ pub enum InboundAct<'a> {
         /// UTF-8 text; never read by a decision.
         address: &'a [u8],
     },
+    /// Something is noted about the conversation. It begins no contact, and is not shown to the customer.
+    Annotate {
+        /// What.
+        kind: crate::annotation::Annotation,
+        /// UTF-8 text; never read by a decision.
+        body: &'a [u8],
+    },
     /// An answer to a question about a contact that has ended. It begins no contact.
     Answer {
         /// The contact that was asked about.

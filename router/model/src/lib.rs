@@ -14,6 +14,7 @@
 extern crate alloc;
 
 pub mod allowance;
+pub mod annotation;
 pub mod bucket;
 pub mod call;
 pub mod codec;

@@ -509,8 +509,8 @@ pub const PROBLEMS: &[ProblemType] = &[
         401,
         ["Sign-in failed", "登录失败"],
         [
-            "The sign-in was already used, timed out or began in another browser, or the identity was rejected.",
-            "登录已被使用、超时、来自另一浏览器，或身份凭据无效。",
+            "The login or password is wrong, the invitation or sign-in was used or has expired, or the identity was rejected.",
+            "用户名或密码错误，邀请或登录已被使用或已过期，或身份凭据无效。",
         ],
         ["Sign in again.", "重新开始登录。"],
     ),
@@ -680,6 +680,13 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["No such inbox", "没有该收件箱"],
         ["No inbox has this name.", "没有该名称的收件箱。"],
         ["Check the name of the inbox.", "检查收件箱名称。"],
+    ),
+    row(
+        "unknown-item",
+        404,
+        ["No such item", "该条目不存在"],
+        ["There is no user, canned reply or FAQ entry of this name.", "不存在该名称的用户、快捷回复或常见问题条目。"],
+        ["List them, and check the name.", "请查看列表并核对名称。"],
     ),
     row(
         "unknown-parameter",

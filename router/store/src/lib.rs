@@ -7,10 +7,13 @@
 pub mod audit;
 pub mod auth;
 pub mod blobs;
+pub mod documents;
 pub mod events;
 pub mod files;
 pub mod keys;
 pub mod notes;
+#[doc(hidden)]
+pub mod object_files;
 pub mod replicated;
 pub mod webhook;
 

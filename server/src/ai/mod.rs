@@ -4,6 +4,7 @@
 //! queues, with their seniority, before it is tried again. Among several nodes the seats are served where the cell is led: a new leader reads
 //! their conversations and goes on. People have the same FAQs beside them: [`Beside`] drafts, and keeps what they made of it.
 
+mod added;
 pub mod judged;
 pub mod learning;
 pub mod model;
@@ -20,8 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
 use tidegate_ai::rim::give_back;
-use tidegate_ai::{AiAgent, AiError, Faqs, Learnt as LearntModes, Mind, Modes, Ports, serve};
-use tidegate_answers::answer::Answers;
+use tidegate_ai::{AiAgent, AiError, Learnt as LearntModes, Mind, Modes, Ports, serve};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
 use tidegate_answers::faq::{Faq, FaqError, Finding, Format};
 use tidegate_answers::signals::{Mood, Signals};
@@ -29,6 +29,7 @@ use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{SeatId, TenantId};
+use tidegate_router::documents::Documents;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -93,18 +94,14 @@ pub struct Learnt {
 }
 
 /// Learns the FAQs of all AI agents: some milliseconds each, half a minute for one with thousands of phrasings.
-pub async fn learn(configs: Vec<AiConfig>) -> anyhow::Result<Vec<Learnt>> {
+pub async fn learn(configs: Vec<AiConfig>, documents: &Arc<Documents>) -> anyhow::Result<Vec<Learnt>> {
     let mut learnt = Vec::new();
     for mut config in configs {
         let faqs = std::mem::take(&mut config.faqs);
         // A table of the running seat's own: the configuration that it came from is compared with later ones.
         config.agent.modes.learnt = LearntModes::new(std::mem::take(&mut config.trusted));
-        let faqs = tokio::task::spawn_blocking(move || Faqs::new(faqs.into_iter().map(Answers::new)));
-        let faqs = Arc::new(faqs.await.context("a FAQ could not be indexed")?);
-        let mind: Arc<dyn Mind> = match &config.model {
-            Some(model) => Arc::new(model.mind(faqs)?),
-            None => faqs,
-        };
+        let sources = added::Sources { tenant: config.tenant, faqs, model: config.model.clone(), documents: Arc::clone(documents) };
+        let mind = added::Current::start(sources).await?;
         learnt.push(Learnt { config, mind });
     }
     Ok(learnt)

@@ -21,6 +21,7 @@ use tidegate_channels::provider::Account;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AccountProfile, Delivery, Policy};
 use tidegate_model::{AccountId, TenantId};
+use tidegate_router::http::ConfiguredAccount;
 use toml::de::ValueDeserializer;
 
 /// The kinds of channel that a server knows.
@@ -72,6 +73,13 @@ pub(crate) struct Configured {
     config: AnyConfig,
 }
 
+impl Configured {
+    /// Its channel's name in reports and in the console.
+    pub fn kind(&self) -> &'static str {
+        if self.section == web::Web::SECTION { "web" } else { self.section }
+    }
+}
+
 impl Accounts {
     /// The accounts of one channel.
     pub fn of<C: Channel>(&self) -> Vec<(Account, C::Config)> {
@@ -83,6 +91,16 @@ impl Accounts {
     pub fn put<C: Channel>(&mut self, account: Account, config: C::Config) {
         self.0.retain(|one| (one.account.tenant, one.account.account) != (account.tenant, account.account));
         self.0.push(Configured { section: C::SECTION, delivery: C::DELIVERY, account, config: Arc::new(config) });
+    }
+
+    /// The accounts as the console shows them.
+    pub(crate) fn described(&self) -> Vec<ConfiguredAccount> {
+        let describe = |one: &Configured| {
+            let Account { tenant, account, name } = one.account.clone();
+            let origins = one.config.downcast_ref::<web::WebInbox>().map(|inbox| inbox.origins.clone()).unwrap_or_default();
+            ConfiguredAccount { tenant, account, name, kind: one.kind(), origins }
+        };
+        self.0.iter().map(describe).collect()
     }
 
     /// Checks one table and adds its account.

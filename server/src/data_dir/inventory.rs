@@ -25,12 +25,13 @@ pub const ACCEPT_LOSS: &str = "accept-loss";
 const REFRESH: Duration = Duration::from_secs(10);
 
 /// What is listed in each cell's directory (a final slash means every file in it), and what its loss means.
-const WATCHED: [(&str, &str); 12] = [
+const WATCHED: [(&str, &str); 13] = [
     ("tokens.json", "API tokens are no longer accepted"),
     ("configuration.json", "edits to the configuration file count as conflicts"),
     ("placement", "a change of a tenant's cell may go unnoticed"),
     ("audit/", "the audit log is incomplete"),
     ("accounts/", "the channel account has lost its position at the provider"),
+    ("documents/", "a user, a canned reply, an added FAQ entry or the list of policy versions is lost"),
     ("drafts/", "agents' verdicts on drafts are lost"),
     ("policies/", "the text of this policy may not be shown"),
     ("webhooks/", "the webhook has lost its settings, its position or its dead letters"),

@@ -78,7 +78,7 @@ impl Upkeep {
         labels.symbols.extend(rules.into_iter().map(|rule| (symbol(&rule), rule)));
         for one in accounts.0.iter().filter(|one| one.account.tenant == tenant) {
             labels.accounts.insert(one.account.account, one.account.name.clone());
-            labels.channels.insert(one.account.account, if one.section == "inbox" { "web" } else { one.section }.to_owned());
+            labels.channels.insert(one.account.account, one.kind().to_owned());
         }
         self.blocking(move |history| history.add_labels(tenant, &labels)).await
     }

@@ -30,6 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_answers::dialogue::NOT_SURE;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Ports;
@@ -41,6 +42,7 @@ use tidegate_router::admission::{self, AdmissionConfig};
 use tidegate_router::audit::{Audit, AuditError};
 use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
+use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
 use tokio::sync::{Notify, oneshot};
@@ -139,7 +141,9 @@ impl Server {
         let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
         let names = NameTable::new(names_of(&configured));
         ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
-        let learnt = ai::learn(ai).await?;
+        let path = dir.join(documents::DIRECTORY);
+        let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
+        let learnt = ai::learn(ai, &documents).await?;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
@@ -152,6 +156,10 @@ impl Server {
         cells.admit_with(&control);
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
         let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let (accounts, authenticator) = (parts.accounts.described(), authority.clone());
+        let framing: Vec<_> =
+            parts.accounts.of::<Web>().into_iter().map(|(account, inbox)| (account.name, inbox.origins)).collect();
+        let workplace = http::Workplace { documents, authenticator, blobs: blobs.clone(), accounts, no_answer: &NOT_SURE };
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
@@ -209,6 +217,7 @@ impl Server {
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let api = api.forecasting(crate::look_ahead::forecast);
         api.attach_history(history.history.clone());
+        api.attach_workplace(workplace);
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,
@@ -219,7 +228,7 @@ impl Server {
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
-        let routes = routes.merge(tidegate_console::routes()).fallback_service(http::router(api.clone()));
+        let routes = routes.merge(tidegate_console::routes_framed(framing)).fallback_service(http::router(api.clone()));
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let limited = Arc::downgrade(&sockets);
@@ -267,6 +276,13 @@ impl Server {
     /// The address of the first listener that a channel opened for a protocol, such as `smtp`.
     pub fn listener(&self, protocol: &str) -> Option<SocketAddr> {
         self.channels.listeners().into_iter().find_map(|(own, address)| (own == protocol).then_some(address))
+    }
+
+    /// A link by which somebody becomes the first administrator; none if there is one already, or single sign-on is configured. It
+    /// works once, while this server runs, and a later call replaces it.
+    pub fn first_admin_link(&self) -> Option<String> {
+        self.api.security().filter(|security| security.oidc.is_none())?;
+        Some(format!("{}/sign-in/#invitation={}&first=1", self.base(), self.api.invite_first_administrator()?))
     }
 
     /// An agent's token, good for a day.

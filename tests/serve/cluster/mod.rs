@@ -23,6 +23,7 @@ mod stale;
 pub mod stand;
 mod tokens;
 mod traces;
+mod users;
 mod voice;
 mod webhooks;
 mod wechat;

@@ -169,6 +169,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     actions.extend(origins.map(|origin| A::Mail { mail: mail(), origin, request, retry_minutes: 51 }));
     actions.extend(CallEvent::ALL.iter().map(|event| A::Call(Call::new(*event, tidegate_model::NodeId(52), SeatId(53), BODY))));
     actions.extend([false, true].map(|is_voicemail| A::Recording { file: FILE, is_voicemail }));
+    actions.extend(tidegate_model::annotation::Annotation::ALL.iter().map(|&kind| A::Annotate { kind, body: BODY }));
     actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));

@@ -281,6 +281,21 @@ impl Faq {
         self
     }
 
+    /// The same FAQ with more entries, which take their questions away from those that it has.
+    ///
+    /// # Errors
+    /// [`FaqError`].
+    pub fn with_entries(self, added: Vec<Entry>) -> Result<(Self, Vec<Finding>), FaqError> {
+        let Self { mut entries, synonyms, mut elsewhere } = self;
+        let taken: std::collections::BTreeSet<_> =
+            added.iter().flat_map(|entry| &entry.questions).map(|text| plain(text)).collect();
+        for questions in entries.iter_mut().map(|entry| &mut entry.questions).chain([&mut elsewhere]) {
+            questions.retain(|question| !taken.contains(&plain(question)));
+        }
+        entries.extend(added);
+        Self::checked(Draft { entries, synonyms, elsewhere, findings: Vec::new() })
+    }
+
     /// The entries, in the order of the file.
     pub fn entries(&self) -> &[Entry] {
         &self.entries

@@ -71,7 +71,7 @@ impl Api {
                 outcome => Err(AccessError::Refused(outcome)),
             }
         };
-        if change == AccessChange::Enable {
+        if matches!(change, AccessChange::Enable | AccessChange::Revoke) {
             return log(change).await;
         }
         log(AccessChange::Disable).await?;

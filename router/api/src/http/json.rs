@@ -172,6 +172,25 @@ impl Fields {
         if self.has(name) { self.prose(name, bytes).map(Some) } else { self.optional_text(name, bytes) }
     }
 
+    /// Any value, null included.
+    pub(super) fn any(&self, name: &'static str) -> Result<Value, Problem> {
+        self.take(name).ok_or_else(|| self.missing(name, "a value"))
+    }
+
+    /// A list of objects; empty when missing.
+    pub(super) fn objects(&self, name: &'static str, count_max: usize) -> Result<Vec<Self>, Problem> {
+        let wrong = || Problem::field(self.pointer(name), format!("expected an array of at most {count_max} objects"));
+        let object = |(at, value)| match value {
+            Value::Object(members) => Ok(Self::of(format!("{}/{at}", self.pointer(name)), members)),
+            _ => Err(wrong()),
+        };
+        match self.take(name) {
+            None => Ok(Vec::new()),
+            Some(Value::Array(values)) if values.len() <= count_max => values.into_iter().enumerate().map(object).collect(),
+            Some(_) => Err(wrong()),
+        }
+    }
+
     /// Whether a field is there.
     pub fn has(&self, name: &str) -> bool {
         self.members.borrow().contains_key(name)

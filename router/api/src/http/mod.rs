@@ -40,6 +40,7 @@ mod transcripts;
 mod wall;
 mod webhooks;
 mod what_if;
+mod workplace;
 
 pub use access::AccessError;
 pub use audit::{ACTS, Act, REFUSED_MAX, REFUSED_WINDOW, Security, UNRECORDED, audited_routes};
@@ -60,6 +61,8 @@ pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
 #[doc(hidden)]
 pub use what_if::{Forecaster, WhatIf, WhatIfError};
+#[doc(hidden)]
+pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
 use arc_swap::ArcSwap;
 use axum::Router;
@@ -95,6 +98,7 @@ struct Inner {
     look_ahead: OnceLock<what_if::LookAhead>,
     drills: OnceLock<Vec<TenantId>>,
     history: OnceLock<history::Attached>,
+    workplace: OnceLock<workplace::Attached>,
 }
 
 impl Api {
@@ -129,6 +133,7 @@ impl Api {
             look_ahead: OnceLock::new(),
             drills: OnceLock::new(),
             history: OnceLock::new(),
+            workplace: OnceLock::new(),
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));

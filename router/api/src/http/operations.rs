@@ -48,6 +48,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.push(super::what_if::operation());
     ops.extend(events());
     ops.extend(guarded());
+    ops.extend(super::workplace::operations());
     ops
 }
 

@@ -70,7 +70,7 @@ pub(super) async fn write(
     let expected = condition(&headers)?;
     let text = text(&headers, body).await?;
     let claim = api.answers().claim(&headers, &grant.name, &format!("{}/policy?{dry_run}", tenant.0), text.as_bytes())?;
-    once(claim, activate(&api, tenant, text, expected, dry_run)).await
+    once(claim, activate(&api, tenant, text, (expected, dry_run), &grant.name)).await
 }
 
 async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
@@ -80,9 +80,19 @@ async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
         .map_err(|error| Problem::malformed(format!("invalid UTF-8 at byte {}", error.utf8_error().valid_up_to())))
 }
 
-async fn activate(api: &Api, tenant: TenantId, text: String, expected: IfActive, dry_run: bool) -> Result<Answer, Problem> {
+async fn activate(
+    api: &Api,
+    tenant: TenantId,
+    text: String,
+    (expected, dry_run): (IfActive, bool),
+    by: &str,
+) -> Result<Answer, Problem> {
     let source = PolicyText { file: "policy.toml".to_owned(), text };
+    let before = api.node(tenant).policy_hash(tenant).await.ok().flatten();
     let done = api.node(tenant).activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
+    if done.activated && before != Some(done.hash) {
+        super::workplace::record_activation(api, tenant, before, &done, by).await;
+    }
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })
 }

@@ -81,7 +81,14 @@ pub(super) struct Rates {
     tokens: Keyed<String>,
     addresses: Keyed<IpAddr>,
     failures: Keyed<IpAddr>,
+    /// Passwords that were tried: from one address, for one login from one address, and for one login from anywhere.
+    sign_ins: (Keyed<Option<IpAddr>>, Keyed<Guesser>, Keyed<String>),
 }
+
+type Guesser = (String, Option<IpAddr>);
+
+/// The buckets of logins refill so many times slower than their rate says.
+const SLOWER: u64 = 30;
 
 impl Rates {
     pub(super) fn new(limits: RateLimits) -> Self {
@@ -91,6 +98,11 @@ impl Rates {
             tokens: Keyed::new(limits.token),
             addresses: Keyed::new(limits.address),
             failures: Keyed::new(limits.failures),
+            sign_ins: (
+                Keyed::new(Rate { per_second: 5, burst: 200 }),
+                Keyed::new(Rate { per_second: 1, burst: 5 }),
+                Keyed::new(Rate { per_second: 5, burst: 50 }),
+            ),
         }
     }
 
@@ -113,9 +125,24 @@ impl Rates {
         self.failures.take(counted(address), self.now()).map_err(|span| limited("failed authentications from this address", span))
     }
 
+    /// A password is about to be checked. One address cannot use up a login's attempts, so it locks nobody else out.
+    pub(super) fn sign_in(&self, login: &str, address: Option<IpAddr>) -> Result<(), Problem> {
+        let ((addresses, guessers, logins), address, now) = (&self.sign_ins, address.map(counted), self.now());
+        addresses.take(address, now).map_err(|span| limited("sign-ins from this address", span))?;
+        let slow = Timestamp(now.0 / SLOWER);
+        let taken = guessers.take((login.to_owned(), address), slow).and_then(|_| logins.take(login.to_owned(), slow));
+        taken.map(drop).map_err(|span| limited("wrong passwords for this login", Millis(span.0 * SLOWER)))
+    }
+
+    /// The password was right, so earlier attempts no longer count.
+    pub(super) fn signed_in(&self, login: &str, address: Option<IpAddr>) {
+        self.sign_ins.1.buckets.lock().remove(&(login.to_owned(), address.map(counted)));
+        self.sign_ins.2.buckets.lock().remove(login);
+    }
+
     /// Keys held in the largest of the tables.
     pub(super) fn len(&self) -> u64 {
-        self.tokens.len().max(self.addresses.len()).max(self.failures.len())
+        self.tokens.len().max(self.addresses.len()).max(self.failures.len()).max(self.sign_ins.1.len())
     }
 }
 

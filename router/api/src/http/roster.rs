@@ -162,6 +162,8 @@ pub(super) struct AgentPage {
     agents: Vec<Agent>,
     /// Pass as `after` to get the next page; null at the end.
     next: Option<String>,
+    /// The lowest seat that no agent has or had, as a decimal string. Reports would count a reused seat's agents as one.
+    unused_seat: String,
 }
 
 /// How an account's outgoing messages are delivered.
@@ -262,17 +264,19 @@ pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Age
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
     let views = api.node(tenant).query(tenant, move |machine| {
         let mut views = machine.agents();
-        let of = views.len();
+        let is_unused =
+            |seat: &u64| machine.agent_name(SeatId(*seat)).is_none() && machine.seat_access(SeatId(*seat)).removals == 0;
+        let of = (views.len(), (1..u64::MAX).find(is_unused).unwrap_or(u64::MAX));
         views.retain(|view| view.seat.0 > after);
         views.sort_by_key(|view| view.seat);
         views.truncate(max);
         (of, views.into_iter().map(|view| with_disabled(machine, view)).collect::<Vec<_>>())
     });
-    let (of, views) = views.await.map_err(|error| Problem::of_port(&error))?;
+    let ((of, unused), views) = views.await.map_err(|error| Problem::of_port(&error))?;
     let names = Names::read(api, tenant).await?;
     let next = if views.len() == max { views.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
     let agents = views.into_iter().map(|view| agent_of(view, &names)).collect();
-    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next }))
+    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next, unused_seat: unused.to_string() }))
 }
 
 /// GET one agent.

@@ -1,7 +1,7 @@
 //! Sign-in of people over HTTP: the way to the provider and back, and the token at its end.
 //!
 //! ```text
-//! GET /v1/auth/methods                     {"token":true,"oidc":{"start":...}}
+//! GET /v1/auth/methods                     {"token":true,"password":true,"oidc":{"start":...}}
 //! GET /v1/auth/oidc/start?return=/desk/    303 to the provider; a cookie binds the browser
 //! GET /v1/auth/oidc/callback?code=&state=  303 to /desk/#token=...
 //! ```
@@ -91,7 +91,10 @@ impl SignIn {
 pub(super) async fn methods(State(api): State<Api>, RawQuery(query): RawQuery) -> Result<Json<Value>, Problem> {
     Query::read(query.as_deref(), &[])?;
     let has_oidc = api.security().is_some_and(|security| security.oidc.is_some());
-    Ok(Json(json!({ "token": true, "oidc": has_oidc.then(|| json!({ "start": "/v1/auth/oidc/start" })) })))
+    let has_passwords = api.inner.workplace.get().is_some();
+    Ok(Json(
+        json!({ "token": true, "password": has_passwords, "oidc": has_oidc.then(|| json!({ "start": "/v1/auth/oidc/start" })) }),
+    ))
 }
 
 /// GET the way to the provider.
@@ -154,8 +157,19 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
         }
         generation = access.generation;
     }
-    let (security, person) = (security.clone(), person.clone());
-    let actor = actor(&person.name, person.role.word(), from);
+    let holder = Person { name: format!("oidc:{}", person.name), ..person.clone() };
+    session(api, security, holder, generation, actor(&person.name, person.role.word(), from)).await
+}
+
+/// Makes the token of somebody who has proved who they are. An API token is named as `person` is.
+pub(super) async fn session(
+    api: &Api,
+    security: &Arc<Security>,
+    person: Person,
+    generation: u32,
+    actor: Actor,
+) -> Result<String, Problem> {
+    let security = security.clone();
     let done = tokio::task::spawn_blocking(move || {
         let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
         let details: Vec<_> = seat.into_iter().collect();
@@ -168,7 +182,7 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
             }
             (Role::Agent, ..) => None,
             (role, tenant, _) => {
-                let mut name = format!("oidc:{}", person.name);
+                let mut name = person.name;
                 name.truncate((0..=64.min(name.len())).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0));
                 let new = NewToken { name, role, tenant, seat: None, life_s: SIGN_IN_LIFE_S };
                 security.tokens.create(&new).map(|minted| (minted.view.id, minted.text)).ok()
@@ -189,7 +203,7 @@ async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &st
     Ok(token)
 }
 
-fn actor(name: &str, role: &str, from: &str) -> Actor {
+pub(super) fn actor(name: &str, role: &str, from: &str) -> Actor {
     Actor { name: name.to_owned(), role: role.to_owned(), token: String::new(), from: from.to_owned() }
 }
 

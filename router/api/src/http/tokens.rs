@@ -48,7 +48,7 @@ pub const DESK_LIFE_S_MAX: u64 = 12 * 3_600;
 const LIFE_S_DEFAULT: u64 = 90 * 86_400;
 
 impl Api {
-    fn secured(&self) -> Result<Arc<Security>, Problem> {
+    pub(super) fn secured(&self) -> Result<Arc<Security>, Problem> {
         let none = || Problem::not_found("no-such-route", "this node was started without API tokens and an audit log");
         self.security().cloned().ok_or_else(none)
     }

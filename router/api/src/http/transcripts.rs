@@ -11,6 +11,7 @@ use axum::extract::Path;
 use serde::Serialize;
 use tidegate_history::History;
 use tidegate_http::Problem;
+use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
@@ -102,6 +103,13 @@ pub(super) struct TranscriptRow {
     /// With `call`: `started`, `dialled`, `answered`, `ended`, `unreachable`, `held`, `resumed`, `recording_started` or `recording_paused`.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<&'static str>,
+    /// With `profile`: `name`, `email` and `attributes`, as the customer's page gave them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    profile: Option<Profile>,
+    /// With `tags`: all that the conversation has from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tags: Option<Vec<String>>,
 }
 
 /// A file of a transcript.
@@ -183,6 +191,10 @@ pub(super) enum RowKind {
     Voicemail,
     /// A peak plan made the customer the `offers`.
     PeakOffer,
+    /// The customer's page said who they are.
+    Profile,
+    /// An agent set the conversation's `tags`.
+    Tags,
     /// An item type from a later release.
     Other,
 }
@@ -290,6 +302,8 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         severity: None,
         messages: None,
         event: None,
+        profile: None,
+        tags: None,
     };
     let file = || {
         let row = |f: tidegate_model::file::FileRef<'_>| FileRow {
@@ -327,6 +341,12 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
             TranscriptRow { file: file(), ..row(if is_voicemail { RowKind::Voicemail } else { RowKind::Recording }) }
         }
         Item::PeakOffer { .. } => TranscriptRow { offers: Some(item.item.offers().collect()), ..row(RowKind::PeakOffer) },
+        Item::Annotated { kind: Annotation::Profile } => {
+            TranscriptRow { profile: text().map(|text| Profile::read(&text)), ..row(RowKind::Profile) }
+        }
+        Item::Annotated { kind: Annotation::Tags } => {
+            TranscriptRow { tags: text().map(|text| annotation::tags(&text)), ..row(RowKind::Tags) }
+        }
         Item::Sent { n } => TranscriptRow { of: Some(n), ..row(RowKind::Sent) },
         Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },
         Item::Surveyed { contact, questions } => {

@@ -196,7 +196,7 @@ fn waited(tenant: TenantId, name: Option<&String>, waits: &ClassWaits) -> Value 
 }
 
 /// Which of the six states a seat counts as.
-fn state_of(seat: &SeatView) -> usize {
+pub(super) fn state_of(seat: &SeatView) -> usize {
     match seat.presence {
         Presence::Ready if seat.serving > 0 => 1,
         Presence::Ready if seat.wrapping > 0 => 2,
@@ -208,7 +208,7 @@ fn state_of(seat: &SeatView) -> usize {
 }
 
 /// A queue as it stands.
-fn row(tenant: TenantId, name: &str, view: &QueueView, oldest: &[(QueueName, Timestamp)], now: Timestamp) -> Value {
+pub(super) fn row(tenant: TenantId, name: &str, view: &QueueView, oldest: &[(QueueName, Timestamp)], now: Timestamp) -> Value {
     let mut row = json!({ "name": name, "tenant": tenant.0, "waiting": view.waiting, "length_max": view.length_max });
     if let Some((_, from)) = oldest.iter().find(|(queue, _)| *queue == view.queue) {
         row["oldest_wait_ms"] = json!(now.since(*from).0);
@@ -217,7 +217,7 @@ fn row(tenant: TenantId, name: &str, view: &QueueView, oldest: &[(QueueName, Tim
 }
 
 /// What was counted of a queue.
-fn count(row: &mut Value, tally: &Tally, now: Timestamp) {
+pub(super) fn count(row: &mut Value, tally: &Tally, now: Timestamp) {
     let queue = QueueName::of(row["name"].as_str().unwrap_or_default());
     let (counted, target) = (tally.queue(queue), tally.target(queue));
     let level = counted.map(|counted| counted.level(now)).unwrap_or_default();

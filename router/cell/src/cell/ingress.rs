@@ -313,6 +313,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
                 InboundAct::Message { body }
                 | InboundAct::LateMessage { body, .. }
                 | InboundAct::Explain { body, .. }
+                | InboundAct::Annotate { body, .. }
                 | InboundAct::Address { address: body },
             ..
         })

@@ -398,6 +398,7 @@ pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
                     InboundAct::Message { body }
                     | InboundAct::LateMessage { body, .. }
                     | InboundAct::Explain { body, .. }
+                    | InboundAct::Annotate { body, .. }
                     | InboundAct::Address { address: body },
                 ..
             })

@@ -9,6 +9,7 @@
 //! know bodies. Reading is a walk from the first item: conversations have tens of items, rarely hundreds.
 
 use super::{Added, IndexError};
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::identity::Evidence;
 use tidegate_model::output::{About, Gravity, HandOver, Item, Role};
@@ -79,6 +80,7 @@ const SENT: u8 = 38;
 const CALL: u8 = 39;
 const RECORDING: u8 = 40;
 const PEAK_OFFER: u8 = 41;
+const ANNOTATED: u8 = 42;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -178,6 +180,11 @@ impl Thread {
                 self.items.push(RECORDING);
                 self.position(added.body);
                 self.items.push(u8::from(is_voicemail));
+            }
+            Item::Annotated { kind } => {
+                self.items.push(ANNOTATED);
+                self.position(added.body);
+                self.items.push(kind as u8);
             }
             Item::PeakOffer { callback, message } => self.tagged(PEAK_OFFER, u64::from(callback) | u64::from(message) << 1),
             Item::Sent { n } => self.tagged(SENT, u64::from(n)),
@@ -395,6 +402,10 @@ impl Walk<'_> {
                 position = self.position()?;
                 Item::Recording { is_voicemail: self.byte()? == 1 }
             }
+            ANNOTATED => {
+                position = self.position()?;
+                Item::Annotated { kind: *Annotation::ALL.get(usize::from(self.byte()?))? }
+            }
             PEAK_OFFER => self.byte().map(|bits| Item::PeakOffer { callback: bits & 1 != 0, message: bits & 2 != 0 })?,
             SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
@@ -493,6 +504,7 @@ mod tests {
             any::<u64>().prop_map(|s| Item::FromSeat { seat: SeatId(s) }),
             Just(Item::FileFromCustomer),
             Just(Item::Address),
+            (0_usize..2).prop_map(|kind| Item::Annotated { kind: super::Annotation::ALL[kind] }),
             any::<u64>().prop_map(|s| Item::FileFromSeat { seat: SeatId(s) }),
             any::<u64>().prop_map(|s| Item::Assigned { seat: SeatId(s) }),
             Just(Item::Transferred),

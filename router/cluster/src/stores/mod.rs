@@ -5,6 +5,7 @@
 //! log's terms as ballots). Whoever missed something compares digests with the others, every two seconds and at his start, and takes over
 //! what is newer: keys he lacks, graves of those he has. Keys and notes go this way alike; what an object holds is its shelf's matter.
 
+mod documents;
 pub(crate) mod files;
 mod key_sync;
 mod keys;
@@ -53,14 +54,16 @@ pub(crate) enum Kind {
     Hooks,
     /// API tokens.
     Tokens,
+    /// Users, canned replies and the like.
+    Documents,
 }
 
 impl Kind {
-    const ALL: [Self; 4] = [Self::Keys, Self::Notes, Self::Hooks, Self::Tokens];
+    const ALL: [Self; 5] = [Self::Keys, Self::Notes, Self::Hooks, Self::Tokens, Self::Documents];
 
     const fn body_bytes_max(self) -> usize {
         match self {
-            Self::Keys | Self::Notes | Self::Tokens => BODY_BYTES_MAX,
+            Self::Keys | Self::Notes | Self::Tokens | Self::Documents => BODY_BYTES_MAX,
             Self::Hooks => HOOK_BYTES_MAX,
         }
     }
@@ -97,6 +100,8 @@ pub(crate) enum Asked {
     Retire(u64, Vec<Name>),
     /// Describe the keys in these ranges.
     KeyRanges(Vec<KeyRange>),
+    /// Keep this document, if it is newer.
+    Share(Object),
 }
 
 /// What it is answered.
@@ -124,6 +129,7 @@ pub(crate) struct Depot {
     notes: OnceLock<Arc<dyn Shelf>>,
     hooks: OnceLock<Arc<dyn Shelf>>,
     pub(crate) tokens: OnceLock<Arc<dyn Shelf>>,
+    documents: OnceLock<Arc<dyn Shelf>>,
     pub(crate) files: OnceLock<Arc<dyn files::Rack>>,
     pub(crate) fetching: Semaphore,
     /// Whether its shelves were compared with a majority's, and how often with all.
@@ -143,6 +149,7 @@ impl Default for Depot {
             notes: OnceLock::new(),
             hooks: OnceLock::new(),
             tokens: OnceLock::new(),
+            documents: OnceLock::new(),
             files: OnceLock::new(),
             fetching: Semaphore::new(files::FETCHING_MAX),
             current: AtomicBool::new(false),
@@ -173,6 +180,7 @@ impl Depot {
             Kind::Notes => self.notes.get().cloned(),
             Kind::Hooks => self.hooks.get().cloned(),
             Kind::Tokens => self.tokens.get().cloned(),
+            Kind::Documents => self.documents.get().cloned(),
         }
     }
 }
@@ -310,8 +318,8 @@ impl Cluster {
                 let mut both = true;
                 for kind in Kind::ALL {
                     if let Some(shelf) = self.inner.depot.shelf(kind) {
-                        // No conversation waits for tokens: a node whose door is not open yet has none to compare.
-                        both &= self.take_over(peer, kind, shelf).await.is_some() || kind == Kind::Tokens;
+                        // No conversation waits for tokens or documents: a node whose door is not open yet has none to compare.
+                        both &= self.take_over(peer, kind, shelf).await.is_some() || matches!(kind, Kind::Tokens | Kind::Documents);
                     }
                 }
                 alike += usize::from(both && voters.contains(&peer));
@@ -393,6 +401,11 @@ impl Cluster {
                     Told::No
                 }
             },
+            Asked::Share(object) => {
+                let kept = shelf(Kind::Documents)?.keep(&[object]);
+                kept.inspect_err(|error| tracing::error!(%error, "a document cannot be stored on this node"))
+                    .map_or(Told::No, |()| Told::Kept)
+            }
             Asked::Look(kind, names) => shelf(kind)?.try_read(&names).map_or(Told::No, Told::Objects),
             Asked::Digests(kind) => Told::Digests(shelf(kind)?.digests()),
             Asked::KeyRanges(ranges) => depot.keys().ok_or(Refused::Busy)?.summarize(&ranges).map_or(Told::No, Told::KeyRanges),
@@ -426,6 +439,7 @@ fn check(asked: &Asked) -> Result<(), Refused> {
         Asked::Expire(_, conversations) => [("conversations", conversations.len(), AT_ONCE), ("", 0, 0)],
         Asked::Keep(kind, _, objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())],
         Asked::Tell(objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), Kind::Tokens.body_bytes_max())],
+        Asked::Share(object) => [("body", object.body.len(), BODY_BYTES_MAX), ("", 0, 0)],
         Asked::KeyRanges(ranges) => [("ranges", ranges.len(), key_sync::RANGES_MAX), ("", 0, 0)],
         Asked::Buckets(_, wanted) => [("buckets", wanted.len(), BUCKETS), ("", 0, 0)],
         _ => return Ok(()),

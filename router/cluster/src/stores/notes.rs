@@ -6,8 +6,7 @@
 
 use super::Kind;
 use crate::{Cluster, Reign};
-use parking_lot::Mutex;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -16,9 +15,8 @@ use std::time::Duration;
 use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::provider::{NOTE_BYTES_MAX, NoteError, Notes};
-use tidegate_store::files::{self, Directory};
-use tidegate_store::notes;
-use tidegate_store::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
+use tidegate_store::object_files::ObjectFiles;
+use tidegate_store::replicated::{Name, Object, Version};
 use tokio::time::sleep;
 
 /// Between two looks for a majority.
@@ -29,82 +27,13 @@ const PAUSE: Duration = Duration::from_millis(50);
 #[error("the directory of replicated data cannot be used")]
 pub struct NotesError(#[from] io::Error);
 
-/// One node's notes, or what else is small and in common.
-pub(crate) struct Drawer {
-    dir: Arc<dyn Directory>,
-    inner: Mutex<Inner>,
-}
-
-#[derive(Default)]
-struct Inner {
-    held: BTreeMap<Name, Object>,
-    digests: Digests,
-}
-
-impl Inner {
-    fn put(&mut self, object: Object) {
-        self.digests.turn(&object.name, &object.version);
-        if let Some(old) = self.held.insert(object.name, object) {
-            self.digests.turn(&old.name, &old.version);
-        }
-    }
-}
-
-impl Drawer {
-    pub fn open(path: &Path) -> io::Result<Self> {
-        let (dir, mut inner) = (files::open(path)?, Inner::default());
-        for name in dir.names()?.iter().filter(|name| name.ends_with(".note")) {
-            match notes::read(&*dir, name)?.map(|bytes| postcard::from_bytes(&bytes)) {
-                Some(Ok(object)) => inner.put(object),
-                // A lone node's: it begins anew, which costs a pull.
-                _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
-            }
-        }
-        Ok(Self { dir, inner: Mutex::new(inner) })
-    }
-}
-
-impl Shelf for Drawer {
-    fn read(&self, names: &[Name]) -> Vec<Object> {
-        let inner = self.inner.lock();
-        names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
-    }
-
-    fn owned(&self, _: TenantId, _: u64) -> Vec<Object> {
-        Vec::new()
-    }
-
-    fn keep(&self, objects: &[Object]) -> io::Result<()> {
-        // Held while it is written: nobody is told of a note that is not durable.
-        let mut inner = self.inner.lock();
-        for object in objects {
-            if inner.held.get(&object.name).is_some_and(|held| held.version >= object.version) {
-                continue;
-            }
-            let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
-            notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
-            inner.put(object.clone());
-        }
-        Ok(())
-    }
-
-    fn digests(&self) -> Vec<u64> {
-        self.inner.lock().digests.all()
-    }
-
-    fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        let inner = self.inner.lock();
-        inner.held.values().filter(|object| wanted.binary_search(&bucket_of(&object.name)).is_ok()).cloned().collect()
-    }
-}
-
 impl Cluster {
     /// Keeps notes in a directory from now on, for all nodes; once.
     ///
     /// # Errors
     /// [`NotesError`].
     pub fn open_notes(&self, dir: &Path) -> Result<(), NotesError> {
-        self.keep_notes(Arc::new(Drawer::open(dir)?));
+        self.keep_notes(Arc::new(ObjectFiles::open(dir)?));
         Ok(())
     }
 
@@ -185,6 +114,7 @@ impl Notes for Shared {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tidegate_store::replicated::Shelf;
 
     #[test]
     fn the_newest_note_stays_and_is_there_after_a_restart() {
@@ -195,12 +125,12 @@ mod tests {
             version: Version { generation: 1, is_grave: false, term, revision },
             body: body.to_vec(),
         };
-        let drawer = Drawer::open(dir.path()).expect("opened");
+        let drawer = ObjectFiles::open(dir.path()).expect("opened");
         drawer.keep(&[note(2, 0, b"second")]).expect("kept");
         drawer.keep(&[note(1, 900, b"of an old leader")]).expect("passed over");
         let digests = drawer.digests();
         drop(drawer);
-        let drawer = Drawer::open(dir.path()).expect("opened again");
+        let drawer = ObjectFiles::open(dir.path()).expect("opened again");
         assert_eq!(drawer.read(&[name(TenantId(1), AccountId(2))]), [note(2, 0, b"second")]);
         assert_eq!(drawer.digests(), digests);
         assert!(drawer.read(&[name(TenantId(1), AccountId(3))]).is_empty());

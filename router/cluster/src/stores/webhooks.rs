@@ -6,7 +6,7 @@
 //! on them; what an earlier leader still writes is refused by a majority. It refuses to know what a subscription says.
 
 use super::Kind;
-use super::notes::{Drawer, NotesError};
+use super::notes::NotesError;
 use crate::messages::{Answer, Question};
 use crate::{Cluster, Reign};
 use std::collections::BTreeMap;
@@ -18,6 +18,7 @@ use tidegate_cell::cell::CellHandle;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::events::{Cursor, Event, EventNo, Events, Gap};
+use tidegate_store::object_files::ObjectFiles;
 use tidegate_store::replicated::{Name, Object, Version};
 use tidegate_store::webhook::{HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, place_of};
 use tokio::time::{Instant, sleep};
@@ -122,7 +123,7 @@ impl Store for Common {
 impl Cluster {
     /// Keeps this node's share of all subscriptions in a directory; once.
     pub fn open_hooks(&self, dir: &Path) -> Result<(), NotesError> {
-        self.keep_hooks(Arc::new(Drawer::open(dir)?));
+        self.keep_hooks(Arc::new(ObjectFiles::open(dir)?));
         Ok(())
     }
 

@@ -1,7 +1,7 @@
 //! Disabling and removing agents, and the counters by which their old tokens are recognised.
 //!
 //! An [`AccessChange`] travels as a payload of `Admin::Agent`, which versions before [`ACCESS_SINCE`] refuse as malformed. A seat has
-//! a record only once it was disabled. The record outlives the agent, so that the seat's next agent does not inherit a token.
+//! a record only once its tokens were ended. The record outlives the agent, so that the seat's next agent does not inherit a token.
 
 use super::Tenant;
 use super::state::NOWHERE;
@@ -27,6 +27,8 @@ pub enum AccessChange {
     Disable,
     /// Takes a disabled agent off the roster.
     Remove,
+    /// Signs the agent out, requeues their contacts and ends their tokens. They may sign in again with a new one.
+    Revoke,
 }
 
 impl AccessChange {
@@ -110,6 +112,10 @@ impl Tenant {
                 access.disabled = true;
                 access.generation += 1;
                 // Also when signed out already: the notice makes a desk that is still connected check its token.
+                self.sign_out(slot);
+            }
+            AccessChange::Revoke => {
+                access.generation += 1;
                 self.sign_out(slot);
             }
             AccessChange::Remove => {
@@ -196,8 +202,9 @@ mod tests {
 
     #[test]
     fn stored_bytes_stay_the_same() {
-        let payloads = [AccessChange::Enable, AccessChange::Disable, AccessChange::Remove].map(|change| change.payload(5));
-        assert_eq!(payloads, [[0x80, 0, 5], [0x80, 1, 5], [0x80, 2, 5]]);
+        let payloads = [AccessChange::Enable, AccessChange::Disable, AccessChange::Remove, AccessChange::Revoke]
+            .map(|change| change.payload(5));
+        assert_eq!(payloads, [[0x80, 0, 5], [0x80, 1, 5], [0x80, 2, 5], [0x80, 3, 5]]);
         let table = AccessTable([(SEAT, SeatAccess { generation: 4, removals: 2, disabled: true })].into());
         assert_eq!(table.append(Vec::new()), [1, 3, 4, 2, 1]);
     }

@@ -83,6 +83,10 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
             chain.word(32);
             chain.bytes(&file.hash.0);
         }
+        InboundAct::Annotate { kind, body } => {
+            chain.word(33 | (*kind as u64) << 8);
+            chain.bytes(body);
+        }
         _ => chain.word(5),
     }
     (chain.0 >> 32) as u32

@@ -13,6 +13,7 @@ use crate::policy::plan::Plan;
 use crate::policy::wait;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
+use tidegate_model::annotation::{ANNOTATIONS_SINCE, Annotation};
 use tidegate_model::call::CALLS_SINCE;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::mail::{MAIL_SINCE, Origin};
@@ -70,6 +71,7 @@ enum Act {
         after: Millis,
     },
     Address,
+    Annotate(Annotation),
     Undelivered {
         n: u32,
         why: Undelivered,
@@ -169,6 +171,7 @@ impl Tenant {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
             InboundAct::Address { .. } => Ok(Act::Address),
+            InboundAct::Annotate { kind, .. } if self.version >= ANNOTATIONS_SINCE => Ok(Act::Annotate(*kind)),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
             InboundAct::Answer { .. } if resident.is_none() && inbound.known_n == 0 => Err(Refusal::NotOpen),
             InboundAct::Answer { contact, word } => Ok(Act::Answer { contact: *contact, word: *word }),
@@ -293,7 +296,7 @@ impl Tenant {
             c.customer = change.customer;
             c.account = change.account;
             // What the house notes by itself is no word of the customer's: it makes no silence shorter.
-            if c.last_event_at == Timestamp(0) || !matches!(change.act, Act::Explain { .. } | Act::Flag { .. }) {
+            if c.last_event_at == Timestamp(0) || !matches!(change.act, Act::Explain { .. } | Act::Flag { .. } | Act::Annotate(_)) {
                 c.last_event_at = self.at;
             }
         }
@@ -341,6 +344,10 @@ impl Tenant {
             }
             Act::Leave => self.customer_leaves(slot),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
+            Act::Annotate(kind) => {
+                self.item(slot, Item::Annotated { kind });
+                self.rearm(slot);
+            }
             Act::Address => {
                 self.item(slot, Item::Address);
                 self.rearm(slot);

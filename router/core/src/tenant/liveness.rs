@@ -111,7 +111,8 @@ impl Tenant {
         }
     }
 
-    fn is_ai(&self, seat: SeatId) -> bool {
+    /// Whether a seat is an AI agent's. O(its skills).
+    pub fn is_ai(&self, seat: SeatId) -> bool {
         self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).is_some_and(Seat::is_ai)
     }
 

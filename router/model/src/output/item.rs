@@ -200,13 +200,18 @@ pub enum Item {
         /// Whether the customer is invited to leave a message.
         message: bool,
     },
+    /// Something was noted about the conversation.
+    Annotated {
+        /// What.
+        kind: crate::annotation::Annotation,
+    },
 }
 
 impl Item {
     /// Whether its entry holds a body: text, or what is said of a file.
     pub const fn has_body(self) -> bool {
         matches!(self, Self::FromCustomer | Self::FromSeat { .. } | Self::Whispered { .. } | Self::Explained { .. } | Self::Address)
-            || matches!(self, Self::Call { .. })
+            || matches!(self, Self::Call { .. } | Self::Annotated { .. })
             || self.is_file()
     }
 
@@ -298,6 +303,7 @@ impl Item {
             }
             Self::Recording { is_voicemail } => chain.word(39 + u64::from(is_voicemail)),
             Self::PeakOffer { callback, message } => chain.word(41 | u64::from(callback) << 8 | u64::from(message) << 9),
+            Self::Annotated { kind } => chain.word(42 | (kind as u64) << 8),
             Self::Sent { n } => {
                 chain.word(37);
                 chain.word(u64::from(n));

@@ -161,6 +161,11 @@ impl Conversations {
         signals.iter().filter(|(_, end)| *end > now).map(|(party, _)| *party).collect()
     }
 
+    /// Whether a conversation has a connection.
+    pub(crate) fn is_watched(&self, key: ConversationKey) -> bool {
+        self.slot(key).is_some_and(|slot| !slot.watchers.lock().is_empty())
+    }
+
     /// Slots, actors, connections, and bells that are rung.
     pub(crate) fn census(&self) -> Census {
         self.count(|slot| slot.watchers.lock().len() as u64)

@@ -201,6 +201,10 @@ impl tidegate_cluster::Desks for Live {
     fn connected(&self) -> Vec<(TenantId, SeatId)> {
         self.desks()
     }
+
+    fn has_customer(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        self.inner.tree.conversations.is_watched(ConversationKey { tenant, conversation })
+    }
 }
 
 impl Live {
@@ -272,6 +276,11 @@ impl Live {
     #[doc(hidden)]
     pub fn oldest(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
         self.inner.standings.oldest(tenant)
+    }
+
+    /// Open contacts by channel account: waiting, in service, and others. O(open contacts).
+    pub fn by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, [u32; 3]> {
+        self.inner.standings.by_account(tenant)
     }
 
     /// Registers a customer's connection.

@@ -226,7 +226,7 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     named("conversation", inbound.conversation.is_none())?;
     named("event", inbound.event.is_none())?;
     match inbound.act {
-        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => check_body(body),
+        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Annotate { body, .. } => check_body(body),
         InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => check_file(&file),
         InboundAct::Call(call) if !call.text.is_empty() => check_body(call.text),
         InboundAct::Mail { mail, .. } => check_body(mail.text),

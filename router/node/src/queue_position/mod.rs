@@ -160,6 +160,11 @@ impl Standings {
         self.inner.view(tenant).map(|view| view.lock().oldest()).unwrap_or_default()
     }
 
+    /// Open contacts by channel account: waiting, in service, and others.
+    pub(crate) fn by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, [u32; 3]> {
+        self.inner.view(tenant).map(|view| view.lock().by_account()).unwrap_or_default()
+    }
+
     /// Whether a conversation has an open contact.
     pub(crate) fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         self.inner.view(tenant).is_some_and(|view| view.lock().asked(conversation).is_some())

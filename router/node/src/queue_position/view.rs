@@ -170,6 +170,20 @@ impl View {
         self.queues.iter().filter_map(oldest).collect()
     }
 
+    /// Open contacts by channel account: waiting, in service, and others.
+    pub(crate) fn by_account(&self) -> BTreeMap<AccountId, [u32; 3]> {
+        let mut counts = BTreeMap::<AccountId, [u32; 3]>::new();
+        for contact in self.contacts.values().filter(|contact| !contact.contact.is_none()) {
+            let place = match contact.stage {
+                Stage::Waiting => 0,
+                Stage::Served(_) => 1,
+                Stage::Apart => 2,
+            };
+            counts.entry(contact.account).or_default()[place] += 1;
+        }
+        counts
+    }
+
     /// The seat that serves a conversation.
     pub(crate) fn served_by(&self, conversation: ConversationId) -> Option<SeatId> {
         match self.contacts.get(&conversation)?.stage {

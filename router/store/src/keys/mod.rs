@@ -472,6 +472,7 @@ impl Keys {
                     InboundAct::Message { body }
                     | InboundAct::LateMessage { body, .. }
                     | InboundAct::Explain { body, .. }
+                    | InboundAct::Annotate { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),
                     InboundAct::Call(call) if !call.text.is_empty() => Words::Text(call.text),
                     InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => Words::Name(file.name),

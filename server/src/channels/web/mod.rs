@@ -209,9 +209,12 @@ fn check_names(inbox: &settings::Inbox, check: &mut Check<'_>) {
 
 fn media_types(inbox: &settings::Inbox, check: &mut Check<'_>) -> Option<Vec<MediaType>> {
     let kind = |(index, name): (usize, &String)| {
-        let kind = MediaType::ALL.into_iter().find(|kind| kind.as_str() == name);
+        let kind = MediaType::known().find(|kind| kind.as_str() == name);
         if kind.is_none() {
-            check.error(&format!("media_types[{index}]"), unknown(name, &MediaType::ALL.map(|kind| kind.as_str())));
+            check.error(
+                &format!("media_types[{index}]"),
+                unknown(name, &MediaType::known().map(MediaType::as_str).collect::<Vec<_>>()),
+            );
         }
         kind
     };

@@ -85,7 +85,7 @@ pub struct Inbox {
     /// The welcome screen.
     #[serde(default)]
     pub face: Face,
-    /// Media types that customers may upload; defaults to images, PDF and plain text.
+    /// Media types that customers may upload; defaults to images, PDF, plain text and Office files.
     pub media_types: Option<Vec<String>>,
     /// What visitors may ask for. Without this table they may ask for anything, and the node warns.
     pub allow: Option<Allow>,

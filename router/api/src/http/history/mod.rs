@@ -1,7 +1,7 @@
 //! The history over HTTP: reports (`reports`, `table`), search and single contacts (`search`), and the parameters that they share.
 
 mod reports;
-mod search;
+pub(super) mod search;
 mod table;
 
 use super::checks::{self, Query};
@@ -42,7 +42,7 @@ impl Api {
     }
 
     /// Runs `read` where it may block.
-    async fn read_history<T: Send + 'static>(
+    pub(super) async fn read_history<T: Send + 'static>(
         &self,
         read: impl FnOnce(&History) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Problem> {
@@ -133,7 +133,7 @@ fn agent(query: &Query<'_>) -> Result<Option<SeatId>, Problem> {
     query.value("agent").map(|text| checks::id("agent", text).map(SeatId)).transpose()
 }
 
-fn zone(query: &Query<'_>) -> Result<TimeZone, Problem> {
+pub(super) fn zone(query: &Query<'_>) -> Result<TimeZone, Problem> {
     let Some(name) = query.text("zone")? else { return Ok(TimeZone::UTC) };
     // A plus that was not escaped has become a space.
     let zone = TimeZone::get(&name.replace(' ', "+")).ok().filter(|zone| !zone.is_unknown());
@@ -150,7 +150,7 @@ fn zoned(at: Timestamp, zone: &TimeZone) -> jiff::Zoned {
 }
 
 /// `from` or `to`.
-fn time(query: &Query<'_>, name: &'static str, zone: &TimeZone) -> Result<Option<Timestamp>, Problem> {
+pub(super) fn time(query: &Query<'_>, name: &'static str, zone: &TimeZone) -> Result<Option<Timestamp>, Problem> {
     let Some(text) = query.text(name)? else { return Ok(None) };
     let read = || match text.parse::<jiff::civil::Date>() {
         Ok(day) if text.len() == 10 => midnight(if name == "to" { day.tomorrow().ok()? } else { day }, zone),

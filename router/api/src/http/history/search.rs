@@ -22,7 +22,7 @@ const PAGE_MAX: u64 = 1_000;
 
 /// A page of past contacts, newest first.
 #[derive(Serialize, ToSchema)]
-struct HistoryPage {
+pub(in crate::http) struct HistoryPage {
     contacts: Vec<PastContact>,
     /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
     next: Option<String>,
@@ -169,8 +169,13 @@ async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> R
     let (mut wanted, contact) = (Search::default(), checks::id::<u64>("contact", &contact)?);
     (wanted.ids, wanted.max) = (Some(contact..contact.saturating_add(1)), 1);
     wanted.with_items = asked.api.grant(&asked.headers, Permission::ReadTranscripts).is_ok();
-    let found = page(&asked.api, tenant, wanted, Context::read(&asked.api, tenant).await?).await?.contacts.pop();
+    let found = search_page(&asked.api, tenant, wanted).await?.contacts.pop();
     found.map(Json).ok_or_else(|| Problem::not_found("not-in-history", "the history has no contact with this id"))
+}
+
+/// A page of a search that names no queue and no channel.
+pub(in crate::http) async fn search_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
+    page(api, tenant, wanted, Context::read(api, tenant).await?).await
 }
 
 async fn page(api: &Api, tenant: TenantId, wanted: Search, context: Context) -> Result<HistoryPage, Problem> {

@@ -1,0 +1,60 @@
+//! `POST /v1/web/profile`: a page says who its visitor is. Agents see it; it is stored like a message, and is not verified.
+
+use super::frame::answer;
+use super::http::{Reply, admit, body, json, place};
+use super::machine::Admission;
+use crate::config::SHORT_BYTES_MAX;
+use crate::ids;
+use crate::json::Object;
+use crate::problem::Problem;
+use crate::service::Shared;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use std::sync::Arc;
+use tidegate_model::annotation::{ANNOTATIONS_SINCE, Annotation, Profile};
+use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::port::CustomerGrant;
+
+pub(crate) const EMAIL_BYTES_MAX: usize = 254;
+pub(crate) const ATTRIBUTES_MAX: usize = 16;
+pub(crate) const VALUE_BYTES_MAX: usize = 128;
+
+pub(crate) async fn profile(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
+    let Admission { grant, may_write } = admit(&shared, &headers, None)?;
+    let _slot = place(&shared, &shared.web_connections)?;
+    shared.rates.take(&grant, shared.now())?;
+    let (id, profile) = read(&body(request).await?)?;
+    if !may_write {
+        return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
+    }
+    let CustomerGrant { tenant, account, conversation, customer } = grant;
+    if shared.ingress.logic_version(tenant).await.map_err(|error| Problem::port(&error))? < ANNOTATIONS_SINCE {
+        return Err(Problem::of("contradictory", "profiles need every node of the cluster to be upgraded"));
+    }
+    let text = profile.text();
+    let (event, act) =
+        (ids::event(account, conversation, &id), InboundAct::Annotate { kind: Annotation::Profile, body: text.as_bytes() });
+    let outcome = shared.ingress.accept(tenant, Inbound { account, conversation, event, customer, known_n: 0, act });
+    let outcome = outcome.await.map_err(|error| Problem::port(&error))?;
+    if !profile.name.is_empty() {
+        shared.ingress.introduce(tenant, conversation, &profile.name);
+    }
+    Ok(json(StatusCode::OK, &answer(&id, outcome, None)?))
+}
+
+fn read(bytes: &[u8]) -> Result<(String, Profile), Problem> {
+    let (mut object, mut profile) = (Object::parse(bytes)?, Profile::default());
+    let id = object.text("client_msg_id", SHORT_BYTES_MAX)?.into_owned();
+    let line = |field: &'static str, text: &str| {
+        if text.chars().any(char::is_control) {
+            return Err(Problem::field(field, format!("{field} must have no control characters")));
+        }
+        Ok(text.trim().to_owned())
+    };
+    profile.name = line("name", &object.opt_text("name", SHORT_BYTES_MAX)?.unwrap_or_default())?;
+    profile.email = line("email", &object.opt_text("email", EMAIL_BYTES_MAX)?.unwrap_or_default())?;
+    for (key, value) in object.text_pairs("attributes", ATTRIBUTES_MAX, (SHORT_BYTES_MAX, VALUE_BYTES_MAX))? {
+        profile.attributes.insert(line("attributes", &key)?, line("attributes", &value)?);
+    }
+    object.finish().map(|()| (id, profile))
+}

@@ -1,0 +1,184 @@
+//! Texts that a tenant keeps for its agents: canned replies for people, and FAQ entries for AI agents.
+
+use super::{BODY_BYTES_MAX, is_name};
+use crate::http::json::Fields;
+use crate::http::op::{Declare, Op, delete, get, put};
+use crate::http::request::{Asked, Sent};
+use crate::http::{Api, shape};
+use axum::Json;
+use axum::extract::Path;
+use serde::{Deserialize, Serialize};
+use tidegate_http::Problem;
+use tidegate_model::TenantId;
+use tidegate_model::limits::{BODY_BYTES_MAX as TEXT_BYTES_MAX, NAME_BYTES_MAX};
+use tidegate_store::auth::Permission;
+use tidegate_store::documents::Document;
+use utoipa::ToSchema;
+
+const TITLE_BYTES_MAX: usize = 128;
+const QUESTIONS_MAX: usize = 20;
+const QUESTION_BYTES_MAX: usize = 512;
+/// Leaves room for an AI agent's label in one message.
+const ANSWER_BYTES_MAX: usize = 3_072;
+
+/// A text that agents insert.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+struct CannedReply {
+    /// Also its shortcut on the desk.
+    id: String,
+    title: String,
+    /// The desk fills in `{{customer}}`, `{{agent}}` and the customer's attributes.
+    text: String,
+}
+
+impl Document for CannedReply {
+    const KIND: u8 = 2;
+    const COUNT_MAX: usize = 2_000;
+}
+
+/// A tenant's canned replies, by id.
+#[derive(Serialize, ToSchema)]
+pub(super) struct CannedReplyList {
+    replies: Vec<CannedReply>,
+}
+
+/// An answer that the tenant's AI agents give beside those of their FAQ files.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct FaqEntry {
+    /// Its name.
+    pub id: String,
+    /// Ways to ask it.
+    pub questions: Vec<String>,
+    /// The answer.
+    pub answer: String,
+}
+
+impl Document for FaqEntry {
+    const KIND: u8 = 3;
+    const COUNT_MAX: usize = 1_000;
+}
+
+/// The FAQ entries that were added over the API, by id.
+#[derive(Serialize, ToSchema)]
+struct FaqEntryList {
+    entries: Vec<FaqEntry>,
+}
+
+pub(super) fn operations() -> Vec<Op> {
+    let reply = [("title", true, shape::line(1, TITLE_BYTES_MAX)), ("text", true, shape::prose(1, TEXT_BYTES_MAX))];
+    let questions = shape::list(shape::line(1, QUESTION_BYTES_MAX), QUESTIONS_MAX);
+    let entry = [("questions", true, questions), ("answer", true, shape::prose(1, ANSWER_BYTES_MAX))];
+    vec![
+        get("/v1/tenants/{tenant}/replies", replies)
+            .named("library", "listReplies", "List canned replies")
+            .needs(Permission::ReadFloor)
+            .answers::<CannedReplyList>(200, "The replies."),
+        put("/v1/tenants/{tenant}/replies/{item}", put_reply)
+            .audited("reply.write")
+            .named("library", "putReply", "Create or replace a canned reply")
+            .needs(Permission::WriteRoster)
+            .reads("PutReply", shape::object(&reply))
+            .answers::<CannedReply>(200, "The reply.")
+            .problems(&["limit-reached"]),
+        delete("/v1/tenants/{tenant}/replies/{item}", remove::<CannedReply>)
+            .audited("reply.remove")
+            .named("library", "removeReply", "Remove a canned reply")
+            .needs(Permission::WriteRoster)
+            .answers::<CannedReply>(200, "The reply that was removed.")
+            .problems(&["unknown-item"]),
+        get("/v1/tenants/{tenant}/faq", entries)
+            .named("library", "listFaqEntries", "List the FAQ entries that were added over the API")
+            .needs(Permission::ReadPolicy)
+            .answers::<FaqEntryList>(200, "The entries."),
+        put("/v1/tenants/{tenant}/faq/{item}", put_entry)
+            .audited("faq.write")
+            .named("library", "putFaqEntry", "Create or replace a FAQ entry")
+            .says("It needs at least one question. The tenant's AI agents use it within seconds, before an entry of a file.")
+            .needs(Permission::WritePolicy)
+            .reads("PutFaqEntry", shape::object(&entry))
+            .answers::<FaqEntry>(200, "The entry.")
+            .problems(&["limit-reached"]),
+        delete("/v1/tenants/{tenant}/faq/{item}", remove::<FaqEntry>)
+            .audited("faq.remove")
+            .named("library", "removeFaqEntry", "Remove a FAQ entry")
+            .needs(Permission::WritePolicy)
+            .answers::<FaqEntry>(200, "The entry that was removed.")
+            .problems(&["unknown-item"]),
+    ]
+}
+
+fn id_of(text: String) -> Result<String, Problem> {
+    let rule = "expected 1 to 64 lower-case letters, digits, _ and - that begin with a letter or a digit";
+    if is_name(&text, NAME_BYTES_MAX, "_-") { Ok(text) } else { Err(Problem::parameter("item", rule)) }
+}
+
+pub(super) fn replies_of(api: &Api, tenant: TenantId) -> Result<CannedReplyList, Problem> {
+    let mut replies = api.workplace()?.documents.list::<CannedReply>(tenant);
+    replies.sort_by(|a, b| a.id.cmp(&b.id));
+    Ok(CannedReplyList { replies })
+}
+
+async fn replies(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CannedReplyList>, Problem> {
+    replies_of(&asked.api, asked.read_at(&tenant, &[])?.0).map(Json)
+}
+
+async fn entries(Path(tenant): Path<String>, asked: Asked) -> Result<Json<FaqEntryList>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let mut entries = asked.api.workplace()?.documents.list::<FaqEntry>(tenant);
+    entries.sort_by(|a, b| a.id.cmp(&b.id));
+    Ok(Json(FaqEntryList { entries }))
+}
+
+async fn put_reply(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<CannedReply>, Problem> {
+    let read = |id, fields: &Fields| {
+        Ok(CannedReply { id, title: fields.text("title", 1..=TITLE_BYTES_MAX)?, text: fields.prose("text", 1..=TEXT_BYTES_MAX)? })
+    };
+    write(path, sent, read).await
+}
+
+async fn put_entry(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<FaqEntry>, Problem> {
+    let read = |id, fields: &Fields| {
+        let questions = fields.texts("questions", QUESTIONS_MAX, 1..=QUESTION_BYTES_MAX)?.unwrap_or_default();
+        let answer = fields.prose("answer", 1..=ANSWER_BYTES_MAX)?;
+        if questions.is_empty() || !questions.iter().all(|question| question.contains(char::is_alphanumeric)) {
+            return Err(Problem::field("/questions", "expected at least one question, and words in each"));
+        }
+        if answer.trim().is_empty() {
+            return Err(Problem::field("/answer", "the answer is blank"));
+        }
+        Ok(FaqEntry { id, questions, answer })
+    };
+    write(path, sent, read).await
+}
+
+async fn write<D: Document + Clone>(
+    (tenant, id): (String, String),
+    sent: Sent,
+    read: impl FnOnce(String, &Fields) -> Result<D, Problem>,
+) -> Result<Json<D>, Problem> {
+    let ((tenant, ready), id) = (sent.json_at(&tenant, BODY_BYTES_MAX).await?, id_of(id)?);
+    let document =
+        Fields::read(&ready.body).and_then(|fields| read(id.clone(), &fields).and_then(|read| fields.end().map(|()| read)))?;
+    let written = document.clone();
+    ready.api.write_document(tenant, &id, |_| Ok(Some(written))).await.map(|()| Json(document))
+}
+
+async fn remove<D: Document>(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Json<D>, Problem> {
+    let (tenant, id) = (asked.read_at(&tenant, &[])?.0, id_of(id)?);
+    let found = asked.api.workplace()?.documents.get::<D>(tenant, &id);
+    let found = found.ok_or_else(|| Problem::not_found("unknown-item", "the tenant has nothing of this id").at("item"))?;
+    asked.api.write_document::<D>(tenant, &id, |_| Ok(None)).await.map(|()| Json(found))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_forms_are_read() {
+        let reply: CannedReply = serde_json::from_str(r#"{"id":"hi","title":"Hello","text":"您好"}"#).expect("a reply");
+        let entry: FaqEntry = serde_json::from_str(r#"{"id":"vat","questions":["VAT?"],"answer":"Yes"}"#).expect("an entry");
+        assert_eq!((&*reply.text, CannedReply::KIND, &*entry.questions[0], FaqEntry::KIND), ("您好", 2, "VAT?", 3));
+    }
+}

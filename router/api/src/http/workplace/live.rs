@@ -1,0 +1,219 @@
+//! A tenant's queues, channels and agents as they are now, for the console and for the desk's list of colleagues.
+
+use super::port;
+use crate::http::names::Names;
+use crate::http::op::{Declare, Op, get};
+use crate::http::request::Asked;
+use crate::http::{Api, shape, wall};
+use axum::Json;
+use axum::extract::Path;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use tidegate_core::tenant::{SeatView, SupplyView};
+use tidegate_http::Problem;
+use tidegate_model::output::Presence;
+use tidegate_model::{AccountId, QueueName, ReasonName, TenantId};
+use tidegate_store::auth::Permission;
+use utoipa::ToSchema;
+
+/// In the order of [`wall::state_of`].
+const STATES: [&str; 6] = ["ready", "busy", "wrap_up", "paused", "not_responding", "signed_out"];
+const PAGE_MAX: u64 = 500;
+/// The reason with which the console pauses an agent.
+const BY_SUPERVISOR: &str = "supervisor";
+
+/// An agent who is not disabled.
+pub(super) struct Person {
+    pub view: SeatView,
+    pub name: String,
+    pub is_ai: bool,
+}
+
+/// A tenant now.
+#[derive(Serialize, ToSchema)]
+struct LiveView {
+    /// Log time, in milliseconds since the Unix epoch.
+    at_ms: u64,
+    /// As on the wall, with `offered`, and the `ready` and `free` agents who could serve the queue.
+    #[schema(value_type = Vec<Object>)]
+    queues: Vec<Value>,
+    channels: Vec<LiveChannel>,
+    /// All agents by state.
+    states: BTreeMap<&'static str, u32>,
+    /// How many agents match `q` and `state`.
+    of: usize,
+    /// One page of them, by name.
+    agents: Vec<LiveAgent>,
+}
+
+/// A channel account's open contacts.
+#[derive(Serialize, ToSchema)]
+struct LiveChannel {
+    account: u32,
+    name: String,
+    kind: &'static str,
+    waiting: u32,
+    in_service: u32,
+    /// With a bot, or due for a callback.
+    other: u32,
+}
+
+/// An agent now.
+#[derive(Serialize, ToSchema)]
+struct LiveAgent {
+    /// Decimal string.
+    seat: String,
+    name: String,
+    /// `ready`, `busy`, `wrap_up`, `paused`, `not_responding` or `signed_out`.
+    state: &'static str,
+    /// The code of a pause, if the policy lists it or it is `supervisor`.
+    reason: Option<String>,
+    used: u16,
+    units: u16,
+    ai: bool,
+}
+
+/// A tenant's channel accounts.
+#[derive(Serialize, ToSchema)]
+struct ChannelList {
+    channels: Vec<ChannelRow>,
+}
+
+/// A channel account and its health.
+#[derive(Serialize, ToSchema)]
+struct ChannelRow {
+    account: u32,
+    /// The number, for an account that was created over the API.
+    name: String,
+    /// `web`, `email`, `voice`, a provider, or `api`.
+    kind: &'static str,
+    /// The origins that a web inbox allows.
+    origins: Vec<String>,
+    /// `ok` or `failing`; null if it has no provider, or another node runs it.
+    state: Option<&'static str>,
+    last_error: Option<ChannelError>,
+}
+
+/// An account's last error.
+#[derive(Serialize, ToSchema)]
+struct ChannelError {
+    message: String,
+    /// Seconds since the Unix epoch.
+    at_s: u64,
+}
+
+pub(super) fn operations() -> Vec<Op> {
+    vec![
+        get("/v1/tenants/{tenant}/live", live)
+            .named("queues", "readLive", "Get queues, channels and agents as they are now")
+            .needs(Permission::ReadFloor)
+            .query("q", shape::any_text(), "Only agents whose name holds this.")
+            .query("state", shape::words(&STATES), "Only agents in this state.")
+            .query("offset", shape::integer(0, u32::MAX.into()), "Agents to skip.")
+            .query("max", shape::integer(1, PAGE_MAX), "Agents on a page; the default is 100.")
+            .answers::<LiveView>(200, "The view."),
+        get("/v1/tenants/{tenant}/channels", channels)
+            .named("accounts", "listChannels", "List channel accounts with their kind and health")
+            .needs(Permission::ReadFloor)
+            .answers::<ChannelList>(200, "The accounts."),
+    ]
+}
+
+/// The agents, in no order.
+pub(super) async fn people(api: &Api, tenant: TenantId) -> Result<Vec<Person>, Problem> {
+    let found = api.node(tenant).query(tenant, |machine| {
+        let enabled = machine.seats().into_iter().filter(|view| !machine.seat_access(view.seat).disabled);
+        let name = |view: &SeatView| machine.agent_name(view.seat).unwrap_or_default().to_owned();
+        enabled.map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), view }).collect()
+    });
+    found.await.map_err(port)
+}
+
+/// Keeps those whose name holds a text, in any case.
+pub(super) fn keep_named(people: &mut Vec<Person>, part: Option<String>) {
+    if let Some(part) = part.map(|part| part.trim().to_lowercase()) {
+        people.retain(|person| person.name.to_lowercase().contains(&part));
+    }
+}
+
+/// Each queue's row of the wall, with its pending offers and the agents who could serve it.
+pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Problem> {
+    let node = api.node(tenant);
+    let (views, supply) = node.query(tenant, |machine| (machine.queues(), machine.supply())).await.map_err(port)?;
+    let supply: BTreeMap<QueueName, (u32, SupplyView)> =
+        supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();
+    let (names, oldest, now) = (Names::read(api, tenant).await?, node.live().oldest(tenant), node.cell().log_time());
+    let mut rows = Vec::new();
+    for view in &views {
+        let mut row = wall::row(tenant, &names.text(view.queue.0).unwrap_or_default(), view, &oldest, now);
+        let (offered, ready, free) = supply.get(&view.queue).map_or((0, 0, 0), |(offered, who)| (*offered, who.ready, who.free));
+        (row["offered"], row["ready"], row["free"]) = (json!(offered), json!(ready), json!(free));
+        rows.push(row);
+    }
+    node.live().tallies().read(tenant, |tally| rows.iter_mut().for_each(|row| wall::count(row, tally, now)));
+    Ok(rows)
+}
+
+async fn accounts(api: &Api, tenant: TenantId) -> Result<Vec<ChannelRow>, Problem> {
+    let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(port)?;
+    let configured = &api.workplace()?.accounts;
+    let row = |account: AccountId| {
+        let own = configured.iter().find(|one| (one.tenant, one.account) == (tenant, account));
+        let (name, kind, origins) =
+            own.map_or_else(|| (account.0.to_string(), "api", Vec::new()), |own| (own.name.clone(), own.kind, own.origins.clone()));
+        ChannelRow { account: account.0, name, kind, origins, state: None, last_error: None }
+    };
+    Ok(views.iter().map(|view| row(view.account)).collect())
+}
+
+async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ChannelList>, Problem> {
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let mut channels = accounts(&asked.api, tenant).await?;
+    for status in asked.api.cells().all().iter().flat_map(|node| node.accounts()).filter(|status| status.tenant == tenant) {
+        if let Some(row) = channels.iter_mut().find(|row| row.name == status.name && row.kind != "web") {
+            row.state = Some(if status.is_failing { "failing" } else { "ok" });
+            row.last_error = status.last_error.map(|(message, at_s)| ChannelError { message, at_s });
+        }
+    }
+    Ok(Json(ChannelList { channels }))
+}
+
+async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["q", "state", "offset", "max"])?;
+    let (offset, max) = (query.integer("offset", 0..=u32::MAX.into(), 0)?, query.integer("max", 1..=PAGE_MAX, 100)?);
+    let (part, wanted) = (query.text("q")?, query.choice("state", &STATES.map(|state| (state, state)))?);
+    let (api, node) = (&asked.api, asked.api.node(tenant));
+    let (mut people, state_of) = (people(api, tenant).await?, |person: &Person| STATES[wall::state_of(&person.view)]);
+    let mut states: BTreeMap<_, _> = STATES.map(|state| (state, 0)).into();
+    people.iter().for_each(|person| *states.entry(state_of(person)).or_default() += 1);
+    people.retain(|person| wanted.is_none_or(|wanted| wanted == state_of(person)));
+    keep_named(&mut people, part);
+    people.sort_unstable_by(|a, b| a.name.cmp(&b.name).then(a.view.seat.cmp(&b.view.seat)));
+
+    let desk = node.desk(tenant).await.unwrap_or_default();
+    let agent = |person: &Person| LiveAgent {
+        seat: person.view.seat.0.to_string(),
+        name: person.name.clone(),
+        state: state_of(person),
+        reason: match person.view.presence {
+            Presence::Paused { reason } => {
+                let mut codes = desk.pause.iter().map(|one| one.code.as_str()).chain([BY_SUPERVISOR]);
+                codes.find(|code| ReasonName::of(code) == reason).map(str::to_owned)
+            }
+            _ => None,
+        },
+        used: person.view.used,
+        units: person.view.units,
+        ai: person.is_ai,
+    };
+    let agents = people.iter().skip(offset as usize).take(max as usize).map(agent).collect();
+    let open = node.live().by_account(tenant);
+    let channel = |ChannelRow { account, name, kind, .. }| {
+        let [waiting, in_service, other] = open.get(&AccountId(account)).copied().unwrap_or_default();
+        LiveChannel { account, name, kind, waiting, in_service, other }
+    };
+    let channels = accounts(api, tenant).await?.into_iter().map(channel).collect();
+    let queues = queues(api, tenant).await?;
+    Ok(Json(LiveView { at_ms: node.cell().log_time().0, queues, channels, states, of: people.len(), agents }))
+}
