@@ -45,7 +45,7 @@ export function Chart({ title, times, series, text, most }) {
         { label: t("time"), value: legend(dateTime) },
         ...series.map((one) => {
           const stroke = colour(one.colour);
-          return { label: one.label, stroke, width: 2, value: legend(text), points: { show: true, size: 4, fill: stroke } };
+          return { label: one.label, stroke, width: 2, value: legend(text), points: { show: true, size: times.length > 48 ? 4 : 8, fill: stroke } };
         }),
       ],
     };

@@ -36,11 +36,9 @@ async function readAgents() {
   return agents;
 }
 
-/** The number after the highest one in use. A user may still hold the seat of an agent who was removed. */
+/** @returns {Promise<string>} A seat that nobody has or had. */
 async function freeSeat() {
-  const [agents, users] = await Promise.all([readAgents(), readUsers()]);
-  const seats = [...agents, ...users.filter(isHere)].map((one) => Number(one.seat));
-  return String(seats.filter(Number.isSafeInteger).reduce((highest, seat) => Math.max(highest, seat), 0) + 1);
+  return (await api("GET", "~/agents?max=1")).unused_seat;
 }
 
 /** Writing a user replaces one of the same login, so a new login is checked first. @param {string} login */

@@ -1,6 +1,6 @@
 // The words of the Settings section. They load with the section, so the console's first load does not carry them.
 
-// @ts-ignore: the vendored module has no types.
+/// <reference path="../types.d.ts" />
 import { FluentBundle, FluentResource } from "./fluent-bundle.js";
 import { language } from "./words.js";
 

@@ -1,6 +1,6 @@
-//! The pages that people look at, embedded: a customer's chat, an agent's desk, a wall, and the start page.
+//! The pages that people look at, embedded: the widget and its chat, the desk, the console, sign-in, the wall and the start page.
 //!
-//! Files are what they are in `console/`: plain ES modules, style sheets, Fluent texts and two vendored libraries, without any
+//! Files are what they are in `console/`: plain ES modules, style sheets, Fluent texts and vendored libraries, without any
 //! build step. They are packed once at start, answered with an entity tag, and hold no state. This crate refuses to know what
 //! the pages say to the node (`docs/reference/protocol.md` does) and who may see what: pages are public, what they fetch is not.
 //!
@@ -14,5 +14,5 @@
 mod serve;
 mod table;
 
-pub use serve::{CSP_CHAT, CSP_PAGE, routes};
+pub use serve::{CSP_CHAT, CSP_PAGE, routes, routes_framed};
 pub use table::{FILES, File, Kind};

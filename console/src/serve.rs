@@ -1,23 +1,25 @@
 //! Answers with a file: packed or plain, whole or "not modified", under headers that let a page do only what it must.
 //!
-//! Packing and hashing happen once, when [`routes`] is called. Nothing depends on a request but two of its headers.
+//! Packing and hashing happen once, when [`routes`] is called. Nothing depends on a request but two of its headers and the chat's inbox.
 
 use crate::table::{FILES, File, Kind};
 use axum::Router;
 use axum::body::{Body, Bytes};
+use axum::extract::RawQuery;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::sync::Arc;
 
 macro_rules! csp {
     ($frames:literal) => {
         concat!(
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; ",
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; base-uri 'none'; ",
             "media-src blob:; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'; frame-ancestors ",
             $frames
         )
@@ -30,7 +32,19 @@ pub const CSP_PAGE: &str = csp!("'none'");
 pub const CSP_CHAT: &str = csp!("'self'");
 
 /// Where pages stand.
-const PAGES: &[(&str, &str)] = &[("/", "start.html"), ("/chat/", "chat.html"), ("/desk/", "desk.html"), ("/wall/", "wall.html")];
+const PAGES: &[(&str, &str)] = &[
+    ("/", "start.html"),
+    ("/chat/", "chat.html"),
+    ("/desk/", "desk.html"),
+    ("/wall/", "wall.html"),
+    ("/sign-in/", "sign-in.html"),
+    ("/console/", "console.html"),
+];
+/// The script that other sites load.
+const WIDGET: &str = "widget.js";
+
+/// The chat page's policy, by inbox.
+type Policies = Arc<BTreeMap<String, HeaderValue>>;
 
 /// A file, ready to be answered.
 struct Ready {
@@ -57,7 +71,8 @@ impl Ready {
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
-        headers.insert("cross-origin-resource-policy", HeaderValue::from_static("same-origin"));
+        let readers = if self.file.name == WIDGET { "cross-origin" } else { "same-origin" };
+        headers.insert("cross-origin-resource-policy", HeaderValue::from_static(readers));
         let policy = if self.file.name == "chat.html" { CSP_CHAT } else { CSP_PAGE };
         headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
         if self.file.kind == Kind::Page {
@@ -102,12 +117,34 @@ fn takes_gzip(asked: &HeaderMap) -> bool {
     })
 }
 
+/// The first `inbox` parameter, as the page itself reads it.
+fn inbox_of(query: &str) -> Option<String> {
+    form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "inbox").map(|(_, inbox)| inbox.into_owned())
+}
+
 /// The routes of every page and file.
 pub fn routes() -> Router {
+    routes_framed([])
+}
+
+/// As [`routes`], where each inbox's chat page may also be framed by that inbox's origins; `*` is any.
+pub fn routes_framed(inboxes: impl IntoIterator<Item = (String, Vec<String>)>) -> Router {
+    let policy = |(inbox, origins): (String, Vec<String>)| {
+        let sources = origins.iter().filter(|origin| !origin.contains([' ', ';', ',', '\'']));
+        Some((inbox, sources.fold(CSP_CHAT.to_owned(), |policy, origin| format!("{policy} {origin}")).parse().ok()?))
+    };
+    let policies: Policies = Arc::new(inboxes.into_iter().filter_map(policy).collect());
     let mut router = Router::new();
     for file in FILES {
         let ready = Ready::of(*file);
-        let answer = move |asked: HeaderMap| async move { ready.answer(&asked) };
+        let policies = (file.name == "chat.html").then(|| Arc::clone(&policies));
+        let answer = move |RawQuery(query), asked: HeaderMap| async move {
+            let mut response = ready.answer(&asked);
+            if let Some(policy) = policies.and_then(|policies| policies.get(&inbox_of(&query?)?).cloned()) {
+                response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
+            }
+            response
+        };
         match PAGES.iter().find(|(_, name)| *name == file.name) {
             Some((path, _)) => {
                 router = router.route(path, get(answer));
@@ -119,6 +156,7 @@ pub fn routes() -> Router {
                         .route(short, get(move || async move { (StatusCode::PERMANENT_REDIRECT, [(header::LOCATION, location)]) }));
                 }
             }
+            None if file.name == WIDGET => router = router.route(&format!("/{WIDGET}"), get(answer)),
             None => router = router.route(&format!("/console/{}", file.name), get(answer)),
         }
     }

@@ -15,6 +15,9 @@ use tidegate_console::{FILES, File, Kind};
 const CHAT_BYTES_MAX: usize = 25 * 1024;
 const DESK_BYTES_MAX: usize = 150 * 1024;
 const WALL_BYTES_MAX: usize = 60 * 1024;
+const CONSOLE_BYTES_MAX: usize = 200_000;
+const WIDGET_BYTES_MAX: usize = 3_000;
+const VENDORED: [&str; 4] = ["htm-preact.js", "fluent-bundle.js", "uplot.js", "uplot.css"];
 
 fn here() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -77,13 +80,16 @@ fn what_comes_from_elsewhere_is_what_it_was() {
 
 /// Everything that a page loads, by its own links and imports.
 fn loaded(page: &str) -> BTreeSet<String> {
-    let mut names = BTreeSet::from([format!("{page}.html")]);
-    let mut open = vec![format!("{page}.html")];
+    // The console's settings have no page, but words of their own.
+    let first = if page == "settings" { "console-settings.js".to_owned() } else { format!("{page}.html") };
+    let is_own = |name: &str| page == "settings" || !(name.starts_with("console-settings") && name.ends_with(".js"));
+    let mut names = BTreeSet::from([first.clone()]);
+    let mut open = vec![first];
     while let Some(name) = open.pop() {
         let quoted: Vec<&str> = text(&name).split('"').skip(1).step_by(2).collect();
         for word in quoted {
             let word = word.trim_start_matches("../console/").trim_start_matches("console/").trim_start_matches("./");
-            if FILES.iter().any(|file| file.name == word) && names.insert(word.to_owned()) {
+            if is_own(word) && FILES.iter().any(|file| file.name == word) && names.insert(word.to_owned()) {
                 open.push(word.to_owned());
             }
         }
@@ -102,8 +108,16 @@ fn pages_stay_within_their_budget() {
     // A visitor loads these only by starting a call.
     let call: usize = ["chat-call.js", "softphone.js"].iter().map(|name| packed(&file(name).served())).sum();
     assert!(call <= 2_048 && !text("chat.js").contains("from \"./chat-call.js\""), "a call loads {call} bytes");
-    for (page, most) in [("chat", CHAT_BYTES_MAX), ("desk", DESK_BYTES_MAX), ("wall", WALL_BYTES_MAX), ("start", WALL_BYTES_MAX)] {
-        let bytes = weight(page) - if page == "chat" { call } else { 0 };
+    // And these only in the widget, or for a form.
+    let embedded = loaded("chat").into_iter().filter(|name| name.starts_with("chat-embed"));
+    let embed: usize = embedded.map(|name| packed(&file(&name).served())).sum();
+    assert!(embed <= 6 * 1_024 && !text("chat.js").contains("from \"./chat-embed"), "embedding loads {embed} bytes");
+    let (widget, console) = (packed(&file("widget.js").served()), weight("console") + weight("settings"));
+    println!("widget: {widget} bytes packed; console: at most {console}");
+    assert!(widget <= WIDGET_BYTES_MAX && console <= CONSOLE_BYTES_MAX, "the widget has {widget} bytes, the console {console}");
+    let small = ["wall", "start", "sign-in"].map(|page| (page, WALL_BYTES_MAX));
+    for (page, most) in [("chat", CHAT_BYTES_MAX), ("desk", DESK_BYTES_MAX)].into_iter().chain(small) {
+        let bytes = weight(page) - if page == "chat" { call + embed } else { 0 };
         println!("{page}: {bytes} bytes packed, both languages; {:?}", loaded(page));
         assert!(bytes <= most, "{page} weighs {bytes} bytes packed with all that it loads; at most {most}");
     }
@@ -116,7 +130,7 @@ fn modules_are_served_with_all_their_code_and_no_comment_lines() {
     let source = b"// Head.\n/**\n * Block.\n */\nlet a = 1; // Kept.\n  /** Line. */\nlet b = 2\n  * 3;\n";
     let served = File { name: "a.js", kind: Kind::Module, bytes: source }.served();
     assert_eq!(served, b"\n\n\n\nlet a = 1; // Kept.\n\nlet b = 2\n  * 3;\n");
-    for vendored in ["htm-preact.js", "fluent-bundle.js"] {
+    for vendored in VENDORED {
         assert_eq!(file(vendored).served(), file(vendored).bytes);
     }
 }
@@ -136,7 +150,7 @@ fn text_of(language: &str, page: &str) -> &'static str {
     text(Box::leak(format!("l10n/{language}/{page}.ftl").into_boxed_str()))
 }
 
-const WORDED: [&str; 4] = ["start", "chat", "desk", "wall"];
+const WORDED: [&str; 7] = ["start", "chat", "desk", "wall", "sign-in", "console", "settings"];
 
 #[test]
 fn both_languages_say_everything() {
@@ -182,7 +196,8 @@ fn the_words_are_read_in_rust_too() {
 fn modules(page: &str) -> Vec<&'static str> {
     loaded(page)
         .iter()
-        .filter(|name| name.ends_with(".js") && !["htm-preact.js", "fluent-bundle.js"].contains(&name.as_str()))
+        .filter(|name| name.ends_with(".js") && !VENDORED.contains(&name.as_str()))
+        .filter(|name| page != "settings" || name.starts_with("console-settings"))
         .map(|name| text(Box::leak(name.clone().into_boxed_str())))
         .collect()
 }
@@ -295,9 +310,10 @@ fn pages_do_nothing_dangerous() {
         "window.open",
         "target=",
     ];
-    for file in FILES.iter().filter(|file| !["htm-preact.js", "fluent-bundle.js", "icon.svg"].contains(&file.name)) {
+    for file in FILES.iter().filter(|file| !VENDORED.contains(&file.name) && file.name != "icon.svg") {
         let source = text(file.name);
-        for word in banned {
+        // Links in messages open in another tab, and are made in that one module.
+        for word in banned.into_iter().filter(|word| (file.name, *word) != ("rich-text.js", "target=")) {
             assert!(!source.contains(word), "{}: {word}", file.name);
         }
         if file.kind == Kind::Page {

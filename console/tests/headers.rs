@@ -6,7 +6,7 @@ use axum::body::{Body, to_bytes};
 use axum::http::{Request, Response, StatusCode};
 use flate2::read::GzDecoder;
 use std::io::Read;
-use tidegate_console::{FILES, routes};
+use tidegate_console::{FILES, routes, routes_framed};
 use tower::ServiceExt;
 
 async fn ask(path: &str, headers: &[(&str, &str)]) -> Response<Body> {
@@ -28,6 +28,7 @@ fn header<'a>(answer: &'a Response<Body>, name: &str) -> &'a str {
 fn path_of(name: &str) -> String {
     match name {
         "start.html" => "/".into(),
+        "widget.js" => "/widget.js".into(),
         page if page.ends_with(".html") => format!("/{}/", page.trim_end_matches(".html")),
         name => format!("/console/{name}"),
     }
@@ -90,10 +91,28 @@ async fn what_is_known_is_not_sent_again() {
 #[tokio::test]
 async fn paths_that_are_nobodys_are_not_ours() {
     for path in
-        ["/console/", "/console/../Cargo.toml", "/console/desk.js/", "/chat/x", "/console/vendor/htm-preact.js", "/%2e%2e/", "//"]
+        ["/console/x", "/console/../Cargo.toml", "/console/desk.js/", "/chat/x", "/console/vendor/htm-preact.js", "/%2e%2e/", "//"]
     {
         assert_eq!(ask(path, &[]).await.status(), StatusCode::NOT_FOUND, "{path}");
     }
     let answer = ask("/desk", &[]).await;
     assert_eq!((answer.status(), header(&answer, "location")), (StatusCode::PERMANENT_REDIRECT, "desk/"));
+}
+
+#[tokio::test]
+async fn only_an_inboxs_own_origins_may_frame_its_chat() {
+    let inboxes = [("shop", "https://shop.example"), ("银行", "https://bank.example"), ("odd", "https://a.example;script-src")];
+    let routes = routes_framed(inboxes.map(|(inbox, origin)| (inbox.to_owned(), vec![origin.to_owned()])));
+    for (path, framed_by) in [
+        ("/chat/?lang=en&inbox=shop&inbox=%E9%93%B6%E8%A1%8C", "'self' https://shop.example"),
+        ("/chat/?inbox=%E9%93%B6%E8%A1%8C", "'self' https://bank.example"),
+        ("/chat/?inbox=odd", "'self'"),
+        ("/chat/?inbox=other", "'self'"),
+        ("/desk/?inbox=shop", "'none'"),
+        ("/console/?inbox=shop", "'none'"),
+    ] {
+        let answer = routes.clone().oneshot(Request::get(path).body(Body::empty()).expect("a request")).await.expect("it answers");
+        assert!(header(&answer, "content-security-policy").ends_with(&format!("frame-ancestors {framed_by}")), "{path}");
+    }
+    assert_eq!(header(&ask("/widget.js", &[]).await, "cross-origin-resource-policy"), "cross-origin");
 }

@@ -51,6 +51,7 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
         ("TIDEGATE_OIDC_PROVIDER", python.with_file_name("oidc-provider-mock")),
         ("TIDEGATE_OTLP_COLLECTOR", collector.trim_end().into()),
         ("TIDEGATE_WECOM_CRYPTO", npm("wecom-crypto", "@wecom/crypto@1.0.1")?),
+        ("TIDEGATE_AXE", npm("axe-core", "axe-core@4.14.1")?),
         ("TIDEGATE_PYTHON", env_or("TIDEGATE_PYTHON", &python.to_string_lossy()).into()),
     ];
     peers.extend(["TIDEGATE_PYARROW", "TIDEGATE_WEBHOOK_SDKS", "TIDEGATE_WECHATPY"].map(|name| (name, python.clone())));

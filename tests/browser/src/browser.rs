@@ -3,6 +3,7 @@
 //! A question is an expression of JavaScript; [`Browser::until`] asks it again until it is true, and fails with what the page
 //! showed. It refuses to know our pages. The driver and the browser are processes of their own and end with the value.
 
+use fantoccini::elements::Element;
 use fantoccini::wd::{Capabilities, WindowHandle};
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -139,6 +140,34 @@ impl Browser {
         self.until(&format!("document.querySelector({selector:?})")).await;
         let element = self.client.find(Locator::Css(selector)).await.unwrap_or_else(|error| panic!("{selector}: {error}"));
         element.click().await.unwrap_or_else(|error| panic!("{selector}: {error}"));
+    }
+
+    /// Goes into the frame that an expression gives, once it is there.
+    pub async fn enter_frame(&self, expression: &str) {
+        let found = self.until(expression).await;
+        let id = found.as_object().and_then(|element| element.values().next()?.as_str()).expect("an element");
+        let frame = Element::from_element_id(self.client.clone(), id.to_owned().into());
+        frame.enter_frame().await.unwrap_or_else(|error| panic!("{expression}: {error}"));
+    }
+
+    /// Returns to the page around the current frame.
+    pub async fn leave_frame(&self) {
+        self.client.enter_parent_frame().await.expect("a page around it");
+    }
+
+    /// Fails if axe-core finds anything serious or critical in the current page or frame.
+    pub async fn assert_accessible(&self) {
+        let modules = std::env::var("TIDEGATE_AXE").expect("TIDEGATE_AXE names a node_modules with axe-core; run ./verify browser");
+        if self.ask("typeof axe").await == "undefined" {
+            self.run(&std::fs::read_to_string(format!("{modules}/axe-core/axe.min.js")).expect("axe-core"), Vec::new()).await;
+        }
+        // Colours are judged once they have faded in.
+        let check = "const ends = document.getAnimations().filter((one) => one.effect.getTiming().iterations !== Infinity);
+            return Promise.allSettled(ends.map((one) => one.finished))
+            .then(() => axe.run({ iframes: false, preload: false, resultTypes: ['violations'] }))
+            .then(({ violations }) => violations.filter((one) => ['serious', 'critical'].includes(one.impact))
+                .flatMap((one) => one.nodes.map((node) => `${one.id}: ${node.target}: ${node.failureSummary}`)))";
+        assert_eq!(self.run(check, Vec::new()).await, json!([]));
     }
 
     /// The current window.

@@ -11,10 +11,14 @@ mod browser;
 mod cutter;
 #[cfg(feature = "browser")]
 mod node;
+#[cfg(feature = "browser")]
+mod site;
 
 #[cfg(feature = "browser")]
 pub use browser::{Browser, PATIENCE};
 #[cfg(feature = "browser")]
 pub use cutter::{Cutter, Way};
 #[cfg(feature = "browser")]
-pub use node::{CONFIG, Node, patient};
+pub use node::{CONFIG, Node, binary, patient};
+#[cfg(feature = "browser")]
+pub use site::Site;

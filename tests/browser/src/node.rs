@@ -33,7 +33,11 @@ pub struct Node {
     admin: String,
 }
 
-fn binary() -> PathBuf {
+/// The binary under test; `TIDEGATE_BINARY` names another.
+pub fn binary() -> PathBuf {
+    if let Some(path) = std::env::var_os("TIDEGATE_BINARY") {
+        return path.into();
+    }
     let own = std::env::current_exe().expect("a test has a path");
     let path = own.parent().and_then(|deps| deps.parent()).expect("target/<profile>/deps").join("tidegate");
     assert!(path.exists(), "{} is not there: run `cargo build -p tidegate` first", path.display());
@@ -104,6 +108,11 @@ impl Node {
     /// The token of an agent, in the order of the configuration.
     pub fn agent(&self, at: usize) -> &str {
         self.line["agents"][at]["token"].as_str().expect("an agent")
+    }
+
+    /// The link that creates the first administrator.
+    pub fn first_admin_link(&self) -> &str {
+        self.line["first_admin_link"].as_str().expect("a node without an administrator")
     }
 
     /// The administration token.

@@ -10,6 +10,8 @@ use tidegate_browser::{Browser, Cutter, Node, Way};
 use tidegate_channels::client::DeskClient;
 
 mod clocks;
+mod console;
+mod desk_tools;
 mod face;
 mod floor;
 mod keys;
@@ -17,17 +19,20 @@ mod mail;
 mod past;
 mod peak;
 mod pixel;
+mod settings;
+mod sign_in;
 mod strangers;
 mod support;
 mod talk;
 mod voice;
+mod widget;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_customer_is_served_by_an_agent_in_another_window() {
     let node = Node::start().await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     browser.go(&format!("{}/?lang=en", node.base())).await;
-    browser.until("document.querySelectorAll('nav a').length === 4").await;
+    browser.until("document.querySelectorAll('nav a').length === 6").await;
     picture(&browser, "start-en.png").await;
     browser.press("#language").await;
     browser.until("document.documentElement.lang === 'zh-CN'").await;
@@ -292,8 +297,10 @@ async fn strangers_text_is_text() {
         assert_eq!(told_there[at].2, *text);
     }
     assert_eq!(told_there[4].2, "pay[U+202E]txt.exe [U+200B]zero\u{2407}bell");
-    let harmless = "window.hacked === undefined && document.querySelectorAll('.log img, .log script, .log a, ol img, ol a').length === 0 && document.querySelectorAll('.log p > bdi').length === 5";
+    let harmless = "window.hacked === undefined && document.querySelectorAll('.log img, .log script, ol img').length === 0 && document.querySelectorAll('.log p > bdi').length === 5";
     assert_eq!(browser.ask(harmless).await, true);
+    let links = "[...document.querySelectorAll('.log a, ol a')].map((link) => [link.href, link.rel])";
+    assert_eq!(browser.ask(links).await, json!([["http://evil.example/", "noopener noreferrer"]]));
     browser.switch(&customer).await;
     assert_eq!(
         browser.ask("window.hacked === undefined && document.querySelectorAll('ol img, ol script, ol a').length === 0").await,
