@@ -196,6 +196,8 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     for seat in 10..40 {
         node.say("PUT", &format!("/v1/tenants/1/agents/{seat}"), &json!({ "name": format!("Temp {seat}") }).to_string()).await;
     }
+    let seat = node.ask("/v1/tenants/1/agents").await["unused_seat"].as_str().expect("a seat").to_owned();
+    let path = format!("/v1/tenants/1/agents/{seat}");
     let browser = Browser::start(1280, 900, AWAKE).await;
     console(&browser, &node, node.admin()).await;
     tab(&browser, "people").await;
@@ -203,7 +205,7 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     browser.until(&says("tbody", "Wang")).await;
     set(&browser, "#agents-search", "img").await;
     let link = invite(&browser, "#add", "ann", &[("name", SCRIPT), ("skills", "sales"), ("units", "2")]).await;
-    browser.until(&says("[data-agent='40']", SCRIPT)).await;
+    browser.until(&says(&format!("[data-agent='{seat}']"), SCRIPT)).await;
     assert_eq!(browser.ask("document.querySelectorAll('[data-agent]').length").await, 1);
     assert_eq!(browser.ask(&there("tbody img")).await, false);
 
@@ -211,15 +213,15 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     fill(&browser, &[("login", "Ann")]).await;
     save_is_refused(&browser, "The login ann is already in use.").await;
     browser.press("#cancel").await;
-    browser.press("[data-edit='40']").await;
+    browser.press(&format!("[data-edit='{seat}']")).await;
     browser.press("[name=disabled]").await;
     browser.assert_accessible().await;
     save(&browser).await;
-    let agent = json!({ "seat": "40", "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
-    assert_eq!(node.ask("/v1/tenants/1/agents/40").await, agent);
+    let agent = json!({ "seat": seat, "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
+    assert_eq!(node.ask(&path).await, agent);
     confirm(&browser, "[data-reset=ann]").await;
     assert_ne!(value(&browser, "#invitation").await, link);
-    remove(&browser, "40").await;
+    remove(&browser, &seat).await;
     assert_eq!(node.ask("/v1/tenants/1/agents").await["of"], 33);
     assert!(!node.ask("/v1/users").await.to_string().contains("\"ann\""), "the login goes with the agent");
 
@@ -244,7 +246,7 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     let records = "[...document.querySelectorAll('[data-record]')].map((one) => Number(one.dataset.record))";
     let newest: Vec<u64> = serde_json::from_value(browser.ask(records).await).expect("numbers");
     assert!(newest.is_sorted_by(|one, next| one > next), "{newest:?}");
-    assert_eq!(browser.ask(&says("tbody", "/v1/tenants/1/agents/40")).await, true);
+    assert_eq!(browser.ask(&says("tbody", &path)).await, true);
     browser.press("#older").await;
     browser.until(&format!("{records}[0] < {}", newest.last().expect("records"))).await;
     browser.end().await;
