@@ -6,6 +6,7 @@
 mod events;
 mod explain;
 mod faults;
+mod follower;
 mod gauges;
 mod kill;
 mod limits;

@@ -21,6 +21,7 @@ use super::stages::{Stage, between};
 use crate::primitive::Instant;
 use crate::primitive::atomic::{AtomicU64, Ordering};
 use crate::primitive::{Arc, Mutex, PoisonError};
+use crate::transcript::thread::ELSEWHERE;
 use std::collections::BTreeMap;
 use std::task::Poll;
 use std::time::Duration;
@@ -142,7 +143,7 @@ impl Apply {
         for (_, tenant) in machines.iter() {
             door_of(&mut doors, &shared.front, tenant);
         }
-        let unanswered = owed(unanswered);
+        let unanswered = owed(unanswered, &*vault);
         let snapshots =
             Due { entries: config.snapshot_entries, bytes: config.snapshot_bytes, since_entries: 0, since_bytes: 0, on: on_disk };
         let seeds = config.tenants.clone();
@@ -243,7 +244,7 @@ impl Apply {
                 if let Some(sealer) = &self.shared.sealer {
                     sealer.begin(&self.machines.claims(), &|_, _| true);
                 }
-                self.unanswered = owed(found.unanswered);
+                self.unanswered = owed(found.unanswered, &*self.vault);
                 self.last = found.last.unwrap_or(Last { seq: Seq(0), at: Timestamp(0), resume: 0 });
                 self.egress.forget_digests();
                 for (_, tenant) in self.machines.iter() {
@@ -351,8 +352,8 @@ impl Apply {
             }
         }
         if !answered {
-            // Only the place (and whoever waits) is kept; the machine holds the input itself.
-            let kept = Carried { bytes: Vec::new(), reply: entry.reply.take(), submitted: None, position: entry.position };
+            // When its turn comes, the sink and the follower read from the entry what the outputs do not repeat.
+            let kept = Carried { bytes: entry.bytes.clone(), reply: entry.reply.take(), submitted: None, position: entry.position };
             self.unanswered.insert(seq.0, (tenant, kept));
         }
     }
@@ -411,8 +412,9 @@ impl Apply {
 }
 
 /// Answers still owed, without those who waited for them.
-fn owed(unanswered: Vec<Unanswered>) -> BTreeMap<u64, (TenantId, Carried)> {
-    let carried = |position| Carried { bytes: Vec::new(), reply: None, submitted: None, position };
+fn owed(unanswered: Vec<Unanswered>, vault: &dyn Vault) -> BTreeMap<u64, (TenantId, Carried)> {
+    let bytes = |position| (position != ELSEWHERE).then(|| vault.entry(position)).flatten().unwrap_or_default();
+    let carried = |position| Carried { bytes: bytes(position), reply: None, submitted: None, position };
     unanswered.into_iter().map(|u| (u.seq.0, (u.tenant, carried(u.position)))).collect()
 }
 

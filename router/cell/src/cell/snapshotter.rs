@@ -107,6 +107,11 @@ pub(crate) trait Vault: Send + Sync {
     /// Explains a contact from the log.
     fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError>;
 
+    /// The entry at a position, if this node's log has it.
+    fn entry(&self, _position: u64) -> Option<Vec<u8>> {
+        None
+    }
+
     /// Replays the log for a follower.
     fn reread(&self, _after: Seq, _reader: &mut dyn Reread) -> Result<(), RecoverError> {
         Ok(())
@@ -155,6 +160,10 @@ pub(crate) struct DiskVault<D: Disk> {
 }
 
 impl<D: Disk> Vault for DiskVault<D> {
+    fn entry(&self, position: u64) -> Option<Vec<u8>> {
+        self.log.read(position).ok()
+    }
+
     fn keep(&self, order: Order, term: Term, go_on: &mut dyn FnMut() -> bool) -> Result<Kept, KeepError> {
         let last = order.last();
         let mut kept = Kept::default();
