@@ -1,0 +1,1 @@
+//! TLS on the public listener, and a node behind a reverse proxy.

@@ -1,0 +1,1 @@
+//! Queues, tenants and agents as resources of the HTTP API.
