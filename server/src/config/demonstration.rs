@@ -12,10 +12,10 @@ const SERVE: &[(&str, &str)] = &[("tidegate.toml", EXAMPLE), ("policy.toml", EXA
 
 /// Files of the one whose customers meet an AI agent first.
 const AI: &[(&str, &str)] = &[
-    ("ai/tidegate.toml", include_str!("../../../examples/ai/tidegate.toml")),
-    ("ai/policy.toml", include_str!("../../../examples/ai/policy.toml")),
-    ("faq/shop.en.toml", include_str!("../../../examples/faq/shop.en.toml")),
-    ("faq/shop.zh.toml", include_str!("../../../examples/faq/shop.zh.toml")),
+    ("ai/tidegate.toml", include_str!("../../assets/ai/tidegate.toml")),
+    ("ai/policy.toml", include_str!("../../assets/ai/policy.toml")),
+    ("faq/shop.en.toml", include_str!("../../assets/faq/shop.en.toml")),
+    ("faq/shop.zh.toml", include_str!("../../assets/faq/shop.zh.toml")),
 ];
 
 /// A demonstration tenant: `ai` for the one with an AI agent, and a FAQ to answer from instead of the example's. `tell` gets

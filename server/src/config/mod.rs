@@ -36,10 +36,10 @@ pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
 
 /// A commented example, which `config check` accepts beside its policy.
-pub const EXAMPLE: &str = include_str!("../../../examples/serve/tidegate.toml");
+pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");
 
 /// The policy that [`EXAMPLE`] names.
-pub const EXAMPLE_POLICY: &str = include_str!("../../../examples/serve/policy.toml");
+pub const EXAMPLE_POLICY: &str = include_str!("../../assets/serve/policy.toml");
 
 /// The JSON Schema of a configuration file, for editors and for reviews. The committed copy is `docs/config.schema.json`.
 pub fn schema() -> serde_json::Value {

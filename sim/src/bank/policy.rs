@@ -13,7 +13,7 @@ use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Req
 use tidegate_model::{AccountId, ClassName, Level, QueueName, TagName};
 
 /// The policy's text.
-pub const POLICY_TEXT: &str = include_str!("../../../examples/bank-1999/policy.toml");
+pub const POLICY_TEXT: &str = include_str!("../../assets/bank-1999/policy.toml");
 
 /// The policy's file, as errors name it.
 pub const POLICY_FILE: &str = "examples/bank-1999/policy.toml";
