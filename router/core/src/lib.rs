@@ -57,4 +57,6 @@ pub use tenant::{
 ///   their skills, capacity is held for overdue contacts that need several units or the whole agent, and inactivity does not end a
 ///   contact that waits. Policies may have [`policy::Options`]. Unused lanes are freed. E-mail is an input.
 ///   Policies may have peak plans. An idle conversation is evicted before a new one is refused.
-pub const SEM_VERSION: u32 = 7;
+/// - 8: contacts can be tasks, and can be changed or cancelled while they wait. Steps, dispositions and decline reasons are outputs.
+///   A message just after the end of a contact returns to its queue, class and agent.
+pub const SEM_VERSION: u32 = 8;
