@@ -59,7 +59,8 @@ pub const fn exit_place(exit: Exit) -> usize {
         Exit::TimedOut => 4,
         Exit::CallbackDeclined => 5,
         Exit::CallbackNotReached => 6,
-        Exit::Refused(_) => 7,
+        // The number of exits is part of the public API, so these two share a place.
+        Exit::Refused(_) | Exit::Cancelled(_) => 7,
         // `Failed`, and any exit that a later version of the model adds before this one knows it.
         _ => 8,
     }

@@ -11,6 +11,8 @@
 //! A follower can prefetch by the key at offset 24 and the id at offset 40 without decoding. [`decode`] is total: any bytes
 //! give an entry or a [`CodecError`] that names the offset; it allocates nothing and borrows bodies from the input.
 
+mod task;
+
 use crate::call::{Call, CallEvent};
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
@@ -155,6 +157,7 @@ mod kind {
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
     pub const ANNOTATE: u8 = 82;
+    pub const TASK: u8 = 83;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -214,6 +217,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::CALL
                 | kind::RECORDING
                 | kind::ANNOTATE
+                | kind::TASK
                 | kind::WHISPER
                 | kind::ORDER)
         )
@@ -293,6 +297,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::RequestAgent { .. } => (kind::REQUEST_AGENT, 0),
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
+                InboundAct::Task(_) => (kind::TASK, 0),
                 InboundAct::File { late_s, .. } => (kind::FILE, late_s),
                 InboundAct::CallBack { .. } => (kind::CALL_BACK, 0),
                 InboundAct::Address { .. } => (kind::ADDRESS, 0),
@@ -319,6 +324,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                     w.out.extend_from_slice(body)
                 }
                 InboundAct::Leave => {}
+                InboundAct::Task(task) => w.task(task),
                 InboundAct::Mail { mail, request, retry_minutes, .. } => {
                     w.request(request);
                     w.u16(*retry_minutes);
@@ -577,7 +583,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::ANNOTATE => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::TASK => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
         kind::POLICY => Input::Admin(Admin::Policy { hash: r.take()?, plan: r.rest() }),
@@ -680,6 +686,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
             InboundAct::Annotate { kind, body: r.rest() }
         }
         kind::LEAVE => InboundAct::Leave,
+        kind::TASK => InboundAct::Task(r.task()?),
         other => return Err(CodecError::Kind(other)),
     };
     Ok(Inbound { account, conversation: ConversationId(key), event: EventId(id), customer: CustomerId(argument), known_n, act })

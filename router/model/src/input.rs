@@ -220,6 +220,8 @@ pub enum InboundAct<'a> {
         /// Whether it is a message that the caller left.
         is_voicemail: bool,
     },
+    /// A platform creates, changes or cancels a contact, from [`TASKS_SINCE`](crate::task::TASKS_SINCE) on.
+    Task(crate::task::Task<'a>),
 }
 
 /// Who has a contact when it begins.

@@ -24,10 +24,10 @@ pub struct LevelCounts {
 
 impl LevelCounts {
     /// Takes one contact that left: how, after which wait (none when it never asked for an agent, and then it counts
-    /// nowhere), and X.
+    /// nowhere), and X. A cancelled contact counts nowhere either.
     #[inline]
     pub fn take(&mut self, exit: Exit, waited: Option<Millis>, within: Millis) {
-        let Some(waited) = waited else { return };
+        let Some(waited) = waited.filter(|_| !matches!(exit, Exit::Cancelled(_))) else { return };
         let (served, soon) = (exit.was_served(), waited <= within);
         self.offered += 1;
         self.served += u64::from(served);

@@ -38,6 +38,7 @@ pub mod record;
 #[doc(hidden)]
 pub mod spreadsheet;
 pub mod survey;
+pub mod task;
 pub mod time;
 pub mod wire;
 

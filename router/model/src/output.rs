@@ -10,6 +10,7 @@ mod gravity;
 mod handover;
 mod item;
 mod moved;
+mod progress;
 
 pub use chain::{Chain, Swift, Words};
 pub use explained::About;
@@ -17,6 +18,7 @@ pub use gravity::Gravity;
 pub use handover::HandOver;
 pub use item::Item;
 pub use moved::Moved;
+pub use progress::Progress;
 
 use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, EffectId, OfferId, SeatId, Seq};
 use crate::name::{QueueName, ReasonName};
@@ -109,6 +111,17 @@ pub enum Output {
     },
     /// The tenant has left this log, or come into it.
     Moved(Moved),
+    /// Something happened to a contact that only events and views need.
+    Progress {
+        /// Its conversation.
+        conversation: ConversationId,
+        /// The contact.
+        contact: ContactId,
+        /// Log time.
+        at: Timestamp,
+        /// What happened.
+        progress: Progress,
+    },
 }
 
 /// A conversation's life.
@@ -475,6 +488,13 @@ impl Output {
                 chain.word(seq.0);
                 chain.word(*state);
                 chain.word(*outputs);
+            }
+            Self::Progress { conversation, contact, at, progress } => {
+                chain.word(13);
+                chain.wide(conversation.0);
+                chain.word(contact.0);
+                chain.word(at.0);
+                progress.fold(chain);
             }
             Self::Moved(moved) => {
                 chain.word(12);

@@ -407,6 +407,16 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Sign in first.", "请先签入坐席。"],
     ),
     row(
+        "not-waiting",
+        409,
+        ["The contact is not waiting", "该会话不在排队中"],
+        [
+            "Only a waiting or offered contact can be rerouted. One in service cannot be cancelled.",
+            "只有排队或待接受的会话可以更改路由；接待中的会话不能取消。",
+        ],
+        ["Transfer or end it with a seat command.", "请通过坐席命令转接或结束该会话。"],
+    ),
+    row(
         "offer-gone",
         409,
         ["This offer is no longer available", "该分配已失效"],

@@ -32,9 +32,26 @@ pub enum Exit {
     Refused(ReasonName),
     /// A fault of ours.
     Failed,
+    /// The platform withdrew it. It counts neither as abandoned nor towards the service level.
+    Cancelled(ReasonName),
 }
 
 impl Exit {
+    /// Why it was refused or cancelled; none for any other exit.
+    pub const fn reason(self) -> ReasonName {
+        if let Self::Refused(reason) | Self::Cancelled(reason) = self { reason } else { ReasonName::NONE }
+    }
+
+    /// The same exit with this reason, if it takes one.
+    #[must_use]
+    pub const fn with_reason(self, reason: ReasonName) -> Self {
+        match self {
+            Self::Refused(_) => Self::Refused(reason),
+            Self::Cancelled(_) => Self::Cancelled(reason),
+            other => other,
+        }
+    }
+
     /// A stable number for digests.
     pub const fn code(self) -> u64 {
         match self {
@@ -47,6 +64,7 @@ impl Exit {
             Self::CallbackNotReached => 7,
             Self::Refused(reason) => reason.0 | (1 << 63),
             Self::Failed => 9,
+            Self::Cancelled(reason) => reason.0 >> 2 | (1 << 62),
         }
     }
 
@@ -62,6 +80,7 @@ impl Exit {
             Self::CallbackNotReached => "callback_not_reached",
             Self::Refused(_) => "refused",
             Self::Failed => "failed",
+            Self::Cancelled(_) => "cancelled",
         }
     }
 }

@@ -68,7 +68,7 @@ impl Automation {
             Self::None
         } else if by_human {
             Self::HandedOver
-        } else if was_waiting || matches!(record.exit, Exit::Refused(_) | Exit::Failed) {
+        } else if was_waiting || matches!(record.exit, Exit::Refused(_) | Exit::Cancelled(_) | Exit::Failed) {
             Self::Unserved
         } else {
             Self::Contained

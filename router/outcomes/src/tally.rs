@@ -76,7 +76,7 @@ impl Counts {
     fn add(&mut self, passage: &Passage, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;
         self.exits[exit_place(passage.exit)] += 1;
-        let waited = passage.waited_ms()?;
+        let waited = passage.waited_ms().filter(|_| !matches!(passage.exit, Exit::Cancelled(_)))?;
         let mut level = LevelCounts::default();
         level.take(passage.exit, Some(Millis(waited)), Millis(within_ms));
         self.offered += level.offered;

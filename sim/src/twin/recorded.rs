@@ -14,6 +14,7 @@ use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, S
 use tidegate_model::output::{Outcome, Output, Presence, Rescind, SeatNotice};
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::record::ContactRecord;
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{AccountId, ClaimId, ContactId, Level, SeatId, SkillName, TenantId, Timestamp};
 
 /// Sees a replay as it goes.
@@ -114,6 +115,9 @@ impl Witness for Recorder {
         match entry.input {
             Input::Inbound(Inbound { act: InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request }, .. }) => {
                 tenant.request(&request);
+            }
+            Input::Inbound(Inbound { act: InboundAct::Task(Task { action: TaskAction::Create { request, .. }, .. }), .. }) => {
+                tenant.request(&request)
             }
             Input::Seat(SeatInput { seat, act, .. }) => match act {
                 SeatAct::LinkDown => tenant.change(seat, entry.at, |seat| seat.unlinked = true),

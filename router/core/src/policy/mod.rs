@@ -20,6 +20,7 @@ pub use check::{PolicyFault, check};
 pub use nearest::nearest;
 pub use options::Options;
 pub use peak::{PEAK_PLANS_MAX, PEAK_RULES_MAX, PeakAction, PeakOffer, PeakPlan, PeakRule};
+pub use text::route::{Condition, Literal, Route, routes};
 pub use text::{FileFault, FileFaults, parse, parse_whole, parse_with_options, parse_with_peak_plans};
 
 use alloc::vec::Vec;

@@ -13,7 +13,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, EffectResult, InboundAct, Input, SeatAct, TransferTo};
-use tidegate_model::output::{Effect, Item, Life, Output, Rescind, SeatNotice};
+use tidegate_model::output::{Effect, Item, Life, Output, Progress, Rescind, SeatNotice};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Face;
 use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, EffectId, Millis, OfferId, QueueName, SeatId, Timestamp};
@@ -251,6 +251,12 @@ impl Order {
                 }
                 _ => {}
             },
+            Output::Progress { conversation, progress: Progress::FollowUp { account, class, seat }, .. } => {
+                self.asked.insert(
+                    *conversation,
+                    (*account, ContactRequest { class: *class, preferred: *seat, ..ContactRequest::default() }),
+                );
+            }
             // People look after it from now on.
             Output::Poisoned { contact, .. } => {
                 self.contacts.remove(contact);

@@ -87,6 +87,7 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
             chain.word(33 | (*kind as u64) << 8);
             chain.bytes(body);
         }
+        InboundAct::Task(task) => chain.word(34 | u64::from(task.fingerprint) << 8),
         _ => chain.word(5),
     }
     (chain.0 >> 32) as u32

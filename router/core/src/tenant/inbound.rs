@@ -5,6 +5,7 @@
 
 use super::callback::AGAIN_AFTER;
 use super::content::content_of;
+use super::follow_up::Opening;
 use super::state::{Conversation, Customer, Extra, NOWHERE, Owner, Step};
 use super::{Delta, Tenant};
 use crate::dedup::Kept;
@@ -22,6 +23,7 @@ use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::survey::Word;
+use tidegate_model::task::TASKS_SINCE;
 use tidegate_model::{
     AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp,
 };
@@ -43,12 +45,16 @@ pub(super) struct Change {
 
 #[derive(Debug)]
 enum Act {
-    /// `said`: the message or file that began it.
     Begin {
         with: FirstOwner,
         asked: Asked,
-        said: Option<Item>,
     },
+    /// A message or file that begins a contact.
+    Open {
+        opening: Opening,
+        item: Item,
+    },
+    Task(super::task::Change),
     Ask {
         asked: Asked,
     },
@@ -60,7 +66,7 @@ enum Act {
         origin: Origin,
         agent: SeatId,
         retry_minutes: u16,
-        begins: Option<Asked>,
+        begins: Option<Opening>,
     },
     Call(super::call::Change),
     Recording {
@@ -139,7 +145,7 @@ impl Tenant {
                     return Delta::Refuse(Refusal::AlreadyOpen);
                 }
                 let with = if is_direct(plan, request) { FirstOwner::Queue } else { *with };
-                asked(request, with == FirstOwner::Queue).map(|asked| Act::Begin { with, asked, said: None })
+                asked(request, with == FirstOwner::Queue).map(|asked| Act::Begin { with, asked })
             }
             InboundAct::RequestAgent { request } => match owner {
                 Owner::Bot => asked(request, true).map(|asked| Act::Ask { asked }),
@@ -150,7 +156,7 @@ impl Tenant {
                 let file = matches!(inbound.act, InboundAct::File { .. });
                 let item = if file { Item::FileFromCustomer } else { Item::FromCustomer };
                 if owner == Owner::Nobody {
-                    asked(&default(), true).map(|asked| Act::Begin { with: FirstOwner::Queue, asked, said: Some(item) })
+                    self.plan_opening(resident, &default(), asked).map(|opening| Act::Open { opening, item })
                 } else {
                     Ok(Act::Say { item })
                 }
@@ -159,7 +165,9 @@ impl Tenant {
                 let begins = match origin {
                     Origin::Agent if self.seat_slot(request.preferred).is_none() => Err(Refusal::UnknownSeat),
                     Origin::Agent if self.effects.room() == 0 => Err(Refusal::Limit(LimitKind::Effects)),
-                    Origin::Person | Origin::Program if owner == Owner::Nobody => asked(request, true).map(Some),
+                    Origin::Person | Origin::Program if owner == Owner::Nobody => {
+                        self.plan_opening(resident.filter(|_| *origin == Origin::Person), request, asked).map(Some)
+                    }
                     _ => Ok(None),
                 };
                 begins.map(|begins| Act::Mail { origin: *origin, agent: request.preferred, retry_minutes: *retry_minutes, begins })
@@ -169,6 +177,9 @@ impl Tenant {
             }
             InboundAct::Recording { is_voicemail, .. } if self.version >= CALLS_SINCE => {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
+            }
+            InboundAct::Task(task) if self.version >= TASKS_SINCE => {
+                self.plan_task(plan, (account, resident), task, asked).map(Act::Task)
             }
             InboundAct::Address { .. } => Ok(Act::Address),
             InboundAct::Annotate { kind, .. } if self.version >= ANNOTATIONS_SINCE => Ok(Act::Annotate(*kind)),
@@ -296,20 +307,29 @@ impl Tenant {
             c.customer = change.customer;
             c.account = change.account;
             // What the house notes by itself is no word of the customer's: it makes no silence shorter.
-            if c.last_event_at == Timestamp(0) || !matches!(change.act, Act::Explain { .. } | Act::Flag { .. } | Act::Annotate(_)) {
+            let is_note = matches!(
+                change.act,
+                Act::Explain { .. } | Act::Flag { .. } | Act::Annotate(_) | Act::Task(super::task::Change::Update { .. })
+            );
+            if c.last_event_at == Timestamp(0) || !is_note {
                 c.last_event_at = self.at;
             }
         }
         let speaks = matches!(
             change.act,
-            Act::Begin { .. } | Act::Ask { .. } | Act::Say { .. } | Act::Mail { origin: Origin::Person | Origin::Program, .. }
+            Act::Begin { .. }
+                | Act::Open { .. }
+                | Act::Task(super::task::Change::Create { .. })
+                | Act::Ask { .. }
+                | Act::Say { .. }
+                | Act::Mail { origin: Origin::Person | Origin::Program, .. }
         );
         match change.act {
-            Act::Begin { with, asked, said } => {
-                self.begin(slot, with, &asked);
-                if let Some(item) = said {
-                    self.said(slot, item, change.late);
-                }
+            Act::Begin { with, asked } => self.begin(slot, with, &asked),
+            Act::Task(task) => self.commit_task(slot, task),
+            Act::Open { opening, item } => {
+                self.commit_opening(slot, opening);
+                self.said(slot, item, change.late);
             }
             Act::Ask { asked } => match asked.refused {
                 Some(reason) => self.exit(slot, Exit::Refused(reason)),
@@ -322,8 +342,8 @@ impl Tenant {
             }
             Act::Mail { origin, agent, retry_minutes, begins } => {
                 self.mailboxes.set(change.account, retry_minutes);
-                if let Some(asked) = &begins {
-                    self.begin(slot, FirstOwner::Queue, asked);
+                if let Some(opening) = begins {
+                    self.commit_opening(slot, opening);
                 }
                 self.mail_items(slot, origin, agent);
                 self.rearm(slot);
@@ -388,6 +408,11 @@ impl Tenant {
     }
 
     pub(super) fn begin(&mut self, slot: u32, with: FirstOwner, asked: &Asked) {
+        self.open_contact(slot);
+        self.route_new(slot, with, asked);
+    }
+
+    pub(super) fn open_contact(&mut self, slot: u32) {
         let contact = ContactId(self.next_contact);
         self.next_contact += 1;
         self.ledger.offered += 1;
@@ -404,6 +429,9 @@ impl Tenant {
         c.owner = Owner::Bot;
         self.ledger.with_bot += 1;
         self.item(slot, Item::Began { contact });
+    }
+
+    pub(super) fn route_new(&mut self, slot: u32, with: FirstOwner, asked: &Asked) {
         match (asked.refused, with) {
             (Some(reason), _) => self.exit(slot, Exit::Refused(reason)),
             (None, FirstOwner::Bot) => self.rearm(slot),
@@ -413,6 +441,13 @@ impl Tenant {
 
     /// Puts the contact into its queue; `arrived` is its seniority, `excluded` a seat that has just handed it on.
     pub(super) fn enqueue(&mut self, slot: u32, asked: &Asked, arrived: Timestamp, excluded: Option<SeatId>) {
+        self.insert_ticket(slot, asked, arrived, excluded);
+        self.enter_step(slot, 0);
+        self.steps.extend(self.conversations.get(slot).map(|c| Step::FindSeat { conversation: slot, contact: c.contact }));
+    }
+
+    /// The first part of [`Self::enqueue`]; the caller chooses the step and starts the search.
+    pub(super) fn insert_ticket(&mut self, slot: u32, asked: &Asked, arrived: Timestamp, excluded: Option<SeatId>) {
         let lane_set = self.lane_set(asked);
         self.join_lane_set(slot, lane_set);
         let Some(plan) = &self.plan else { return };
@@ -450,8 +485,6 @@ impl Tenant {
         self.peak.enters(name, self.queue_lengths[usize::from(asked.queue)], self.at);
         self.queue_lengths[usize::from(asked.queue)] += 1;
         self.item(slot, Item::Queued { queue: name });
-        self.enter_step(slot, 0);
-        self.steps.push_back(Step::FindSeat { conversation: slot, contact });
     }
 
     /// The market's handle of a preferred seat that is signed in and not excluded.
@@ -523,6 +556,7 @@ impl Tenant {
         self.customer_index.prefetch(u128::from(customer.0));
         self.ledger.exits[crate::ledger::exit_place(exit)] += 1;
         self.emit(Output::Contact(record));
+        self.await_follow_up(slot, served);
         if self.is_order(slot) {
             self.order_left(slot, record.contact, served);
         } else if served {
@@ -730,7 +764,7 @@ impl Tenant {
 }
 
 /// Whether the class of a request goes straight to people.
-fn is_direct(plan: &Plan, request: &ContactRequest) -> bool {
+pub(super) fn is_direct(plan: &Plan, request: &ContactRequest) -> bool {
     let named = if request.class.is_none() { Some(plan.default_class) } else { plan.class(request.class) };
     let class = plan.tagged(&request.tags).1.or(named);
     class.is_some_and(|class| plan.classes[usize::from(class)].direct)

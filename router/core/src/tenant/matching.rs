@@ -11,7 +11,7 @@ use crate::policy::wait;
 use crate::timers::{Timed, Timer};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Choice, LaneId, LaneSpec, SeatSlot, TicketSlot};
-use tidegate_model::output::{Effect, Output, SeatNotice};
+use tidegate_model::output::{Effect, Output, Progress, SeatNotice};
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{ContactId, EffectId, OfferId, SeatId, Timestamp};
 
@@ -359,6 +359,9 @@ impl Tenant {
             wait::oldest_wait(&self.market, lent.flat_map(|set| &set.lanes), self.at) < lender.waits_under
         };
         let step = wait::step_from(steps, lanes, &self.market, from, spares);
+        if step > c.step {
+            self.report(slot, Progress::Escalated { queue: c.queue_name, step, name: steps[usize::from(step)].name });
+        }
         self.dirty_conversations.mark(slot);
         let at = self.at;
         if let Some(c) = self.conversations.get_mut(slot) {

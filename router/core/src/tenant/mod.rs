@@ -21,6 +21,7 @@ mod content;
 mod digest;
 mod eviction;
 mod explain;
+mod follow_up;
 mod guests;
 mod identity;
 mod inbound;
@@ -38,6 +39,7 @@ mod seat;
 mod shift;
 mod snapshot;
 mod state;
+mod task;
 mod timing;
 mod views;
 

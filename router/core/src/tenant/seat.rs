@@ -14,7 +14,9 @@ use crate::timers::Timed;
 use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
 use tidegate_model::mail::{MAIL_SINCE, Origin};
-use tidegate_model::output::{Chain, HandOver, Item, LimitKind, Outcome, Output, Presence, Refusal, Rescind, Role, SeatNotice};
+use tidegate_model::output::{
+    Chain, HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, Rescind, Role, SeatNotice,
+};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
 
@@ -40,10 +42,10 @@ enum Act {
     Present(Presence),
     Linked(bool),
     Accept { engagement: u32 },
-    Decline { engagement: u32 },
+    Decline { engagement: u32, progress: Progress },
     Send { engagement: u32, content: Content },
     End { engagement: u32 },
-    WrapUp { engagement: u32 },
+    WrapUp { engagement: u32, progress: Progress },
     Transfer { engagement: u32, asked: Asked, why: Option<HandOver> },
     TimeOut { engagement: u32 },
     LeavesAt(Timestamp),
@@ -105,8 +107,9 @@ impl Tenant {
                 self.probe_engagement(engagement);
                 Act::Accept { engagement }
             }
-            SeatAct::Decline { offer, .. } => {
-                Act::Decline { engagement: self.engagement_of(slot, offer, Stage::Offered).ok_or(Refusal::OfferGone)? }
+            SeatAct::Decline { offer, reason } => {
+                let engagement = self.engagement_of(slot, offer, Stage::Offered).ok_or(Refusal::OfferGone)?;
+                Act::Decline { engagement, progress: Progress::Declined { seat: seat.id, offer, reason } }
             }
             SeatAct::Send { claim, .. } | SeatAct::SendFile { claim, .. } | SeatAct::SendMail { claim, .. } => {
                 let content = match act {
@@ -137,9 +140,9 @@ impl Tenant {
                 }
                 Act::Whisper { engagement }
             }
-            SeatAct::WrapUp { claim, .. } => {
+            SeatAct::WrapUp { claim, code } => {
                 let engagement = self.engagement_of(slot, claim.offer(), Stage::WrapUp).ok_or(Refusal::ClaimGone)?;
-                Act::WrapUp { engagement }
+                Act::WrapUp { engagement, progress: Progress::Disposition { seat: seat.id, claim, code } }
             }
             SeatAct::Transfer { claim, to } => {
                 let engagement = self.own(slot, claim)?;
@@ -234,10 +237,16 @@ impl Tenant {
                 self.settle_open(slot);
             }
             Act::Accept { engagement } => contact = self.accept(engagement),
-            Act::Decline { engagement } => self.return_offer(engagement, Rescind::Declined),
+            Act::Decline { engagement, progress } => {
+                self.report_engagement(engagement, progress);
+                self.return_offer(engagement, Rescind::Declined);
+            }
             Act::Send { engagement, content } => (contact, n) = self.send(engagement, content),
             Act::End { engagement } => contact = self.end(engagement, Exit::Served),
-            Act::WrapUp { engagement } => self.release(engagement),
+            Act::WrapUp { engagement, progress } => {
+                self.report_engagement(engagement, progress);
+                self.release(engagement);
+            }
             Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
             Act::TimeOut { engagement } => contact = self.end(engagement, Exit::TimedOut),
             Act::LeavesAt(at) => self.leaves_at(slot, at),

@@ -205,13 +205,18 @@ pub enum Item {
         /// What.
         kind: crate::annotation::Annotation,
     },
+    /// The open contact's reference and attributes from here on: never shown to the customer.
+    TaskData {
+        /// A short hash of the reference; 0 for none.
+        reference: u32,
+    },
 }
 
 impl Item {
     /// Whether its entry holds a body: text, or what is said of a file.
     pub const fn has_body(self) -> bool {
         matches!(self, Self::FromCustomer | Self::FromSeat { .. } | Self::Whispered { .. } | Self::Explained { .. } | Self::Address)
-            || matches!(self, Self::Call { .. } | Self::Annotated { .. })
+            || matches!(self, Self::Call { .. } | Self::Annotated { .. } | Self::TaskData { .. })
             || self.is_file()
     }
 
@@ -304,6 +309,7 @@ impl Item {
             Self::Recording { is_voicemail } => chain.word(39 + u64::from(is_voicemail)),
             Self::PeakOffer { callback, message } => chain.word(41 | u64::from(callback) << 8 | u64::from(message) << 9),
             Self::Annotated { kind } => chain.word(42 | (kind as u64) << 8),
+            Self::TaskData { reference } => chain.word(43 | u64::from(reference) << 8),
             Self::Sent { n } => {
                 chain.word(37);
                 chain.word(u64::from(n));

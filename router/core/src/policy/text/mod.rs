@@ -31,6 +31,7 @@ mod faults;
 mod hours;
 mod peak;
 mod queue;
+pub(super) mod route;
 pub(crate) mod who;
 
 pub(super) use faults::{Declared, Faults};
@@ -90,6 +91,8 @@ struct RawPolicy {
     queue: Vec<RawQueue>,
     #[serde(default)]
     tag: Vec<RawTag>,
+    #[serde(default)]
+    route: Vec<route::RawRoute>,
     #[serde(default)]
     refuse: Vec<RawRefusal>,
     #[serde(default)]
@@ -186,6 +189,7 @@ fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>, 
             return Err(FileFaults(faults.found));
         }
     };
+    route::build(&raw, &mut faults);
     let mut raw = raw;
     let queue_names: Vec<String> = raw.queue.iter().map(|queue| queue.name.get_ref().clone()).collect();
     let desk = desk::build(core::mem::take(&mut raw.desk), &queue_names, &mut faults);

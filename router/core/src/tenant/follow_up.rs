@@ -1,0 +1,60 @@
+//! A message just after the end of a served contact, such as "thanks", returns to that contact's queue, class and agent. From version 8 on.
+//!
+//! While a conversation has no contact, its `reserved_until` holds the end of that period.
+
+use super::Tenant;
+use super::inbound::Asked;
+use super::state::Conversation;
+use tidegate_model::input::{ContactRequest, FirstOwner};
+use tidegate_model::output::{Progress, Refusal};
+use tidegate_model::task::TASKS_SINCE;
+use tidegate_model::{Millis, Timestamp};
+
+const FOLLOW_UP_WITHIN: Millis = Millis(120_000);
+
+/// A contact that a message starts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Opening {
+    asked: Asked,
+    is_follow_up: bool,
+}
+
+impl Tenant {
+    /// Call when a contact has ended.
+    pub(super) fn await_follow_up(&mut self, slot: u32, was_served: bool) {
+        if let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= TASKS_SINCE) {
+            c.reserved_until = if was_served { self.at + FOLLOW_UP_WITHIN } else { Timestamp::NEVER };
+        }
+    }
+
+    /// Routes by `usual` unless the message is a follow-up, and also if the earlier queue is now gone, closed or full.
+    pub(super) fn plan_opening(
+        &self,
+        resident: Option<&Conversation>,
+        usual: &ContactRequest,
+        resolve: impl Fn(&ContactRequest, bool) -> Result<Asked, Refusal>,
+    ) -> Result<Opening, Refusal> {
+        let recent =
+            resident.filter(|c| self.version >= TASKS_SINCE && c.reserved_until != Timestamp::NEVER && self.at < c.reserved_until);
+        let same = recent.map(|c| ContactRequest {
+            queue: c.queue_name,
+            class: c.class_name,
+            preferred: c.seat,
+            tags: usual.tags,
+            ..Default::default()
+        });
+        match same.and_then(|same| resolve(&same, true).ok()).filter(|asked| asked.refused.is_none()) {
+            Some(asked) => Ok(Opening { asked, is_follow_up: true }),
+            None => resolve(usual, true).map(|asked| Opening { asked, is_follow_up: false }),
+        }
+    }
+
+    pub(super) fn commit_opening(&mut self, slot: u32, Opening { asked, is_follow_up }: Opening) {
+        self.open_contact(slot);
+        if let (true, Some(plan), Some(c)) = (is_follow_up, &self.plan, self.conversations.get(slot)) {
+            let class = plan.classes[usize::from(asked.class)].name;
+            self.report(slot, Progress::FollowUp { account: c.account, class, seat: asked.preferred });
+        }
+        self.route_new(slot, FirstOwner::Queue, &asked);
+    }
+}

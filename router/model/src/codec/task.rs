@@ -1,0 +1,67 @@
+//! The encoding of a [`Task`]: fingerprint, reference, the action's number and fields, then the body.
+
+use super::{CodecError, Reader, Writer};
+use crate::input::{ContactRequest, FirstOwner};
+use crate::task::{PreferredAgents, Task, TaskAction};
+use crate::{ContactId, ReasonName};
+
+const CREATE: u8 = 0;
+const CREATE_WITH_BOT: u8 = 1;
+const CANCEL: u8 = 2;
+/// Its three low bits say whether the queue, the class and the skills change.
+const UPDATE: u8 = 8;
+
+impl Writer<'_> {
+    pub(super) fn task(&mut self, task: &Task<'_>) {
+        self.u32(task.fingerprint);
+        self.u32(task.reference);
+        match task.action {
+            TaskAction::Create { with, request, preferred } => {
+                self.out.push(if with == FirstOwner::Bot { CREATE_WITH_BOT } else { CREATE });
+                self.request(&request);
+                self.out.push(preferred.0.len() as u8);
+                self.out.extend_from_slice(preferred.0);
+            }
+            TaskAction::Update { contact, queue, class, skills } => {
+                self.out
+                    .push(UPDATE | u8::from(queue.is_some()) | u8::from(class.is_some()) << 1 | u8::from(skills.is_some()) << 2);
+                self.u64(contact.0);
+                let (queue, class, skills) = (queue.unwrap_or_default(), class.unwrap_or_default(), skills.unwrap_or_default());
+                self.request(&ContactRequest { queue, class, skills, ..ContactRequest::default() });
+            }
+            TaskAction::Cancel { contact, reason } => {
+                self.out.push(CANCEL);
+                self.u64(contact.0);
+                self.u64(reason.0);
+            }
+        }
+        self.out.extend_from_slice(task.body);
+    }
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn task(&mut self) -> Result<Task<'a>, CodecError> {
+        let (fingerprint, reference, offset) = (self.u32()?, self.u32()?, self.at);
+        let action = match self.u8()? {
+            number @ (CREATE | CREATE_WITH_BOT) => {
+                let with = if number == CREATE { FirstOwner::Queue } else { FirstOwner::Bot };
+                let (request, length, offset) = (self.request()?, usize::from(self.u8()?), self.at);
+                self.at += length;
+                let packed = self.bytes.get(offset..self.at).ok_or(CodecError::Short { needed: self.at })?;
+                TaskAction::Create { with, request, preferred: PreferredAgents::read(packed).ok_or(CodecError::Field { offset })? }
+            }
+            CANCEL => TaskAction::Cancel { contact: ContactId(self.u64()?), reason: ReasonName(self.u64()?) },
+            number if number & !7 == UPDATE => {
+                let (contact, request) = (ContactId(self.u64()?), self.request()?);
+                TaskAction::Update {
+                    contact,
+                    queue: (number & 1 != 0).then_some(request.queue),
+                    class: (number & 2 != 0).then_some(request.class),
+                    skills: (number & 4 != 0).then_some(request.skills),
+                }
+            }
+            _ => return Err(CodecError::Field { offset }),
+        };
+        Ok(Task { action, fingerprint, reference, body: self.rest() })
+    }
+}

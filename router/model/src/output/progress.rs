@@ -1,0 +1,74 @@
+//! What happens to a contact that neither its transcript nor a seat's notices say. From version 8 of the deciding code.
+
+use super::Words;
+use crate::task::Skills;
+use crate::{AccountId, ClaimId, ClassName, OfferId, QueueName, ReasonName, SeatId};
+
+/// See [`Output::Progress`](super::Output::Progress).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Progress {
+    /// It has moved on to a later step of its queue.
+    Escalated {
+        /// The queue.
+        queue: QueueName,
+        /// The step, from 0.
+        step: u8,
+        /// The symbol of the step's name.
+        name: u64,
+    },
+    /// Its routing or its data was changed. The fields are its routing from now on.
+    Updated {
+        /// Its account.
+        account: AccountId,
+        /// Its queue; none with a bot.
+        queue: QueueName,
+        /// Its class; none with a bot.
+        class: ClassName,
+        /// Its own skills.
+        skills: Skills,
+    },
+    /// It follows a contact that has just ended, and takes over its routing. This comes before the contact is queued.
+    FollowUp {
+        /// Its account.
+        account: AccountId,
+        /// Its class.
+        class: ClassName,
+        /// The agent who had the earlier contact.
+        seat: SeatId,
+    },
+    /// An agent declined it.
+    Declined {
+        /// Who.
+        seat: SeatId,
+        /// The offer.
+        offer: OfferId,
+        /// Why.
+        reason: ReasonName,
+    },
+    /// An agent ended its wrap-up with a code.
+    Disposition {
+        /// Who.
+        seat: SeatId,
+        /// The claim.
+        claim: ClaimId,
+        /// The code.
+        code: ReasonName,
+    },
+}
+
+impl Progress {
+    pub(super) fn fold<W: Words>(&self, chain: &mut W) {
+        let words = match *self {
+            Self::Escalated { queue, step, name } => [1, queue.0, step.into(), name],
+            Self::Updated { account, queue, class, .. } => [2, account.0.into(), queue.0, class.0],
+            Self::FollowUp { account, class, seat } => [3, account.0.into(), class.0, seat.0],
+            Self::Declined { seat, offer, reason } => [4, seat.0, offer.0, reason.0],
+            Self::Disposition { seat, claim, code } => [5, seat.0, claim.0, code.0],
+        };
+        words.into_iter().for_each(|word| chain.word(word));
+        if let Self::Updated { skills, .. } = self {
+            skills.iter().flat_map(|(skill, level)| [skill.0, level.0.into()]).for_each(|word| chain.word(word));
+        }
+    }
+}
