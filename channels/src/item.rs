@@ -73,6 +73,8 @@ struct Frame<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     profile: Option<Profile>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    task: Option<serde_json::Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
@@ -114,6 +116,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         by: None,
         late_ms: None,
         profile: None,
+        task: None,
         tags: None,
         text: None,
         file: None,
@@ -199,6 +202,9 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         }
         Item::Annotated { kind: Annotation::Tags } if conversation.is_some() => {
             (frame.kind, frame.tags) = ("tags", text().map(|text| annotation::tags(&text)));
+        }
+        Item::TaskData { .. } if conversation.is_some() => {
+            (frame.kind, frame.task) = ("task", text().and_then(|text| serde_json::from_str(&text).ok()));
         }
         Item::Sent { n } if conversation.is_some() => (frame.kind, frame.of) = ("sent", Some(n)),
         Item::InDoubt { n } if conversation.is_some() => (frame.kind, frame.of) = ("in_doubt", Some(n)),

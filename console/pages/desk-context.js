@@ -18,6 +18,7 @@ const KEPT = "tidegate.desk.context";
  * @property {boolean} [ai]
  * @property {string} [text]
  * @property {Profile} [profile]
+ * @property {{ reference: string | null, attributes: Record<string, unknown> }} [task]
  * @property {string[]} [tags]
  * @typedef {object} Extras
  * @property {Item[]} items

@@ -24,13 +24,22 @@ export function profileOf(chat) {
   return { name, email: profile?.email ?? "", attributes: profile?.attributes ?? {} };
 }
 
+/** @param {string[]} row */
+const row = ([key, value]) => html`<dt><bdi>${visibleName(key)}</bdi></dt><dd><bdi>${richText(value)}</bdi></dd>`;
+
+/** @param {{ chat: Chat }} props The reference and attributes that a platform gave the current contact. */
+export function Task({ chat }) {
+  const task = chat.items.findLast((item) => item.kind === "task" || item.kind === "began")?.task;
+  const rows = Object.entries(task?.attributes ?? {}).map(([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)]);
+  if (task?.reference) rows.unshift([t("task-reference"), task.reference]);
+  return rows.length > 0 && html`<section id="task"><h2>${t("task")}</h2><dl>${rows.map(row)}</dl></section>`;
+}
+
 /** @param {{ chat: Chat }} props */
 export function Profile({ chat }) {
   const { name, email, attributes } = profileOf(chat);
   const all = [[t("context-customer"), name], [t("context-email"), email], ...Object.entries(attributes)];
   const rows = all.filter(([, value]) => value);
-  /** @param {string[]} row */
-  const row = ([key, value]) => html`<dt><bdi>${visibleName(key)}</bdi></dt><dd><bdi>${richText(value)}</bdi></dd>`;
   return rows.length > 0 && html`<section id="profile"><h2>${t("customer")}</h2><dl>${rows.map(row)}</dl>
     <small class="unverified">${t("unverified")}</small></section>`;
 }

@@ -7,7 +7,7 @@ import { html } from "./htm-preact.js";
 import { KEYS, act, choices, close, current, isNumbered, label, mails, nameOf, open, outdated, queueName, seat, serves, signIn, submit, ui, undecided, update, wrote, toast } from "./desk.js";
 import { CallBar, CallItem, DialButton, DialForm, MicrophoneBanner } from "./desk-call.js";
 import { Envelope, NewMail, NewMailButton, Unsent } from "./desk-compose.js";
-import { Connected, Handover, Profile, Tags } from "./desk-customer.js";
+import { Connected, Handover, Profile, Tags, Task } from "./desk-customer.js";
 import { advises, draft, leftovers } from "./desk-drafts.js";
 import { FileItem } from "./desk-files.js";
 import { History, searchHistory } from "./desk-history.js";
@@ -233,7 +233,7 @@ export function Item({ item, customer = t("customer") }) {
         ? html`<${FileItem} file=${item.file} />`
         : html`<p><bdi>${richText(note ?? spoken(item))}</bdi></p>`}</li>`;
   }
-  if (item.kind === "other" || item.kind === "profile" || (item.kind === "tags" && !item.tags)) return null;
+  if (["other", "profile", "task"].includes(item.kind) || (item.kind === "tags" && !item.tags)) return null;
   if (["assigned", "joined", "gone", "tags"].includes(item.kind)) {
     const words = item.tags
       ? t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("kept-none") })
@@ -297,6 +297,7 @@ function Context({ chat }) {
   return html`<aside class="context">
     <button class="quiet" id="details-close" onClick=${close}>${t("back")}</button>
     <${Profile} chat=${chat} />
+    <${Task} chat=${chat} />
     <${Tags} chat=${chat} />
     <h2>${t("context")}</h2>
     <dl>${rows.filter(([, value]) => value !== undefined && value !== "" && value !== null).map(([id, value]) => html`<dt>${t(id)}</dt><dd><bdi>${value ?? unknown}</bdi></dd>`)}</dl>

@@ -125,6 +125,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             InboundAct::Call(_) => "call",
             InboundAct::Annotate { .. } => "annotate",
             InboundAct::Recording { .. } => "recording",
+            InboundAct::Task(_) => "task",
             InboundAct::Leave => "leave",
             _ => "inbound",
         },

@@ -366,6 +366,7 @@ outcome-customer_left = Customer left
 outcome-timed_out = Timed out
 outcome-callback_declined = Callback declined
 outcome-callback_not_reached = Callback not reached
+outcome-cancelled = Cancelled
 outcome-refused = Refused
 outcome-failed = Failed
 wait = Wait

@@ -322,6 +322,8 @@ failure-already-open = A call is in progress already.
 
 context-email = E-mail
 unverified = Given by the visitor. Not verified.
+task = Task
+task-reference = Reference
 customer-online = Online
 customer-offline = Not connected
 details = Details

@@ -366,6 +366,7 @@ outcome-customer_left = 客户离开
 outcome-timed_out = 超时结束
 outcome-callback_declined = 客户拒绝回访
 outcome-callback_not_reached = 回访未接通
+outcome-cancelled = 已取消
 outcome-refused = 被拒绝
 outcome-failed = 失败
 wait = 等待时长

@@ -322,6 +322,8 @@ failure-already-open = 已有通话正在进行。
 
 context-email = 邮箱
 unverified = 由访客提供，未经验证。
+task = 任务
+task-reference = 业务编号
 customer-online = 在线
 customer-offline = 已离线
 details = 详情

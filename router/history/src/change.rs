@@ -110,6 +110,9 @@ fn accepted(input: Input<'_>) -> Option<What> {
             Some(What::Agent { seat, is_ai: profile.skills.iter().any(|skill| skill.skill == AI_SKILL), name: profile.name })
         }
         Input::Admin(Admin::Account { account, profile }) => Some(What::Account(account, payload::read_account(profile)?.name)),
+        Input::Admin(Admin::Names { names }) => {
+            Some(What::Symbols(names.split(|byte| *byte == 0xff).map(|name| String::from_utf8_lossy(name).into()).collect()))
+        }
         Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(&payload::read_policy_with_peak_plans(plan)?.0)),
         _ => None,
     }

@@ -69,6 +69,24 @@ impl Shared {
         item
     }
 
+    /// The newest reference and attributes of each contact, decrypted.
+    pub fn task_data_of(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+    ) -> Result<Vec<Option<TranscriptItem>>, Error> {
+        let sql = "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 ORDER BY conversation, at_ms, n";
+        let mut found = vec![None; contacts.len()];
+        let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
+        db.each(sql, &sets, &mut |place, row| {
+            if let Some(item) = item_of(row).filter(|item| matches!(item.item, Item::TaskData { .. })) {
+                found[place] = Some(item);
+            }
+        })?;
+        Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
+    }
+
     /// The decrypted items of each contact.
     pub fn items_of(
         &self,

@@ -71,6 +71,8 @@ pub struct Metrics {
     pub judged: Judged,
     /// Contacts that have not ended.
     pub open: u64,
+    /// Contacts that the platform cancelled.
+    pub cancelled: u64,
     /// Tickets.
     pub tickets: u64,
     /// Offers to an agent: made, accepted, declined and missed.
@@ -208,6 +210,7 @@ impl Builder<'_> {
         let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
         self.add(began, subject, |metrics| {
             metrics.counts.record(&passage, within);
+            metrics.cancelled += u64::from(matches!(exit, tidegate_model::record::Exit::Cancelled(_)));
             metrics.judged.record(&known, automation);
             metrics.judged.surveys.score(answers.into_iter().flatten());
             metrics.handled += u64::from(talk + wrap_up > 0);

@@ -13,7 +13,7 @@ use tidegate_outcomes::Automation;
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 
 /// Every way in which a contact can end; a refusal stands for all of them.
-pub const OUTCOMES: [Exit; 9] = [
+pub const OUTCOMES: [Exit; 10] = [
     Exit::Served,
     Exit::AbandonedWaiting,
     Exit::AbandonedWithBot,
@@ -23,6 +23,7 @@ pub const OUTCOMES: [Exit; 9] = [
     Exit::CallbackNotReached,
     Exit::Refused(ReasonName::NONE),
     Exit::Failed,
+    Exit::Cancelled(ReasonName::NONE),
 ];
 
 const AUTOMATIONS: [(Automation, &str); 3] =
@@ -30,11 +31,11 @@ const AUTOMATIONS: [(Automation, &str); 3] =
 
 pub(crate) fn exit_of(outcome: &str, reason: u64) -> Option<Exit> {
     let exit = OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
-    Some(if let Exit::Refused(_) = exit { Exit::Refused(ReasonName(reason)) } else { exit })
+    Some(exit.with_reason(ReasonName(reason)))
 }
 
 pub(crate) fn reason_of(exit: Option<Exit>) -> u64 {
-    if let Some(Exit::Refused(reason)) = exit { reason.0 } else { 0 }
+    exit.map_or(0, |exit| exit.reason().0)
 }
 
 pub(crate) fn automation_of(text: &str) -> Automation {

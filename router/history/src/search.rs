@@ -7,6 +7,7 @@ use crate::rows::{CONTACT, Contact, SEGMENT, Segment, conversation_text, custome
 use crate::sql::{Db, Dialect, Value, params};
 use crate::words::{self, Term};
 use crate::{Error, History, Shared};
+use serde_json::Value as Json;
 use std::ops::Range;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -32,6 +33,8 @@ pub struct Search {
     pub customer: Option<CustomerId>,
     /// Its conversation.
     pub conversation: Option<ConversationId>,
+    /// It has ended, and has this reference.
+    pub reference: Option<String>,
     /// An agent who accepted it.
     pub agent: Option<SeatId>,
     /// Its last queue.
@@ -58,6 +61,8 @@ pub struct Found {
     pub segments: Vec<Segment>,
     /// The number of the message that matches best, and its text around the match.
     pub snippet: Option<(u32, String)>,
+    /// The item with its newest reference and attributes.
+    pub data: Option<TranscriptItem>,
     /// Its transcript, if that was asked for.
     pub items: Vec<TranscriptItem>,
 }
@@ -76,9 +81,30 @@ fn text_of(item: &TranscriptItem) -> Option<String> {
             let text = String::from_utf8_lossy(&item.body);
             Some(text.lines().filter_map(|line| line.rsplit('\t').next()).collect::<Vec<_>>().join(" "))
         }
+        Item::TaskData { .. } => serde_json::from_slice(&item.body).ok().as_ref().map(values_of),
         _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
         _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
     }
+}
+
+fn values_of(json: &Json) -> String {
+    match json {
+        Json::String(text) => format!("{text} "),
+        Json::Number(number) => format!("{number} "),
+        Json::Array(values) => values.iter().map(values_of).collect(),
+        Json::Object(members) => members.values().map(values_of).collect(),
+        Json::Null | Json::Bool(_) => String::new(),
+    }
+}
+
+fn reference_of(item: &TranscriptItem) -> Option<String> {
+    let Item::TaskData { .. } = item.item else { return None };
+    serde_json::from_slice::<Json>(&item.body).ok()?["reference"].as_str().map(str::to_owned)
+}
+
+/// A whole reference as one term, which no word can equal.
+fn reference_term(reference: &str) -> Term {
+    Term::Word(format!("={reference}"))
 }
 
 /// The numbers of the contacts that began within a range of time.
@@ -134,7 +160,8 @@ impl Shared {
     pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[(ContactId, ConversationId)]) -> Result<(), Error> {
         let (key, mut documents, mut empty) = (self.search_key(tenant), Vec::new(), Vec::new());
         for ((contact, _), items) in contacts.iter().zip(self.items_of(db, tenant, contacts, true)?) {
-            let terms: Vec<_> = items.iter().filter_map(text_of).flat_map(|text| words::terms(&text)).collect();
+            let mut terms: Vec<_> = items.iter().filter_map(text_of).flat_map(|text| words::terms(&text)).collect();
+            terms.extend(items.iter().filter_map(reference_of).map(|reference| (0, reference_term(&reference))));
             match words::hashed(&key, terms.iter().map(|(_, term)| term), true) {
                 tokens if tokens.is_empty() => empty.push(params![row_id(tenant, contact.0)]),
                 tokens => documents.push(params![row_id(tenant, contact.0), tokens]),
@@ -198,18 +225,20 @@ impl History {
         if search.text.is_some() && terms.is_empty() {
             return Err(Error::Invalid { field: "q", what: "expected at least one word".into() });
         }
+        let indexed: Vec<Term> = terms.iter().cloned().chain(search.reference.as_deref().map(reference_term)).collect();
         self.read(|db| {
             let mut ids = ids_within(db, tenant, search.from, search.to)?;
             ids = search.ids.as_ref().map_or(ids.clone(), |only| ids.start.max(only.start).min(ids.end)..ids.end.min(only.end));
             let (mut found, mut checked, mut is_last) = (Vec::new(), 0, false);
             while !is_last && found.len() < search.max && checked < CHECKED_MAX {
-                let candidates = self.shared.candidates(db, tenant, search, &terms, &ids)?;
+                let candidates = self.shared.candidates(db, tenant, search, &indexed, &ids)?;
                 (is_last, checked) = (candidates.len() < search.max, checked + candidates.len());
                 let places: Vec<_> = candidates.iter().map(|contact| (contact.id, contact.conversation)).collect();
                 let needs_items = search.with_items || !terms.is_empty();
                 let mut items =
                     self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, !search.with_items)?.into_iter();
-                for contact in candidates {
+                let data = self.shared.task_data_of(db, tenant, &places)?;
+                for (contact, data) in candidates.into_iter().zip(data) {
                     if found.len() == search.max {
                         is_last = false;
                         break;
@@ -219,11 +248,13 @@ impl History {
                     let texts = items.iter().filter(|_| !terms.is_empty()).filter_map(|item| Some((item.n, text_of(item)?)));
                     let (numbers, texts): (Vec<u32>, Vec<String>) = texts.unzip();
                     let snippet = words::best_match(&texts, &terms).map(|(place, text)| (numbers[place], text));
-                    if terms.is_empty() || snippet.is_some() {
+                    let has_reference = search.reference.is_none() || search.reference == data.as_ref().and_then(reference_of);
+                    if has_reference && (terms.is_empty() || snippet.is_some()) {
                         found.push(Found {
                             contact,
                             segments: Vec::new(),
                             snippet,
+                            data,
                             items: if search.with_items { items } else { Vec::new() },
                         });
                     }

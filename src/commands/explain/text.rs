@@ -230,6 +230,7 @@ fn exit_words(exit: Exit, lang: Lang) -> &'static str {
         Exit::AbandonedWithBot => lang.say("abandoned with the bot", "机器人接待时放弃"),
         Exit::CustomerLeft => lang.say("left during service", "服务中离开"),
         Exit::TimedOut => lang.say("timed out", "超时"),
+        Exit::Cancelled(_) => lang.say("cancelled", "已取消"),
         Exit::Refused(_) => lang.say("refused by a rule or a limit", "被规则或上限拒绝"),
         exit => exit.slug(),
     }

@@ -151,7 +151,7 @@ pub fn symbol_of(name: Option<&str>) -> u64 {
 
 fn exit_of(outcome: &str, reason: Option<&str>) -> Option<Exit> {
     let exit = OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
-    Some(if let Exit::Refused(_) = exit { Exit::Refused(ReasonName(symbol_of(reason))) } else { exit })
+    Some(exit.with_reason(ReasonName(symbol_of(reason))))
 }
 
 fn number(text: Option<&str>) -> Option<u64> {

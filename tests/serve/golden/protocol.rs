@@ -20,6 +20,7 @@ use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{About, Gravity, HandOver, Role};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::survey::{Question, Word};
+use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::wire::ServiceId;
 use tidegate_model::*;
 use tidegate_replica::formats;
@@ -170,6 +171,13 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     actions.extend(CallEvent::ALL.iter().map(|event| A::Call(Call::new(*event, tidegate_model::NodeId(52), SeatId(53), BODY))));
     actions.extend([false, true].map(|is_voicemail| A::Recording { file: FILE, is_voicemail }));
     actions.extend(tidegate_model::annotation::Annotation::ALL.iter().map(|&kind| A::Annotate { kind, body: BODY }));
+    let (contact, preferred) = (ContactId(54), PreferredAgents::read(&[55, 0, 0, 0, 0, 0, 0, 0, 56]).expect("one agent"));
+    let tasks = [
+        TaskAction::Create { with: FirstOwner::Queue, request, preferred },
+        TaskAction::Update { contact, queue: Some(request.queue), class: None, skills: Some(request.skills) },
+        TaskAction::Cancel { contact, reason: ReasonName(57) },
+    ];
+    actions.extend(tasks.map(|action| A::Task(Task::new(action, 58).with_data(59, BODY))));
     actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));

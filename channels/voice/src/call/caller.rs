@@ -338,7 +338,9 @@ impl Call {
 
     pub(super) async fn on_contact_ended(&mut self, exit: Exit) -> Step {
         match (&self.stage, exit) {
-            (Stage::Queue | Stage::Menu(..), Exit::Refused(_) | Exit::TimedOut | Exit::Failed) if !self.audio.is_bridged => {
+            (Stage::Queue | Stage::Menu(..), Exit::Refused(_) | Exit::Cancelled(_) | Exit::TimedOut | Exit::Failed)
+                if !self.audio.is_bridged =>
+            {
                 self.hush().await;
                 self.turn_away("busy", Cause::Busy).await
             }

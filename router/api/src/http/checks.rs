@@ -17,6 +17,11 @@ use tidegate_store::auth::{AdminGrant, Permission};
 pub const QUERY_BYTES_MAX: usize = 1_024;
 
 impl Api {
+    /// Whether a request may see contacts' attributes, which can hold personal data as transcripts do.
+    pub(super) fn shows_attributes(&self, headers: &HeaderMap) -> bool {
+        self.grant(headers, Permission::ReadTranscripts).is_ok()
+    }
+
     /// The grant of a request's token, when it permits `need` everywhere.
     pub(super) fn allow(&self, headers: &HeaderMap, need: Permission) -> Result<AdminGrant, Problem> {
         let grant = self.grant(headers, need)?;

@@ -10,8 +10,9 @@ use super::Api;
 use super::checks;
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
-use super::names::{self, Names, Warning};
+use super::names::{Names, Warning};
 use super::request::{Asked, Ready, Sent};
+use super::tasks::{self, Shown};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -20,14 +21,15 @@ use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::{ContactView, ConversationView, OwnerRole};
 use tidegate_http::Problem;
-use tidegate_model::ids::{AccountId, ContactId, ConversationId, SeatId, TenantId};
-use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
-use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
-use tidegate_model::name::{ClassName, Level, QueueName, TagName};
-use tidegate_model::output::{Item, Outcome};
+use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
+use tidegate_model::input::InboundAct;
+use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::name::QueueName;
+use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, TranscriptItem};
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::time::Millis;
+use tidegate_node::node::TaskData;
 use utoipa::ToSchema;
 
 /// Largest body of an act, in bytes: a text of the largest size, every byte of it escaped.
@@ -96,6 +98,18 @@ pub(super) struct Contact {
     offer: Option<String>,
     /// Offers made so far.
     offers: u16,
+    /// The customer when known: 16 hexadecimal digits.
+    customer: Option<String>,
+    /// Your own reference for the contact.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// Your own data. Shown to the contact's agent, and to tokens that may read transcripts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<serde_json::Map<String, serde_json::Value>>,
+    /// Why both are absent: `removed` by erasure or retention, or `unavailable` just now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attributes_missing: Option<&'static str>,
 }
 
 /// An active conversation.
@@ -135,14 +149,14 @@ pub(super) struct ContactPage {
 #[derive(Serialize, ToSchema)]
 pub(super) struct Begun {
     /// 32 hexadecimal digits.
-    conversation: String,
+    pub conversation: String,
     /// The contact id, as a decimal string.
-    contact: Option<String>,
+    pub contact: Option<String>,
     /// Number of the newest transcript item at that time.
-    n: u32,
+    pub n: u32,
     /// Likely mistakes in the request, such as a skill that the policy does not declare. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }
 
 /// An accepted command.
@@ -161,8 +175,13 @@ pub(super) fn id_text(id: ConversationId) -> String {
     format!("{:032x}", id.0)
 }
 
-fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names) -> Contact {
+fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names, data: Shown) -> Contact {
+    let (reference, attributes, attributes_missing) = data;
     Contact {
+        reference,
+        attributes,
+        attributes_missing,
+        customer: customer_text(view),
         contact: contact.contact.0.to_string(),
         conversation: id_text(view.conversation),
         account: view.account.0,
@@ -191,15 +210,42 @@ fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names) ->
     }
 }
 
-fn row(view: &ConversationView, names: &Names) -> Conversation {
-    Conversation {
+fn customer_text(view: &ConversationView) -> Option<String> {
+    (!view.customer.is_none()).then(|| format!("{:016x}", view.customer.0))
+}
+
+/// The rows of these conversations; with `reference`, only of those whose contact has it.
+async fn rows(
+    asked: &Asked,
+    tenant: TenantId,
+    views: Vec<ConversationView>,
+    reference: Option<&str>,
+) -> Result<Vec<Conversation>, Problem> {
+    let (api, with_attributes, mut kept) = (&asked.api, asked.api.shows_attributes(&asked.headers), Vec::new());
+    for view in views {
+        let data = match view.contact {
+            Some(open) => api.node(tenant).task_data(tenant, view.conversation, open.contact, reference).await,
+            None => TaskData::None,
+        };
+        match data {
+            TaskData::Unavailable if reference.is_some() => return Err(tasks::busy()),
+            TaskData::None | TaskData::Removed if reference.is_some() => {}
+            data => kept.push((view, tasks::shown(data, with_attributes))),
+        }
+    }
+    if kept.is_empty() {
+        return Ok(Vec::new());
+    }
+    let names = Names::read_with_skills(api, tenant, kept.iter().map(|(view, _)| view.conversation).collect()).await?;
+    let row = |(view, data): (ConversationView, Shown)| Conversation {
         conversation: id_text(view.conversation),
         account: view.account.0,
-        customer: (!view.customer.is_none()).then(|| format!("{:016x}", view.customer.0)),
+        customer: customer_text(&view),
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
-        contact: view.contact.as_ref().map(|contact| contact_row(view, contact, names)),
-    }
+        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data)),
+    };
+    Ok(kept.into_iter().map(row).collect())
 }
 
 /// Which conversations a list shows.
@@ -247,7 +293,7 @@ impl Filter {
 pub(super) async fn each(api: &Api, tenant: TenantId, mut f: impl FnMut(&ConversationView)) -> Result<(), Problem> {
     let mut from = Some(0);
     while let Some(at) = from {
-        let (views, next) = page(api, tenant, at, usize::MAX, Filter::All).await?;
+        let (views, next) = page(api, tenant, at, usize::MAX, |_| true).await?;
         views.iter().for_each(&mut f);
         from = next;
     }
@@ -260,12 +306,12 @@ async fn page(
     tenant: TenantId,
     from: u32,
     max: usize,
-    filter: Filter,
+    wanted: impl Fn(&ConversationView) -> bool + Send + 'static,
 ) -> Result<(Vec<ConversationView>, Option<u32>), Problem> {
     let question = api.node(tenant).query(tenant, move |machine| {
         let mut views = Vec::new();
         let next = machine.browse(from, PLACES, |view| {
-            if filter.lets(&view) {
+            if wanted(&view) {
                 views.push(view);
             }
             views.len() < max
@@ -280,8 +326,8 @@ async fn listed(
     tenant: &str,
     default: Filter,
     only_open: bool,
-) -> Result<(TenantId, Vec<ConversationView>, Names, Option<String>), Problem> {
-    let (tenant, query) = asked.read_at(tenant, &["state", "after", "max"])?;
+) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
+    let (tenant, query) = asked.read_at(tenant, &["state", "queue", "agent", "customer", "reference", "after", "max"])?;
     let api = &asked.api;
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
@@ -294,67 +340,85 @@ async fn listed(
             place.ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))?
         }
     };
-    let mut views = Vec::new();
-    let mut next = None;
+    let (queue, reference) = (query.text("queue")?.as_deref().map(QueueName::of), query.text("reference")?);
+    let customer = query.text("customer")?.map(|id| (idempotency::customer_of(tenant, &id), super::erase::customer_of(&id).ok()));
+    let engaged = match query.value("agent") {
+        Some(agent) => Some(contacts_of(api, tenant, SeatId(checks::id("agent", agent)?)).await?),
+        None => None,
+    };
+    let wanted = move |view: &ConversationView| {
+        filter.lets(view)
+            && queue.is_none_or(|queue| view.contact.is_some_and(|open| open.queue == queue))
+            && customer.is_none_or(|(own, shown)| view.customer == own || Some(view.customer) == shown)
+            && engaged.as_ref().is_none_or(|engaged| view.contact.is_some_and(|open| engaged.contains(&open.contact)))
+    };
+    let (mut found, mut next) = (Vec::new(), None);
+    // References are compared outside the tenant, so a search for one takes whole parts of the table, until a part has too many.
+    let mut takes_all = reference.is_some();
     for _ in 0..QUESTIONS {
-        let (more, at) = page(api, tenant, from, max - views.len(), filter).await?;
-        views.extend(more);
+        let room = max - found.len();
+        let (views, at) = page(api, tenant, from, if takes_all { usize::MAX } else { room }, wanted.clone()).await?;
+        let more = rows(asked, tenant, views, reference.as_deref()).await?;
+        if more.len() > room {
+            (takes_all, next) = (false, Some(from));
+            continue;
+        }
+        found.extend(more);
         next = at;
         match at {
-            Some(at) if views.len() < max => from = at,
+            Some(at) if found.len() < max => from = at,
             _ => break,
         }
     }
-    let names = Names::read_with_skills(api, tenant, views.iter().map(|view| view.conversation).collect()).await?;
-    Ok((tenant, views, names, next.map(|at| format!("c{at:x}"))))
+    Ok((tenant, found, next.map(|at| format!("c{at:x}"))))
+}
+
+/// The contacts that an agent is offered or takes part in.
+async fn contacts_of(api: &Api, tenant: TenantId, agent: SeatId) -> Result<Vec<ContactId>, Problem> {
+    let seat = api.node(tenant).query(tenant, move |machine| machine.seat_snapshot(agent)).await;
+    let Some(seat) = seat.map_err(|error| Problem::of_port(&error))? else { return Ok(Vec::new()) };
+    let claims = seat.claims.iter().filter(|claim| claim.wrap_up_until.is_none()).map(|claim| claim.contact);
+    Ok(seat.offers.iter().map(|offer| offer.contact).chain(claims).collect())
 }
 
 /// GET conversations.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ConversationPage>, Problem> {
-    let (tenant, views, names, next) = listed(&asked, &tenant, Filter::All, false).await?;
-    let conversations = views.iter().map(|view| row(view, &names)).collect();
+    let (tenant, conversations, next) = listed(&asked, &tenant, Filter::All, false).await?;
     Ok(Json(ConversationPage { tenant: tenant.0, conversations, next }))
 }
 
 /// GET the open contacts.
 pub(super) async fn contacts(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ContactPage>, Problem> {
-    let (tenant, views, names, next) = listed(&asked, &tenant, Filter::Open, true).await?;
-    let of = |view: &ConversationView| view.contact.as_ref().map(|contact| contact_row(view, contact, &names));
-    Ok(Json(ContactPage { tenant: tenant.0, contacts: views.iter().filter_map(of).collect(), next }))
+    let (tenant, rows, next) = listed(&asked, &tenant, Filter::Open, true).await?;
+    Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next }))
 }
 
-/// GET one open contact. O(resident conversations), in short questions.
+/// The conversation of an open contact. O(resident conversations), in short questions.
+pub(super) async fn find_contact(api: &Api, tenant: TenantId, id: ContactId) -> Result<Option<ConversationView>, Problem> {
+    let (mut found, mut from) = (Vec::new(), Some(0));
+    while let Some(at) = from.filter(|_| found.is_empty()) {
+        (found, from) = page(api, tenant, at, 1, move |view| view.contact.is_some_and(|open| open.contact == id)).await?;
+    }
+    Ok(found.pop())
+}
+
+pub(super) fn unknown_contact() -> Problem {
+    Problem::not_found("unknown-contact", "no open contact has this id: it has ended or never existed")
+}
+
+/// GET one open contact.
 pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<Contact>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
-    let (api, id) = (&asked.api, ContactId(checks::id("contact", &contact)?));
-    let mut from = Some(0);
-    while let Some(at) = from {
-        let question = api.node(tenant).query(tenant, move |machine| {
-            let mut found = None;
-            let next = machine.browse(at, PLACES, |view| {
-                found = view.contact.is_some_and(|open| open.contact == id).then_some(view);
-                found.is_none()
-            });
-            (found, next)
-        });
-        let (found, next) = question.await.map_err(|error| Problem::of_port(&error))?;
-        if let Some(view) = found {
-            let names = Names::read_with_skills(api, tenant, vec![view.conversation]).await?;
-            let open = view.contact.as_ref().map(|contact| contact_row(&view, contact, &names));
-            return open.map(Json).ok_or_else(|| Problem::internal("the contact's details are missing"));
-        }
-        from = next;
-    }
-    Err(Problem::not_found("unknown-contact", "no open contact has this id: it has ended or never existed"))
+    let found = find_contact(&asked.api, tenant, ContactId(checks::id("contact", &contact)?)).await?;
+    let row = rows(&asked, tenant, found.into_iter().collect(), None).await?.pop();
+    row.and_then(|row| row.contact).map(Json).ok_or_else(unknown_contact)
 }
 
 /// GET one conversation.
 pub(super) async fn one(Path((tenant, conversation)): Path<(String, String)>, asked: Asked) -> Result<Json<Conversation>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
-    let (api, id) = (&asked.api, checks::conversation(&conversation)?);
-    let view = resident(api, tenant, id).await?;
-    let names = Names::read_with_skills(api, tenant, vec![id]).await?;
-    Ok(Json(row(&view, &names)))
+    let view = resident(&asked.api, tenant, checks::conversation(&conversation)?).await?;
+    rows(&asked, tenant, vec![view], None).await?.pop().map(Json).ok_or_else(Problem::unknown_conversation)
 }
 
 async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<ConversationView, Problem> {
@@ -368,78 +432,19 @@ async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<Con
 
 /// A customer's act, owned.
 enum Act {
-    Begin { with: FirstOwner, request: ContactRequest },
-    RequestAgent { request: ContactRequest, skills: Vec<String> },
+    RequestAgent(tasks::Request),
     Message { text: String },
-    Leave,
-    CallBack { after: Millis },
-    Answer { contact: ContactId, word: Word },
-}
-
-impl Act {
-    fn act(&self) -> InboundAct<'_> {
-        match self {
-            Self::Begin { with, request } => InboundAct::Begin { with: *with, request: *request },
-            Self::RequestAgent { request, .. } => InboundAct::RequestAgent { request: *request },
-            Self::Message { text } => InboundAct::Message { body: text.as_bytes() },
-            Self::Leave => InboundAct::Leave,
-            Self::CallBack { after } => InboundAct::CallBack { after: *after },
-            Self::Answer { contact, word } => InboundAct::Answer { contact: *contact, word: *word },
-        }
-    }
-}
-
-/// The request, and the text of its skills.
-fn request(fields: &Fields) -> Result<(ContactRequest, Vec<String>), Problem> {
-    let name = |field| fields.optional_text(field, 1..=NAME_BYTES_MAX).map(|text| text.unwrap_or_default());
-    let mut request = ContactRequest {
-        queue: QueueName::of(&name("queue")?),
-        class: ClassName::of(&name("class")?),
-        preferred: SeatId(fields.opt_id("preferred")?.unwrap_or(0)),
-        ..ContactRequest::default()
-    };
-    for (place, tag) in request.tags.iter_mut().zip(fields.texts("tags", REQUEST_TAGS_MAX, 1..=NAME_BYTES_MAX)?.unwrap_or_default())
-    {
-        *place = TagName::of(&tag);
-    }
-    let skills = fields.levels("skills", REQUEST_SKILLS_MAX, NAME_BYTES_MAX, 1..=i64::from(Level::MAX.0))?;
-    for (place, (skill, level)) in request.skills.iter_mut().zip(&skills) {
-        *place = (names::skill_of(skill), Level(u8::try_from(*level).unwrap_or(1)));
-    }
-    Ok((request, skills.into_iter().map(|(skill, _)| skill).collect()))
+    Plain(InboundAct<'static>),
 }
 
 /// POST conversations: begins a contact.
 pub(super) async fn begin(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
     let (tenant, key, ready) = sent.keyed_at(&tenant, "conversations", ACT_BYTES_MAX).await?;
-    link(&ready, tenant, key);
-    let api = &ready.api;
-    let act = async {
-        let fields = Fields::read(&ready.body)?;
-        let account = AccountId(fields.integer("account", 1..=i64::from(u32::MAX), None)? as u32);
-        let customer = fields.text("customer", 1..=CUSTOMER_BYTES_MAX)?;
-        let with = fields.word("with", &[("queue", FirstOwner::Queue), ("bot", FirstOwner::Bot)], Some(FirstOwner::Queue))?;
-        let (request, skills) = request(&fields)?;
-        fields.end()?;
-        let warnings = names::keep_contact_skills(api, tenant, skills).await?;
-        let inbound = Inbound {
-            account,
-            conversation: idempotency::conversation_of(account, &customer),
-            event: key.event(),
-            customer: idempotency::customer_of(tenant, &customer),
-            known_n: 0,
-            act: InboundAct::Leave,
-        };
-        let n = accepted(api, tenant, inbound, &Act::Begin { with, request }).await?;
-        let contact = begun(api, tenant, inbound.conversation, n).await?;
-        let begun = Begun { conversation: id_text(inbound.conversation), contact: contact.map(|id| id.0.to_string()), n, warnings };
-        Ok(Answer::of(StatusCode::CREATED, &begun))
-    };
-    ready.once_by(key, act).await
+    ready.once_by(key, tasks::start(&ready, tenant, key, false)).await
 }
 
 /// The caller's trace, kept before the event goes its way: the contact that it may begin links to it.
-fn link(ready: &Ready, tenant: TenantId, key: Key) {
+pub(super) fn link(ready: &Ready, tenant: TenantId, key: Key) {
     if let Some(traces) = ready.api.node(tenant).traces()
         && let Some(header) = ready.headers.get("traceparent").and_then(|value| value.to_str().ok())
     {
@@ -448,23 +453,15 @@ fn link(ready: &Ready, tenant: TenantId, key: Key) {
 }
 
 /// The contact whose beginning gave item `n`: from the transcript, so that a repetition hears the same.
-async fn begun(api: &Api, tenant: TenantId, conversation: ConversationId, n: u32) -> Result<Option<ContactId>, Problem> {
-    let items = api.node(tenant).transcript(tenant, conversation, n.saturating_sub(2), 2).await;
+pub(super) async fn begun(api: &Api, tenant: TenantId, conversation: ConversationId, n: u32) -> Result<Option<ContactId>, Problem> {
+    // Its data, its queue and a peak plan's offer may follow the beginning.
+    let items = api.node(tenant).transcript(tenant, conversation, n.saturating_sub(4), 4).await;
     let items = items.map_err(|error| Problem::of_port(&error))?;
     let contact = |item: &TranscriptItem| match item.item {
         Item::Began { contact } if item.n <= n => Some(contact),
         _ => None,
     };
     Ok(items.iter().rev().find_map(contact))
-}
-
-async fn accepted(api: &Api, tenant: TenantId, inbound: Inbound<'_>, act: &Act) -> Result<u32, Problem> {
-    let outcome = api.node(tenant).accept(tenant, Inbound { act: act.act(), ..inbound }).await;
-    match outcome.map_err(|error| Problem::of_port(&error))? {
-        Outcome::Done { n, .. } | Outcome::Duplicate { n } => Ok(n),
-        Outcome::Conflict => Err(idempotency::conflict()),
-        other => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
-    }
 }
 
 /// One act in a conversation that is there.
@@ -485,11 +482,19 @@ async fn act(
         let act = read(&fields)?;
         fields.end()?;
         let view = resident(api, tenant, id).await?;
-        let (account, customer) = (view.account, view.customer);
-        let inbound = Inbound { account, conversation: id, event: key.event(), customer, known_n: 0, act: InboundAct::Leave };
-        let skills = if let Act::RequestAgent { skills, .. } = &act { skills.clone() } else { Vec::new() };
-        let warnings = names::keep_contact_skills(api, tenant, skills).await?;
-        let n = accepted(api, tenant, inbound, &act).await?;
+        let (act, warnings) = match act {
+            Act::RequestAgent(request) => {
+                let data = match view.contact {
+                    Some(open) => api.node(tenant).task_data(tenant, id, open.contact, None).await,
+                    None => TaskData::None,
+                };
+                let (request, warnings) = request.resolve(api, tenant, &data).await?;
+                (InboundAct::RequestAgent { request }, warnings)
+            }
+            Act::Message { ref text } => (InboundAct::Message { body: text.as_bytes() }, Vec::new()),
+            Act::Plain(act) => (act, Vec::new()),
+        };
+        let n = tasks::submit(api, tenant, key, (view.account, id, view.customer), act).await?;
         Ok(Answer::of(StatusCode::OK, &Taken { conversation: id_text(id), n, warnings }))
     };
     ready.once_by(key, act).await
@@ -502,18 +507,19 @@ pub(super) async fn message(Path(path): Path<(String, String)>, sent: Sent) -> R
 
 /// POST the customer's wish for an agent.
 pub(super) async fn request_agent(Path(path): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    act(path, "request-agent", sent, |fields| request(fields).map(|(request, skills)| Act::RequestAgent { request, skills })).await
+    act(path, "request-agent", sent, |fields| tasks::Request::read(fields).map(Act::RequestAgent)).await
 }
 
 /// POST that the customer leaves.
 pub(super) async fn leave(Path(path): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    act(path, "leave", sent, |_| Ok(Act::Leave)).await
+    act(path, "leave", sent, |_| Ok(Act::Plain(InboundAct::Leave))).await
 }
 
 /// POST that the customer wants to be called back.
 pub(super) async fn call_back(Path(path): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let after = |fields: &Fields| fields.integer("after_ms", 0..=CALL_BACK_MAX_MS, Some(0));
-    act(path, "call-back", sent, |fields| Ok(Act::CallBack { after: Millis(after(fields)?.unsigned_abs()) })).await
+    act(path, "call-back", sent, |fields| Ok(Act::Plain(InboundAct::CallBack { after: Millis(after(fields)?.unsigned_abs()) })))
+        .await
 }
 
 /// POST a customer's answer to a question about an ended contact.
@@ -525,7 +531,7 @@ pub(super) async fn answer(Path(path): Path<(String, String)>, sent: Sent) -> Re
         let value = fields.integer("value", i64::from(least)..=i64::from(greatest), None)?;
         let word = u8::try_from(value).ok().and_then(|value| Word::new(question, value));
         let word = word.ok_or_else(|| Problem::field("value", "unexpected reply to an internal query"))?;
-        Ok(Act::Answer { contact, word })
+        Ok(Act::Plain(InboundAct::Answer { contact, word }))
     })
     .await
 }

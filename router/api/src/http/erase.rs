@@ -44,22 +44,33 @@ pub(super) struct Erasure {
 /// POST the end of a customer.
 pub(super) async fn customer(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let whom = customer_of(&customer).map(Whom::Customer);
-    erase(sent, &tenant, whom, &format!("customers/{customer}")).await
+    // One decimal id in 1,800 is short enough to pass for a hexadecimal one.
+    let decimal = checks::decimal(&customer).filter(|id| *id != 0).map(|id| Whom::Customer(CustomerId(id)));
+    erase(sent, &tenant, whom, decimal, &format!("customers/{customer}")).await
 }
 
 /// POST the end of whoever speaks in a conversation.
 pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let whom = checks::conversation(&conversation).map(Whom::Conversation);
-    erase(sent, &tenant, whom, &format!("conversations/{conversation}")).await
+    erase(sent, &tenant, whom, None, &format!("conversations/{conversation}")).await
 }
 
 pub(super) fn customer_of(text: &str) -> Result<CustomerId, Problem> {
     let is_hex = (1..=16).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let id = if is_hex { u64::from_str_radix(text, 16).ok().filter(|id| *id != 0) } else { None };
-    id.map(CustomerId).ok_or_else(|| Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits"))
+    // The `customer` of an event is the same number in decimal.
+    let id = if is_hex { u64::from_str_radix(text, 16).ok() } else { checks::decimal(text) }.filter(|id| *id != 0);
+    id.map(CustomerId).ok_or_else(|| {
+        Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits, or 17 to 20 decimal digits")
+    })
 }
 
-async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str) -> Result<Response, Problem> {
+async fn erase(
+    sent: Sent,
+    tenant: &str,
+    whom: Result<Whom, Problem>,
+    otherwise: Option<Whom>,
+    path: &str,
+) -> Result<Response, Problem> {
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
@@ -74,7 +85,11 @@ async fn erase(sent: Sent, tenant: &str, whom: Result<Whom, Problem>, path: &str
     }
     let mut named = Vec::new();
     let act = async {
-        let erased = node.erase(id, whom, with_linked).await.map_err(|error| match error {
+        let erased = match (node.erase(id, whom, with_linked).await, otherwise) {
+            (Err(EraseError::Unknown), Some(whom)) => node.erase(id, whom, with_linked).await,
+            (erased, _) => erased,
+        };
+        let erased = erased.map_err(|error| match error {
             EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
             EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
             cause => {

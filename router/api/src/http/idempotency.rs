@@ -55,6 +55,25 @@ impl Key {
         EventId(first(digest("tidegate/api/event/1", &[&self.0])))
     }
 
+    /// The key of a write that came without one.
+    pub(super) fn random() -> Result<Self, Problem> {
+        let mut key = [0; 32];
+        getrandom::fill(&mut key).map_err(|_| Problem::internal("the system's random number generator failed"))?;
+        Ok(Self(key))
+    }
+
+    /// The conversation of the task that is created under this key.
+    pub(super) fn conversation(&self) -> ConversationId {
+        ConversationId(first(digest("tidegate/api/task/1", &[&self.0])))
+    }
+
+    /// A hash of a JSON body, whatever its layout. The log does not hold the key, so this reveals nothing after an erasure.
+    pub(super) fn fingerprint(&self, body: &[u8]) -> u32 {
+        let mut body: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+        body.sort_all_objects();
+        first(digest("tidegate/api/fingerprint/1", &[&self.0, body.to_string().as_bytes()])) as u32
+    }
+
     /// The command of a seat's act under this key.
     pub(super) fn command(&self) -> CommandId {
         CommandId(first(digest("tidegate/api/command/1", &[&self.0])))

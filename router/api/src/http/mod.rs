@@ -34,6 +34,7 @@ mod shape;
 mod signin;
 mod status;
 mod stream;
+mod tasks;
 mod tickets;
 mod tokens;
 mod transcripts;

@@ -91,7 +91,7 @@ impl Names {
 /// Something that was accepted but is probably a mistake.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Warning {
-    /// `unknown-skill` or `unknown-queue`.
+    /// `unknown-skill`, `unknown-queue` or `rules-unavailable`.
     code: &'static str,
     /// The field of the request, as a JSON pointer.
     field: String,
@@ -100,6 +100,11 @@ pub(super) struct Warning {
 }
 
 impl Warning {
+    pub(super) fn no_rules() -> Self {
+        let detail = "no routing rules were applied, because this node lacks the active policy's text; activate the policy again";
+        Self { code: "rules-unavailable", field: "/attributes".into(), detail: detail.into() }
+    }
+
     fn unknown(code: &'static str, field: String, problem: &str, name: &str, declared: &[String]) -> Self {
         let remedy = match nearest(name, declared.iter().map(String::as_str)) {
             Some(meant) => format!("did you mean \"{meant}\"?"),
@@ -147,6 +152,18 @@ pub(super) async fn keep_contact_skills(api: &Api, tenant: TenantId, skills: Vec
         node.submit(tenant, &entry).await.map_err(|error| Problem::of_port(&error))?;
     }
     Ok(unknown.iter().map(|name| Warning::skill(name, &declared, "the contact waits until an agent has it")).collect())
+}
+
+/// Call before an input carries a reason or a code: logs its text if it is new, so that events and the history can show it.
+pub(super) async fn keep_reason(api: &Api, tenant: TenantId, text: &str) -> Result<(), Problem> {
+    let (node, symbol) = (api.node(tenant), symbol(text));
+    let is_new = node.query(tenant, move |machine| machine.version() >= NAMES_SINCE && !machine.is_recent_name(symbol));
+    if is_new.await.map_err(|error| Problem::of_port(&error))? {
+        node.submit(tenant, &Input::Admin(Admin::Names { names: text.as_bytes() }))
+            .await
+            .map_err(|error| Problem::of_port(&error))?;
+    }
+    Ok(())
 }
 
 /// The response to a written agent, with a warning for each undeclared skill. The write stands even if the policy cannot be read now.

@@ -16,7 +16,7 @@ use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX,
 use tidegate_model::survey::Question;
 use tidegate_node::webhook::URL_BYTES_MAX;
 use tidegate_store::auth::{GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Permission, Role};
-use tidegate_store::events::{KINDS, PATTERNS_MAX};
+use tidegate_store::events::{EVENT_TYPES, PATTERNS_MAX};
 use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
@@ -41,6 +41,7 @@ fn erasing(op: Op) -> Op {
 pub(super) fn all() -> Vec<Op> {
     let mut ops = node();
     ops.extend(contacts());
+    ops.extend(super::tasks::operations());
     ops.extend(people());
     ops.extend(policies());
     ops.extend(super::peak_plans::operations());
@@ -261,12 +262,7 @@ fn contacts() -> Vec<Op> {
             ("skills", false, shape::levels(REQUEST_SKILLS_MAX)),
         ]
     };
-    let mut begin = vec![
-        ("account", true, integer(1, u64::from(u32::MAX))),
-        ("customer", true, shape::line(1, conversations::CUSTOMER_BYTES_MAX)),
-        ("with", false, shape::words(&["queue", "bot"])),
-    ];
-    begin.extend(request());
+    let begin = super::tasks::creation_fields(true);
     let refusals = ["unknown-queue", "unknown-class", "no-policy", "limit-reached", "contradictory", "refused-by-rule"];
     let listing = "Pages are not one snapshot, but anything that is active from the first page to the last is listed exactly once.";
     vec![
@@ -284,7 +280,7 @@ fn contacts() -> Vec<Op> {
             .problems(&refusals)
             .problems(&["unknown-account", "already-open"]),
         page(
-            get("/v1/tenants/{tenant}/conversations", conversations::list)
+            super::tasks::with_filters(get("/v1/tenants/{tenant}/conversations", conversations::list))
                 .named("conversations", "listConversations", "List active conversations")
                 .says(listing)
                 .needs(Permission::ReadFloor)
@@ -437,7 +433,7 @@ fn contacts() -> Vec<Op> {
             .query("max", integer(1, tickets::ROWS_MAX), "Maximum number of rows; default 100.")
             .answers::<tickets::Orders>(200, "The tickets."),
         page(
-            get("/v1/tenants/{tenant}/contacts", conversations::contacts)
+            super::tasks::with_filters(get("/v1/tenants/{tenant}/contacts", conversations::contacts))
                 .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
                 .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
                 .needs(Permission::ReadFloor)
@@ -619,8 +615,8 @@ fn policies() -> Vec<Op> {
 
 fn events() -> Vec<Op> {
     // Kinds, the first word of kinds, and everything.
-    let mut kinds: Vec<String> = KINDS.iter().map(|kind| (*kind).to_owned()).collect();
-    kinds.extend(KINDS.iter().filter_map(|kind| Some(format!("{}.*", kind.split_once('.')?.0))));
+    let mut kinds: Vec<String> = EVENT_TYPES.iter().map(|kind| (*kind).to_owned()).collect();
+    kinds.extend(EVENT_TYPES.iter().filter_map(|kind| Some(format!("{}.*", kind.split_once('.')?.0))));
     kinds.push("*".to_owned());
     kinds.sort();
     kinds.dedup();

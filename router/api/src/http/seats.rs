@@ -93,6 +93,16 @@ pub(super) struct Offer {
     queue: Option<String>,
     waiting_since_ms: u64,
     deadline_ms: u64,
+    /// Your own reference for the contact.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// Your own data. Shown to the contact's agent, and to tokens that may read transcripts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<serde_json::Map<String, serde_json::Value>>,
+    /// Why both are absent: `removed` by erasure or retention, or `unavailable` just now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attributes_missing: Option<&'static str>,
 }
 
 /// A contact assigned to a seat.
@@ -112,6 +122,16 @@ pub(super) struct SeatClaim {
     role: Option<&'static str>,
     /// Newest item of the conversation.
     n: u32,
+    /// Your own reference for the contact.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// Your own data. Shown to the contact's agent, and to tokens that may read transcripts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<serde_json::Map<String, serde_json::Value>>,
+    /// Why both are absent: `removed` by erasure or retention, or `unavailable` just now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attributes_missing: Option<&'static str>,
 }
 
 /// The current state of a seat.
@@ -185,7 +205,19 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
         return Err(Problem::not_found("unknown-seat", "the roster has no agent with this id"));
     };
     let names = Names::read(api, tenant).await?;
-    let offers = snapshot.offers.iter().map(|offer| Offer {
+    let with_attributes = api.shows_attributes(&asked.headers);
+    let mut data = Vec::new();
+    let offered = snapshot.offers.iter().map(|offer| (offer.conversation, offer.contact));
+    for (conversation, contact) in
+        offered.chain(snapshot.claims.iter().map(|claim| (claim.conversation, claim.contact))).collect::<Vec<_>>()
+    {
+        data.push(super::tasks::shown(api.node(tenant).task_data(tenant, conversation, contact, None).await, with_attributes));
+    }
+    let claimed = data.split_off(snapshot.offers.len());
+    let offers = snapshot.offers.iter().zip(data).map(|(offer, (reference, attributes, attributes_missing))| Offer {
+        reference,
+        attributes,
+        attributes_missing,
         offer: offer.offer.0.to_string(),
         contact: offer.contact.0.to_string(),
         conversation: format!("{:032x}", offer.conversation.0),
@@ -193,7 +225,10 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
         waiting_since_ms: offer.waiting_since.0,
         deadline_ms: offer.deadline.0,
     });
-    let claims = snapshot.claims.iter().map(|claim| SeatClaim {
+    let claims = snapshot.claims.iter().zip(claimed).map(|(claim, (reference, attributes, attributes_missing))| SeatClaim {
+        reference,
+        attributes,
+        attributes_missing,
         claim: claim.claim.0.to_string(),
         contact: claim.contact.0.to_string(),
         conversation: format!("{:032x}", claim.conversation.0),
@@ -222,9 +257,22 @@ const TIME_MAX_MS: i64 = 100_000_000_000_000;
 /// An act, owned.
 enum Act {
     Plain(SeatAct<'static>),
-    Send { claim: ClaimId, text: String },
-    Whisper { claim: ClaimId, text: String },
-    Order { claim: ClaimId, kind: ReasonName, urgent: bool, text: String },
+    /// With the text of its reason or code.
+    Explained(SeatAct<'static>, String),
+    Send {
+        claim: ClaimId,
+        text: String,
+    },
+    Whisper {
+        claim: ClaimId,
+        text: String,
+    },
+    Order {
+        claim: ClaimId,
+        kind: ReasonName,
+        urgent: bool,
+        text: String,
+    },
 }
 
 /// What a command may be.
@@ -289,7 +337,10 @@ fn read(fields: &Fields) -> Result<Act, Problem> {
         Word::Ready => SeatAct::Ready,
         Word::Pause => SeatAct::Pause { reason: reason("reason")? },
         Word::Accept => SeatAct::Accept { offer: offer()? },
-        Word::Decline => SeatAct::Decline { offer: offer()?, reason: reason("reason")? },
+        Word::Decline => {
+            let (offer, text) = (offer()?, fields.text("reason", 1..=NAME_BYTES_MAX)?);
+            return fields.end().map(|()| Act::Explained(SeatAct::Decline { offer, reason: ReasonName::of(&text) }, text));
+        }
         Word::Send => {
             let act = Act::Send { claim: claim()?, text: fields.prose("text", 1..=BODY_BYTES_MAX)? };
             return fields.end().map(|()| act);
@@ -313,7 +364,10 @@ fn read(fields: &Fields) -> Result<Act, Problem> {
             SeatAct::Join { conversation: conversation()?, role: fields.word("role", &roles, None)? }
         }
         Word::End => SeatAct::End { claim: claim()? },
-        Word::WrapUp => SeatAct::WrapUp { claim: claim()?, code: reason("code")? },
+        Word::WrapUp => {
+            let (claim, text) = (claim()?, fields.text("code", 1..=NAME_BYTES_MAX)?);
+            return fields.end().map(|()| Act::Explained(SeatAct::WrapUp { claim, code: ReasonName::of(&text) }, text));
+        }
         Word::Transfer => {
             let (claim, to) = (claim()?, fields.object("to")?);
             let to = if to.has("seat") {
@@ -401,6 +455,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
         let act = read(&Fields::read(&ready.body)?)?;
         let act = match &act {
             Act::Plain(act) => *act,
+            Act::Explained(act, text) => super::names::keep_reason(&ready.api, tenant, text).await.map(|()| *act)?,
             Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },
             Act::Whisper { claim, text } => SeatAct::Whisper { claim: *claim, body: text.as_bytes() },
             Act::Order { claim, kind, urgent, text } => {

@@ -21,7 +21,7 @@ use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
 use tidegate_node::node::{News, NodeHandle};
-use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, KINDS, Names, cloud_event};
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, Names};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
@@ -74,6 +74,7 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
         conversation,
         cursor: Cursor::after(after),
         names,
+        with_attributes: asked.api.shows_attributes(&asked.headers),
         news,
         ready: VecDeque::new(),
         beat: Instant::now() + HEARTBEAT,
@@ -100,6 +101,7 @@ struct Stream {
     conversation: Option<ConversationId>,
     cursor: Cursor,
     names: Names,
+    with_attributes: bool,
     news: News,
     /// Of one page; the next is read when it is empty.
     ready: VecDeque<sse::Event>,
@@ -161,8 +163,8 @@ impl Stream {
         if !here || !self.filter.wants(&event.fact) {
             return;
         }
-        let data = cloud_event(event, &self.names, &Body::Withheld).to_string();
-        self.ready.push_back(sse::Event::default().id(event.no.to_string()).event(KINDS[event.fact.kind()]).data(data));
+        let data = self.node.render_event(event, &self.names, &Body::Withheld, self.with_attributes).await.to_string();
+        self.ready.push_back(sse::Event::default().id(event.no.to_string()).event(event.fact.name()).data(data));
     }
 
     fn end(&mut self, name: &str, data: serde_json::Value) {

@@ -107,6 +107,10 @@ pub(super) struct TranscriptRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     profile: Option<Profile>,
+    /// With `task`: the contact's `reference` and `attributes` from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    task: Option<serde_json::Value>,
     /// With `tags`: all that the conversation has from then on.
     #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
@@ -195,6 +199,8 @@ pub(super) enum RowKind {
     Profile,
     /// An agent set the conversation's `tags`.
     Tags,
+    /// The platform set the contact's reference and attributes.
+    Task,
     /// An item type from a later release.
     Other,
 }
@@ -304,6 +310,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         event: None,
         profile: None,
         tags: None,
+        task: None,
     };
     let file = || {
         let row = |f: tidegate_model::file::FileRef<'_>| FileRow {
@@ -346,6 +353,9 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         }
         Item::Annotated { kind: Annotation::Tags } => {
             TranscriptRow { tags: text().map(|text| annotation::tags(&text)), ..row(RowKind::Tags) }
+        }
+        Item::TaskData { .. } => {
+            TranscriptRow { task: text().and_then(|text| serde_json::from_str(&text).ok()), ..row(RowKind::Task) }
         }
         Item::Sent { n } => TranscriptRow { of: Some(n), ..row(RowKind::Sent) },
         Item::InDoubt { n } => TranscriptRow { of: Some(n), ..row(RowKind::InDoubt) },

@@ -26,6 +26,7 @@ use tidegate_model::input::{Admin, Inbound, InboundAct, Input, MoveAct, SeatAct,
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{Millis, NodeId, TenantId};
 
 /// Longest entry that is taken, in bytes: the journal's own limit of a payload.
@@ -249,7 +250,13 @@ impl Front {
         match self.intake.load(Ordering::Acquire) {
             OPEN => {}
             NO_NEW_CONTACTS => {
-                if matches!(input, Input::Inbound(Inbound { act: InboundAct::Begin { .. }, .. })) {
+                if matches!(
+                    input,
+                    Input::Inbound(Inbound {
+                        act: InboundAct::Begin { .. } | InboundAct::Task(Task { action: TaskAction::Create { .. }, .. }),
+                        ..
+                    })
+                ) {
                     return Err(self.busy(2));
                 }
             }
@@ -314,6 +321,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
                 | InboundAct::LateMessage { body, .. }
                 | InboundAct::Explain { body, .. }
                 | InboundAct::Annotate { body, .. }
+                | InboundAct::Task(Task { body, .. })
                 | InboundAct::Address { address: body },
             ..
         })

@@ -28,6 +28,7 @@ use tidegate_model::file::{FileFacts, FileHash, FileRef};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Output};
 use tidegate_model::port::{ERASED, TranscriptItem};
+use tidegate_model::task::Task;
 use tidegate_model::{ConversationId, TenantId, Timestamp};
 
 /// Shards: a table that grows moves one of them at a time.
@@ -199,6 +200,16 @@ impl Transcripts {
             Ok(TranscriptItem { n: found.n, at: found.at, item: found.item, body })
         });
         items.collect::<Result<Vec<_>, LogError>>().map(Some)
+    }
+
+    /// The number and time of each item that the index has of a conversation. It reads no body. O(items).
+    #[doc(hidden)]
+    pub fn outline(&self, tenant: TenantId, conversation: ConversationId) -> Vec<(u32, tidegate_model::Timestamp, Item)> {
+        let others = self.others(tenant);
+        let parts = self.look(&others, (tenant, conversation), |thread| thread.after(0, usize::MAX));
+        let found: Vec<_> = parts.flat_map(|(index, found)| found.into_iter().map(move |found| (index, found))).collect();
+        let found = if others.is_empty() { found } else { joined(found) };
+        found.into_iter().map(|(_, found)| (found.n, found.at, found.item)).collect()
     }
 
     /// The newest file of this address in a conversation's transcript. One read a file of the conversation, at most.
@@ -399,6 +410,7 @@ pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
                     | InboundAct::LateMessage { body, .. }
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Annotate { body, .. }
+                    | InboundAct::Task(Task { body, .. })
                     | InboundAct::Address { address: body },
                 ..
             })

@@ -81,6 +81,8 @@ const CALL: u8 = 39;
 const RECORDING: u8 = 40;
 const PEAK_OFFER: u8 = 41;
 const ANNOTATED: u8 = 42;
+const TASK_DATA: u8 = 43;
+const CANCELLED: u8 = 44;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -186,6 +188,10 @@ impl Thread {
                 self.position(added.body);
                 self.items.push(kind as u8);
             }
+            Item::TaskData { reference } => {
+                self.tagged(TASK_DATA, reference.into());
+                self.position(added.body);
+            }
             Item::PeakOffer { callback, message } => self.tagged(PEAK_OFFER, u64::from(callback) | u64::from(message) << 1),
             Item::Sent { n } => self.tagged(SENT, u64::from(n)),
             Item::InDoubt { n } => self.tagged(IN_DOUBT, u64::from(n)),
@@ -224,6 +230,7 @@ impl Thread {
             }
             Item::Identity { by, stands } => self.tagged(if stands { PROVED } else { TAKEN_BACK }, by as u64),
             Item::Ended { exit } => match exit {
+                Exit::Cancelled(reason) => self.named(CANCELLED, reason.0),
                 Exit::Refused(reason) => {
                     self.tagged(ENDED, REFUSED);
                     self.items.extend_from_slice(&reason.0.to_le_bytes());
@@ -406,6 +413,12 @@ impl Walk<'_> {
                 position = self.position()?;
                 Item::Annotated { kind: *Annotation::ALL.get(usize::from(self.byte()?))? }
             }
+            TASK_DATA => {
+                let reference = u32::try_from(self.varint()?).ok()?;
+                position = self.position()?;
+                Item::TaskData { reference }
+            }
+            CANCELLED => Item::Ended { exit: Exit::Cancelled(ReasonName(self.word()?)) },
             PEAK_OFFER => self.byte().map(|bits| Item::PeakOffer { callback: bits & 1 != 0, message: bits & 2 != 0 })?,
             SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
@@ -540,6 +553,8 @@ mod tests {
             (any::<u32>(), 0..About::ALL.len()).prop_map(|(of, about)| Item::Explained { of, about: About::ALL[about] }),
             (0..HandOver::ALL.len()).prop_map(|why| Item::HandedOver { why: HandOver::ALL[why] }),
             (0..Evidence::KNOWN.len(), any::<bool>()).prop_map(|(by, stands)| Item::Identity { by: Evidence::KNOWN[by], stands }),
+            any::<u32>().prop_map(|reference| Item::TaskData { reference }),
+            any::<u64>().prop_map(|r| Item::Ended { exit: Exit::Cancelled(ReasonName(r)) }),
             any::<u64>().prop_map(|r| Item::Ended { exit: Exit::Refused(ReasonName(r)) }),
             Just(Item::Ended { exit: Exit::Served }),
             Just(Item::Ended { exit: Exit::Failed }),

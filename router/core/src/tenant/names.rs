@@ -33,6 +33,11 @@ impl Tenant {
         names.recent.get(&symbol).or_else(|| names.older.get(&symbol)).map(String::as_str)
     }
 
+    /// Whether a symbol's text will outlast the next sweep even if nothing uses it.
+    pub fn is_recent_name(&self, symbol: u64) -> bool {
+        self.names.recent.contains_key(&symbol)
+    }
+
     /// Every kept text: those in use, and at most 2,048 others.
     pub fn kept_names(&self) -> impl Iterator<Item = (u64, &str)> {
         let names = &self.names;

@@ -12,14 +12,20 @@ use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::policy::Desk;
 use tidegate_model::port::{BoxFuture, Catalogue, CatalogueQueue};
 use tidegate_model::time::Timestamp;
+use tokio::time::{Duration, Instant};
 
 /// How often a busy cell is asked again.
 const ASKED_AGAIN_MAX: u32 = 100;
+/// When a missing text is looked for again.
+const TEXT_AGAIN: Duration = Duration::from_secs(5);
 
 /// What is the same for all desks of a tenant.
-struct Shared {
+pub struct Shared {
     hash: Option<[u8; 32]>,
-    desk: Arc<Desk>,
+    read_at: Instant,
+    pub(super) desk: Arc<Desk>,
+    /// The rules on attributes; `None` without the text.
+    pub routes: Option<Vec<policy::Route>>,
     queues: Arc<[CatalogueQueue]>,
     orders: Arc<[String]>,
 }
@@ -27,7 +33,7 @@ struct Shared {
 /// The newest of each tenant.
 #[derive(Default)]
 pub(super) struct Catalogues {
-    by_tenant: tokio::sync::Mutex<HashMap<TenantId, Shared>>,
+    by_tenant: tokio::sync::Mutex<HashMap<TenantId, Arc<Shared>>>,
 }
 
 impl NodeHandle {
@@ -36,19 +42,30 @@ impl NodeHandle {
         let question = move |machine: &Tenant| (machine.agent_name(seat).map(str::to_owned), machine.policy_hash());
         let (agent, hash) = self.ask(tenant, question).await?;
         let agent = agent?;
-        // Held while it is read: many desks that hear of a new policy wait for one reading.
-        let mut by_tenant = self.inner.catalogues.by_tenant.lock().await;
-        if by_tenant.get(&tenant).is_none_or(|shared| shared.hash != hash) {
-            let shared = self.read_catalogue(tenant, hash).await?;
-            by_tenant.insert(tenant, shared);
-        }
-        let shared = by_tenant.get(&tenant)?;
+        let shared = self.cached_catalogue(tenant, hash).await?;
         Some(Catalogue {
             agent,
             desk: Arc::clone(&shared.desk),
             queues: Arc::clone(&shared.queues),
             orders: Arc::clone(&shared.orders),
         })
+    }
+
+    /// What the active policy's text says beyond the compiled policy.
+    #[doc(hidden)]
+    pub async fn policy_extras(&self, tenant: TenantId) -> Option<Arc<Shared>> {
+        self.cached_catalogue(tenant, self.ask(tenant, Tenant::policy_hash).await?).await
+    }
+
+    async fn cached_catalogue(&self, tenant: TenantId, hash: Option<[u8; 32]>) -> Option<Arc<Shared>> {
+        // Held while it is read: many desks that hear of a new policy wait for one reading.
+        let mut by_tenant = self.inner.catalogues.by_tenant.lock().await;
+        let is_stale =
+            |shared: &Arc<Shared>| shared.hash != hash || (shared.routes.is_none() && shared.read_at.elapsed() > TEXT_AGAIN);
+        if by_tenant.get(&tenant).is_none_or(is_stale) {
+            by_tenant.insert(tenant, Arc::new(self.read_catalogue(tenant, hash).await?));
+        }
+        by_tenant.get(&tenant).cloned()
     }
 
     /// Counts contacts and wrap-ups from now on, against the targets of the policies that are active.
@@ -86,11 +103,19 @@ impl NodeHandle {
             Some(hash) => self.policy_text(hash).await,
             None => None,
         };
+        let routes = text.as_deref().map(policy::routes);
         let whole = text.and_then(|text| policy::parse_whole("policy", &text).ok());
-        Some(Shared { hash, desk: Arc::new(whole.map_or_else(Desk::default, |(_, desk)| desk)), queues, orders })
+        Some(Shared {
+            hash,
+            read_at: Instant::now(),
+            routes,
+            desk: Arc::new(whole.map_or_else(Desk::default, |(_, desk)| desk)),
+            queues,
+            orders,
+        })
     }
 
-    async fn ask<R: Send + 'static>(
+    pub(super) async fn ask<R: Send + 'static>(
         &self,
         tenant: TenantId,
         question: impl Fn(&Tenant) -> R + Clone + Send + 'static,

@@ -12,7 +12,7 @@ use tidegate_cell::cell::chain;
 use tidegate_cluster::Reign;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
-use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError};
+use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError, cloud_event};
 use tokio::time::{Instant, timeout};
 
 /// Between two attempts at beginning.
@@ -82,9 +82,13 @@ impl EventSource for WeakNode {
         })
     }
 
-    fn body(&self, event: Event) -> BoxFuture<Body> {
+    fn render(&self, event: Event, names: Arc<Names>, with_body: bool) -> BoxFuture<String> {
         let node = self.upgrade();
-        Box::pin(async move { if let Some(node) = node { node.event_body(&event).await } else { Body::Withheld } })
+        Box::pin(async move {
+            let Some(node) = node else { return cloud_event(&event, &names, &Body::Withheld).to_string() };
+            let body = if with_body { node.event_body(&event).await } else { Body::Withheld };
+            node.render_event(&event, &names, &body, true).await.to_string()
+        })
     }
 
     fn may_send(&self) -> bool {

@@ -22,6 +22,7 @@ mod places;
 mod policy;
 mod ports;
 mod returning;
+mod tasks;
 mod watchers;
 
 pub use accounts::AccountStatus;
@@ -30,6 +31,8 @@ pub use cells::Cells;
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
+#[doc(hidden)]
+pub use tasks::TaskData;
 
 #[doc(hidden)]
 pub use {archive::Archive, events::News};

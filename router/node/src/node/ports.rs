@@ -228,6 +228,7 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     match inbound.act {
         InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Annotate { body, .. } => check_body(body),
         InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => check_file(&file),
+        InboundAct::Task(task) if !task.body.is_empty() => check_body(task.body),
         InboundAct::Call(call) if !call.text.is_empty() => check_body(call.text),
         InboundAct::Mail { mail, .. } => check_body(mail.text),
         InboundAct::Address { address } if address.len() > ADDRESS_BYTES_MAX => {

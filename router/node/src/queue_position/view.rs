@@ -13,7 +13,8 @@ use tidegate_model::ids::{AccountId, ContactId, ConversationId, OfferId, SeatId}
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::{ClassName, Level, QueueName, SkillName};
-use tidegate_model::output::{Item, Moved, Output, Rescind, SeatNotice};
+use tidegate_model::output::{Item, Moved, Output, Progress, Rescind, SeatNotice};
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::time::{Millis, Timestamp};
 
 /// What the view hears.
@@ -63,6 +64,12 @@ impl Event {
             Output::Seat { notice: SeatNotice::Rescinded { offer, .. }, .. } => Self::Rescinded { offer },
             Output::Conversation { conversation, life: tidegate_model::output::Life::Closed, .. } => Self::Closed { conversation },
             Output::PolicyActive { .. } | Output::Poisoned { .. } | Output::Moved(Moved::Came) => Self::Anew,
+            Output::Progress { conversation, progress: Progress::Updated { account, class, skills, .. }, .. } => {
+                Self::Asked { conversation, account, request: Some((class, skills)) }
+            }
+            Output::Progress { conversation, progress: Progress::FollowUp { account, class, .. }, .. } => {
+                Self::Asked { conversation, account, request: Some((class, Skills::default())) }
+            }
             Output::Moved(Moved::Left) => Self::Gone,
             _ => return None,
         })
@@ -71,9 +78,10 @@ impl Event {
     /// What an input asks for.
     pub(crate) fn asked(inbound: &Inbound<'_>) -> Self {
         let request = match inbound.act {
-            InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } | InboundAct::Mail { request, .. } => {
-                Some((request.class, request.skills))
-            }
+            InboundAct::Begin { request, .. }
+            | InboundAct::RequestAgent { request }
+            | InboundAct::Mail { request, .. }
+            | InboundAct::Task(Task { action: TaskAction::Create { request, .. }, .. }) => Some((request.class, request.skills)),
             _ => None,
         };
         Self::Asked { conversation: inbound.conversation, account: inbound.account, request }
@@ -249,6 +257,9 @@ impl View {
                 (contact.offers, contact.segments, contact.offer) = (0, 0, OfferId::NONE);
             }
             Item::Queued { queue } => {
+                // A change of routing has withdrawn any offer.
+                let offer = contact.offer;
+                self.offers.remove(&offer);
                 self.leave(conversation, at, false);
                 self.enter(conversation, queue, at);
             }

@@ -37,7 +37,7 @@ pub(crate) trait EventSource: Send + Sync {
     fn page(&self, cursor: Cursor, tenant: TenantId) -> BoxFuture<Option<Result<(Cursor, Page), ReadEventsError>>>;
     /// Adds the active policy's names; also gives whether the policy could be read.
     fn names(&self, tenant: TenantId, known: Arc<Names>) -> BoxFuture<(Arc<Names>, Option<bool>)>;
-    fn body(&self, event: Event) -> BoxFuture<Body>;
+    fn render(&self, event: Event, names: Arc<Names>, with_body: bool) -> BoxFuture<String>;
     /// False while another node may have become the leader.
     fn may_send(&self) -> bool;
 }
@@ -653,7 +653,7 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
                 let (inner, names) = (Arc::clone(inner), Arc::clone(&reading.names));
                 let (subscription, revision) = (state.subscription.clone(), state.revision);
                 sends.spawn(async move {
-                    let answer = send(&inner, &subscription, &attempt.event, &names).await;
+                    let answer = send(&inner, &subscription, &attempt.event, names).await;
                     (attempt.ticket, revision, answer)
                 });
             }
@@ -663,9 +663,8 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
     }
 }
 
-async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: &Names) -> Answer {
-    let body = if subscription.include_bodies { inner.node.body(*event).await } else { Body::Withheld };
-    let body = cloud_event(event, names, &body).to_string();
+async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: Arc<Names>) -> Answer {
+    let body = inner.node.render(*event, names, subscription.include_bodies).await;
     // Without a full stop, which joins the signed parts; the same for every attempt.
     let id = format!("msg_{:x}_{}", subscription.id, event.no);
     let message = Message { url: &subscription.url, id: &id, body, secrets: &subscription.secrets, now_ms: inner.now_ms() };

@@ -8,7 +8,7 @@
 use super::fact::{Event, EventNo, Fact};
 use std::collections::HashMap;
 use tidegate_core::Tenant;
-use tidegate_model::output::{Item, Life, Moved, Output, SeatNotice};
+use tidegate_model::output::{Item, Life, Moved, Output, Progress, SeatNotice};
 use tidegate_model::{ContactId, ConversationId, Seq, TenantId, Timestamp};
 
 /// See the module head.
@@ -68,6 +68,22 @@ impl Deriver {
                     Item::Explained { of, about } => Fact::ContactExplained { conversation, n, of, about },
                     Item::HandedOver { why } => Fact::ContactHandedOver { conversation, n, why },
                     // The seat's notice and the contact's record say more.
+                    _ => return None,
+                };
+                return Some((at, fact));
+            }
+            Output::Progress { conversation, contact, at, progress } => {
+                let fact = match progress {
+                    Progress::Escalated { queue, step, name } => {
+                        Fact::ContactEscalated { conversation, contact, queue, step, name }
+                    }
+                    Progress::Updated { queue, class, .. } => Fact::ContactUpdated { conversation, contact, queue, class },
+                    Progress::Declined { seat, offer, reason } => {
+                        Fact::OfferDeclined { conversation, contact, seat, offer, reason }
+                    }
+                    Progress::Disposition { seat, claim, code } if !code.is_none() => {
+                        Fact::Disposition { conversation, contact, seat, claim, code }
+                    }
                     _ => return None,
                 };
                 return Some((at, fact));

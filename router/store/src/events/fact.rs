@@ -10,7 +10,7 @@ use std::str::FromStr;
 use tidegate_model::output::{About, Gravity, HandOver, Presence, Rescind};
 use tidegate_model::record::{ContactRecord, DecisionRecord};
 use tidegate_model::{
-    AccountId, ClaimId, ContactId, ConversationId, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
+    AccountId, ClaimId, ClassName, ContactId, ConversationId, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
 
 /// The number of an event. Ordered as the log is.
@@ -276,10 +276,63 @@ pub enum Fact {
         /// Numbers of the messages that show it; 0 for none.
         shows: [u32; 2],
     },
+    /// A contact has moved on to a later step of its queue.
+    ContactEscalated {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// The queue.
+        queue: QueueName,
+        /// The step, from 0.
+        step: u8,
+        /// The symbol of the step's name.
+        name: u64,
+    },
+    /// A contact's routing or attributes were changed.
+    ContactUpdated {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Its queue from now on.
+        queue: QueueName,
+        /// Its class from now on.
+        class: ClassName,
+    },
+    /// An agent declined an offer; its withdrawal follows.
+    OfferDeclined {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Who.
+        seat: SeatId,
+        /// The offer.
+        offer: OfferId,
+        /// Why.
+        reason: ReasonName,
+    },
+    /// An agent ended a wrap-up with a code; the claim's release follows.
+    Disposition {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Who.
+        seat: SeatId,
+        /// The claim.
+        claim: ClaimId,
+        /// The code.
+        code: ReasonName,
+    },
 }
 
-/// Every kind of event, by name, in the order of [`Fact`].
-pub const KINDS: [&str; 21] = [
+/// The first 21 of [`EVENT_TYPES`]. Its length is part of the public API, so it cannot grow.
+pub const KINDS: [&str; 21] = *EVENT_TYPES.first_chunk().expect("types are only added");
+
+/// Every type of event, by name, in the order of [`Fact`].
+pub const EVENT_TYPES: &[&str] = &[
     "conversation.opened",
     "conversation.closed",
     "contact.began",
@@ -301,12 +354,26 @@ pub const KINDS: [&str; 21] = [
     "contact.handed_over",
     "contact.explained",
     "conversation.flagged",
+    "contact.escalated",
+    "contact.updated",
+    "contact.offer_declined",
+    "claim.disposition",
 ];
 
 impl Fact {
-    /// Its place in [`KINDS`].
+    /// Its type, one of [`EVENT_TYPES`].
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        EVENT_TYPES[self.place()]
+    }
+
+    /// Its place in [`KINDS`]. A newer type has that of `webhook.ping`, which readers ignore; use [`Self::name`] instead.
     #[must_use]
     pub const fn kind(&self) -> usize {
+        if self.place() < KINDS.len() { self.place() } else { Self::Ping.place() }
+    }
+
+    pub(super) const fn place(&self) -> usize {
         match self {
             Self::ConversationOpened { .. } => 0,
             Self::ConversationClosed { .. } => 1,
@@ -329,6 +396,10 @@ impl Fact {
             Self::ContactHandedOver { .. } => 18,
             Self::ContactExplained { .. } => 19,
             Self::ConversationFlagged { .. } => 20,
+            Self::ContactEscalated { .. } => 21,
+            Self::ContactUpdated { .. } => 22,
+            Self::OfferDeclined { .. } => 23,
+            Self::Disposition { .. } => 24,
         }
     }
 
@@ -349,6 +420,10 @@ impl Fact {
             | Self::ConversationFlagged { conversation, .. }
             | Self::MessageFromCustomer { conversation, .. }
             | Self::MessageFromAgent { conversation, .. }
+            | Self::ContactEscalated { conversation, .. }
+            | Self::ContactUpdated { conversation, .. }
+            | Self::OfferDeclined { conversation, .. }
+            | Self::Disposition { conversation, .. }
             | Self::WrapUp { conversation, .. }
             | Self::ClaimReleased { conversation, .. } => conversation,
             Self::ContactEnded(record) => record.conversation,

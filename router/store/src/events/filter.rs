@@ -3,7 +3,7 @@
 //! `contact.ended`, `message.*`, `*`. An empty list means every kind. Unknown names are refused, with the nearest known one:
 //! a subscription that would never hear anything is a mistake. It refuses to know tenants and conversations.
 
-use super::fact::{Fact, KINDS};
+use super::fact::{EVENT_TYPES, Fact};
 
 /// Patterns of one filter.
 pub const PATTERNS_MAX: usize = 32;
@@ -17,7 +17,7 @@ pub struct Filter(u32);
 #[non_exhaustive]
 pub enum FilterError {
     /// Unknown.
-    #[error("unknown event type {pattern:?}; valid types: {}", KINDS.join(", "))]
+    #[error("unknown event type {pattern:?}; valid types: {}", EVENT_TYPES.join(", "))]
     Unknown {
         /// The head of what was asked.
         pattern: String,
@@ -49,7 +49,7 @@ impl Filter {
         let mut bits = 0;
         for pattern in patterns {
             let before = bits;
-            for (kind, name) in KINDS.iter().enumerate() {
+            for (kind, name) in EVENT_TYPES.iter().enumerate() {
                 let hit = match pattern.strip_suffix('*') {
                     Some("") => true,
                     Some(head) => head.ends_with('.') && name.starts_with(head),
@@ -67,27 +67,27 @@ impl Filter {
     /// Whether it wants the event. A ping is for whoever it is sent to.
     #[must_use]
     pub fn wants(self, fact: &Fact) -> bool {
-        matches!(fact, Fact::Ping) || self.0 >> fact.kind() & 1 == 1
+        matches!(fact, Fact::Ping) || self.0 >> fact.place() & 1 == 1
     }
 
     /// The kinds it wants, by name.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
-        KINDS.iter().enumerate().filter(move |(kind, _)| self.0 >> kind & 1 == 1).map(|(_, name)| *name)
+        EVENT_TYPES.iter().enumerate().filter(move |(kind, _)| self.0 >> kind & 1 == 1).map(|(_, name)| *name)
     }
 }
 
 fn is_known(pattern: &str) -> bool {
     match pattern.strip_suffix('*') {
         Some("") => true,
-        Some(head) => head.ends_with('.') && KINDS.iter().any(|name| name.starts_with(head)),
-        None => KINDS.contains(&pattern),
+        Some(head) => head.ends_with('.') && EVENT_TYPES.iter().any(|name| name.starts_with(head)),
+        None => EVENT_TYPES.contains(&pattern),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::{Filter, FilterError, PATTERNS_MAX};
-    use crate::events::KINDS;
+    use crate::events::EVENT_TYPES;
 
     #[test]
     fn patterns_name_kinds_or_their_first_word() {
@@ -95,8 +95,8 @@ mod tests {
         assert_eq!(check(&["contact.ended"]).as_deref(), Ok(&["contact.ended"][..]));
         assert_eq!(check(&["message.*"]).as_deref(), Ok(&["message.from_customer", "message.from_agent"][..]));
         assert_eq!(check(&["message.*", "message.from_agent"]).map(|n| n.len()), Ok(2), "twice is once");
-        assert_eq!(check(&[]).map(|n| n.len()), Ok(KINDS.len()));
-        assert_eq!(check(&["*"]).map(|n| n.len()), Ok(KINDS.len()));
+        assert_eq!(check(&[]).map(|n| n.len()), Ok(EVENT_TYPES.len()));
+        assert_eq!(check(&["*"]).map(|n| n.len()), Ok(EVENT_TYPES.len()));
         for wrong in ["", "message", "message.", "mess*", "Contact.ended", "contact.ended ", "nothing.*"] {
             assert!(matches!(check(&[wrong]), Err(FilterError::Unknown { .. })), "{wrong:?}");
         }

@@ -6,13 +6,13 @@
 //! conversations hexadecimal, as everywhere in the API; times end in `_ms` and are log time in milliseconds since the epoch.
 //! A name that no active policy has held since the start is `#` and its symbol. docs/reference/protocol.md has the table.
 
-use super::fact::{Event, Fact, KINDS};
+use super::fact::{Event, Fact};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
 use tidegate_model::file::FileFacts;
 use tidegate_model::output::{Presence, Rescind};
 use tidegate_model::policy::Policy;
-use tidegate_model::record::{ContactRecord, DecisionRecord, Exit, Face};
+use tidegate_model::record::{ContactRecord, DecisionRecord, Face};
 use tidegate_model::{ConversationId, Timestamp};
 
 /// Texts of names by symbol; a symbol means the same under every policy, so names are only ever added.
@@ -25,7 +25,8 @@ impl Names {
         let queues = policy.queues.iter().map(|queue| &queue.name);
         let classes = policy.classes.iter().map(|class| &class.name);
         let reasons = policy.refusals.iter().map(|refusal| &refusal.reason);
-        for name in queues.chain(classes).chain(reasons).chain(&policy.skills) {
+        let steps = policy.queues.iter().flat_map(|queue| &queue.steps).map(|step| &step.name);
+        for name in queues.chain(steps).chain(classes).chain(reasons).chain(&policy.skills) {
             self.0.entry(tidegate_model::name::symbol(name)).or_insert_with(|| name.clone());
         }
         self.0.extend(tidegate_model::hours::REASONS.map(|reason| (tidegate_model::name::symbol(reason), reason.to_owned())));
@@ -77,7 +78,7 @@ pub fn cloud_event(event: &Event, names: &Names, body: &Body) -> Value {
     put("specversion", json!("1.0"));
     put("id", json!(event.no.to_string()));
     put("source", json!(format!("/v1/tenants/{}", event.tenant.0)));
-    put("type", json!(format!("tidegate.{}.v1", KINDS[event.fact.kind()])));
+    put("type", json!(format!("tidegate.{}.v1", event.fact.name())));
     if let Some(conversation) = event.fact.conversation() {
         put("subject", json!(format!("conversations/{:x}", conversation.0)));
     }
@@ -138,10 +139,23 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         }
         Fact::ContactPoisoned { contact } => json!({ "contact": id(contact.0) }),
         Fact::Decision(record) => decision(&record, names),
+        Fact::ContactEscalated { contact, queue, step, name, .. } => {
+            json!({ "contact": id(contact.0), "queue": names.of(queue.0), "step": step, "step_name": names.of(name) })
+        }
+        Fact::ContactUpdated { contact, queue, class, .. } => {
+            json!({ "contact": id(contact.0), "queue": names.of(queue.0), "class": names.of(class.0) })
+        }
+        Fact::OfferDeclined { contact, seat, offer, reason, .. } => {
+            json!({ "contact": id(contact.0), "seat": id(seat.0), "offer": id(offer.0), "reason": names.of(reason.0) })
+        }
+        Fact::Disposition { contact, seat, claim, code, .. } => {
+            json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0), "code": names.of(code.0) })
+        }
         Fact::Ping => json!({}),
     };
     if let (Some(conversation), Some(data)) = (event.fact.conversation(), data.as_object_mut()) {
         data.insert("conversation".to_owned(), hex(conversation));
+        data.insert("conversation_id".to_owned(), json!(format!("{:032x}", conversation.0)));
     }
     data
 }
@@ -159,12 +173,10 @@ fn message(n: u32, body: &Body) -> Value {
 }
 
 fn ended(record: &ContactRecord, names: &Names) -> Value {
-    let reason = match record.exit {
-        Exit::Refused(reason) => names.of(reason.0),
-        _ => Value::Null,
-    };
+    let reason = names.of(record.exit.reason().0);
     json!({
         "contact": id(record.contact.0), "account": record.account.0, "customer": some(record.customer.0),
+        "customer_id": (!record.customer.is_none()).then(|| format!("{:016x}", record.customer.0)),
         "queue": names.of(record.queue.0), "class": names.of(record.class.0), "exit": record.exit.slug(), "reason": reason,
         "seat": some(record.seat.0), "offers": record.offers, "segments": record.segments,
         "began_ms": record.began_at.0, "requested_ms": ms(record.requested_at), "offered_ms": ms(record.offered_at),

@@ -26,7 +26,7 @@ mod store;
 mod writer;
 
 pub use derive::Deriver;
-pub use fact::{Event, EventNo, EventNoError, Fact, KINDS};
+pub use fact::{EVENT_TYPES, Event, EventNo, EventNoError, Fact, KINDS};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
 #[doc(hidden)]
 pub use json::shown;

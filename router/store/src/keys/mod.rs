@@ -474,6 +474,7 @@ impl Keys {
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Annotate { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),
+                    InboundAct::Task(task) if !task.body.is_empty() => Words::Text(task.body),
                     InboundAct::Call(call) if !call.text.is_empty() => Words::Text(call.text),
                     InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => Words::Name(file.name),
                     InboundAct::Mail { mail, .. } => Words::Mail(*mail),

@@ -76,7 +76,7 @@ const OF_HANDLING: [Column; 7] = [
     ("csat", "The share of those that are 4 or 5.", Number(|m| m.judged.surveys.csat().rate())),
 ];
 
-const OF_OUTCOMES: [Column; 5] = [
+const OF_OUTCOMES: [Column; 6] = [
     ("ai_handled", "Contacts that a bot or an AI agent had.", Count(|m| m.judged.containment.had)),
     ("ai_contained", "Of those, ended without a human agent and not waiting for one.", Count(|m| m.judged.containment.contained)),
     (
@@ -90,6 +90,7 @@ const OF_OUTCOMES: [Column; 5] = [
         Number(|m| m.judged.repeats.within_24h.rate()),
     ),
     ("repeat_7d", "The same for seven days.", Number(|m| m.judged.repeats.within_7d.rate())),
+    ("cancelled", "Contacts that were cancelled over the API. They do not count as offered.", Count(|m| m.cancelled)),
 ];
 
 const OF_STATES: [Column; 2 + STATES.len()] = [

@@ -5,7 +5,7 @@ use crate::http::conversations::id_text;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::transcripts::{TranscriptRow, transcript_rows};
-use crate::http::{Api, checks, erase, shape};
+use crate::http::{Api, checks, erase, shape, tasks};
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
@@ -14,6 +14,7 @@ use tidegate_history::{Found, OUTCOMES, Search, Segment};
 use tidegate_http::Problem;
 use tidegate_model::record::Exit;
 use tidegate_model::{TenantId, Timestamp};
+use tidegate_node::node::TaskData;
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -55,7 +56,7 @@ struct PastContact {
     ended_ms: Option<u64>,
     /// How it ended.
     outcome: Option<&'static str>,
-    /// With `refused`: why.
+    /// With `refused` or `cancelled`: why.
     reason: Option<String>,
     /// The last agent who had it: decimal string.
     agent: Option<String>,
@@ -76,6 +77,16 @@ struct PastContact {
     #[serde(skip_serializing_if = "Option::is_none")]
     ticket: Option<PastTicket>,
     segments: Vec<PastSegment>,
+    /// Your own reference for the contact.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// Your own data. Shown to the contact's agent, and to tokens that may read transcripts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<serde_json::Map<String, serde_json::Value>>,
+    /// Why both are absent: `removed` by erasure or retention, or `unavailable` just now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attributes_missing: Option<&'static str>,
     /// With `q`: the message that matches best.
     #[serde(skip_serializing_if = "Option::is_none")]
     snippet: Option<Snippet>,
@@ -130,6 +141,7 @@ pub(super) fn operations() -> Vec<Op> {
         .query("q", shape::any_text(), "Words in English or Chinese that all occur in an ended contact's messages or file names.")
         .query("customer", shape::path_parameter("customer").0, "Only this customer.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
+        .query("reference", shape::any_text(), "Only ended contacts with this reference.")
         .query("outcome", shape::words(&OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
         .query("items", shape::switch(), "Include each contact's transcript.")
         .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
@@ -146,7 +158,7 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<HistoryPage>, Problem> {
-    let known = [&FILTERS[..], &["q", "customer", "conversation", "outcome", "items", "after", "max"]].concat();
+    let known = [&FILTERS[..], &["q", "customer", "conversation", "reference", "outcome", "items", "after", "max"]].concat();
     let (tenant, query) = asked.read_at(&tenant, &known)?;
     let (mut wanted, zone) = (Search::default(), zone(&query)?);
     (wanted.text, wanted.with_items) = (query.text("q")?.filter(|text| !text.trim().is_empty()), query.switch("items")?);
@@ -156,12 +168,13 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     (wanted.from, wanted.to, wanted.agent) = (time(&query, "from", &zone)?, time(&query, "to", &zone)?, agent(&query)?);
     wanted.customer = query.value("customer").map(erase::customer_of).transpose()?;
     wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
+    wanted.reference = query.text("reference")?;
     wanted.outcome = query.choice("outcome", &OUTCOMES.map(|exit| (exit.slug(), exit)))?;
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
     let context = Context::read(&asked.api, tenant).await?;
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
-    page(&asked.api, tenant, wanted, context).await.map(Json)
+    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers)).await.map(Json)
 }
 
 async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<PastContact>, Problem> {
@@ -175,15 +188,22 @@ async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> R
 
 /// A page of a search that names no queue and no channel.
 pub(in crate::http) async fn search_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
-    page(api, tenant, wanted, Context::read(api, tenant).await?).await
+    let with_attributes = wanted.with_items;
+    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes).await
 }
 
-async fn page(api: &Api, tenant: TenantId, wanted: Search, context: Context) -> Result<HistoryPage, Problem> {
+async fn page(
+    api: &Api,
+    tenant: TenantId,
+    wanted: Search,
+    context: Context,
+    with_attributes: bool,
+) -> Result<HistoryPage, Problem> {
     api.read_history(move |history| {
         let (found, next) = history.search(tenant, &wanted)?;
         let row = |found: Found| {
             let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
-            PastContact { items, ..row(found, &context) }
+            PastContact { items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
         Ok(HistoryPage { contacts, next, current: context.is_current })
@@ -191,7 +211,9 @@ async fn page(api: &Api, tenant: TenantId, wanted: Search, context: Context) -> 
     .await
 }
 
-fn row(Found { contact, segments, snippet, .. }: Found, context: &Context) -> PastContact {
+fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context, with_attributes: bool) -> PastContact {
+    let (reference, attributes, attributes_missing) =
+        tasks::shown(data.as_ref().map(TaskData::of).unwrap_or_default(), with_attributes);
     let (ms, name) = (|at: Option<Timestamp>| at.map(|at| at.0), |symbol| context.names.text(symbol));
     let segment = |segment: Segment| PastSegment {
         agent: segment.agent.0.to_string(),
@@ -219,7 +241,7 @@ fn row(Found { contact, segments, snippet, .. }: Found, context: &Context) -> Pa
         assigned_ms: ms(contact.assigned_at),
         ended_ms: ms(contact.ended_at),
         outcome: contact.exit.map(Exit::slug),
-        reason: if let Some(Exit::Refused(reason)) = contact.exit { name(reason.0) } else { None },
+        reason: contact.exit.and_then(|exit| name(exit.reason().0)),
         agent: (!contact.agent.is_none()).then(|| contact.agent.0.to_string()),
         agent_name: context.agent(contact.agent),
         talk_ms: contact.talk.0,
@@ -237,5 +259,8 @@ fn row(Found { contact, segments, snippet, .. }: Found, context: &Context) -> Pa
         segments: segments.into_iter().map(segment).collect(),
         snippet: snippet.map(|(n, text)| Snippet { n, text }),
         items: None,
+        reference,
+        attributes,
+        attributes_missing,
     }
 }

@@ -1,0 +1,269 @@
+//! Contacts as a platform's tasks: start one with a reference and attributes, change it, cancel it.
+
+mod operations;
+mod rules;
+
+pub(super) use operations::{creation_fields, operations, with_filters};
+pub(super) use rules::Routing;
+
+use super::conversations::{self, ACT_BYTES_MAX, Begun, CUSTOMER_BYTES_MAX, id_text};
+use super::idempotency::{self, Answer, Key};
+use super::json::Fields;
+use super::names::{self, Warning};
+use super::request::{Ready, Sent};
+use super::{Api, checks};
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+use tidegate_core::OwnerRole;
+use tidegate_http::Problem;
+use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_TAGS_MAX};
+use tidegate_model::output::{Outcome, Refusal};
+use tidegate_model::port::{Ingress as _, PortError};
+use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX, PreferredAgents, TASKS_SINCE, Task, TaskAction};
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, TagName, TenantId};
+use tidegate_node::node::TaskData;
+use utoipa::ToSchema;
+
+/// Longest reference, in bytes.
+pub(super) const REFERENCE_BYTES_MAX: usize = 128;
+/// Largest attributes, in bytes of compact JSON. With any reference they fit the body of one input.
+const ATTRIBUTES_BYTES_MAX: usize = 3_800;
+const _: () = assert!(ATTRIBUTES_BYTES_MAX + 2 * REFERENCE_BYTES_MAX + 32 <= BODY_BYTES_MAX);
+
+/// A contact's data as responses show it: `reference`, `attributes` and `attributes_missing`.
+pub(super) type Shown = (Option<String>, Option<Map<String, Value>>, Option<&'static str>);
+
+pub(super) fn shown(data: TaskData, with_attributes: bool) -> Shown {
+    match data {
+        TaskData::Present(reference, attributes) => (reference, with_attributes.then_some(attributes), None),
+        other => (None, None, other.missing()),
+    }
+}
+
+/// A contact that was changed or cancelled.
+#[derive(Serialize, ToSchema)]
+struct ContactChanged {
+    /// Decimal string.
+    contact: String,
+    /// 32 hexadecimal digits.
+    conversation: String,
+    /// Likely mistakes in the request. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
+}
+
+/// What a request for an agent names.
+pub(super) struct Request {
+    routing: Routing,
+    rest: ContactRequest,
+}
+
+impl Request {
+    pub fn read(fields: &Fields) -> Result<Self, Problem> {
+        let routing = Routing::read(fields)?;
+        let mut rest = ContactRequest { preferred: SeatId(fields.opt_id("preferred")?.unwrap_or(0)), ..ContactRequest::default() };
+        let tags = fields.texts("tags", REQUEST_TAGS_MAX, 1..=NAME_BYTES_MAX)?.unwrap_or_default();
+        rest.tags.iter_mut().zip(tags).for_each(|(place, tag)| *place = TagName::of(&tag));
+        Ok(Self { routing, rest })
+    }
+
+    /// The request as it is logged. The policy's rules apply if the contact has data.
+    pub async fn resolve(
+        mut self,
+        api: &Api,
+        tenant: TenantId,
+        data: &TaskData,
+    ) -> Result<(ContactRequest, Vec<Warning>), Problem> {
+        let warning = match data {
+            TaskData::Present(_, attributes) => self.routing.apply_rules(api, tenant, None, attributes).await?,
+            TaskData::Unavailable => return Err(busy()),
+            TaskData::None | TaskData::Removed => None,
+        };
+        let (skills, mut warnings) = self.routing.keep_skills(api, tenant).await?;
+        warnings.extend(warning);
+        let (queue, class) = (self.routing.queue.unwrap_or_default(), self.routing.class.unwrap_or_default());
+        Ok((ContactRequest { queue, class, skills: skills.unwrap_or_default(), ..self.rest }, warnings))
+    }
+}
+
+pub(super) fn busy() -> Problem {
+    Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) })
+}
+
+fn attributes(fields: &Fields) -> Result<Option<Map<String, Value>>, Problem> {
+    let Ok(value) = fields.any("attributes") else { return Ok(None) };
+    match (value.to_string().len(), value) {
+        (..=ATTRIBUTES_BYTES_MAX, Value::Object(attributes)) => Ok(Some(attributes)),
+        (bytes, Value::Object(_)) => {
+            Err(Problem::of("too-large", format!("{bytes} bytes of attributes; the limit is {ATTRIBUTES_BYTES_MAX}"))
+                .at("/attributes"))
+        }
+        (_, Value::String(_)) => Err(Problem::field("/attributes", "expected an object; do not encode it as a string")),
+        _ => Err(Problem::field("/attributes", "expected an object")),
+    }
+}
+
+fn preferred_agents(fields: &Fields) -> Result<Vec<u8>, Problem> {
+    let top = i64::from(PREFERRED_SCORE_MAX);
+    let agent = |agent: Fields| {
+        let scored = (SeatId(agent.id("agent")?), agent.integer("score", 0..=top, Some(top))? as u8);
+        agent.end().map(|()| scored)
+    };
+    let agents: Result<Vec<_>, _> = fields.objects("preferred_agents", PREFERRED_AGENTS_MAX)?.into_iter().map(agent).collect();
+    Ok(PreferredAgents::pack(&agents?))
+}
+
+/// POST contacts: starts a contact in a conversation of its own.
+async fn create(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, key, ready) = sent.keyed_at(&tenant, "contacts", ACT_BYTES_MAX).await?;
+    ready.once_by(key, start(&ready, tenant, key, true)).await
+}
+
+/// Starts a contact: in a conversation of its own if `is_task`, else in its customer's.
+pub(super) async fn start(ready: &Ready, tenant: TenantId, key: Key, is_task: bool) -> Result<Answer, Problem> {
+    conversations::link(ready, tenant, key);
+    let (api, fields) = (&ready.api, Fields::read(&ready.body)?);
+    let account = AccountId(fields.integer("account", 1..=i64::from(u32::MAX), None)? as u32);
+    let (conversation, customer) = if is_task {
+        (key.conversation(), fields.optional_text("customer", 1..=CUSTOMER_BYTES_MAX)?)
+    } else {
+        fields.text("customer", 1..=CUSTOMER_BYTES_MAX).map(|id| (idempotency::conversation_of(account, &id), Some(id)))?
+    };
+    let with = fields.word("with", &[("queue", FirstOwner::Queue), ("bot", FirstOwner::Bot)], Some(FirstOwner::Queue))?;
+    let (request, preferred) = (Request::read(&fields)?, preferred_agents(&fields)?);
+    let data = match (fields.optional_text("reference", 1..=REFERENCE_BYTES_MAX)?, attributes(&fields)?) {
+        (None, None) if !is_task => TaskData::None,
+        (reference, attributes) => TaskData::Present(reference, attributes.unwrap_or_default()),
+    };
+    fields.end()?;
+    if with == FirstOwner::Bot && !preferred.is_empty() {
+        return Err(Problem::of("contradictory", "preferred_agents needs a contact that starts in a queue").at("/preferred_agents"));
+    }
+    let (request, warnings) = request.resolve(api, tenant, &data).await?;
+    let target = (account, conversation, customer.map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, &id)));
+    let n = if data == TaskData::None && preferred.is_empty() {
+        submit(api, tenant, key, target, InboundAct::Begin { with, request }).await?
+    } else {
+        let preferred = PreferredAgents::read(&preferred).unwrap_or_default();
+        submit_task(ready, tenant, key, target, TaskAction::Create { with, request, preferred }, &data).await?
+    };
+    let contact = conversations::begun(api, tenant, conversation, n).await?.map(|id| id.0.to_string());
+    Ok(Answer::of(StatusCode::CREATED, &Begun { conversation: id_text(conversation), contact, n, warnings }))
+}
+
+/// PATCH an open contact.
+async fn update(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, ready) = sent.json_at(&tenant, ACT_BYTES_MAX).await?;
+    let (api, contact) = (&ready.api, ContactId(checks::id("contact", &contact)?));
+    let given = idempotency::key(&ready.headers, &ready.grant.name, &format!("{}/contacts/{}", tenant.0, contact.0))?;
+    let key = given.map_or_else(Key::random, Ok)?;
+    let act = async {
+        let fields = Fields::read(&ready.body)?;
+        let (mut routing, attributes) = (Routing::read(&fields)?, attributes(&fields)?);
+        fields.end()?;
+        let view = conversations::find_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
+        let (mut data, mut warning) = (TaskData::None, None);
+        if let Some(new) = attributes {
+            let (reference, old, _) = match api.node(tenant).task_data(tenant, view.conversation, contact, None).await {
+                TaskData::Unavailable => return Err(busy()),
+                old => shown(old, true),
+            };
+            if view.contact.is_some_and(|open| !matches!(open.role, OwnerRole::Bot | OwnerRole::InService | OwnerRole::Manual)) {
+                let none = Map::new();
+                warning = routing.apply_rules(api, tenant, Some(old.as_ref().unwrap_or(&none)), &new).await?;
+            }
+            data = TaskData::Present(reference, new);
+        }
+        let (skills, mut warnings) = routing.keep_skills(api, tenant).await?;
+        warnings.extend(warning);
+        let action = TaskAction::Update { contact, queue: routing.queue, class: routing.class, skills };
+        submit_task(&ready, tenant, key, (view.account, view.conversation, view.customer), action, &data).await?;
+        Ok(changed(contact, view.conversation, warnings))
+    };
+    ready.once_by(key, act).await
+}
+
+/// POST the cancellation of a contact.
+async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, key, ready) = sent.keyed_at(&tenant, &format!("contacts/{contact}/cancel"), ACT_BYTES_MAX).await?;
+    let (api, contact) = (&ready.api, ContactId(checks::id("contact", &contact)?));
+    let act = async {
+        let fields = Fields::read(&ready.body)?;
+        let reason = fields.text("reason", 1..=NAME_BYTES_MAX)?;
+        fields.end()?;
+        let (account, conversation) = match conversations::find_contact(api, tenant, contact).await? {
+            Some(view) => (view.account, view.conversation),
+            // This may be a retry, which the tenant recognises.
+            None => past_contact(api, tenant, contact).await.ok_or_else(conversations::unknown_contact)?,
+        };
+        names::keep_reason(api, tenant, &reason).await?;
+        let action = TaskAction::Cancel { contact, reason: ReasonName::of(&reason) };
+        submit_task(&ready, tenant, key, (account, conversation, CustomerId::NONE), action, &TaskData::None).await?;
+        Ok(changed(contact, conversation, Vec::new()))
+    };
+    ready.once_by(key, act).await
+}
+
+async fn past_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Option<(AccountId, ConversationId)> {
+    let mut wanted = tidegate_history::Search::default();
+    (wanted.ids, wanted.max) = (Some(contact.0..contact.0.saturating_add(1)), 1);
+    let found = api.read_history(move |history| history.search(tenant, &wanted)).await.ok()?.0.pop()?;
+    Some((found.contact.account, found.contact.conversation))
+}
+
+fn changed(contact: ContactId, conversation: ConversationId, warnings: Vec<Warning>) -> Answer {
+    Answer::of(StatusCode::OK, &ContactChanged { contact: contact.0.to_string(), conversation: id_text(conversation), warnings })
+}
+
+/// Where an input goes.
+type Target = (AccountId, ConversationId, CustomerId);
+
+async fn submit_task(
+    ready: &Ready,
+    tenant: TenantId,
+    key: Key,
+    target: Target,
+    action: TaskAction<'_>,
+    data: &TaskData,
+) -> Result<u32, Problem> {
+    if ready.api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))? < TASKS_SINCE {
+        let detail = format!("tasks need version {TASKS_SINCE} of the routing logic: start or upgrade every node of the cluster");
+        return Err(Problem::of("busy", detail).after(Millis(1_000)));
+    }
+    let (reference, body) = match data {
+        TaskData::Present(reference, attributes) => {
+            (reference.as_deref().map_or(0, TaskData::hash), TaskData::body(reference.as_deref(), attributes))
+        }
+        _ => (0, String::new()),
+    };
+    let task = Task::new(action, key.fingerprint(&ready.body)).with_data(reference, body.as_bytes());
+    submit(&ready.api, tenant, key, target, InboundAct::Task(task)).await
+}
+
+/// Logs a customer's or a platform's input, and gives the number of the newest transcript item.
+pub(super) async fn submit(api: &Api, tenant: TenantId, key: Key, target: Target, act: InboundAct<'_>) -> Result<u32, Problem> {
+    let (node, (account, conversation, customer)) = (api.node(tenant), target);
+    let outcome = node.accept(tenant, Inbound { account, conversation, event: key.event(), customer, known_n: 0, act }).await;
+    match (outcome.map_err(|error| Problem::of_port(&error))?, matches!(act, InboundAct::Task(_))) {
+        (Outcome::Done { n, .. } | Outcome::Duplicate { n }, _) => Ok(n),
+        (Outcome::Conflict, _) => Err(idempotency::conflict()),
+        (Outcome::Refused(Refusal::AlreadyOpen), _) => {
+            let open = node.query(tenant, move |machine| machine.conversation(conversation)?.contact).await.ok().flatten();
+            let detail = "the conversation has an open contact; use that one, or POST contacts to open another for this customer";
+            let problem = Problem::of("already-open", detail).with("conversation", json!(id_text(conversation)));
+            Err(open.into_iter().fold(problem, |problem, open| problem.with("contact", json!(open.contact.0.to_string()))))
+        }
+        (Outcome::Refused(Refusal::NotOpen), true) => Err(conversations::unknown_contact()),
+        (Outcome::Refused(Refusal::Unfit), true) => {
+            Err(Problem::of("not-waiting", "the contact is not in a queue; nothing was changed"))
+        }
+        (Outcome::Refused(Refusal::Rule(_)), true) => {
+            Err(Problem::of("refused-by-rule", "the new queue is closed or full; nothing was changed"))
+        }
+        (other, _) => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
+    }
+}

@@ -1,0 +1,91 @@
+//! The routes of tasks, and the shapes of their requests.
+
+use super::{ATTRIBUTES_BYTES_MAX, ContactChanged, REFERENCE_BYTES_MAX};
+use crate::http::conversations::{Begun, CUSTOMER_BYTES_MAX};
+use crate::http::op::{Declare, Op, patch, post};
+use crate::http::shape;
+use tidegate_model::limits::{NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
+use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX};
+use tidegate_store::auth::Permission;
+use utoipa::openapi::{RefOr, Schema};
+
+type Field = (&'static str, bool, RefOr<Schema>);
+
+fn name() -> RefOr<Schema> {
+    shape::line(1, NAME_BYTES_MAX)
+}
+
+fn id() -> RefOr<Schema> {
+    shape::pattern(shape::decimal(u64::MAX))
+}
+
+fn changeable_fields() -> Vec<Field> {
+    vec![
+        ("queue", false, name()),
+        ("class", false, name()),
+        ("skills", false, shape::levels(REQUEST_SKILLS_MAX)),
+        ("attributes", false, shape::extensible(&[])),
+    ]
+}
+
+/// The body that starts a contact.
+pub(in crate::http) fn creation_fields(needs_customer: bool) -> Vec<Field> {
+    let agent = shape::object(&[("agent", true, id()), ("score", false, shape::integer(0, PREFERRED_SCORE_MAX.into()))]);
+    let mut fields = vec![
+        ("account", true, shape::integer(1, u32::MAX.into())),
+        ("customer", needs_customer, shape::line(1, CUSTOMER_BYTES_MAX)),
+        ("with", false, shape::words(&["queue", "bot"])),
+        ("reference", false, shape::line(1, REFERENCE_BYTES_MAX)),
+        ("preferred", false, id()),
+        ("preferred_agents", false, shape::list(agent, PREFERRED_AGENTS_MAX)),
+        ("tags", false, shape::list(name(), REQUEST_TAGS_MAX)),
+    ];
+    fields.extend(changeable_fields());
+    fields
+}
+
+/// The filters of the lists of contacts and conversations.
+pub(in crate::http) fn with_filters(op: Op) -> Op {
+    op.query("queue", shape::any_text(), "Only contacts of this queue.")
+        .query("agent", id(), "Only contacts that this agent is offered or is serving.")
+        .query("customer", shape::any_text(), "Only this customer: your own id, or the one in responses and events.")
+        .query("reference", shape::any_text(), "Only contacts with this reference.")
+}
+
+pub(in crate::http) fn operations() -> Vec<Op> {
+    let create = post("/v1/tenants/{tenant}/contacts", super::create)
+        .named("contacts", "createContact", "Create a task")
+        .says(format!(
+            "The contact gets a conversation of its own, so a customer can have several open. `attributes` is any JSON object of up to \
+             {ATTRIBUTES_BYTES_MAX} bytes. The policy's routing rules choose the queue, class and skills that the request leaves out."
+        ))
+        .keyed(true)
+        .reads("CreateContact", shape::object(&creation_fields(false)))
+        .answers::<Begun>(201, "The contact has started and is durable.")
+        .problems(&["unknown-account", "already-open", "unknown-queue", "unknown-class", "refused-by-rule"]);
+    let update = patch("/v1/tenants/{tenant}/contacts/{contact}", super::update)
+        .named("contacts", "updateContact", "Change a contact's queue, class, skills or attributes")
+        .says(
+            "The contact keeps the time that it has waited. `skills` and `attributes` replace the old ones whole. A change of routing \
+             withdraws an open offer. Once an agent has accepted, only `attributes` can change.",
+        )
+        .keyed(false)
+        .reads("UpdateContact", shape::object(&changeable_fields()))
+        .answers::<ContactChanged>(200, "The change is durable.")
+        .problems(&["unknown-contact", "not-waiting", "unknown-queue", "unknown-class", "refused-by-rule"]);
+    let cancel = post("/v1/tenants/{tenant}/contacts/{contact}/cancel", super::cancel)
+        .named("contacts", "cancelContact", "Cancel a contact that no agent is serving")
+        .says("It ends as `cancelled`, which counts neither as abandoned nor towards the service level.")
+        .keyed(true)
+        .reads("CancelContact", shape::object(&[("reason", true, name())]))
+        .answers::<ContactChanged>(200, "The contact has ended.")
+        .problems(&["unknown-contact", "not-waiting"]);
+    let common = |op: Op| {
+        op.unaudited("the log and the events record it").needs(Permission::ActAsCustomer).problems(&[
+            "no-policy",
+            "limit-reached",
+            "contradictory",
+        ])
+    };
+    [create, update, cancel].map(common).into()
+}
