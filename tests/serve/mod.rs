@@ -73,6 +73,7 @@ mod proxy;
 mod reload;
 mod resources;
 pub mod talk;
+mod tasks;
 mod traces;
 mod trust;
 mod tuned;

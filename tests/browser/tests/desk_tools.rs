@@ -245,3 +245,19 @@ async fn signing_out_ends_a_password_session_but_not_a_link() {
     browser.until(SIGN_IN).await;
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tasks_data_is_shown_as_text_and_follows_changes() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 860, AWAKE).await;
+    ready(&browser, &node, 0).await;
+    let task = json!({"account": 1, "reference": "SF-1042", "attributes": {"note": MARKUP, "items": [1, 2]}});
+    node.say("POST", "/v1/tenants/1/contacts", &task.to_string()).await;
+    accept(&browser).await;
+    for text in ["SF-1042", MARKUP, "[1,2]"] {
+        browser.until(&says("#task", text)).await;
+    }
+    check(&browser, "desk-task").await;
+    node.say("PATCH", "/v1/tenants/1/contacts/1", r#"{"attributes": {"note": "paid"}}"#).await;
+    browser.until(&says("#task", "paid")).await;
+}

@@ -21,6 +21,7 @@ mod rig;
 mod rolling;
 mod stale;
 pub mod stand;
+mod tasks;
 mod tokens;
 mod traces;
 mod users;

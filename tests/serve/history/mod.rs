@@ -39,7 +39,7 @@ use tidegate_router::log_time::ClockSource;
 use tidegate_server::Server;
 
 /// A range that holds every test's contacts.
-const ALWAYS: &str = "from=2020-01-01&to=2099-12-31";
+pub const ALWAYS: &str = "from=2020-01-01&to=2099-12-31";
 
 /// The example shop with surveys, and its database.
 pub struct Centre {

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Command;
 use tidegate_channels::client::{DeskClient, WebClient};
 
-fn tar(site: &Site, mode: &str, archive: &Path, names: &[&str]) {
+pub fn tar(site: &Site, mode: &str, archive: &Path, names: &[&str]) {
     let mut tar = Command::new("tar");
     tar.args(["--no-same-owner", "--exclude=spare-*", mode]).arg(archive).arg("-C").arg(site.path("")).args(names);
     assert!(tar.status().expect("it runs").success());

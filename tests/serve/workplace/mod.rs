@@ -2,7 +2,7 @@
 
 mod console;
 mod desk;
-mod golden;
+pub mod golden;
 mod passwords;
 
 use super::configured::Site;

@@ -38,4 +38,5 @@ mod repeats;
 mod restore;
 mod stranded;
 mod swap;
+mod tasks;
 mod versions;

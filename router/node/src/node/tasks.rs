@@ -187,7 +187,7 @@ impl NodeHandle {
                 break;
             }
         }
-        let mut items = Vec::new();
+        let mut items: Vec<(u32, Timestamp, Item)> = Vec::new();
         loop {
             let after = items.last().map_or(0, |(n, ..)| *n);
             match self.patient_transcript(tenant, conversation, after, tidegate_cell::transcript::READ_MAX).await {

@@ -17,7 +17,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use tidegate_core::OwnerRole;
+use tidegate_core::{ConversationView, OwnerRole};
 use tidegate_http::Problem;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_TAGS_MAX};
@@ -165,7 +165,7 @@ async fn update(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         let fields = Fields::read(&ready.body)?;
         let (mut routing, attributes) = (Routing::read(&fields)?, attributes(&fields)?);
         fields.end()?;
-        let view = conversations::find_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
+        let view = open_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
         let (mut data, mut warning) = (TaskData::None, None);
         if let Some(new) = attributes {
             let (reference, old, _) = match api.node(tenant).task_data(tenant, view.conversation, contact, None).await {
@@ -195,7 +195,7 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         let fields = Fields::read(&ready.body)?;
         let reason = fields.text("reason", 1..=NAME_BYTES_MAX)?;
         fields.end()?;
-        let (account, conversation) = match conversations::find_contact(api, tenant, contact).await? {
+        let (account, conversation) = match open_contact(api, tenant, contact).await? {
             Some(view) => (view.account, view.conversation),
             // This may be a retry, which the tenant recognises.
             None => past_contact(api, tenant, contact).await.ok_or_else(conversations::unknown_contact)?,
@@ -206,6 +206,12 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         Ok(changed(contact, conversation, Vec::new()))
     };
     ready.once_by(key, act).await
+}
+
+/// The contact may have been created or changed at another node a moment ago.
+async fn open_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Result<Option<ConversationView>, Problem> {
+    api.cells().catch_up(tenant).await.map_err(|error| Problem::of_port(&error))?;
+    conversations::find_contact(api, tenant, contact).await
 }
 
 async fn past_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Option<(AccountId, ConversationId)> {
