@@ -12,7 +12,7 @@ pub mod values;
 
 pub use calibrate::Calibrate;
 pub use cluster::{Asked, Cluster, Listed, Waits};
-pub use help::parse;
+pub use help::{documented, parse};
 pub use history::{DateOrTime, RunningNode};
 pub use intervals::{Convert, Intervals};
 pub use plan::Plan;
@@ -127,6 +127,16 @@ pub enum Command {
     Erlang(crate::commands::erlang::Erlang),
     /// List the built-in example scenarios, or print one.
     Example(crate::commands::example::Example),
+    /// Print a shell's completion script.
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+    /// Write a man page for every command.
+    Man {
+        /// Output directory, such as ~/.local/share/man/man1; it is created if needed.
+        dir: PathBuf,
+    },
 }
 
 /// `tidegate api`.

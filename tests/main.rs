@@ -13,6 +13,7 @@ mod example;
 mod exchange;
 mod explain;
 mod forecast;
+mod manuals;
 mod plan;
 mod plan_cases;
 mod reading;

@@ -127,7 +127,7 @@ pub struct Waits {
 /// A running node, and a token for it.
 #[derive(Debug, Args)]
 pub struct Asked {
-    /// Address of a running node, as http://HOST:PORT.
+    /// Address of a running node, as http(s)://HOST:PORT.
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8080")]
     pub at: String,
     /// A file whose first line is an administration token.

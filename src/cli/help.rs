@@ -11,7 +11,7 @@ use std::ffi::OsString;
 use std::fmt::Write;
 
 /// The top-level commands: attribute of `headings`, English heading, and names in the order shown.
-const GROUPS: [(&str, &str, &[&str]); 3] = [
+const GROUPS: [(&str, &str, &[&str]); 4] = [
     ("run", "Run a contact centre:", &["demo", "serve", "config", "mail", "answers", "api", "wechat-sim"]),
     (
         "operate",
@@ -41,6 +41,7 @@ const GROUPS: [(&str, &str, &[&str]); 3] = [
             "merge",
         ],
     ),
+    ("shell", "Set up your shell:", &["completions", "man"]),
 ];
 
 /// Parses the process's arguments. On `--help`, `--version` or a usage error it prints and exits.
@@ -70,6 +71,13 @@ fn language(arguments: &[OsString], variable: Option<OsString>) -> Lang {
     }
 }
 
+/// All commands, for completions and man pages. `help` is left out, because it repeats the whole tree at every level.
+pub fn documented(lang: Lang) -> Command {
+    let mut root = Cli::command().disable_help_subcommand(true);
+    root.build();
+    if lang == Lang::Zh { translate(root, "tidegate", &Catalog::help()) } else { root }
+}
+
 fn command(lang: Lang) -> Command {
     let mut root = Cli::command();
     let catalog = (lang == Lang::Zh).then(Catalog::help);
@@ -87,7 +95,7 @@ fn command(lang: Lang) -> Command {
         _ = writeln!(template, "\n{header}{}{header:#}", label(id, english));
         for name in names {
             let about = root.find_subcommand(name).and_then(Command::get_about).map(ToString::to_string).unwrap_or_default();
-            _ = writeln!(template, "  {literal}{name:<10}{literal:#}  {about}");
+            _ = writeln!(template, "  {literal}{name:<11}{literal:#}  {about}");
         }
     }
     let more = label("more", "Run `tidegate help COMMAND` for a command's options. 中文帮助：tidegate --lang zh --help");

@@ -8,7 +8,7 @@ use std::str::FromStr;
 /// A running node in place of a command's files. Each command has its own `--from`, `--zone` and `--tenant`.
 #[derive(Debug, Args)]
 pub struct RunningNode {
-    /// Read the history of the running node at http://HOST:PORT instead.
+    /// Read the history of the running node at http(s)://HOST:PORT instead.
     #[arg(long, value_name = "URL")]
     pub at: Option<String>,
     /// With --at: a file whose first line is an administration token.

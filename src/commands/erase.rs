@@ -52,7 +52,7 @@ pub struct Erase {
     /// Data directory of a stopped standalone node.
     #[arg(long, value_name = "NODE_DIR", required_unless_present = "at", conflicts_with = "at")]
     pub dir: Option<PathBuf>,
-    /// Address of a running node, as http://HOST:PORT; in a cluster, any node.
+    /// Address of a running node, as http(s)://HOST:PORT; in a cluster, any node.
     #[arg(long, value_name = "URL")]
     pub at: Option<String>,
     /// With --at: a file whose first line is a token with permission to erase customers.

@@ -24,6 +24,7 @@ pub mod intervals;
 mod journal;
 mod judged;
 pub mod mail;
+mod manuals;
 mod merge;
 pub mod outcomes;
 mod plan;
@@ -96,6 +97,8 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::WechatSim(args) => wechat_sim::run(&args, lang),
         Command::Erlang(args) => erlang::run(&args, lang),
         Command::Example(args) => example::run(&args, lang),
+        Command::Completions { shell } => manuals::completions(shell, lang),
+        Command::Man { dir } => manuals::man(&dir, lang),
     }
 }
 

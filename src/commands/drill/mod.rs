@@ -33,7 +33,7 @@ pub struct Drill {
     /// A scenario file or a workbook, as for `simulate`.
     #[arg(required_unless_present = "node")]
     scenario: Option<PathBuf>,
-    /// Running nodes, as `http://HOST:PORT`, separated by commas. Without it the drill starts its own.
+    /// Running nodes, as `http(s)://HOST:PORT`, separated by commas. Without it the drill starts its own.
     #[arg(long, value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
     against: Vec<String>,
     /// Write the configuration that --against needs into --dir, and exit.
