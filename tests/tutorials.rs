@@ -30,7 +30,8 @@ fn empty_directory() -> TempDir {
 /// Runs a script that must succeed, and returns its stderr followed by its stdout. Whatever it started ends with it.
 #[track_caller]
 fn shell(dir: &TempDir, script: &str) -> String {
-    let binaries = Path::new(env!("CARGO_BIN_EXE_tidegate")).parent().expect("the binary's directory");
+    let binary = std::env::var_os("TIDEGATE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_tidegate").into());
+    let binaries = Path::new(&binary).parent().expect("the binary's directory");
     let output = Command::new("timeout")
         .args(["--kill-after=5", "240", "bash", "-euo", "pipefail", "-c"])
         .arg(format!("trap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n{script}"))

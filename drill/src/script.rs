@@ -309,7 +309,7 @@ pub(crate) mod tests {
     use super::*;
 
     pub fn double_11(scale: f64) -> Result<Script, Error> {
-        let scenario = tidegate_sim::scenario::parse("", include_str!("../../examples/scenarios/double-11.toml")).expect("valid");
+        let scenario = tidegate_sim::scenario::parse("", include_str!("../assets/double-11.toml")).expect("valid");
         let policy = scenario.policy_text.clone().expect("a policy");
         Script::new(scenario, &policy, Options::new(scale, 120.0, "web".parse().expect("a mix")))
     }

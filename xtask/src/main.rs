@@ -7,6 +7,7 @@ mod checks;
 mod lint;
 mod options;
 mod outcome;
+mod packages;
 mod parts;
 mod process;
 mod python;

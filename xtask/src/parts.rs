@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::process::{Run, cargo};
-use crate::{checks, lint, python, suites, tools};
+use crate::{checks, lint, packages, python, suites, tools};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +68,7 @@ pub const PARTS: &[Part] = &[
     check("demo", Commit, "the built-in day through the binary: ledger and parity", checks::demo),
     check("demo-trace", Commit, "the bank's real 23 May 1999 through the binary", checks::demo_trace),
     check("contract", Commit, "Schemathesis: a real node answers as openapi.json declares", || checks::contract(15)),
+    check("helm", Commit, "the Helm chart is valid, and what it renders runs three nodes on loopback", packages::helm),
     tests("loom", Commit, "the lock-free code under every schedule of a small model", || suites::loom(false)),
     tests("shuttle", Commit, "the lock-free code and a whole cell under random schedules", || suites::shuttle(false)),
     check("rustdoc", Commit, "the API documentation builds without warnings", checks::rustdoc),
@@ -98,6 +99,7 @@ pub const PARTS: &[Part] = &[
     check("contract-deep", Nightly, "Schemathesis with 400 examples per operation", || checks::contract(400)),
     tests("model-server", Nightly, "the language model client against a real llama.cpp", suites::model_server),
     check("package", Nightly, "builds, lints, unpacks and starts the Debian package", checks::package),
+    check("install", Nightly, "the demo and the tutorials, installed from Git, the crates and the .deb", packages::install),
     tests("wheel", Nightly, "pip installs the Python package in a clean environment, where its tests pass", python::wheel),
     check("bench-figures", Nightly, "every benchmark beside its peers", checks::benches),
 ];

@@ -18,5 +18,6 @@ mod fuzzing;
 mod manifests;
 mod minimum_rust;
 mod modules;
+mod packages;
 mod sources;
 mod text;

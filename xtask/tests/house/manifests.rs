@@ -14,12 +14,12 @@ fn parsed(path: &str, text: &str) -> toml::Table {
     text.parse().unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-fn table<'a>(parent: &'a toml::Table, path: &[&str]) -> Option<&'a toml::Table> {
+pub fn table<'a>(parent: &'a toml::Table, path: &[&str]) -> Option<&'a toml::Table> {
     path.iter().try_fold(parent, |table, key| table.get(*key)?.as_table())
 }
 
 /// The members' manifests: path and parsed text, the root package among them.
-fn members(tree: &Tree) -> Vec<(String, toml::Table)> {
+pub fn members(tree: &Tree) -> Vec<(String, toml::Table)> {
     let root = parsed("Cargo.toml", tree.text("Cargo.toml").unwrap_or_default());
     let listed = table(&root, &["workspace"]).and_then(|table| table.get("members")?.as_array().cloned());
     let listed = listed.unwrap_or_default();

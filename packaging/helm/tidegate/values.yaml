@@ -1,0 +1,70 @@
+# docs/operating/kubernetes.md explains how to create the image, the Secret and the keys.
+
+image:
+  # Required. Build it from packaging/container/Containerfile.
+  repository: ""
+  # The chart's appVersion by default.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Required: the key fingerprints of node-0, node-1 and node-2. There is one pod for each; list 3, 5 or 7.
+nodeKeys: []
+# A Secret with node-N.crt, node-N.key, cluster.secret and admin.token. All its files appear beside the configuration.
+existingSecret: tidegate
+
+# tidegate.toml, without listen, data_dir and [cluster]. The chart adds those, and an [[admin]] named "kubernetes".
+config: |
+  [[tenant]]
+  id = 1
+  policy = "policy.toml"
+
+  [[tenant.inbox]]
+  name = "shop"
+  account = 1
+  allow = { queues = ["support"] }
+# policy.toml
+policy: |
+  name = "default"
+  default_queue = "support"
+  default_class = "regular"
+
+  [[class]]
+  name = "regular"
+
+  [[queue]]
+  name = "support"
+# More text files beside the configuration, by name: other tenants' policies, FAQs.
+files: {}
+# More environment variables, such as TIDEGATE__LOG__LEVEL or TIDEGATE__CLUSTER__CELLS.
+env: []
+
+service:
+  type: ClusterIP
+  port: 8080
+  annotations: {}
+# HTTPS if the configuration turns on TLS.
+probeScheme: HTTP
+
+ingress:
+  # No Ingress is created without a host.
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+
+persistence:
+  size: 20Gi
+  storageClass: ""
+
+resources:
+  requests:
+    cpu: "1"
+    memory: 1Gi
+terminationGracePeriodSeconds: 360
+# "required" puts each pod on its own machine. "preferred" also runs on a one-machine trial cluster.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+podAnnotations: {}

@@ -1,0 +1,186 @@
+"""Checks the Helm chart without Kubernetes: check.py HELM TIDEGATE.
+
+The manifests are linted and validated against Kubernetes' schemas. Then each pod's own command, environment and
+files run as a process. Only the mount points and addresses are replaced, by directories and loopback ports.
+"""
+
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import kubernetes_validate
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+CHART = str(ROOT / "packaging/helm/tidegate")
+HELM, TIDEGATE = sys.argv[1:]
+PATH = f"{Path(TIDEGATE).parent}:{os.environ['PATH']}"
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+OPTIONS = (
+    "ingress.host=chat.example,ingress.tlsSecret=tls,ingress.className=proxy,antiAffinity=preferred,"
+    "persistence.storageClass=fast,env[0].name=A,env[0].value=b,files.faq=text,podAnnotations.a=b,probeScheme=HTTPS"
+)
+
+Manifests = dict[tuple[str, str], Any]
+
+
+def render(values: str) -> Manifests:
+    subprocess.run([HELM, "lint", "--strict", CHART, "--set", values], check=True)
+    manifests = list(yaml.safe_load_all(subprocess.check_output([HELM, "template", "tidegate", CHART, "--set", values])))
+    for manifest in manifests:
+        kubernetes_validate.validate(manifest, "1.35", strict=True)
+    return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in manifests}
+
+
+def free_address(kind: socket.SocketKind) -> str:
+    with socket.socket(type=kind) as probe:
+        probe.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{probe.getsockname()[1]}"
+
+
+class Pod:
+    """One pod of the StatefulSet, in a directory of its name."""
+
+    def __init__(self, name: str, spec: dict[str, Any]) -> None:
+        self.name = name
+        self.volumes = spec["volumes"]
+        [self.container] = spec["containers"]
+        self.process: subprocess.Popen[bytes] | None = None
+        self.addresses: dict[str, str] = {}
+        self.replacements: dict[str, str] = {}
+        for port in self.container["ports"]:
+            address = free_address(socket.SOCK_DGRAM if port.get("protocol") == "UDP" else socket.SOCK_STREAM)
+            self.addresses[port["name"]] = self.replacements[f"0.0.0.0:{port['containerPort']}"] = address
+        for mount in self.container["volumeMounts"]:
+            directory = Path(name, mount["name"]).resolve()
+            directory.mkdir(parents=True)
+            self.replacements[mount["mountPath"]] = str(directory)
+
+    def localise(self, text: str) -> str:
+        text = re.sub("|".join(map(re.escape, self.replacements)), lambda found: self.replacements[found[0]], text)
+        assert set(re.findall(r"([\w.-]+):\d{4}", text)) <= {"127.0.0.1"}, f"an address has no port or Service: {text}"
+        return text
+
+    def start(self, manifests: Manifests) -> None:
+        """As in a new pod, only the claimed volume keeps its files."""
+        for volume in self.volumes:
+            directory = Path(self.name, volume["name"])
+            shutil.rmtree(directory)
+            directory.mkdir()
+            for source in volume.get("projected", {}).get("sources", []):
+                key = ("Secret", source["secret"]["name"]) if "secret" in source else ("ConfigMap", source["configMap"]["name"])
+                for name, text in manifests[key]["data"].items():
+                    (directory / name).write_text(text if "secret" in source else self.localise(text))
+                    (directory / name).chmod(volume["projected"]["defaultMode"])
+        env = {entry["name"]: self.localise(entry.get("value", self.name)) for entry in self.container["env"]}
+        self.process = subprocess.Popen(
+            [self.localise(word) for word in self.container["command"]],
+            cwd=self.localise(self.container["workingDir"]),
+            env={"PATH": PATH, **env},
+        )
+
+    def request(self, path: str, put: dict[str, Any] | None = None) -> Any:
+        headers = {"content-type": "application/json"}
+        if path.startswith("/v1"):
+            headers["authorization"] = "Bearer " + Path("secrets/admin.token").read_text().strip()
+        body, method = (json.dumps(put).encode(), "PUT") if put else (None, "GET")
+        request = urllib.request.Request(f"http://{self.addresses['http']}{path}", body, headers, method=method)
+        with HTTP.open(request, timeout=10) as response:
+            return json.load(response)
+
+    def eventually(self, attempt: Callable[[], Any]) -> Any:
+        deadline = time.monotonic() + 120
+        while True:
+            assert self.process and self.process.poll() is None, f"{self.name} has ended"
+            try:
+                return attempt()
+            except (OSError, json.JSONDecodeError):
+                if time.monotonic() > deadline:
+                    raise
+            time.sleep(0.1)
+
+    def wait_for_probes(self) -> None:
+        probes = [self.container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
+        assert all(probe["port"] == "http" for probe in probes)
+        self.eventually(lambda: [self.request(probe["path"]) for probe in probes])
+
+    def stop(self) -> None:
+        assert self.process
+        self.process.terminate()
+        assert self.process.wait(120) == 0, f"{self.name} did not drain"
+
+
+def create_pods(manifests: Manifests) -> list[Pod]:
+    spec = manifests["StatefulSet", "tidegate"]["spec"]
+    assert spec["podManagementPolicy"] == "Parallel", "the first pod would wait for the others for ever"
+    pods = {f"tidegate-{n}": Pod(f"tidegate-{n}", spec["template"]["spec"]) for n in range(spec["replicas"])}
+    for (kind, name), service in manifests.items():
+        if kind == "Service" and (target := service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name")):
+            [port] = service["spec"]["ports"]
+            assert service["spec"]["publishNotReadyAddresses"] and port["protocol"] == "UDP"
+            for pod in pods.values():
+                pod.replacements[f"{name}:{port['port']}"] = pods[target].addresses[port["targetPort"]]
+    return list(pods.values())
+
+
+def check_cluster(pods: list[Pod], manifests: Manifests) -> None:
+    first, second, third = pods
+    agent = "/v1/tenants/1/agents/7"
+    for pod in pods:
+        pod.start(manifests)
+    for pod in pods:
+        pod.wait_for_probes()
+    assert first.eventually(lambda: json.loads(Path(first.name, "tmp/started.json").read_text()))["first_admin_link"]
+    assert len(first.request("/v1/status")["cluster"]["nodes"]) == 3
+    first.stop()
+    second.eventually(lambda: second.request(agent, {"name": "Lin", "skills": {}, "units": 1}))
+    second.stop()
+    third.stop()
+    # Two pods are enough, even if one of them missed the write.
+    first.start(manifests)
+    third.start(manifests)
+    first.wait_for_probes()
+    assert first.eventually(lambda: first.request(agent))["name"] == "Lin"
+
+
+def main() -> None:
+    guide = (ROOT / "docs/operating/kubernetes.md").read_text()
+    [script] = [block for block in re.findall(r"```sh\n(.*?)```", guide, re.DOTALL) if "cluster keys" in block]
+    subprocess.run(["bash", "-euo", "pipefail", "-c", script], check=True, env={"PATH": PATH})
+    keys = Path("keys.txt").read_text().split()
+    values = f"image.repository=registry.example/tidegate,nodeKeys={{{','.join(keys)}}}"
+
+    subprocess.run([HELM, "lint", CHART], check=True)
+    for mistake in ("image.repository=", f"nodeKeys={{{keys[0]}}}", "nodeKeys={a,b,c}", "replicas=4"):
+        ran = subprocess.run([HELM, "template", CHART, "--set", values, "--set", mistake], capture_output=True, check=False)
+        assert ran.returncode != 0 and mistake.split("=")[0] in ran.stderr.decode(), mistake
+    assert ("Ingress", "tidegate") in render(f"{values},{OPTIONS}")
+
+    manifests = render(values)
+    version = subprocess.check_output([TIDEGATE, "--version"], text=True).split()[1]
+    manifests["Secret", "tidegate"] = {"data": {file.name: file.read_text() for file in Path("secrets").iterdir()}}
+    pods = create_pods(manifests)
+    assert pods[0].container["image"].endswith(f":{version}"), "update appVersion in Chart.yaml"
+    try:
+        check_cluster(pods, manifests)
+    finally:
+        for process in filter(None, (pod.process for pod in pods)):
+            process.kill()
+            process.wait()
+    print("the chart's three nodes formed a cluster, served without one, and kept their data through a restart")
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        os.chdir(scratch)
+        main()
