@@ -1,7 +1,7 @@
 //! `tidegate drill` on real nodes: its own, and one that the test starts from a prepared set-up.
 
 use crate::support::node::{Node, Serve};
-use crate::support::run::tidegate;
+use crate::support::run::{tidegate, tidegate_in};
 use crate::support::sip::{free_ports, until};
 use serde_json::Value;
 use std::fs;
@@ -123,6 +123,17 @@ fn refusals_are_counted_and_a_contact_that_the_drill_did_not_make_fails_it() {
         "{ledger:#}"
     );
     assert!(result["load"]["refusals"]["voice"].as_u64() > Some(0), "{result:#}");
+}
+
+#[test]
+fn a_drill_runs_against_a_node_with_tls() {
+    let place = Place::new();
+    crate::support::nginx::certify(place.0.path());
+    let node = place.node(|text| text + "\n[http]\ncertificate_file = '../certificate.pem'\nkey_file = '../key.pem'\n");
+    let (scenario, dir, base) = (place.path("rush.toml"), place.path("setup"), node.base());
+    let arguments = ["drill", &scenario, "--dir", &dir, "--against", &base, "--channels", "web,wechat", "--json"];
+    let result = json(&tidegate_in(arguments, &[("SSL_CERT_FILE", &place.path("certificate.pem"))]).ends(0, &[]).out);
+    assert!(base.starts_with("https:") && sum(&result["ledger"]["drill"], "served") > 0, "{result:#}");
 }
 
 #[test]

@@ -25,6 +25,7 @@ const SESSION: &str = "session_token";
 /// Name of the security scheme of agents' tokens.
 const DESK: &str = "agent_token";
 const JSON: &str = "application/json";
+const BYTES: &str = "application/octet-stream";
 const HEX_ID: &str = "^(?!0+$)[0-9a-fA-F]{1,16}$";
 const TOKEN_PROBLEMS: &[&str] = &["unauthorised", "token-expired", "foreign-token"];
 
@@ -120,11 +121,14 @@ fn commands() -> Vec<Operation> {
 }
 
 fn upload(path: &'static str, id: &'static str, summary: &'static str) -> Operation {
+    let stored = [("file", any_text()), ("name", any_text()), ("media_type", any_text()), ("bytes", integer(0, u64::MAX))];
     secured(Post, path, id, summary)
-        .says("Send the file as the body with its own Content-Type (text/plain is only an example). Allowed types and sizes are configurable. Then put the returned `file` in a message.")
+        .says("Send the file as the body with its own Content-Type (text/plain is only an example), or as application/octet-stream with `media_type`. Allowed types and sizes are configurable. Then put the returned `file` in a message.")
         .query("name", prose(0, FILE_NAME_BYTES_MAX), "The file's name.")
+        .query("media_type", any_text(), "The file's type, such as image/png. It replaces the Content-Type.")
         .body("text/plain", any_text())
-        .answer(201, "The file is stored.", Some((JSON, open_object(&[("file", any_text())]))))
+        .body(BYTES, any_text())
+        .answer(201, "The file is stored.", Some((JSON, open_object(&stored))))
         .problems(&["too-long", "bad-field", "bad-file", "media-type", "too-large", "too-slow", "refused-file", "no-files"])
         .problems(&["no-room", "files-failed", "rate-limited", "verified-only", "internal"])
 }
@@ -133,6 +137,7 @@ fn download(path: &'static str, id: &'static str, summary: &'static str) -> Oper
     secured(Get, path, id, summary)
         .says("Always served as an attachment with `nosniff`. A file that the caller may not read gives the same 404 as a missing one.")
         .answer(200, "The file's content.", Some(("*/*", any_text())))
+        .or_as(BYTES, any_text())
         .problems(&["unknown-file", "no-files", "damaged-file", "files-failed", "rate-limited", "bad-parameter", "bad-field", "internal"])
 }
 

@@ -194,7 +194,11 @@ fn origin_of(headers: &HeaderMap) -> Result<Option<String>, Problem> {
     let origin = value.to_str().map_err(|_| foreign_origin())?;
     let mut hosts = headers.get_all(header::HOST).iter();
     let host = hosts.next().filter(|_| hosts.next().is_none()).and_then(|host| host.to_str().ok());
-    let authority = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://"));
+    // The listener sets this header. Without it, TLS may still end at a proxy that we do not know of.
+    let is_https = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    let authority = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://").filter(|_| !is_https));
+    let default_port = if origin.starts_with("https:") { ":443" } else { ":80" };
+    let [authority, host] = [authority, host].map(|one| one.map(|one| one.trim_end_matches(default_port)));
     if headers.get_all(header::ORIGIN).iter().count() == 1 && authority.is_some_and(|one| !one.is_empty()) && authority == host {
         return Ok(None);
     }

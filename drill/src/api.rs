@@ -43,7 +43,8 @@ impl Target {
     pub fn new(nodes: &[(String, Site)], token: &str) -> Result<Self, Error> {
         let node = |(url, site): &(String, Site)| {
             let base = url.trim_end_matches('/').to_owned();
-            let address = base.strip_prefix("http://").and_then(|host| host.to_socket_addrs().ok());
+            let rest = base.strip_prefix("http://").or_else(|| base.strip_prefix("https://"));
+            let address = rest.and_then(|rest| rest.split('/').next()?.to_socket_addrs().ok());
             let address = address.and_then(|mut all| all.find(|one| one.is_ipv4() == site.phones.is_ipv4()));
             let invalid = || Error::Input(format!("{url}: expected the address of a node, as http://HOST:PORT"));
             let host = address.ok_or_else(invalid)?.ip();

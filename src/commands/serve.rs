@@ -156,7 +156,7 @@ async fn serve(
             println!("  swaks --server {smtp} --from wei@example.com --to support@shop.example");
             println!("{} {}", lang.say("replies are written to", "回复写入"), sink.display());
         }
-        println!("\n{}\n  {base}/console/", lang.say("the console:", "控制台："));
+        println!("\n{}\n  {}/console/", lang.say("the console:", "控制台："), server.public_url());
         invite();
     }
     supervise::ready(&base);
@@ -211,8 +211,8 @@ fn recovered(server: &Server) -> u64 {
 }
 
 fn greet(server: &Server, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxes: &[String], agents: &[serde_json::Value]) {
-    let base = server.base();
-    println!("{} {base}", lang.say("serving on", "服务地址"));
+    let base = server.public_url();
+    println!("{} {}", lang.say("serving on", "服务地址"), server.base());
     println!(
         "{} {}{}",
         lang.say("data directory", "数据目录"),
@@ -238,9 +238,9 @@ fn greet(server: &Server, dir: &DataDir, lang: Lang, drawn: Option<&str>, inboxe
     for inbox in inboxes {
         println!("  curl -s {base}/v1/web/sessions -H 'content-type: application/json' -d '{{\"inbox\":\"{inbox}\"}}'");
     }
-    println!("  websocat {}/v1/web/ws", base.replace("http", "ws"));
+    println!("  websocat {}/v1/web/ws", base.replacen("http", "ws", 1));
     println!("\n{}", lang.say("agent desk API (send sign_in with the agent's token):", "坐席（用令牌登录）："));
-    println!("  websocat {}/v1/desk/ws", base.replace("http", "ws"));
+    println!("  websocat {}/v1/desk/ws", base.replacen("http", "ws", 1));
     for agent in agents {
         println!(
             "  {}: {{\"type\":\"sign_in\",\"token\":\"{}\"}}",

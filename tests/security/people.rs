@@ -54,6 +54,10 @@ impl Drop for Provider {
 }
 
 fn node(home: &Path, provider: u16) -> Node {
+    node_under(home, provider, "")
+}
+
+fn node_under(home: &Path, provider: u16, sub_path: &str) -> Node {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/serve");
     std::fs::copy(example.join("policy.toml"), home.join("policy.toml")).expect("copied");
     std::fs::write(home.join("oidc.secret"), "the-node-at-its-provider\n").expect("written");
@@ -72,7 +76,7 @@ token_file = "admin.token"
 issuer = "http://127.0.0.1:{provider}"
 client_id = "tidegate"
 client_secret_file = "oidc.secret"
-redirect = "http://127.0.0.1:{port}"
+redirect = "http://127.0.0.1:{port}{sub_path}"
 [[oidc.map]]
 value = "admins"
 role = "admin"
@@ -226,6 +230,13 @@ async fn people_sign_in_through_a_real_provider() {
     node.says("reloaded: 1 agents");
     let desk = DeskClient::sign_in(&node.base(), &token_of(&lin())).await.expect("signed in");
     assert_eq!(u64::from_str_radix(&desk.session().seat, 16), Ok(11));
+    // A login given over the API works too, and also ends with its agent.
+    let agent = |method, seat: u32, body| {
+        node.admin_request(method, &format!("/v1/tenants/1/agents/{seat}"), &token, "application/json", body).status
+    };
+    assert_eq!((agent("DELETE", 11, ""), agent("PUT", 11, r#"{"name":"Lin","login":"Lin@shop.example"}"#)), (200, 200));
+    assert!(DeskClient::sign_in(&node.base(), &token_of(&lin())).await.is_ok());
+    assert_eq!((agent("DELETE", 11, ""), agent("PUT", 11, r#"{"name":"Zhao"}"#), lin().status), (200, 200, 403));
     // The provider goes away while somebody signs in: said clearly, and tokens go on working.
     let (back, cookie) = walk(&node, "u-ada", |path| path);
     assert!(provider.address().starts_with("127.0.0.1"));
@@ -244,4 +255,24 @@ fn a_provider_that_is_down_stops_nobody_else() {
     assert_eq!((start.status, start.body.contains("sign-in-unavailable")), (503, true), "{}", start.body);
     let token = "operations-0123456789abcdef0123456789abcdef";
     assert_eq!(ask(&node.address(), "GET", "/v1/status", &[crate::security::wire::bearer(token)], "").status, 200);
+}
+
+/// The test plays the proxy, which removes the sub-path.
+#[test]
+fn the_cookie_and_the_way_back_stay_under_a_sub_path() {
+    let Ok(program) = std::env::var("TIDEGATE_OIDC_PROVIDER") else {
+        return println!("SKIPPED: TIDEGATE_OIDC_PROVIDER names no provider (./verify installs oidc-provider-mock)");
+    };
+    let (provider, home) = (Provider::start(&program), tempfile::tempdir().expect("a directory"));
+    let node = node_under(home.path(), provider.port, "/help");
+    for (query, page) in
+        [("", "/help/desk/"), ("?return=/help/sign-in/", "/help/sign-in/"), ("?return=/helpers/", "/help/helpers/")]
+    {
+        let start = ask(&node.address(), "GET", &format!("/v1/auth/oidc/start{query}"), &[], "");
+        let (cookie, rules) = start.header("set-cookie").and_then(|line| line.split_once(';')).expect("a cookie");
+        assert!(rules.contains("Path=/help/v1/auth/oidc;"), "{rules}");
+        let (_, back) = leads(&post_form(&provider.address(), &leads(&start).1, "sub=u-lin"));
+        let done = ask(&node.address(), "GET", back.strip_prefix("/help").expect("the sub-path"), &with_cookie(cookie), "");
+        assert!(leads(&done).1.starts_with(&format!("{page}#token=")), "{}", done.head);
+    }
 }

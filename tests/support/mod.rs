@@ -2,6 +2,7 @@
 
 pub mod golden;
 pub mod mail;
+pub mod nginx;
 pub mod node;
 pub mod postgres;
 pub mod run;

@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 use crate::process::{Run, cargo, command, env_or, on_path, root, target};
 
 const PYTHON_CONSTRAINTS: &str = ".ci/python-constraints.txt";
+const GENERATOR_CONSTRAINTS: &str = ".ci/generator-constraints.txt";
 
 /// The part `tools`. The other parts install what only they need.
 pub fn install() -> Result<()> {
@@ -32,7 +33,8 @@ pub fn nextest() -> Result<()> {
 
 /// Installs the independent implementations that tests compare with, and returns the variables that name them.
 pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
-    for (program, package) in [("strace", "strace"), ("ip", "iproute2"), ("nft", "nftables")] {
+    for (program, package) in [("strace", "strace"), ("ip", "iproute2"), ("nft", "nftables"), ("curl", "curl"), ("nginx", "nginx")]
+    {
         apt(program, package)?;
     }
     mail_servers()?;
@@ -52,6 +54,14 @@ pub fn peers() -> Result<Vec<(&'static str, PathBuf)>> {
         ("TIDEGATE_OTLP_COLLECTOR", collector.trim_end().into()),
         ("TIDEGATE_WECOM_CRYPTO", npm("wecom-crypto", "@wecom/crypto@1.0.1")?),
         ("TIDEGATE_AXE", npm("axe-core", "axe-core@4.14.1")?),
+        (
+            "TIDEGATE_PYTHON_GENERATOR",
+            constrained_venv("python-generator", "openapi-python-client jsonschema", GENERATOR_CONSTRAINTS)?,
+        ),
+        (
+            "TIDEGATE_TS_GENERATOR",
+            npm("ts-generator", "openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @types/node@20.19.43")?,
+        ),
         ("TIDEGATE_PYTHON", env_or("TIDEGATE_PYTHON", &python.to_string_lossy()).into()),
     ];
     peers.extend(["TIDEGATE_PYARROW", "TIDEGATE_WEBHOOK_SDKS", "TIDEGATE_WECHATPY"].map(|name| (name, python.clone())));
@@ -94,6 +104,7 @@ fn telephones() -> Result<()> {
 pub fn browser() -> Result<()> {
     mail_servers()?;
     telephones()?;
+    apt("nginx", "nginx")?;
     apt("chromium", "chromium")?;
     apt("chromedriver", "chromium-driver")?;
     // No program tells whether the font is there. Without it, Chinese text is drawn as boxes.
@@ -145,14 +156,18 @@ pub fn cargo_deny() -> Result<PathBuf> {
 
 /// A Python environment with the space-separated `packages`. Returns its directory of programs.
 pub fn venv(name: &str, packages: &str) -> Result<PathBuf> {
-    let contents = format!("{packages}\n{}", fs::read_to_string(root().join(PYTHON_CONSTRAINTS))?);
+    constrained_venv(name, packages, PYTHON_CONSTRAINTS)
+}
+
+fn constrained_venv(name: &str, packages: &str, constraints: &str) -> Result<PathBuf> {
+    let contents = format!("{packages}\n{}", fs::read_to_string(root().join(constraints))?);
     let directory = once(name, &contents, |directory| {
         if !command("python3", "-c").arg("import venv, ensurepip").succeeds() {
             apt_install("python3-venv")?;
         }
         command("python3", "-m venv").arg(directory).run()?;
         // Compiling every module of the providers' SDKs takes longer than the tests that use them.
-        let install = format!("install --quiet --no-compile --disable-pip-version-check -c {PYTHON_CONSTRAINTS} {packages}");
+        let install = format!("install --quiet --no-compile --disable-pip-version-check -c {constraints} {packages}");
         command(directory.join("bin/pip"), &install).run()
     })?;
     Ok(directory.join("bin"))
@@ -167,7 +182,7 @@ pub fn npm(name: &str, packages: &str) -> Result<PathBuf> {
 }
 
 /// Fills `<target>/verify/<name>`, unless an earlier run filled it completely with the same `contents`.
-fn once(name: &str, contents: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
+pub fn once(name: &str, contents: &str, fill: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
     let directory = target("verify").join(name);
     let marker = directory.join(".installed");
     // Environments hold their own absolute path, so one that has moved is made again.

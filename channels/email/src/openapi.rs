@@ -2,7 +2,7 @@
 
 use crate::desk::{ATTACHMENTS_MAX, RECIPIENTS_MAX, TEXT_BYTES_MAX};
 use tidegate_http::operation::Operation;
-use tidegate_http::schema::{any_text, anything, integer, line, list, object, open_object, pattern, prose};
+use tidegate_http::schema::{any_text, integer, line, list, object, open_object, or_null, pattern, prose, switch};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{HttpMethod, OpenApi};
 
@@ -34,16 +34,37 @@ pub fn describe(document: &mut OpenApi) {
         ("attachments", false, list(attachment, ATTACHMENTS_MAX)),
     ]);
     let stored = open_object(&[("conversation", any_text()), ("n", integer(1, u32::MAX.into()))]);
+    let texts = |names: &[&str]| open_object(&names.iter().map(|name| (*name, any_text())).collect::<Vec<_>>());
+    let many = |of| utoipa::openapi::ArrayBuilder::new().items(of).build().into();
+    let person = || texts(&["name", "address"]);
+    let file = [("name", any_text()), ("media_type", any_text()), ("bytes", integer(0, u64::MAX)), ("is_image", switch())];
+    let shown = open_object(&[
+        ("mailbox", any_text()),
+        ("subject", any_text()),
+        ("from", or_null(person())),
+        ("reply_to", or_null(person())),
+        ("to", many(person())),
+        ("cc", many(person())),
+        ("automatic", or_null(any_text())),
+        ("checks", or_null(texts(&["spf", "dkim", "dmarc"]))),
+        ("is_unreadable", switch()),
+        ("is_cut", switch()),
+        ("parts", many(texts(&["kind", "text"]))),
+        ("attachments", many(open_object(&file))),
+        ("reply", or_null(open_object(&[("to", many(any_text())), ("cc", many(any_text())), ("subject", any_text())]))),
+        ("delivery", or_null(any_text())),
+    ]);
     let operations = [
         route(HttpMethod::Post, "/v1/mail/{mailbox}", "receiveMail", "Deliver a raw e-mail to a mailbox")
             .says("The body is the message, or a form or JSON object with it in `email`, `body-mime` or `RawEmail`. A repeat counts once.")
             .body("message/rfc822", any_text())
+            .body("application/octet-stream", any_text())
             .answer(204, "The message is durable.", None)
             .problems(&["malformed", "too-large"]),
         route(HttpMethod::Get, "/v1/desk/mailboxes", "deskMailboxes", "List the mailboxes that an agent can send from").answer(
             200,
             "Each mailbox's `name`, `address` and `signature`, and the size limit of a message.",
-            Some((JSON, open_object(&[("mailboxes", list(anything(), 1_024)), ("bytes_max", integer(0, u64::MAX))]))),
+            Some((JSON, open_object(&[("mailboxes", list(texts(&["name", "address", "signature"]), 1_024)), ("bytes_max", integer(0, u64::MAX))]))),
         ),
         route(HttpMethod::Post, "/v1/desk/mailboxes/{mailbox}/messages", "deskSendMail", "Send an e-mail as an agent")
             .says("With `answers` it is a reply in a conversation that the agent serves; without, it starts a thread. Reuse `id` when you retry.")
@@ -52,7 +73,7 @@ pub fn describe(document: &mut OpenApi) {
             .problems(&["claim-gone", "unfit", "not-signed-in", "unknown-seat", "conflict", "limit-reached", "no-room", "damaged-file"]),
         route(HttpMethod::Get, "/v1/desk/mail/{conversation}/{n}", "deskReadMail", "Read an e-mail as an agent")
             .says("For a conversation that the agent serves, a linked one, or a message that the agent sent.")
-            .answer(200, "Its headers, `checks`, text `parts`, `attachments`, the recipients of a `reply`, and the state of `delivery`.", Some((JSON, anything())))
+            .answer(200, "Its headers, `checks`, text `parts`, `attachments`, the recipients of a `reply`, and the state of `delivery`.", Some((JSON, shown)))
             .problems(&["damaged-file"]),
         route(HttpMethod::Get, "/v1/desk/mail/{conversation}/{n}/{part}", "deskDownloadMail", "Download an e-mail or its attachment")
             .answer(200, "The bytes.", Some(("application/octet-stream", any_text())))

@@ -1,6 +1,6 @@
 //! The few HTTP requests of a customer's page: opening a session, and the REST fall-back for tests.
 //!
-//! One connection a request; no pool, no TLS, no redirects. It knows nothing of what it carries.
+//! One connection a request; no pool, no redirects. It knows nothing of what it carries.
 
 use crate::client::{ClientError, number, refused, text};
 use http_body_util::Full;
@@ -87,9 +87,9 @@ pub async fn exchange(
     headers: &[(&str, &str)],
     body: Vec<u8>,
 ) -> Result<(Parts, Bytes), ClientError> {
-    let host = base.trim_end_matches('/').trim_start_matches("http://").to_owned();
-    let failed = |cause: String| ClientError::Connect { url: format!("http://{host}{path}"), cause };
-    let mut request = Request::builder().method(method).uri(format!("http://{host}{path}")).header("host", &host);
+    let url = format!("{}{}{path}", if base.contains("://") { "" } else { "http://" }, base.trim_end_matches('/'));
+    let failed = |cause: String| super::unreachable(&url, &cause);
+    let mut request = Request::builder().method(method).uri(&url);
     for (name, value) in headers {
         request = request.header(*name, *value);
     }

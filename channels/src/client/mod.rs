@@ -1,8 +1,8 @@
 //! Clients of both protocols over real sockets: for the demo, the drill, examples and tests.
 //!
 //! [`WebClient`] is a customer's page, [`DeskClient`] an agent's desk. Neither starts a task of its own: whoever owns one
-//! drives it by awaiting its methods, and every receiving method may be cancelled without losing a frame. Plain `ws://` and
-//! `http://` only: TLS ends before the node. Those that know [several nodes](WebClient::among) of a cluster come back by themselves. A client
+//! drives it by awaiting its methods, and every receiving method may be cancelled without losing a frame. `https://` trusts
+//! the system's certificates. Those that know [several nodes](WebClient::among) of a cluster come back by themselves. A client
 //! must keep reading: the server pings, and cuts off who stays silent.
 
 pub mod auto;
@@ -20,10 +20,12 @@ pub use web::{Begin, ItemSeen, StandingSeen, WebClient, WebEvent};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::Value;
 use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::{Message, WebSocketConfig};
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async_with_config};
+use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 
 /// Why a client's step failed.
 #[derive(Debug, thiserror::Error)]
@@ -93,22 +95,45 @@ pub struct Ack {
     pub duplicate: bool,
 }
 
+trait Io: AsyncRead + AsyncWrite + std::fmt::Debug + Send + Sync + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + std::fmt::Debug + Send + Sync + Unpin> Io for T {}
+
+/// Connects to the host of a `ws://` or `wss://` URL.
+async fn dial(url: &hyper::Uri) -> std::io::Result<Box<dyn Io>> {
+    let (host, is_tls) = (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
+    let stream = TcpStream::connect((host, url.port_u16().unwrap_or(if is_tls { 443 } else { 80 }))).await?;
+    stream.set_nodelay(true)?;
+    if !is_tls {
+        return Ok(Box::new(stream));
+    }
+    let name = host.to_owned().try_into().map_err(std::io::Error::other)?;
+    let connector = TlsConnector::from(std::sync::Arc::new(tidegate_http::client::tls()));
+    // Boxed, so that the handshake's state does not enlarge every client's future.
+    Ok(Box::new(Box::pin(connector.connect(name, stream)).await?))
+}
+
+fn unreachable(url: &str, cause: &str) -> ClientError {
+    let remedy = if cause.contains("UnknownIssuer") { "; name your CA's certificate in SSL_CERT_FILE" } else { "" };
+    ClientError::Connect { url: url.to_owned(), cause: format!("{cause}{remedy}") }
+}
+
 /// A connection's raw frames.
 #[derive(Debug)]
 pub(crate) struct Wire {
-    socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
+    socket: WebSocketStream<Box<dyn Io>>,
 }
 
 impl Wire {
     pub(crate) async fn connect(base: &str, path: &str) -> Result<Self, ClientError> {
-        let host = base.trim_end_matches('/');
-        let host = host.strip_prefix("http://").or_else(|| host.strip_prefix("ws://")).unwrap_or(host);
-        let url = format!("ws://{host}{path}");
-        let failed = |cause: String| ClientError::Connect { url: url.clone(), cause };
+        let (scheme, rest) = base.split_once("://").unwrap_or(("ws", base));
+        let url = format!("{}://{}{path}", scheme.replace("http", "ws"), rest.trim_end_matches('/'));
+        let failed = |cause: String| unreachable(&url, &cause);
         let request = url.as_str().into_client_request().map_err(|error| failed(error.to_string()))?;
         let config = WebSocketConfig::default().read_buffer_size(4 * 1_024).write_buffer_size(4 * 1_024);
+        let stream = dial(request.uri()).await.map_err(|error| failed(error.to_string()))?;
         let (socket, _) =
-            connect_async_with_config(request, Some(config), true).await.map_err(|error| failed(error.to_string()))?;
+            client_async_with_config(request, stream, Some(config)).await.map_err(|error| failed(error.to_string()))?;
         Ok(Self { socket })
     }
 

@@ -51,7 +51,7 @@ pub(crate) async fn web_upload(State(shared): State<Arc<Shared>>, RawQuery(raw):
         let inbox = shared.inbox_of(grant.tenant, grant.account).map(|inbox| inbox.name.as_str()).unwrap_or_default();
         let kinds = shared.config.files.by_inbox.get(inbox).unwrap_or(&shared.config.files.kinds);
         let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
-        let made = upload(&shared, owner, kinds, query.name, request).await;
+        let made = upload(&shared, owner, kinds, query, request).await;
         drop(held);
         made
     };
@@ -80,7 +80,7 @@ pub(crate) async fn desk_upload(State(shared): State<Arc<Shared>>, RawQuery(raw)
         let claim = query.claim.ok_or_else(|| Problem::parameter("claim", "claim is missing: 1 to 16 hexadecimal digits"))?;
         let conversation = conversation_of(&seen, claim).ok_or_else(gone)?;
         let owner = FileOwner { tenant, conversation, by: Uploader::Seat(seat) };
-        let made = upload(&shared, owner, &shared.config.files.desk_kinds, query.name, request).await;
+        let made = upload(&shared, owner, &shared.config.files.desk_kinds, query, request).await;
         drop(held);
         made
     };
@@ -132,6 +132,8 @@ fn blobs(shared: &Shared) -> Result<&Arc<dyn Blobs>, Problem> {
 #[derive(Default)]
 struct Query {
     name: String,
+    /// Replaces the `Content-Type`, which a generated client cannot choose.
+    media_type: Option<String>,
     claim: Option<ClaimId>,
 }
 
@@ -145,11 +147,17 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
                 return Err(Problem::of("too-long", detail).at("name"));
             }
             "name" => query.name = clean_name(&value),
+            "media_type" => query.media_type = Some(value),
             "claim" if of_desk => match u64::from_str_radix(&value, 16) {
                 Ok(claim) if claim != 0 && value.len() <= 16 && !value.starts_with('+') => query.claim = Some(ClaimId(claim)),
                 _ => return Err(Problem::parameter("claim", "claim must be 1 to 16 hexadecimal digits, not 0")),
             },
-            other => return Err(Problem::unknown_parameter(other, if of_desk { "claim, name" } else { "name" })),
+            other => {
+                return Err(Problem::unknown_parameter(
+                    other,
+                    if of_desk { "claim, name, media_type" } else { "name, media_type" },
+                ));
+            }
         }
     }
     if query.name.is_empty() {
@@ -158,12 +166,13 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
     Ok(query)
 }
 
-async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], name: String, request: Request) -> Reply {
+async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], query: Query, request: Request) -> Reply {
     let blobs = Arc::clone(blobs(shared)?);
     // A drain waits for uploads, too.
     let drain = shared.drain.subscribe();
     let headers = request.headers();
     let said = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let said = query.media_type.as_deref().unwrap_or(said);
     let kind = MediaType::parse(said).filter(|kind| kinds.contains(kind)).ok_or_else(|| {
         let allowed: Vec<&str> = kinds.iter().map(|kind| kind.as_str()).collect();
         let detail = format!("file type `{}` is not supported; allowed types: {}", clip(said), allowed.join(", "));
@@ -175,7 +184,7 @@ async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], nam
         Some(Some(bytes)) => Some(bytes),
         Some(None) => return Err(Problem::parameter("Content-Length", "Content-Length must be a whole number")),
     };
-    let incoming = Incoming { owner, kind, name, announced };
+    let incoming = Incoming { owner, kind, name: query.name, announced };
     let facts = take(shared, &*blobs, incoming, request.into_body()).await?;
     drop(drain);
     Ok(json(StatusCode::CREATED, &FileFrame::from(facts.as_ref())))

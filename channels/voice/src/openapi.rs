@@ -2,7 +2,9 @@
 
 use crate::routes::BODY_BYTES_MAX;
 use tidegate_http::operation::Operation;
-use tidegate_http::schema::{any_text, anything, integer, line, list, object, one_of, open_object, pattern, prose, switch, words};
+use tidegate_http::schema::{
+    any_text, extensible, integer, line, list, object, one_of, open_object, pattern, prose, switch, words,
+};
 use utoipa::openapi::{HttpMethod, OpenApi};
 
 const JSON: &str = "application/json";
@@ -29,11 +31,18 @@ pub fn describe(document: &mut OpenApi) {
         object(&[("action", true, words(&plain))]),
     ]);
     let dialling = ["already-open", "refused-by-rule", "not-signed-in", "unknown-seat", "limit-reached"];
+    let telephone_line = open_object(&[
+        ("name", any_text()),
+        ("inboxes", list(any_text(), 1_024)),
+        ("dials", switch()),
+        ("records", switch()),
+        ("has_phone", switch()),
+    ]);
     let operations = [
         route(HttpMethod::Get, "/v1/desk/lines", "deskLines", "List the telephone lines of an agent's tenant").answer(
             200,
             "Each line's `name` and click-to-call `inboxes`, whether it `dials` and `records`, and whether this agent `has_phone` on it.",
-            Some((JSON, open_object(&[("lines", list(anything(), 1_024))]))),
+            Some((JSON, open_object(&[("lines", list(telephone_line, 1_024))]))),
         ),
         route(HttpMethod::Post, "/v1/desk/lines/{line}/calls", "deskDial", "Dial a number as an agent")
             .says("The agent is assigned a new contact. The number rings once the agent's audio is connected. Reuse `id` when you retry.")
@@ -46,12 +55,13 @@ pub fn describe(document: &mut OpenApi) {
                  customer of a conversation that has no call. Any node takes the command.",
             )
             .json_body("DeskCallCommand", action)
-            .answer(200, "Done; for `connect`, with the answer as `sdp`.", Some((JSON, anything())))
+            .answer(200, "Done; for `connect`, with the answer as `sdp`.", Some((JSON, extensible(&[("sdp", false, any_text())]))))
             .problems(&dialling)
             .problems(&["not-open", "claim-gone", "unfit"]),
         route(HttpMethod::Get, "/v1/desk/calls/{conversation}/audio/{n}", "deskPlayRecording", "Get a recording or a voicemail")
             .says("For a conversation that the agent serves or wraps up, or a linked one. The parts of a recording are joined.")
             .answer(200, "G.711 µ-law in a WAV file.", Some(("audio/wav", any_text())))
+            .or_as("application/octet-stream", any_text())
             .problems(&["damaged-file"]),
         route(HttpMethod::Get, "/v1/web/call", "webMayCall", "Ask whether a customer's inbox has click-to-call")
             .answer(200, "Whether it has.", Some((JSON, open_object(&[("available", switch())])))),

@@ -173,8 +173,10 @@ async fn audio(State(exchange): Shared, Path((id, n)): Path<(String, String)>, h
         BlobError::Damaged => Problem::of("damaged-file", "the stored recording is corrupt"),
         _ => unavailable(),
     })?;
-    let head =
-        [(header::CONTENT_TYPE, "audio/wav"), (header::X_CONTENT_TYPE_OPTIONS, "nosniff"), (header::CACHE_CONTROL, "no-store")];
+    // For generated clients, few of which know audio types.
+    let bytes = "application/octet-stream";
+    let kind = if headers.get(header::ACCEPT).is_some_and(|kind| kind == bytes) { bytes } else { "audio/wav" };
+    let head = [(header::CONTENT_TYPE, kind), (header::X_CONTENT_TYPE_OPTIONS, "nosniff"), (header::CACHE_CONTROL, "no-store")];
     Ok((head, file).into_response())
 }
 

@@ -48,7 +48,7 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     differs("[files]", old.files != new.files);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("max_downtime_days", old.max_downtime != new.max_downtime);
-    differs("[http]", old.http != new.http);
+    differs("[http]", old.http.fixed() != new.http.fixed());
     // A new tenant is named as such below.
     let has_same_tenants = old.admission.weights.keys().eq(new.admission.weights.keys());
     differs("[admission], admission_weight or priority_accounts", has_same_tenants && old.admission != new.admission);

@@ -45,7 +45,7 @@ pub struct Checked {
     pub prefault_bytes: u64,
     /// The longest downtime that the wall clock is believed about.
     pub max_downtime: Millis,
-    /// Connection limits and timeouts.
+    /// TLS, trusted proxies, connection limits and timeouts.
     pub http: super::HttpSettings,
     /// Admission control.
     pub admission: tidegate_router::admission::AdmissionConfig,
@@ -199,7 +199,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         retain: if file.retain_gib == 0 { Retain::All } else { Retain::Bytes(file.retain_gib.saturating_mul(1 << 30)) },
         max_downtime: Millis(file.max_downtime_days.saturating_mul(86_400_000)),
         prefault_bytes: file.prefault_mib.saturating_mul(1 << 20),
-        http: super::http::read_http(file.http, faults),
+        http: super::http::read_http(base, file.http, faults),
         events: file.events,
         webhooks: file.webhooks,
         log: (file.log.level, file.log.format),

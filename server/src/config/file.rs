@@ -41,7 +41,7 @@ pub struct File {
     #[serde(default = "max_downtime_days")]
     #[schemars(range(min = 1, max = 36500))]
     pub max_downtime_days: u64,
-    /// Connection limits and timeouts.
+    /// TLS, trusted proxies, connection limits and timeouts.
     #[serde(default)]
     pub http: super::HttpSettings,
     /// When the node counts as overloaded and refuses new customers.
@@ -296,7 +296,7 @@ pub struct Oidc {
     pub client_id: String,
     /// A file whose first line is the client secret; relative to this file. Omit it for a public client.
     pub client_secret_file: Option<PathBuf>,
-    /// This node's public URL, as `https://HOST:PORT`. Register it with the provider, followed by /v1/auth/oidc/callback.
+    /// This node's public URL, as `https://HOST[:PORT][/PATH]`. Register it with the provider, followed by /v1/auth/oidc/callback.
     pub redirect: String,
     /// Scopes to request in addition to `openid`.
     #[serde(default = "scopes")]

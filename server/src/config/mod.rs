@@ -32,6 +32,7 @@ pub use demonstration::demonstration;
 pub use explain::{Origin, explain};
 pub use history::{HistorySettings, RetentionSettings};
 pub use http::HttpSettings;
+pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
 

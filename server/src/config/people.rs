@@ -46,10 +46,10 @@ pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Op
     let is_base = redirect.split_once("://").is_some_and(|(scheme, host)| {
         let host = host.to_ascii_lowercase();
         let is_here = host.starts_with("localhost") || host.starts_with("127.0.0.1") || host.starts_with("[::1]");
-        !host.is_empty() && !host.contains('/') && (scheme == "https" || (scheme == "http" && is_here))
+        super::sub_path(redirect).is_some() && (scheme == "https" || (scheme == "http" && is_here))
     });
     if !is_base {
-        let problem = "write this node's public address as https://HOST[:PORT] (http is allowed for localhost only)";
+        let problem = "write this node's public address as https://HOST[:PORT][/PATH] (http is allowed for localhost only)";
         faults.add(&at.then("redirect"), "oidc.redirect", problem);
     }
     if oidc.client_id.is_empty() {

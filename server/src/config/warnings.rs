@@ -12,6 +12,9 @@ impl Checked {
         });
         let idle = self.ai.iter().filter(|ai| ai.learns && ai.trust.is_none()).map(|ai| ai.seat.0);
         let idle = idle.map(|seat| format!("AI agent at seat {seat}: `learns` has no effect without a `trust` file"));
-        open.chain(idle).chain(self.unknown_names.iter().cloned()).collect()
+        let everybody = self.http.proxies().into_iter().filter(|network| network.prefix_len() == 0);
+        let everybody =
+            everybody.map(|all| format!("http.trusted_proxies: {all}: any client can forge its address; list only your proxies"));
+        open.chain(idle).chain(everybody).chain(self.unknown_names.iter().cloned()).collect()
     }
 }

@@ -2,21 +2,19 @@
 //!
 //! | the node waits for | limit |
 //! |---|---|
-//! | the first request's headers, or the rest of a later one's | `client`, in all |
+//! | the TLS handshake and the first request's headers, or the rest of a later one's | `client`, in all |
 //! | the next request | `idle` |
 //! | more of a request's body, or room to write a response | `client`, without progress |
 //!
 //! Nothing is timed while a handler works, so long polls are not cut. WebSockets and event streams have their own heartbeats and
 //! are exempt. [`Connection`] sees the bytes, [`Client::exchange`] sees the requests, and they share an [`Activity`].
 
-use super::{Admission, Limited};
+use super::Admission;
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
-use axum::extract::connect_info::Connected;
-use axum::http::{StatusCode, Version, header};
+use axum::http::{HeaderValue, StatusCode, Version, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use axum::serve::IncomingStream;
 use futures_util::task::AtomicWaker;
 use http_body_util::BodyExt;
 use std::io::{self, IoSlice};
@@ -29,7 +27,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 use tower_http::timeout::{TimeoutBody, TimeoutError};
 
 /// See the module head.
@@ -65,12 +63,6 @@ pub struct Client {
     activity: Arc<Activity>,
 }
 
-impl Connected<IncomingStream<'_, Limited>> for Client {
-    fn connect_info(stream: IncomingStream<'_, Limited>) -> Self {
-        stream.io().client.clone()
-    }
-}
-
 /// A request, from its headers to the end of its response.
 struct Exchange {
     activity: Arc<Activity>,
@@ -102,7 +94,7 @@ impl Client {
             };
             request = request.map(|body| Body::new(TimeoutBody::new(self.timeouts.client, body).map_err(note)));
         }
-        let response = next.run(request).await;
+        let mut response = next.run(request).await;
         if has_stalled.load(SeqCst) {
             // The handler only knows that it could not read the body.
             activity.has_stalled_body.store(true, SeqCst);
@@ -114,6 +106,10 @@ impl Client {
         let media_type = response.headers().get(header::CONTENT_TYPE);
         exchange.is_stream = media_type.is_some_and(|value| value.as_bytes().starts_with(b"text/event-stream"));
         activity.streams.fetch_add(u32::from(exchange.is_stream), SeqCst);
+        if exchange.is_stream {
+            // Otherwise nginx holds events back until its buffer is full.
+            response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
+        }
         // The closure ties the exchange to the body; unlike other adapters, `map_err` keeps the body's length.
         let hold = move |error| {
             let _held = &exchange;
@@ -140,7 +136,7 @@ impl Timer {
 /// A socket that counts against the connection limit for as long as it is open, also as a WebSocket.
 pub struct Connection {
     stream: TcpStream,
-    client: Client,
+    pub client: Client,
     admission: Arc<Admission>,
     /// When it was opened, last ended a response or last wrote.
     idle_since: Instant,
@@ -167,6 +163,14 @@ impl Connection {
             write_timer: Timer::default(),
             has_timed_out: false,
         }
+    }
+
+    /// Waits for the client's first byte, and leaves it unread.
+    pub async fn first_byte(&mut self) -> io::Result<u8> {
+        let mut byte = [0];
+        let peeked = timeout_at(self.idle_since + self.client.timeouts.client, self.stream.peek(&mut byte)).await;
+        self.has_timed_out = peeked.is_err();
+        peeked?.map(|_| byte[0])
     }
 
     fn time_out<T>(&mut self) -> Poll<io::Result<T>> {

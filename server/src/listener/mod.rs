@@ -1,11 +1,15 @@
 //! The HTTP listener: limits the number of connections, and closes those of idle and stalled clients.
 //!
 //! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
-//! away. [`Screen`] refuses new visitors under overload. `connection` times the accepted ones. [`serve`] runs a router behind them.
+//! away. [`Screen`] refuses new visitors under overload. `connection` times the accepted ones. `stream` adds TLS, and `proxy`
+//! finds the client behind a proxy. [`serve`] runs a router behind them.
 
 mod acceptor;
+mod certificate;
 mod connection;
+mod proxy;
 mod screen;
+mod stream;
 
 pub use acceptor::bind;
 pub use screen::Screen;
@@ -13,18 +17,22 @@ pub use screen::Screen;
 use crate::config::HttpSettings;
 use acceptor::Acceptor;
 use anyhow::ensure;
-use axum::extract::{ConnectInfo, Request};
+use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::serve::Listener;
+use certificate::Certificate;
 use connection::{Client, Connection, Timeouts};
+use parking_lot::RwLock;
+use proxy::Proxies;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
+use stream::Stream;
 use tidegate_journal::RealDisk;
 use tidegate_router::gauge::Gauges;
 use tokio::net::TcpListener;
@@ -55,10 +63,12 @@ pub fn raise_open_file_limit() {
     }
 }
 
-/// Decides which connections are accepted, and counts them.
+/// Decides which connections are accepted and how, and counts them.
 #[derive(Debug, Default)]
 pub struct Admission {
     settings: HttpSettings,
+    certificate: Option<Arc<Certificate>>,
+    proxies: RwLock<Proxies>,
     limit: AtomicU64,
     /// Descriptors of the process that are not accepted connections, at the last count.
     other_files: AtomicU64,
@@ -72,9 +82,10 @@ impl Admission {
     /// Computes the limit, and keeps it current: the log holds a descriptor for each segment, so it needs more as it grows.
     ///
     /// # Errors
-    /// The open-file limit leaves no room for connections.
+    /// The open-file limit leaves no room for connections, or the certificate cannot be used.
     pub fn start(settings: HttpSettings) -> anyhow::Result<Arc<Self>> {
-        let admission = Arc::new(Self { settings, ..Self::default() });
+        let (certificate, proxies) = (Certificate::start(&settings)?, RwLock::new(Proxies(settings.proxies())));
+        let admission = Arc::new(Self { settings, certificate, proxies, ..Self::default() });
         let needed = admission.recount();
         let (files, limit) = (open_file_limit(), admission.limit.load(Relaxed));
         ensure!(
@@ -82,7 +93,7 @@ impl Admission {
             "the open-file limit of {files} leaves no room for connections; the node needs {needed} files itself; raise it with \
              `ulimit -n` or LimitNOFILE"
         );
-        if limit < settings.max_connections {
+        if limit < admission.settings.max_connections {
             tracing::warn!(files, limit, "the open-file limit allows fewer connections than http.max_connections");
         }
         tokio::spawn(keep_counting(Arc::downgrade(&admission)));
@@ -99,6 +110,32 @@ impl Admission {
         export("tidegate_http_connections_limit", "Most connections that the node accepts now", |it| &it.limit);
         export("tidegate_http_connections_refused_total", "Connections that arrived beyond the limit", |it| &it.refused);
         export("tidegate_http_timeouts_total", "Connections closed because the client was idle or stalled", |it| &it.timed_out);
+        if let Some(certificate) = self.certificate.clone() {
+            let help = "1 while the TLS files cannot be used, so that an earlier certificate is served";
+            gauges.export("tidegate_http_certificate_stale", help, move || u64::from(certificate.is_stale.load(Relaxed)));
+        }
+    }
+
+    pub(crate) const fn is_tls(&self) -> bool {
+        self.certificate.is_some()
+    }
+
+    pub(crate) fn public_url(&self) -> Option<&str> {
+        self.settings.public_url.as_deref().map(|url| url.trim_end_matches('/'))
+    }
+
+    /// Takes another certificate and other trusted proxies; names what has changed.
+    pub(crate) async fn reload(&self, settings: &HttpSettings) -> anyhow::Result<Vec<String>> {
+        let mut changed = Vec::new();
+        if let Some(certificate) = self.certificate.clone()
+            && certificate.refresh(Some(settings.clone())).await?
+        {
+            changed.push("the TLS certificate".to_owned());
+        }
+        if std::mem::replace(&mut self.proxies.write().0, settings.proxies()) != settings.proxies() {
+            changed.push("trusted proxies".to_owned());
+        }
+        Ok(changed)
     }
 
     /// Sets the limit; returns how many descriptors are not for connections. Blocks for O(open files).
@@ -110,7 +147,7 @@ impl Admission {
             let all = descriptors.count() as u64;
             self.other_files.store(all.saturating_sub(before.min(connections())), Relaxed);
         }
-        let (files, HttpSettings { max_connections, reserved_files, .. }) = (open_file_limit(), self.settings);
+        let (files, &HttpSettings { max_connections, reserved_files, .. }) = (open_file_limit(), &self.settings);
         let reserved = if reserved_files == 0 { (files / 8).clamp(64, 4_096) } else { reserved_files };
         let needed = self.other_files.load(Relaxed) + reserved + SURPLUS_MAX;
         let room = files.saturating_sub(needed);
@@ -151,15 +188,25 @@ pub async fn serve(
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
-    let routes = routes.layer(middleware::from_fn(handle)).into_make_service_with_connect_info::<Client>();
+    // The screen cannot read an encrypted request.
+    let screen = screen.filter(|_| !admission.is_tls());
+    let routes = routes
+        .layer(middleware::from_fn_with_state(Arc::clone(&admission), handle))
+        .into_make_service_with_connect_info::<Client>();
     axum::serve(Limited { acceptor: Acceptor::new(listener, screen)?, admission, warned: None }, routes)
         .with_graceful_shutdown(shutdown)
         .await
 }
 
-async fn handle(ConnectInfo(client): ConnectInfo<Client>, mut request: Request, next: Next) -> Response {
-    // The API limits rates by address.
-    request.extensions_mut().insert(ConnectInfo(client.address));
+async fn handle(
+    State(admission): State<Arc<Admission>>,
+    ConnectInfo(client): ConnectInfo<Client>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    // Rate limits and the audit use this address.
+    let address = admission.proxies.read().resolve(client.address.ip(), admission.is_tls(), request.headers_mut());
+    request.extensions_mut().insert(ConnectInfo(SocketAddr::new(address, client.address.port())));
     if !client.is_surplus {
         return client.exchange(request, next).await;
     }
@@ -189,10 +236,10 @@ impl Limited {
 }
 
 impl Listener for Limited {
-    type Io = Connection;
+    type Io = Stream;
     type Addr = SocketAddr;
 
-    async fn accept(&mut self) -> (Connection, SocketAddr) {
+    async fn accept(&mut self) -> (Stream, SocketAddr) {
         let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
         loop {
             let room = self.admission.limit.load(Relaxed).saturating_sub(self.admission.open.load(Relaxed));
@@ -204,6 +251,9 @@ impl Listener for Limited {
             if is_surplus {
                 self.note_refusal(limit);
                 if self.admission.surplus.load(Relaxed) >= SURPLUS_MAX {
+                    if self.admission.is_tls() {
+                        continue;
+                    }
                     // Best effort, without waiting: a client whose request is still unread may see a reset instead.
                     let head = format!("HTTP/1.1 503 Service Unavailable\r\ncontent-type: {PROBLEM_JSON}\r\nretry-after: 1");
                     let response = format!("{head}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{BUSY}", BUSY.len());
@@ -214,7 +264,8 @@ impl Listener for Limited {
             }
             // Small frames both ways: waiting to fill a segment would cost tens of milliseconds.
             drop(stream.set_nodelay(true));
-            return (Connection::new(stream, address, Arc::clone(&self.admission), is_surplus, timeouts), address);
+            let connection = Connection::new(stream, address, Arc::clone(&self.admission), is_surplus, timeouts);
+            return (Stream::new(connection, self.admission.certificate.as_deref().map(Certificate::acceptor)), address);
         }
     }
 

@@ -88,7 +88,7 @@ pub struct Parts {
     pub admins: Vec<(String, Role, String)>,
     /// How fast the API may be used.
     pub rates: http::RateLimits,
-    /// Connection limits and timeouts.
+    /// TLS, trusted proxies, connection limits and timeouts.
     pub http: HttpSettings,
     /// Admission control. By default it lists no tenant, and so refuses nobody.
     pub admission: AdmissionConfig,
@@ -105,6 +105,7 @@ pub struct Server {
     /// Signs and checks the tokens of customers and agents.
     pub authority: Arc<TokenAuthority>,
     address: SocketAddr,
+    admission: Arc<Admission>,
     drain_wanted: Arc<Notify>,
     audit: Audit,
     reloader: Option<tokio::sync::Mutex<reload::Reloader>>,
@@ -210,8 +211,10 @@ impl Server {
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
         if let Some(oidc) = parts.oidc {
             let is_https = oidc.config.redirect.starts_with("https:");
+            let callback = crate::config::sub_path(&oidc.config.redirect).unwrap_or_default();
+            let sub_path = callback.trim_end_matches("/v1/auth/oidc/callback").to_owned();
             let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
-            guard.oidc = Some(SignIn::new(provider, &secret, is_https));
+            guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
@@ -240,11 +243,12 @@ impl Server {
         let shutdown = async {
             let _ = stopped.await;
         };
-        let server = tokio::spawn(listener::serve(listener, admission, Some(screen), routes, shutdown));
+        let server = tokio::spawn(listener::serve(listener, Arc::clone(&admission), Some(screen), routes, shutdown));
         Ok(Self {
             cells,
             authority,
             address,
+            admission,
             drain_wanted,
             audit,
             api,
@@ -270,7 +274,12 @@ impl Server {
 
     /// Base address for clients.
     pub fn base(&self) -> String {
-        format!("http://{}", self.address)
+        format!("{}://{}", if self.admission.is_tls() { "https" } else { "http" }, self.address)
+    }
+
+    /// Base address for people: `http.public_url`, or else [`Self::base`].
+    pub fn public_url(&self) -> String {
+        self.admission.public_url().map_or_else(|| self.base(), str::to_owned)
     }
 
     /// The address of the first listener that a channel opened for a protocol, such as `smtp`.
@@ -282,7 +291,7 @@ impl Server {
     /// works once, while this server runs, and a later call replaces it.
     pub fn first_admin_link(&self) -> Option<String> {
         self.api.security().filter(|security| security.oidc.is_none())?;
-        Some(format!("{}/sign-in/#invitation={}&first=1", self.base(), self.api.invite_first_administrator()?))
+        Some(format!("{}/sign-in/#invitation={}&first=1", self.public_url(), self.api.invite_first_administrator()?))
     }
 
     /// An agent's token, good for a day.

@@ -76,11 +76,12 @@ impl Reloader {
 
     async fn planned(&mut self, server: &Server) -> Result<String, ReloadError> {
         let (next, change) = self.plan().await.map_err(ReloadError::Refused)?;
+        let listener = server.admission.reload(&next.http).await.map_err(ReloadError::Refused)?;
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
         let applied = server.apply(FromFile::of(&next)).await;
         next.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         self.current = next;
-        let done = said(&change, &applied);
+        let done = said(listener, &change, &applied);
         if applied.failures.is_empty() {
             return Ok(done);
         }
@@ -116,7 +117,7 @@ impl Reloader {
     }
 }
 
-fn said(change: &Change, applied: &Applied) -> String {
+fn said(listener: Vec<String>, change: &Change, applied: &Applied) -> String {
     let count = |n: usize, what: &str| (n > 0).then(|| format!("{n} {what}"));
     let parts = [
         change.allow.then(|| "the allow-lists of inboxes".to_owned()),
@@ -126,7 +127,7 @@ fn said(change: &Change, applied: &Applied) -> String {
         change.nodes.as_ref().map(|cluster| format!("the list of {} nodes", cluster.nodes.len())),
         change.level.as_ref().map(|level| format!("log level {level:?}")),
     ];
-    let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).collect::<Vec<_>>().join(", ");
+    let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).chain(listener).collect::<Vec<_>>().join(", ");
     match (done.is_empty(), applied.conflicts.join("\n")) {
         (true, conflicts) if conflicts.is_empty() => "nothing has changed".to_owned(),
         (false, conflicts) if conflicts.is_empty() => done,

@@ -19,6 +19,7 @@ mod mail;
 mod past;
 mod peak;
 mod pixel;
+mod proxy;
 mod settings;
 mod sign_in;
 mod strangers;

@@ -4,8 +4,12 @@
 //! stable: the same code gives the same bytes, so that the committed file can be compared. It refuses to know where the file
 //! stands.
 
+mod events;
+mod naming;
+pub(super) mod responses;
+
 use super::{operations, shape};
-use serde_json::Value;
+use serde_json::{Value, json};
 use utoipa::openapi::info::{InfoBuilder, LicenseBuilder};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::tag::TagBuilder;
@@ -49,6 +53,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
     let token = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(says)).build();
     components.add_security_scheme(super::op::TOKEN_SCHEME, SecurityScheme::Http(token));
     components.schemas.insert("Problem".to_owned(), problem_shape());
+    components.schemas.insert("Event".to_owned(), events::schema());
     document.components = Some(components);
     for op in operations::all() {
         op.describe(&mut document);
@@ -58,6 +63,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         ("identities", "Verified identities that link one customer across channels"),
         ("messages", "Messages and transcripts"),
         ("contacts", "Open requests for service"),
+        ("tenants", "Create and list tenants."),
         ("agents", "The roster"),
         ("seats", "Agent presence and commands"),
         ("queues", "Waiting contacts and available agents"),
@@ -88,6 +94,10 @@ pub fn openapi_text(others: Option<OpenApi>) -> String {
     // By way of a value: its maps are sorted, so the text does not depend on the order of insertion.
     let mut value = serde_json::to_value(openapi(others)).unwrap_or(Value::Null);
     plain_integers(&mut value);
+    free_objects(&mut value);
+    media_types(&mut value["paths"]);
+    naming::name_schemas(&mut value);
+    value["webhooks"] = events::webhooks();
     let mut text = serde_json::to_string_pretty(&value).unwrap_or_default();
     text.push('\n');
     text
@@ -107,6 +117,35 @@ fn plain_integers(value: &mut Value) {
     }
 }
 
+/// An object without declared fields may have any. Unless that is said, TypeScript generators allow none.
+fn free_objects(value: &mut Value) {
+    let is_object = value["type"] == "object" || value["type"][0] == "object";
+    match value {
+        Value::Object(members) => {
+            if is_object && !members.contains_key("properties") {
+                members.entry("additionalProperties").or_insert(true.into());
+            }
+            members.values_mut().for_each(free_objects);
+        }
+        Value::Array(values) => values.iter_mut().for_each(free_objects),
+        _ => {}
+    }
+}
+
+/// Marks the bodies that are bytes, which a generated client would otherwise decode as text. TOML is also served as plain text.
+fn media_types(value: &mut Value) {
+    let Some(members) = value.as_object_mut() else { return };
+    if let Some(toml) = members.get("application/toml").cloned() {
+        members.insert("text/plain".to_owned(), toml);
+    }
+    for (key, member) in members {
+        if ["application/octet-stream", "application/vnd.", "audio/", "*/*"].iter().any(|kind| key.starts_with(kind)) {
+            member["schema"]["format"] = json!("binary");
+        }
+        media_types(member);
+    }
+}
+
 fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
     let text = shape::any_text;
     let builder = utoipa::openapi::schema::ObjectBuilder::new()
@@ -116,6 +155,10 @@ fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         .property("status", shape::integer(400, 599))
         .property("detail", text())
         .property("field", text())
+        .property("contact", text())
+        .property("conversation", text())
+        .property("oldest", text())
+        .property("errors", shape::array(utoipa::openapi::Ref::from_schema_name("PolicyFault").into()))
         .property("retry_after_ms", shape::integer(0, u64::MAX));
     ["type", "title", "status", "detail"].into_iter().fold(builder, |builder, name| builder.required(name)).build().into()
 }

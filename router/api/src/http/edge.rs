@@ -23,6 +23,7 @@ pub(super) async fn edge(State(api): State<Api>, request: Request, next: Next) -
     // A balancer asks often, and an answer that depends on a rate would be no answer about health.
     let is_probe = matches!(request.uri().path(), "/healthz" | "/readyz");
     let left = if is_probe { Ok(None) } else { admitted(&api, address, &request) };
+    let wants_text = request.headers().get(header::ACCEPT).is_some_and(|kind| kind == "text/plain");
     let mut response = match left {
         Err(problem) => problem.into_response(),
         Ok(left) => {
@@ -30,6 +31,10 @@ pub(super) async fn edge(State(api): State<Api>, request: Request, next: Next) -
             with_rates(&api, left, response)
         }
     };
+    // For generated clients, few of which know TOML's media type.
+    if wants_text && response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/toml") {
+        response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
+    }
     protect(&mut response);
     response
 }

@@ -37,7 +37,8 @@ methods!(get Get GET, put Put PUT, post Post POST, patch Patch PATCH, delete Del
 
 fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: MethodRouter<Api>) -> Op {
     let route = Route { method: name, serve, need: None, action: None, exemption: None };
-    Op::new(method, path, route, shape::path_parameter)
+    let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
+    Op::new(method, path, route, if path.starts_with("/v1/tokens/") { token } else { shape::path_parameter })
         .problems(&["rate-limited", "timeout"])
         .problems(if path.contains("{tenant}") { &["unknown-tenant"] } else { &[] })
         .problems(if path.matches('{').count() > 1 { &["bad-parameter"] } else { &[] })

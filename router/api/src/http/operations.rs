@@ -4,6 +4,7 @@
 //! are as narrow as their readers (`shape`). It refuses to know how an operation works: that is its handler's module.
 
 use super::audit::CUSTOMER;
+use super::document::responses;
 use super::op::{Declare, Op, delete, get, patch, post, put};
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
@@ -42,6 +43,7 @@ pub(super) fn all() -> Vec<Op> {
     let mut ops = node();
     ops.extend(contacts());
     ops.extend(super::tasks::operations());
+    ops.extend(super::agents::operations());
     ops.extend(people());
     ops.extend(policies());
     ops.extend(super::peak_plans::operations());
@@ -55,7 +57,6 @@ pub(super) fn all() -> Vec<Op> {
 
 /// Tokens, the audit, sign-in.
 fn guarded() -> Vec<Op> {
-    let object = || Some(("application/json", anything()));
     let token = |role: RefOr<Schema>, places: Vec<(&'static str, bool, RefOr<Schema>)>| {
         let mut fields = vec![("name", true, shape::line(1, NAME)), ("role", true, role)];
         fields.extend(places);
@@ -83,18 +84,18 @@ fn guarded() -> Vec<Op> {
             .shape("CreateStaffToken", staff)
             .shape("CreateAgentToken", agent)
             .reads("CreateToken", shape::one_of_by("role", &by_role))
-            .answer(201, "The token.", object())
+            .answer(201, "The token. A replayed response lacks the secret.", responses::token_with_secret())
             .problems(&["too-many-tokens", "unknown-tenant", "audit-failed", "no-such-route"]),
         get("/v1/tokens", tokens::list)
             .named("access", "listTokens", "List API tokens, without their secrets")
             .needs(Permission::ManageTokens)
-            .answer(200, "All tokens that the caller may see.", object())
+            .answer(200, "All tokens that the caller may see.", responses::tokens())
             .problems(&["unknown-parameter", "no-such-route"]),
         delete("/v1/tokens/{id}", tokens::revoke)
             .audited("token.revoke")
             .named("access", "revokeToken", "Revoke a token immediately")
             .needs(Permission::ManageTokens)
-            .answer(200, "The token is revoked.", object())
+            .answer(200, "The token is revoked.", responses::token())
             .problems(&["unknown-token", "unknown-parameter", "audit-failed", "no-such-route"]),
         post("/v1/tokens/{id}/rotate", tokens::rotate)
             .audited("token.rotate")
@@ -102,14 +103,14 @@ fn guarded() -> Vec<Op> {
             .needs(Permission::ManageTokens)
             .keyed(false)
             .reads("RotateToken", shape::object(&rotate))
-            .answer(200, "The token with its new secret.", object())
+            .answer(200, "The token with its new secret.", responses::token_with_secret())
             .problems(&["unknown-token", "audit-failed", "no-such-route"]),
         post("/v1/tenants/{tenant}/seats/{seat}/token", tokens::seat)
             .audited("seat_token.draw")
             .named("access", "drawSeatToken", "Create a short-lived token for an embedded agent desk")
             .needs(Permission::IssueSeatTokens)
             .reads("DrawSeatToken", shape::object(&draw))
-            .answer(201, "The token.", object())
+            .answer(201, "The token.", responses::seat_token())
             .problems(&["unknown-seat", "unknown-parameter", "audit-failed", "no-such-route"])
             .problems(&["busy", "closed", "log-failed"]),
         get("/v1/audit", tokens::audit)
@@ -118,11 +119,11 @@ fn guarded() -> Vec<Op> {
             .needs(Permission::ReadAudit)
             .query("after", integer(0, tokens::RECORDS_MAX), "Return records after this number.")
             .query("limit", integer(1, 1_000), "Maximum number of records.")
-            .answer(200, "One page of results.", object())
+            .answer(200, "One page of results.", responses::audit())
             .problems(&["audit-failed", "no-such-route"]),
         get("/v1/auth/methods", signin::methods)
             .named("access", "signInMethods", "List sign-in methods")
-            .answer(200, "The available methods.", object())
+            .answer(200, "The available methods.", responses::sign_in_methods())
             .problems(&["unknown-parameter"]),
         get("/v1/auth/oidc/start", signin::start)
             .named("access", "startSignIn", "Redirect a browser to the sign-in provider")
@@ -142,11 +143,11 @@ fn node() -> Vec<Op> {
     vec![
         get("/healthz", status::healthz)
             .named("node", "health", "Check liveness")
-            .answer(200, "The process is running.", Some(("application/json", anything())))
+            .answer(200, "The process is running.", responses::health())
             .problems(&["broken", "log-failed"]),
         get("/readyz", status::readyz)
             .named("node", "readiness", "Check readiness")
-            .answer(200, "The node is ready for traffic.", Some(("application/json", anything())))
+            .answer(200, "The node is ready for traffic.", responses::health())
             .problems(&["closed", "log-failed"]),
         get("/metrics", status::metrics)
             .named("node", "metrics", "Get Prometheus metrics")
@@ -461,14 +462,6 @@ fn contacts() -> Vec<Op> {
 }
 
 fn people() -> Vec<Op> {
-    let ids = || pattern(shape::decimal(u64::MAX));
-    let agent = [
-        ("name", true, shape::line(1, NAME)),
-        ("skills", false, shape::levels(roster::SKILLS_MAX)),
-        ("units", false, integer(1, roster::UNITS_MAX as u64)),
-        ("cost_ms", false, shape::signed(-roster::COST_MAX_MS, roster::COST_MAX_MS)),
-        ("disabled", false, shape::switch()),
-    ];
     let account = [
         ("name", true, shape::line(1, NAME)),
         ("delivery", true, shape::words(&["view", "push"])),
@@ -478,38 +471,6 @@ fn people() -> Vec<Op> {
     ];
     let writes = ["contradictory", "limit-reached", "no-policy"];
     vec![
-        page(
-            get("/v1/tenants/{tenant}/agents", roster::agents)
-                .named("agents", "listAgents", "List agents")
-                .needs(Permission::ReadFloor)
-                .answers::<roster::AgentPage>(200, "One page of results."),
-            ids(),
-        ),
-        get("/v1/tenants/{tenant}/agents/{agent}", roster::read_one_agent)
-            .named("agents", "readAgent", "Get an agent")
-            .needs(Permission::ReadFloor)
-            .answers::<roster::Agent>(200, "The agent.")
-            .problems(&["unknown-agent", "unknown-parameter"]),
-        put("/v1/tenants/{tenant}/agents/{agent}", roster::agent).audited("agent.write")
-            .named("agents", "putAgent", "Create or update an agent")
-            .says(
-                "Waiting contacts are re-evaluated immediately. `disabled: true` signs the agent out, requeues their contacts and \
-                 ends their tokens and connections. Without `disabled`, that state stays as it is.",
-            )
-            .needs(Permission::WriteRoster)
-            .keyed(false)
-            .reads("PutAgent", shape::object(&agent))
-            .answer(200, "The change is logged and in effect.", Some(("application/json", roster::agent_written())))
-            .problems(&writes),
-        delete("/v1/tenants/{tenant}/agents/{agent}", super::access::remove).audited("agent.remove")
-            .named("agents", "removeAgent", "Remove an agent")
-            .says(
-                "Signs the agent out, requeues their contacts and ends their tokens and connections. The id can be given to another \
-                 agent; earlier tokens stay invalid.",
-            )
-            .needs(Permission::WriteRoster)
-            .answer(200, "The agent is removed.", Some(("application/json", shape::open_object(&[("seat", shape::any_text())]))))
-            .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit"]),
         get("/v1/tenants/{tenant}/accounts", roster::accounts)
             .named("accounts", "listAccounts", "List channel accounts")
             .needs(Permission::ReadFloor)
@@ -520,31 +481,22 @@ fn people() -> Vec<Op> {
             .needs(Permission::ReadFloor)
             .answers::<roster::Account>(200, "The account.")
             .problems(&["unknown-account", "unknown-parameter"]),
-        put("/v1/tenants/{tenant}/accounts/{account}", roster::account).audited("account.write")
+        put("/v1/tenants/{tenant}/accounts/{account}", roster::account)
+            .audited("account.write")
             .named("accounts", "putAccount", "Create or update a channel account")
             .needs(Permission::WriteAccounts)
             .keyed(false)
             .reads("PutAccount", shape::object(&account))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
-        page(
-            get("/v1/tenants/{tenant}/seats", seats::list)
-                .named("seats", "listSeats", "List seats with presence and capacity")
-                .needs(Permission::ReadFloor)
-                .answers::<seats::SeatPage>(200, "One page of results."),
-            ids(),
-        ),
-        get("/v1/tenants/{tenant}/seats/{seat}", seats::one)
-            .named("seats", "readSeat", "Get a seat with its offers and assigned contacts")
-            .needs(Permission::ReadFloor)
-            .answers::<seats::SeatDetail>(200, "The seat.")
-            .problems(&["unknown-seat", "unknown-parameter"]),
-        post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command).audited("seat.command")
+        post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command)
+            .audited("seat.command")
             .named("seats", "commandSeat", "Send an agent command")
             .says(
                 "The agent desk's commands, for integrations without WebSocket. `sign_in` starts paused; follow it with \
                  `ready`. `pick` takes a waiting contact out of turn. `leaves_at` sets when the agent's shift ends (0 clears \
-                 it). The outcomes of a seat's last sixteen commands are remembered by idempotency key.",
+                 it). The outcomes of a seat's last sixteen commands are remembered by idempotency key. An agent's own API or \
+                 desk token works on its own seat, except for `assign` and `join`.",
             )
             .needs(Permission::ActAtAnySeat)
             .keyed(true)
@@ -595,6 +547,7 @@ fn policies() -> Vec<Op> {
             .header("If-Match", etag(), "Activate only if this policy is active.")
             .header("If-None-Match", pattern("^\\*$"), "`*`: activate only the first policy.")
             .query("dry_run", shape::words(&["true", "false"]), "Validate without activating.")
+            .reads("PolicySource", shape::object(&[("text", true, text())]))
             .reads_text(&policy::TEXT_KINDS, text())
             .answer(200, "The policy is active.", Some(("application/json", policy::activated_shape())))
             .with_header("ETag", "BLAKE3 of the text, in quotes.")
@@ -607,6 +560,7 @@ fn policies() -> Vec<Op> {
                  how many waiting contacts would lose their step or queue.",
             )
             .needs(Permission::CheckPolicy)
+            .reads("PolicySource", shape::object(&[("text", true, text())]))
             .reads_text(&policy::TEXT_KINDS, text())
             .answers::<policy::PolicyChecked>(200, "The validation result.")
             .problems(&["unknown-parameter"]),
@@ -635,7 +589,6 @@ fn events() -> Vec<Op> {
     let mut change = vec![("url", false, url())];
     change.extend(settings());
     let rotate = [("keep_old_s", false, integer(0, 7 * 86_400)), ("secret", false, secret())];
-    let webhook = || Some(("application/json", webhooks::shape()));
     let one = |op: Op| op.problems(&["no-webhooks", "unknown-webhook", "busy", "closed"]);
     let write = |op: Op| one(op.needs(Permission::ManageWebhooks).keyed(false));
     vec![
@@ -650,12 +603,16 @@ fn events() -> Vec<Op> {
             .query("types", any_text(), "Event types, separated by commas: `contact.*,message.from_customer`.")
             .query("conversation", pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "Only events of this conversation.")
             .query("after", shape::event(), "Resume after this event id.")
-            .answer(200, "The stream.", Some(("text/event-stream", any_text())))
+            .answer(
+                200,
+                "The stream. The `data` of each event is an `Event`, except for `gap`, `close` and `error`.",
+                Some(("text/event-stream", any_text())),
+            )
             .problems(&["no-events", "events-gone", "busy"]),
         get("/v1/tenants/{tenant}/webhooks", webhooks::list)
             .named("webhooks", "listWebhooks", "List webhooks (at most 32 per tenant)")
             .needs(Permission::ReadWebhooks)
-            .answer(200, "The complete list.", Some(("application/json", shape::open_object(&[("webhooks", anything())]))))
+            .answer(200, "The complete list.", responses::webhooks())
             .problems(&["no-webhooks", "unknown-parameter", "busy", "closed"]),
         post("/v1/tenants/{tenant}/webhooks", webhooks::create)
             .audited("webhook.create")
@@ -664,12 +621,12 @@ fn events() -> Vec<Op> {
             .needs(Permission::ManageWebhooks)
             .keyed(false)
             .reads("CreateWebhook", shape::object(&create))
-            .answer(201, "The webhook is active.", webhook())
+            .answer(201, "The webhook is active.", responses::webhook_with_secret())
             .problems(&["no-webhooks", "limit-reached", "busy", "closed"]),
         one(get("/v1/tenants/{tenant}/webhooks/{id}", webhooks::read)
             .named("webhooks", "readWebhook", "Get a webhook")
             .needs(Permission::ReadWebhooks)
-            .answer(200, "The webhook.", webhook())
+            .answer(200, "The webhook.", responses::webhook())
             .problems(&["unknown-parameter"])),
         write(patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).audited("webhook.change").named(
             "webhooks",
@@ -678,7 +635,7 @@ fn events() -> Vec<Op> {
         ))
         .reads("ChangeWebhook", shape::object(&change))
         .optional_body()
-        .answer(200, "The updated webhook.", webhook()),
+        .answer(200, "The updated webhook.", responses::webhook()),
         write(delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).audited("webhook.remove").named(
             "webhooks",
             "removeWebhook",
@@ -693,27 +650,27 @@ fn events() -> Vec<Op> {
         ))
         .reads("RotateWebhook", shape::object(&rotate))
         .optional_body()
-        .answer(200, "The new secret appears only in this response.", webhook()),
+        .answer(200, "The new secret appears only in this response.", responses::webhook_with_secret()),
         write(post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind).audited("webhook.rewind").named(
             "webhooks",
             "rewindWebhook",
             "Redeliver events from a given position",
         ))
         .reads("RewindWebhook", shape::object(&[("after", true, shape::event())]))
-        .answer(200, "Delivery restarts from that position.", webhook()),
+        .answer(200, "Delivery restarts from that position.", responses::webhook()),
         write(post("/v1/tenants/{tenant}/webhooks/{id}/test", webhooks::test).audited("webhook.test").named(
             "webhooks",
             "testWebhook",
             "Send a test ping",
         ))
-        .answer(200, "The result of the ping.", Some(("application/json", shape::open_object(&[("delivered", shape::switch())]))))
+        .answer(200, "The result of the ping.", responses::ping())
         .problems(&webhooks::BODY_PROBLEMS),
         one(get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
             .named("webhooks", "listDeadLetters", "List events that could not be delivered")
             .needs(Permission::ReadWebhooks)
             .query("after", shape::event(), "The `next` value of the previous page; omit it for the first page.")
             .query("max", integer(1, 100), "Maximum number of rows.")
-            .answer(200, "One page of results.", Some(("application/json", shape::open_object(&[("dead_letters", anything())]))))),
+            .answer(200, "One page of results.", responses::dead_letters())),
         write(
             post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend)
                 .audited("webhook.resend")

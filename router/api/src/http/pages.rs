@@ -50,13 +50,13 @@ pub(super) async fn problems() -> Response {
         );
     }
     body.push_str("</table>");
-    html(page("Problems · 错误类型", &body))
+    html(page("./", "Problems · 错误类型", &body))
 }
 
 /// GET /problems/{slug}.
 pub(super) async fn problem(Path(slug): Path<String>) -> Response {
     match table::find(&slug) {
-        Some(row) => html(page(row.slug, &problem_body(row))),
+        Some(row) => html(page("../", row.slug, &problem_body(row))),
         None => Problem::of("no-such-route", "unknown error type; see /problems").into_response(),
     }
 }
@@ -97,10 +97,12 @@ fn html(text: String) -> Response {
     ([(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")], text).into_response()
 }
 
-fn page(title: &str, body: &str) -> String {
+/// `root` leads from the page to the node's root. Links are made relative to work under a proxy's sub-path.
+fn page(root: &str, title: &str, body: &str) -> String {
+    let body = body.replace("href=\"/", &format!("href=\"{root}"));
     format!(
         "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
-         <title>{} · Tidegate</title><link rel=\"stylesheet\" href=\"/docs/api.css\"></head><body>{body}</body></html>",
+         <title>{} · Tidegate</title><link rel=\"stylesheet\" href=\"{root}docs/api.css\"></head><body>{body}</body></html>",
         escaped(title)
     )
 }
@@ -169,7 +171,7 @@ pub(super) fn reference_page(document: &Value) -> String {
         let shown = serde_json::to_string_pretty(schema).unwrap_or_default();
         let _ = write!(body, "<h3 id=\"schema-{0}\">{0}</h3><pre>{1}</pre>", escaped(name), escaped(&shown));
     }
-    page("API", &body)
+    page("../", "API", &body)
 }
 
 fn operation(body: &mut String, path: &str, method: &str, op: &Value) {

@@ -1,8 +1,8 @@
 //! How fast the API may be used: by token, by address, and by failed authentications of an address.
 //!
 //! Token buckets (`tidegate_model::bucket`) in tables of bounded size; a full bucket is as good as none and is swept away. A
-//! valid token is never refused for the failures of its address: behind one proxy everybody has the same address, and tokens
-//! of 256 bits are not guessed. IPv6 counts by /64. Forwarded-for headers are not believed. It refuses to know what was asked.
+//! valid token is never refused for the failures of its address: many clients may share one, and tokens
+//! of 256 bits are not guessed. IPv6 counts by /64. The listener resolves trusted proxies. It refuses to know what was asked.
 
 use parking_lot::Mutex;
 use std::collections::HashMap;

@@ -1,7 +1,53 @@
-//! Schemas of the values that only this API reads.
+//! Schemas of the values that only this API reads and writes.
 
 pub(super) use tidegate_http::schema::*;
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Type};
 use utoipa::openapi::{RefOr, Schema};
+
+/// An object in a response. Its methods take field names separated by spaces; a name that ends in `?` may be null.
+#[derive(Default)]
+pub(super) struct Record(ObjectBuilder);
+
+impl Record {
+    pub(super) fn with(self, names: &str, schema: RefOr<Schema>) -> Self {
+        Self(names.split(' ').fold(self.0, |object, name| match name.strip_suffix('?') {
+            Some(name) => object.property(name, or_null(schema.clone())).required(name),
+            None => object.property(name, schema.clone()).required(name),
+        }))
+    }
+
+    pub(super) fn texts(self, names: &str) -> Self {
+        self.with(names, any_text())
+    }
+
+    pub(super) fn integers(self, names: &str) -> Self {
+        self.with(names, whole())
+    }
+
+    /// One field that may be absent.
+    pub(super) fn optional(self, name: &str, schema: RefOr<Schema>) -> Self {
+        Self(self.0.property(name, schema))
+    }
+
+    pub(super) fn inline(self) -> RefOr<Schema> {
+        self.0.build().into()
+    }
+
+    /// The document lists it as a component.
+    pub(super) fn named(self, name: &str) -> RefOr<Schema> {
+        self.0.title(Some(name)).build().into()
+    }
+}
+
+/// Any integer.
+pub(super) fn whole() -> RefOr<Schema> {
+    ObjectBuilder::new().schema_type(Type::Integer).build().into()
+}
+
+/// A list of any length.
+pub(super) fn array(of: RefOr<Schema>) -> RefOr<Schema> {
+    ArrayBuilder::new().items(of).build().into()
+}
 
 /// An Idempotency-Key.
 pub(super) fn key() -> RefOr<Schema> {
@@ -35,6 +81,7 @@ pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
         "id" => (pattern(decimal(u64::from(u32::MAX))), "The webhook."),
         "cell" => (pattern(decimal(u64::from(u32::MAX))), "The cell."),
         "event" => (event(), "The event."),
+        "name" => (line(1, tidegate_model::limits::NAME_BYTES_MAX), "The queue's name."),
         "plan" => (any_text(), "The name of a peak plan of the active policy."),
         "login" => (pattern(super::workplace::LOGIN_PATTERN), "The user's login; case is ignored."),
         "item" => (pattern("^[a-z0-9][a-z0-9_-]{0,63}$"), "The id that you choose for it."),

@@ -48,13 +48,20 @@ pub struct SignIn {
     provider: Provider,
     key: [u8; 32],
     is_https: bool,
+    sub_path: String,
 }
 
 impl SignIn {
     /// With a provider; `secret` is the node's. `is_https` says that browsers reach this node by TLS: the cookie then never
     /// goes without.
     pub fn new(provider: Provider, secret: &[u8], is_https: bool) -> Self {
-        Self { provider, key: blake3::derive_key("tidegate 2026-11-20 sign-in cookie", secret), is_https }
+        Self { provider, key: blake3::derive_key("tidegate 2026-11-20 sign-in cookie", secret), is_https, sub_path: String::new() }
+    }
+
+    /// For a node that a proxy serves under a path such as `/support`.
+    #[must_use]
+    pub fn under(self, sub_path: String) -> Self {
+        Self { sub_path, ..self }
     }
 
     /// Other logins of agents from now on: each with its tenant, its seat, and how many agents were removed from that seat before.
@@ -71,7 +78,7 @@ impl SignIn {
     fn cookie(&self, state: &str, max_age_s: u64) -> String {
         let secure = if self.is_https { "; Secure" } else { "" };
         let value = if max_age_s == 0 { String::new() } else { self.signed(state) };
-        format!("{COOKIE}={value}; Path=/v1/auth/oidc; Max-Age={max_age_s}; HttpOnly; SameSite=Lax{secure}")
+        format!("{COOKIE}={value}; Path={}/v1/auth/oidc; Max-Age={max_age_s}; HttpOnly; SameSite=Lax{secure}", self.sub_path)
     }
 
     fn signed(&self, state: &str) -> String {
@@ -102,11 +109,14 @@ pub(super) async fn start(State(api): State<Api>, RawQuery(query): RawQuery) -> 
     let security = configured(&api)?;
     let Some(oidc) = &security.oidc else { return Err(none()) };
     let parameters = parameters(query.as_deref(), &["return"])?;
-    let back = parameters.first().map_or("/desk/", |(_, value)| value.as_str());
+    // With or without the sub-path, it leads below it: another application on this host must not get the token.
+    let back = parameters
+        .first()
+        .map_or("/desk/", |(_, path)| path.strip_prefix(&oidc.sub_path).filter(|rest| rest.starts_with('/')).unwrap_or(path));
     if !is_own_path(back) {
         return Err(Problem::parameter("return", "expected a path of this node, such as /desk/"));
     }
-    let started = oidc.provider.start(back).await.map_err(|error| problem(&error))?;
+    let started = oidc.provider.start(&format!("{}{back}", oidc.sub_path)).await.map_err(|error| problem(&error))?;
     Ok(see_other(&started.url, &oidc.cookie(&started.state, 600)))
 }
 
@@ -124,11 +134,11 @@ pub(super) async fn callback(
     let given = parameters(query.as_deref(), &[])?;
     let value = |name: &str| given.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
     let person = match (value("state"), value("code")) {
-        (Some(state), Some(code)) if oidc.began(&headers, state) => oidc.provider.finish(state, code).await,
+        (Some(state), Some(code)) if oidc.began(&headers, state) => oidc.provider.finish_with(state, code, Some(&api)).await,
         (Some(_), None) if value("error").is_some() => Err(OidcError::Code),
         _ => Err(OidcError::State),
     };
-    let (person, back) = match person {
+    let (person, removals, back) = match person {
         Ok(found) => found,
         Err(error) => {
             let actor = actor("", "unknown", &from);
@@ -138,19 +148,26 @@ pub(super) async fn callback(
             return Ok(response);
         }
     };
-    let token = granted(&api, &security, &person, &from).await?;
+    let token = granted(&api, &security, &person, removals, &from).await?;
     Ok(see_other(&format!("{back}#token={token}"), &oidc.cookie("", 0)))
 }
 
 /// The token of a person, recorded before and after.
-async fn granted(api: &Api, security: &Arc<Security>, person: &Person, from: &str) -> Result<String, Problem> {
+async fn granted(
+    api: &Api,
+    security: &Arc<Security>,
+    person: &Person,
+    removals: Option<u32>,
+    from: &str,
+) -> Result<String, Problem> {
     if person.tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
         return Err(problem(&OidcError::Nobody("its tenant is not on this node")));
     }
     let mut generation = 0;
     if let (Some(tenant), Some(seat), Some(oidc)) = (person.tenant, person.seat, &security.oidc) {
         let (access, exists) = api.seat_access(tenant, seat).await?;
-        if !exists || access.disabled || oidc.provider.has_left(person, access.removals) {
+        let has_left = removals.map_or_else(|| oidc.provider.has_left(person, access.removals), |then| then != access.removals);
+        if !exists || access.disabled || has_left {
             let error = OidcError::Nobody("this agent is disabled or not on the roster");
             super::audit::refused_sign_in(security, actor(&person.name, person.role.word(), from), error.to_string()).await;
             return Err(problem(&error));
@@ -249,7 +266,8 @@ fn parameters(query: Option<&str>, known: &[&str]) -> Result<Vec<(String, String
 /// A path of this node: browsers read `//host`, `/\host` and controls in other ways than as a path.
 fn is_own_path(path: &str) -> bool {
     let plain = path.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'\\' | b'#' | b'"' | b'<' | b'>'));
-    path.len() <= RETURN_BYTES_MAX && plain && path.starts_with('/') && !path.starts_with("//") && !path.contains("..")
+    let climbs = path.to_ascii_lowercase().replace("%2e", ".").contains("..");
+    path.len() <= RETURN_BYTES_MAX && plain && path.starts_with('/') && !path.starts_with("//") && !climbs
 }
 
 fn see_other(to: &str, cookie: &str) -> Response {
@@ -291,6 +309,7 @@ mod tests {
             "/a\r\nset-cookie: x",
             "/a#token=x",
             "/../x",
+            "/%2E%2e/x",
             "/ä",
             &long,
         ] {

@@ -13,7 +13,7 @@
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
 use super::request::{Asked, Sent};
-use super::{checks, forward, shape as shapes};
+use super::{checks, forward};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -25,7 +25,6 @@ use tidegate_model::ids::TenantId;
 use tidegate_node::node::NodeHandle;
 use tidegate_node::webhook::{self, Draft, HookView, Letter, URL_BYTES_MAX, Webhooks};
 use tidegate_store::events::{Body as Text, EventNo, EventNoError, Names, PATTERNS_MAX, cloud_event};
-use utoipa::openapi::{RefOr, Schema};
 
 /// Largest body of these routes, in bytes.
 pub const WEBHOOK_BYTES_MAX: usize = 8 * 1024;
@@ -37,12 +36,6 @@ const PAGE_MAX: u64 = 100;
 /// What may be wrong with a body that is no more than an empty object.
 pub(super) const BODY_PROBLEMS: [&str; 7] =
     ["malformed", "too-deep", "too-many-values", "bad-field", "unknown-field", "too-large", "media-type"];
-
-/// The members of a webhook that every release has.
-pub(super) fn shape() -> RefOr<Schema> {
-    let fields = ["id", "url", "read"].map(|name| (name, shapes::any_text()));
-    shapes::open_object(&fields)
-}
 
 /// What is done with a tenant's webhooks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
