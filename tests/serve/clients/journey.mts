@@ -20,7 +20,8 @@ async function ok<T>(call: Promise<{ data?: T; error?: Schemas["Problem"] }>): P
 const { token } = await ok(connect(admin).POST("/v1/tokens", { body: { name: "crm", role: "admin", tenant: 1 } }));
 assert(token);
 const client = connect(token);
-const command = (body: Schemas["SeatCommand"]) => ok(client.POST("/v1/tenants/{tenant}/seats/{seat}/commands", { params: keyed(), body }));
+const command = (body: Schemas["SeatCommand"]) =>
+  ok(client.POST("/v1/tenants/{tenant}/seats/{seat}/commands", { params: keyed(), body }));
 
 async function* events(): AsyncGenerator<Schemas["Event"]> {
   const [params, signal] = [{ path, query: { after: "0" } }, AbortSignal.timeout(60_000)];
