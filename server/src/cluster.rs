@@ -6,7 +6,7 @@
 use crate::config::Membership;
 use anyhow::{Context, anyhow, ensure};
 use parking_lot::RwLock;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,6 +27,7 @@ pub struct Carrier {
     consensus: Handle,
     clients: Handle,
     gateways: RwLock<BTreeSet<NodeId>>,
+    names: RwLock<BTreeMap<NodeId, String>>,
 }
 
 /// A node's connection to its cluster. Dropping it stops the consensus runtime.
@@ -69,6 +70,10 @@ impl Transport for Carrier {
 
     fn is_gateway(&self, node: NodeId) -> bool {
         self.gateways.read().contains(&node)
+    }
+
+    fn name_of(&self, node: NodeId) -> Option<String> {
+        self.names.read().get(&node).cloned()
     }
 }
 
@@ -143,6 +148,7 @@ impl Carrier {
         wire.allow(allowed(membership));
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
         addresses.into_iter().for_each(|(node, address)| wire.meet(node, address));
+        self.names.write().extend(membership.nodes.iter().map(|member| (member.id, member.name.clone())));
         // A removed gateway stays in the set: until the cells have the new list, it would pass for a voter.
         let mut gateways = self.gateways.write();
         gateways.retain(|node| !is_listed(node));
@@ -162,7 +168,8 @@ async fn connect(membership: &Membership) -> anyhow::Result<Link> {
     let runtime = runtime.context("the runtime did not start")?;
     let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
     let wire = consensus.spawn(async move { NodeWire::start(config, listen) }).await?.context("the cluster port")?;
-    let carrier = Arc::new(Carrier { wire, consensus, clients: Handle::current(), gateways: RwLock::default() });
+    let carrier =
+        Arc::new(Carrier { wire, consensus, clients: Handle::current(), gateways: RwLock::default(), names: RwLock::default() });
     carrier.meet(membership).await?;
     Ok(Link { carrier, _runtime: runtime })
 }

@@ -9,6 +9,7 @@
 //! It refuses to know cookies, paths and what becomes of a person. Drive it: [`Provider::new`], [`Provider::start`],
 //! [`Provider::finish`].
 
+use crate::http::Api;
 use http_body_util::Full;
 use openidconnect::core::{
     CoreAuthenticationFlow, CoreClient, CoreGenderClaim, CoreIdTokenVerifier, CoreJsonWebKeySet, CoreJweContentEncryptionAlgorithm,
@@ -250,6 +251,17 @@ impl Provider {
     /// # Errors
     /// [`OidcError`].
     pub async fn finish(&self, state: &str, code: &str) -> Result<(Person, String), OidcError> {
+        self.finish_with(state, code, None).await.map(|(person, _, back)| (person, back))
+    }
+
+    /// As [`Self::finish`], also for the logins of an API's users. Such an agent comes with the count of removals that their seat
+    /// must have.
+    pub(crate) async fn finish_with(
+        &self,
+        state: &str,
+        code: &str,
+        api: Option<&Api>,
+    ) -> Result<(Person, Option<u32>, String), OidcError> {
         let taken = self.pending.lock().remove(state);
         let pending = taken.filter(|one| one.at.elapsed() < PENDING_KEPT).ok_or(OidcError::State)?;
         let metadata = self.metadata(false).await?;
@@ -264,11 +276,17 @@ impl Provider {
             _ => OidcError::Provider("its token answer cannot be read"),
         })?;
         let raw = answer.id_token().ok_or(OidcError::Identity("it is missing"))?.to_string();
-        let person = self.identify(&raw, &pending.nonce, metadata).await?;
-        Ok((person, pending.back))
+        let claims = self.verify(&raw, &pending.nonce, metadata).await?;
+        let (person, removals) = self.person(&claims, api).await?;
+        Ok((person, removals, pending.back))
     }
 
-    async fn identify(&self, raw: &str, nonce: &Nonce, metadata: CoreProviderMetadata) -> Result<Person, OidcError> {
+    async fn verify(
+        &self,
+        raw: &str,
+        nonce: &Nonce,
+        metadata: CoreProviderMetadata,
+    ) -> Result<IdTokenClaims<Further, CoreGenderClaim>, OidcError> {
         let token = IdToken::<Further, CoreGenderClaim, CoreJweContentEncryptionAlgorithm, CoreJwsSigningAlgorithm>::from_str(raw);
         let token = token.map_err(|_| OidcError::Identity("it cannot be read"))?;
         let first = token.claims(&self.verifier(metadata.jwks().clone()), nonce).cloned();
@@ -281,7 +299,7 @@ impl Provider {
             }
             Err(error) => return Err(wrong(&error)),
         };
-        self.person(&claims)
+        Ok(claims)
     }
 
     fn verifier(&self, keys: CoreJsonWebKeySet) -> CoreIdTokenVerifier<'static> {
@@ -307,7 +325,11 @@ impl Provider {
             })
     }
 
-    fn person(&self, claims: &IdTokenClaims<Further, CoreGenderClaim>) -> Result<Person, OidcError> {
+    async fn person(
+        &self,
+        claims: &IdTokenClaims<Further, CoreGenderClaim>,
+        api: Option<&Api>,
+    ) -> Result<(Person, Option<u32>), OidcError> {
         if claims.authorized_party().is_some_and(|party| **party != self.config.client_id) {
             return Err(OidcError::Identity("it was issued to another client"));
         }
@@ -332,12 +354,21 @@ impl Provider {
         let login = text(&self.config.login_claim);
         let name = text("email").or(login).unwrap_or(claims.subject().as_str()).to_owned();
         if row.role != Role::Agent {
-            return Ok(Person { name, role: row.role, tenant: row.tenant, seat: None });
+            return Ok((Person { name, role: row.role, tenant: row.tenant, seat: None }, None));
         }
         let by_claim = self.config.seat_claim.as_ref().and_then(|name| claim(&all, name)).and_then(|value| {
             let seat = value.as_u64().or_else(|| value.as_str()?.parse().ok()).filter(|seat| *seat != 0)?;
             Some((row.tenant?, SeatId(seat)))
         });
+        if let (None, Some(api), Some(login)) = (by_claim, api, login) {
+            let login = if self.config.login_claim == "sub" { login.to_owned() } else { login.to_ascii_lowercase() };
+            if let Some(agent) =
+                api.agent_with_login(&login).await.filter(|agent| row.tenant.is_none_or(|only| only == agent.tenant))
+            {
+                let person = Person { name, role: Role::Agent, tenant: Some(agent.tenant), seat: Some(agent.seat) };
+                return Ok((person, Some(agent.removals)));
+            }
+        }
         let missing = match login {
             Some(_) => "no agent has this login",
             None if self.config.login_claim == "email" => {
@@ -346,7 +377,7 @@ impl Provider {
             None => "the provider did not send the claim named by oidc.login_claim; check oidc.scopes",
         };
         let (tenant, seat) = by_claim.or_else(|| self.seat_of(login?, row.tenant)).ok_or(OidcError::Nobody(missing))?;
-        Ok(Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) })
+        Ok((Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) }, None))
     }
 
     /// The agent with exactly this login, or else the only one whose login differs in ASCII case.

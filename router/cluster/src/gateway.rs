@@ -60,19 +60,30 @@ impl Cluster {
         let first = (cluster.has(tenant) && cluster.need(tenant, input).is_none()).then(|| here(cell, tenant, input));
         let mut entry = Vec::new();
         codec::encode(&mut entry, tenant, input);
+        cluster.deliver(tenant, entry, first, here)
+    }
+
+    /// The rest of [`Self::insist`], for an encoded input.
+    pub(super) fn deliver(
+        self,
+        tenant: TenantId,
+        entry: Vec<u8>,
+        first: Option<Submitted>,
+        here: Here,
+    ) -> BoxFuture<Result<Outcome, PortError>> {
         Box::pin(async move {
             let until = Instant::now() + PATIENCE;
-            let mut answer = cluster.pursue(&entry, first, here, until).await;
+            let mut answer = self.pursue(&entry, first, here, until).await;
             let mut pause = PAUSE_LEAST;
             while answer == Ok(ELSEWHERE) {
-                let mut redrawn = cluster.atlas().watch();
+                let mut redrawn = self.atlas().watch();
                 if Instant::now() + pause > until {
                     return Err(BUSY);
                 }
                 // It is on its way, or this node or the one that leads has not seen it arrive.
                 let _either = timeout(pause, redrawn.changed()).await;
                 pause = (pause * 2).min(PAUSE_MOVING);
-                answer = Box::pin(cluster.place(tenant).pursue(&entry, None, here, until)).await;
+                answer = Box::pin(self.place(tenant).pursue(&entry, None, here, until)).await;
             }
             answer
         })
@@ -172,6 +183,9 @@ impl Cluster {
 
     /// Gives an encoded input to the cell, behind its key.
     async fn give(&self, entry: &[u8], here: Here) -> Result<Outcome, PortError> {
+        if let [super::conditional::MARK, message @ ..] = entry {
+            return self.give_if(message).await;
+        }
         let Some(cell) = self.inner.cell.get() else { return Err(PortError::AskAgain { leader: None }) };
         let need = match codec::decode(entry) {
             Ok(entry) if !self.has(entry.tenant) => return Ok(ELSEWHERE),

@@ -20,6 +20,12 @@ fn responses_to_forwarded_inputs() {
 }
 
 #[test]
+fn conditions_of_forwarded_inputs() {
+    assert_eq!(super::conditional::MARK, 0xff);
+    check::<super::Condition>("input-condition", Postcard);
+}
+
+#[test]
 fn placement_requests() {
     check::<placement::Asked>("placement-request", Json);
 }

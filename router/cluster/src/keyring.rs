@@ -24,7 +24,8 @@ pub struct Keyring {
 
 impl Keyring {
     fn of(&self, tenant: TenantId) -> &Keys {
-        self.atlas.home(tenant).and_then(|home| self.all.get(place_of(home)?)).unwrap_or(&self.own)
+        // A tenant that no configuration names was created in cell 1.
+        self.all.get(self.atlas.home(tenant).and_then(place_of).unwrap_or(0)).unwrap_or(&self.own)
     }
 }
 

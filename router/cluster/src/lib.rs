@@ -17,6 +17,7 @@
 
 mod balance;
 mod catch_up;
+mod conditional;
 mod gateway;
 mod health;
 mod keyring;
@@ -42,6 +43,8 @@ pub use stores::notes::NotesError;
 
 #[doc(hidden)]
 pub use balance::{keep_snapshots_young, round, spread};
+#[doc(hidden)]
+pub use conditional::Condition;
 #[doc(hidden)]
 pub use keyring::Keyring;
 #[doc(hidden)]
@@ -103,6 +106,12 @@ pub trait Transport: Wire {
     fn is_gateway(&self, node: NodeId) -> bool {
         let _ = node;
         false
+    }
+
+    /// What people call a listed node.
+    fn name_of(&self, node: NodeId) -> Option<String> {
+        let _ = node;
+        None
     }
 }
 
@@ -209,6 +218,8 @@ struct Inner {
     helm: leader_term::Helm,
     lookout: Arc<Lookout>,
     barrier: catch_up::Barrier,
+    /// Held from the check of a condition until its entry is applied.
+    conditional: tokio::sync::Mutex<()>,
     /// The newest entry that a leader had decided when it was first heard.
     goal: OnceLock<u64>,
     /// Whether this node has once come so far.
@@ -256,6 +267,7 @@ impl Cluster {
             depot: stores::Depot::default(),
             helm: leader_term::Helm::default(),
             barrier: catch_up::Barrier::default(),
+            conditional: tokio::sync::Mutex::default(),
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),
@@ -311,6 +323,12 @@ impl Cluster {
 
     fn is_gateway(&self, node: NodeId) -> bool {
         self.inner.transport.is_gateway(node)
+    }
+
+    /// A node's name in this node's configuration.
+    #[must_use]
+    pub fn name_of(&self, node: NodeId) -> Option<String> {
+        self.inner.transport.name_of(node)
     }
 
     /// This node.

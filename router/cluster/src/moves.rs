@@ -225,7 +225,9 @@ impl Cluster {
     async fn move_once(&self, tenant: TenantId, to: CellId) -> Result<usize, MoveError> {
         self.inner.site.cell(to).ok_or(MoveError::NoCell { cells: self.inner.site.lookouts.len() })?;
         let (until, mut redrawn) = (Instant::now() + PATIENCE, self.atlas().watch());
-        let (from, before) = self.atlas().place(tenant).ok_or(MoveError::NoTenant)?;
+        // A tenant that no configuration names was created in cell 1.
+        let created = || self.inner.site.cell(CellId(1))?.inner.cell.get()?.knows(tenant).then_some((CellId(1), 0));
+        let (from, before) = self.atlas().place(tenant).or_else(created).ok_or(MoveError::NoTenant)?;
         if from == to {
             return Ok(before);
         }

@@ -35,6 +35,8 @@ pub(super) struct Site {
     pub lookouts: Arc<[Arc<Lookout>]>,
     cells: Box<[OnceLock<Weak<Inner>>]>,
     pub atlas: Arc<Atlas>,
+    /// The record of tenants' homes.
+    pub register: OnceLock<Arc<Register>>,
     /// Seats whose desks other nodes have.
     pub moved: Mutex<BTreeSet<(TenantId, SeatId)>>,
     /// Seats that were signed in at this node over HTTP.
@@ -87,6 +89,7 @@ pub async fn open<D: Disk + Clone>(
         lookouts,
         cells,
         atlas,
+        register: OnceLock::new(),
         moved,
         deskless,
         doors,
@@ -95,6 +98,7 @@ pub async fn open<D: Disk + Clone>(
     });
     let started = async {
         let register = Arc::new(Register::open(file, &placement)?);
+        site.register.get_or_init(|| Arc::clone(&register));
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();
         let switch = Arc::new(Switch { cells: Arc::clone(&cells), register: Arc::clone(&register) });
         site.transport.serve(ServiceId::Raft, Arc::new(site.log.clone()));

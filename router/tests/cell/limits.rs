@@ -303,6 +303,10 @@ fn inputs_out_of_their_limits_are_refused_by_name() {
     }
     assert_eq!(cell.submit(TenantId(77), &with(5, 9)).wait(), Err(PortError::Unknown));
     assert!(matches!(cell.query_wait(TenantId(77), |_| ()), Err(PortError::Unknown)));
+    // A creation that failed lets nothing into the log: no replica could apply it.
+    let refused = cell.create_tenant(TenantId(77), Limits { seats: 0, ..Limits::SMALL }).wait();
+    assert!(matches!(refused, Err(PortError::Invalid { .. })) && !cell.knows(TenantId(77)));
+    assert_eq!(cell.submit(TenantId(77), &with(5, 9)).wait(), Err(PortError::Unknown));
     cell.create_tenant(TenantId(77), Limits::SMALL).wait().unwrap();
     assert_eq!(cell.submit(TenantId(77), &with(5, 9)).wait(), Ok(Outcome::Refused(Refusal::UnknownAccount)));
     cell.drain().unwrap();

@@ -194,7 +194,6 @@ impl Applier {
 
 /// A login opens its seat only while the agent that it was written for has it.
 fn replace_logins(api: &Api, file: &FromFile, record: &Record) {
-    let Some(sign_in) = api.security().and_then(|security| security.oidc.as_ref()) else { return };
     let mut logins = Vec::new();
     for (tenant, (_, written)) in &file.tenants {
         for (seat, agent) in &written.agents {
@@ -204,7 +203,7 @@ fn replace_logins(api: &Api, file: &FromFile, record: &Record) {
             }
         }
     }
-    sign_in.replace_logins(logins);
+    api.replace_configured_logins(logins);
 }
 
 /// One pass over one tenant.

@@ -134,7 +134,7 @@ impl Builder {
             oidc: checked.oidc.clone(),
             admins: checked.tokens.iter().chain(&tokens).cloned().collect(),
             rates: self.rates,
-            http: checked.http,
+            http: checked.http.clone(),
             admission: checked.admission.clone(),
             history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),

@@ -180,12 +180,15 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         if cells.len() > 1 {
             say(&format!("\n{} {}, {} {}", lang.say("cell", "单元"), cell["id"], lang.say("tenants", "租户"), cell["tenants"]))?;
         }
-        let leader = cluster["leader"].as_str().unwrap_or(lang.say("nobody", "无"));
+        let leader = cluster["leader_name"].as_str().or(cluster["leader"].as_str()).unwrap_or(lang.say("nobody", "无"));
         say(&format!("{} {leader} ({} {})", lang.say("leader", "主节点"), lang.say("term", "任期"), cluster["term"]))?;
         let disks = lang.say("disks written before an acknowledgement:", "“已确认”表示写入的磁盘数：");
         say(&format!("{disks} {}", cluster["acknowledged_on_disks"]))?;
-        for node in cluster["nodes"].as_array().into_iter().flatten() {
-            say(&line(node, lang))?;
+        // A node of an older release reports no names.
+        let nodes = cluster["nodes"].as_array().into_iter().flatten().map(|node| (node["name"].as_str().unwrap_or("-"), node));
+        let width = nodes.clone().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
+        for (name, node) in nodes {
+            say(&format!("{name:<width$}  {}", line(node, lang)))?;
         }
         for (field, english, chinese) in
             [("repair", "repair", "修复"), ("void", "no state", "无状态"), ("unfit", "unhealthy", "状态异常")]

@@ -1,12 +1,14 @@
-//! Disabling and removing agents, for the API and for whoever applies a configuration.
+//! Who may use a seat: an agent's own token, and disabling and removing agents, for the API and for whoever applies a configuration.
 //!
 //! The tenant's log decides who may use a seat. Desk tokens carry the seat's generation, and every node closes its own desks when it
 //! sees the change. API tokens for the seat are revoked here.
 
 use super::request::Asked;
+use super::workplace::AgentKey;
 use super::{Api, checks};
 use axum::Json;
 use axum::extract::Path;
+use axum::http::HeaderMap;
 use serde_json::{Value, json};
 use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
 use tidegate_http::Problem;
@@ -14,6 +16,7 @@ use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::PortError;
+use tidegate_store::auth::{AdminGrant, Permission, Role};
 
 /// Why an agent was not enabled, disabled or removed.
 #[derive(Debug, thiserror::Error)]
@@ -81,8 +84,39 @@ impl Api {
         }
         match log(change).await {
             // A cluster repeats an input whose answer was lost.
-            Err(AccessError::UnknownAgent) => Ok(()),
-            removed => removed,
+            Err(AccessError::UnknownAgent) => {}
+            removed => removed?,
+        }
+        let agent = AgentKey { tenant, seat, removals };
+        if !self.agent_attributes(agent).is_empty()
+            && let Err(problem) = self.write_agent_attributes(agent, serde_json::Map::new()).await
+        {
+            tracing::warn!(%tenant, %seat, "a removed agent's attributes are hidden, but still stored: {}", problem.detail);
+        }
+        Ok(())
+    }
+
+    /// Admits a token that has `need` at the tenant, or the API or desk token of the seat's own agent.
+    pub(super) async fn allow_at_seat(
+        &self,
+        headers: &HeaderMap,
+        need: Permission,
+        (tenant, seat): (&str, &str),
+    ) -> Result<(AdminGrant, TenantId), Problem> {
+        let grant = match self.who(headers) {
+            Ok(grant) if grant.role.may(Permission::ActAsOwnSeat) => grant,
+            Err(_) if self.inner.workplace.get().is_some() && checks::bearer(headers).is_some() => {
+                let agent = self.desk_agent(headers).await?;
+                let holder = AdminGrant::of_node(format!("seat:{}", agent.seat.0), Role::Agent);
+                AdminGrant { tenant: Some(agent.tenant), seat: Some(agent.seat), ..holder }
+            }
+            _ => return self.allow_at(headers, need, tenant),
+        };
+        match grant.tenant.zip(grant.seat) {
+            Some((own, at)) if checks::decimal(tenant) == Some(own.0.into()) && checks::decimal(seat) == Some(at.0) => {
+                Ok((grant, own))
+            }
+            _ => Err(checks::forbidden("an agent's token works only on its own seat")),
         }
     }
 

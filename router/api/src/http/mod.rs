@@ -8,6 +8,7 @@
 //! Drive it: [`router`] with an [`Api`]; [`openapi_text`] for the document. Guide: `docs/reference/api.md`.
 
 mod access;
+mod agents;
 mod audit;
 mod checks;
 mod conversations;
@@ -80,6 +81,9 @@ use utoipa::openapi::OpenApi;
 /// Longest time that a request may take, body included.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(30);
 
+/// Tenants share so many locks for their edits.
+const EDIT_LOCKS: usize = 32;
+
 /// What the API stands on. Cheap to clone.
 #[derive(Clone)]
 pub struct Api {
@@ -100,6 +104,8 @@ struct Inner {
     drills: OnceLock<Vec<TenantId>>,
     history: OnceLock<history::Attached>,
     workplace: OnceLock<workplace::Attached>,
+    configured_logins: ArcSwap<Vec<(workplace::AgentKey, String)>>,
+    edits: [tokio::sync::Mutex<()>; EDIT_LOCKS],
 }
 
 impl Api {
@@ -135,6 +141,8 @@ impl Api {
             drills: OnceLock::new(),
             history: OnceLock::new(),
             workplace: OnceLock::new(),
+            configured_logins: ArcSwap::default(),
+            edits: Default::default(),
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
@@ -205,6 +213,11 @@ impl Api {
 
     pub(crate) fn admins(&self) -> Arc<Admins> {
         self.inner.admins.load_full()
+    }
+
+    /// Makes this node's edits of one tenant that take several steps wait for each other.
+    async fn editing(&self, tenant: TenantId) -> tokio::sync::MutexGuard<'_, ()> {
+        self.inner.edits[tenant.0 as usize % EDIT_LOCKS].lock().await
     }
 
     fn answers(&self) -> &idempotency::Answers {

@@ -74,6 +74,13 @@ pub(super) async fn write(
 }
 
 async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {
+    if headers.contains_key(header::CONTENT_TYPE) && checks::content_type(headers, &["application/json"]).is_ok() {
+        // Escaping makes JSON longer than the text in it.
+        let bytes = checks::body(headers, body, 4 * POLICY_BYTES_MAX).await?;
+        let fields = super::json::Fields::read(&bytes)?;
+        let text = fields.prose("text", 0..=POLICY_BYTES_MAX)?;
+        return fields.end().map(|()| text);
+    }
     checks::content_type(headers, &TEXT_KINDS)?;
     let bytes = checks::body(headers, body, POLICY_BYTES_MAX).await?;
     String::from_utf8(bytes.into())
@@ -97,14 +104,14 @@ async fn activate(
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })
 }
 
-fn condition(headers: &HeaderMap) -> Result<IfActive, Problem> {
+pub(super) fn condition(headers: &HeaderMap) -> Result<IfActive, Problem> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default().trim().to_owned());
     match (text(header::IF_MATCH), text(header::IF_NONE_MATCH)) {
         (None, None) => Ok(IfActive::Any),
         (Some(_), Some(_)) => Err(Problem::parameter("If-None-Match", "send If-Match or If-None-Match, not both")),
         (Some(tag), None) if tag == "*" => Ok(IfActive::Some),
         (None, Some(tag)) if tag == "*" => Ok(IfActive::None),
-        (None, Some(_)) => Err(Problem::parameter("If-None-Match", "expected * (activate only the first policy)")),
+        (None, Some(_)) => Err(Problem::parameter("If-None-Match", "expected * (write only if there is none yet)")),
         (Some(tag), None) => {
             let hash = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"')).and_then(|tag| blake3::Hash::from_hex(tag).ok());
             match hash {
@@ -115,7 +122,7 @@ fn condition(headers: &HeaderMap) -> Result<IfActive, Problem> {
     }
 }
 
-fn problem(error: &ActivateError) -> Problem {
+pub(super) fn problem(error: &ActivateError) -> Problem {
     match error {
         ActivateError::Invalid(errors) => invalid(errors),
         ActivateError::UnderWay => Problem::of("policy-under-way", "read the active policy again, then retry with If-Match"),
@@ -134,6 +141,22 @@ pub(super) fn invalid(errors: &FileFaults) -> Problem {
     let detail = errors.0.first().map_or_else(|| "no cause was given".to_owned(), ToString::to_string);
     let field = errors.0.first().map(|error| error.field.clone()).unwrap_or_default();
     Problem::of("policy-invalid", detail).at(field).with("faults", json!(errors.0.len())).with("errors", json!(faults(errors)))
+}
+
+/// As [`invalid`], for a text that the caller never saw: its lines would mean nothing.
+pub(super) fn invalid_edit(mut errors: FileFaults, text: &str, context: &str) -> Problem {
+    for error in &mut errors.0 {
+        // For a wrong type or an unknown key, only the line says where.
+        let line = text.lines().nth((error.line as usize).wrapping_sub(1)).filter(|_| error.field == "policy");
+        if let Some(key) = line.and_then(|line| line.split('=').next()) {
+            error.field = key.trim_matches([' ', '\t', '[', ']']).to_owned();
+        }
+        (error.line, error.column) = (0, 0);
+    }
+    let Some(first) = errors.0.first() else { return invalid(&errors) };
+    let detail = format!("{context}{}: {}; {}", first.field, first.problem, first.remedy);
+    let problem = Problem::of("policy-invalid", detail.trim_end_matches("; ").to_owned());
+    problem.at(first.field.clone()).with("faults", json!(errors.0.len())).with("errors", json!(faults(&errors)))
 }
 
 fn faults(errors: &FileFaults) -> Vec<PolicyFault> {
@@ -240,6 +263,6 @@ pub(super) fn hex(hash: &[u8; 32]) -> String {
     blake3::Hash::from(*hash).to_hex().to_string()
 }
 
-fn etag(hash: &[u8; 32]) -> String {
+pub(super) fn etag(hash: &[u8; 32]) -> String {
     format!("\"{}\"", hex(hash))
 }

@@ -4,28 +4,30 @@
 //! that no question is long. Ids of 64 bits are decimal text in JSON, because not every reader has integers of that size.
 //! It refuses to know how a profile is encoded and what it does.
 
+use super::agents::{Filter, PARAMETERS};
 use super::checks;
-use super::conversations::PAGE_MAX;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
+use super::seats::PresenceWord;
+use super::workplace::AgentKey;
 use super::{Api, shape};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use serde_json::json;
-use std::collections::BTreeMap;
-use tidegate_core::tenant::AccessChange;
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, HashMap};
+use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AccountView, AgentView, payload};
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
-use tidegate_model::output::Outcome;
+use tidegate_model::output::{Outcome, Presence};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::time::Millis;
 use utoipa::ToSchema;
@@ -33,6 +35,8 @@ use utoipa::openapi::{RefOr, Schema};
 
 /// Largest body of an agent or an account, in bytes.
 pub const PROFILE_BYTES_MAX: usize = 16 * 1024;
+/// Largest attributes of an agent, in bytes of compact JSON.
+const ATTRIBUTES_BYTES_MAX: usize = 4 * 1024;
 /// Skills of one agent.
 pub const SKILLS_MAX: usize = 64;
 /// Units of a seat: as many as the core takes.
@@ -42,13 +46,21 @@ pub(super) const COST_MAX_MS: i64 = 1 << 31;
 /// Longest time for which a customer can be answered, in seconds: 30 days.
 pub(super) const ANSWERABLE_MAX_S: i64 = 30 * 86_400;
 
+/// The parts of an agent that stay as they are when a request leaves them out.
+struct Details {
+    disabled: Option<bool>,
+    /// A string, or null to remove it.
+    login: Option<Value>,
+    attributes: Option<Map<String, Value>>,
+}
+
 /// PUT an agent.
 pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let (tenant, ready) = sent.json_at(&tenant, PROFILE_BYTES_MAX).await?;
     let id = checks::id::<u64>("agent", &id)?;
     let act = async {
-        let (profile, disabled) = read_agent(&ready.body)?;
-        write_agent(&ready.api, tenant, SeatId(id), &profile, disabled).await?;
+        let (profile, details) = read_agent(&ready.body)?;
+        write_agent(&ready.api, tenant, SeatId(id), &profile, details).await?;
         let written = json!({ "seat": id.to_string(), "name": profile.name });
         Ok(Answer::of(StatusCode::OK, &super::names::warn_of_agent(&ready.api, tenant, &profile, written).await))
     };
@@ -74,9 +86,19 @@ async fn write_agent(
     tenant: TenantId,
     seat: SeatId,
     profile: &AgentProfile,
-    disabled: Option<bool>,
+    Details { disabled, login, attributes }: Details,
 ) -> Result<(), Problem> {
+    if login.is_some() || attributes.is_some() {
+        // Both are stored with the seat's count of removals, so that must be current.
+        tidegate_model::port::Ingress::catch_up(api.cells(), tenant).await.map_err(|error| Problem::of_port(&error))?;
+    }
+    let _editing = if login.is_some() { Some(api.editing(tenant).await) } else { None };
     let (access, exists) = api.seat_access(tenant, seat).await?;
+    let agent = AgentKey { tenant, seat, removals: access.removals };
+    let login = match login {
+        Some(login) => api.plan_login(agent, login.as_str()).await?,
+        None => Default::default(),
+    };
     let change = |change| api.change_access(tenant, seat, access.removals, change);
     // First, because the units that the agent's contacts use could refuse the profile.
     if exists && disabled == Some(true) {
@@ -92,19 +114,40 @@ async fn write_agent(
         },
         _ => {}
     }
-    Ok(())
+    if let Some(attributes) = attributes {
+        api.write_agent_attributes(agent, attributes).await?;
+    }
+    api.change_login(login).await
 }
 
-fn read_agent(body: &[u8]) -> Result<(AgentProfile, Option<bool>), Problem> {
+fn read_agent(body: &[u8]) -> Result<(AgentProfile, Details), Problem> {
     let fields = Fields::read(body)?;
     let disabled = fields.flag("disabled")?;
+    let login = fields.any("login").ok();
+    if login.as_ref().is_some_and(|login| !login.is_string() && !login.is_null()) {
+        return Err(Problem::field("/login", "expected a string, or null to remove the login"));
+    }
+    let attributes = fields.any("attributes").ok().map(read_attributes).transpose()?;
     let name = fields.text("name", 1..=NAME_BYTES_MAX)?;
     let skills = fields.levels("skills", SKILLS_MAX, NAME_BYTES_MAX, 1..=i64::from(Level::MAX.0))?;
     let units = fields.integer("units", 1..=UNITS_MAX, Some(1))?;
     let cost_ms = fields.integer("cost_ms", -COST_MAX_MS..=COST_MAX_MS, Some(0))?;
     fields.end()?;
     let skills = skills.into_iter().map(|(skill, level)| Requirement { skill, level: Level(u8::try_from(level).unwrap_or(1)) });
-    Ok((AgentProfile { name, skills: skills.collect(), units: u16::try_from(units).unwrap_or(1), cost_ms }, disabled))
+    Ok((
+        AgentProfile { name, skills: skills.collect(), units: u16::try_from(units).unwrap_or(1), cost_ms },
+        Details { disabled, login, attributes },
+    ))
+}
+
+fn read_attributes(value: Value) -> Result<Map<String, Value>, Problem> {
+    match (value.to_string().len(), value) {
+        (..=ATTRIBUTES_BYTES_MAX, Value::Object(attributes)) => Ok(attributes),
+        (bytes, Value::Object(_)) => {
+            Err(Problem::of("too-long", format!("{bytes} bytes of JSON; the limit is {ATTRIBUTES_BYTES_MAX}")).at("/attributes"))
+        }
+        _ => Err(Problem::field("/attributes", "expected an object; {} removes all attributes")),
+    }
 }
 
 fn read_account(body: &[u8]) -> Result<AccountProfile, Problem> {
@@ -151,13 +194,19 @@ pub(super) struct Agent {
     cost_ms: i64,
     /// A disabled agent cannot sign in.
     disabled: bool,
+    presence: PresenceWord,
+    /// What the agent signs in with, by password or single sign-on.
+    login: Option<String>,
+    /// Your own data. Routing does not read it.
+    #[schema(value_type = HashMap<String, Value>)]
+    attributes: Map<String, Value>,
 }
 
 /// A page of agents, by id.
 #[derive(Serialize, ToSchema)]
 pub(super) struct AgentPage {
     tenant: u32,
-    /// Total number of agents.
+    /// Total number of agents, whatever the filters.
     of: usize,
     agents: Vec<Agent>,
     /// Pass as `after` to get the next page; null at the end.
@@ -239,43 +288,42 @@ pub(super) struct QueueList {
     queues: Vec<QueueRow>,
 }
 
-fn agent_of((view, disabled): (AgentView, bool), names: &Names) -> Agent {
-    let skills = view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0)));
-    Agent {
-        seat: view.seat.0.to_string(),
-        skills: skills.collect(),
-        name: view.name,
-        units: view.units,
-        cost_ms: view.cost_ms,
-        disabled,
-    }
-}
-
-fn with_disabled(machine: &tidegate_core::Tenant, view: AgentView) -> (AgentView, bool) {
-    let disabled = machine.seat_access(view.seat).disabled;
-    (view, disabled)
+/// Adds names, logins and attributes to what the tenant's state has of some agents.
+async fn describe(api: &Api, tenant: TenantId, views: Vec<(Presence, SeatAccess, AgentView)>) -> Result<Vec<Agent>, Problem> {
+    let (names, logins) = (Names::read(api, tenant).await?, api.logins());
+    let agent = |(presence, access, view): (Presence, SeatAccess, AgentView)| {
+        let key = AgentKey { tenant, seat: view.seat, removals: access.removals };
+        Agent {
+            seat: view.seat.0.to_string(),
+            skills: view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0))).collect(),
+            name: view.name,
+            units: view.units,
+            cost_ms: view.cost_ms,
+            disabled: access.disabled,
+            presence: presence.into(),
+            login: logins.get(&key).and_then(|logins| logins.first().cloned()),
+            attributes: api.agent_attributes(key),
+        }
+    };
+    Ok(views.into_iter().map(agent).collect())
 }
 
 /// GET the roster, by id, a page at a time.
 pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<AgentPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &PARAMETERS)?;
     let api = &asked.api;
-    let after = query.after()?;
-    let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
+    let filter = Filter::read(api, tenant, &query, 100)?;
+    let max = filter.max;
     let views = api.node(tenant).query(tenant, move |machine| {
-        let mut views = machine.agents();
+        let (of, page) = filter.page(machine)?;
         let is_unused =
             |seat: &u64| machine.agent_name(SeatId(*seat)).is_none() && machine.seat_access(SeatId(*seat)).removals == 0;
-        let of = (views.len(), (1..u64::MAX).find(is_unused).unwrap_or(u64::MAX));
-        views.retain(|view| view.seat.0 > after);
-        views.sort_by_key(|view| view.seat);
-        views.truncate(max);
-        (of, views.into_iter().map(|view| with_disabled(machine, view)).collect::<Vec<_>>())
+        let views = page.into_iter().map(|(seat, agent)| (seat.presence, machine.seat_access(seat.seat), agent));
+        Ok::<_, Problem>((of, (1..u64::MAX).find(is_unused).unwrap_or(u64::MAX), views.collect()))
     });
-    let ((of, unused), views) = views.await.map_err(|error| Problem::of_port(&error))?;
-    let names = Names::read(api, tenant).await?;
-    let next = if views.len() == max { views.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
-    let agents = views.into_iter().map(|view| agent_of(view, &names)).collect();
+    let (of, unused, views) = views.await.map_err(|error| Problem::of_port(&error))??;
+    let agents = describe(api, tenant, views).await?;
+    let next = agents.get(max - 1).map(|last| last.seat.clone());
     Ok(Json(AgentPage { tenant: tenant.0, of, agents, next, unused_seat: unused.to_string() }))
 }
 
@@ -283,10 +331,12 @@ pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Age
 pub(super) async fn read_one_agent(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Agent>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let (api, id) = (&asked.api, SeatId(checks::id("agent", &agent)?));
-    let view = api.node(tenant).query(tenant, move |machine| Some(with_disabled(machine, machine.agent(id)?)));
+    let view = api
+        .node(tenant)
+        .query(tenant, move |machine| Some((machine.seat_snapshot(id)?.presence, machine.seat_access(id), machine.agent(id)?)));
     let view = view.await.map_err(|error| Problem::of_port(&error))?;
-    let view = view.ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))?;
-    Ok(Json(agent_of(view, &Names::read(api, tenant).await?)))
+    let agent = describe(api, tenant, view.into_iter().collect()).await?.pop();
+    agent.map(Json).ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))
 }
 
 fn account_of(view: &AccountView, names: &Names) -> Account {
@@ -359,7 +409,7 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
 }
 
 /// Names of the active policy's queues.
-pub(super) fn names(machine: &tidegate_core::Tenant) -> std::collections::HashMap<QueueName, String> {
+pub(super) fn names(machine: &tidegate_core::Tenant) -> HashMap<QueueName, String> {
     let queues = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
     queues.iter().map(|queue| (QueueName::of(&queue.name), queue.name.clone())).collect()
 }

@@ -5,6 +5,7 @@
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
 //! restart it has one lease to sign in again. It refuses to know who is offered what.
 
+use super::agents::{Filter, PARAMETERS};
 use super::checks;
 use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
 use super::idempotency::{self, Answer};
@@ -17,7 +18,6 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use std::collections::HashMap;
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ClaimId, OfferId, SeatId};
@@ -30,7 +30,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
 /// A seat's presence.
-#[derive(Serialize, ToSchema, Clone, Copy)]
+#[derive(Serialize, ToSchema, Clone, Copy, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum PresenceWord {
     /// Not signed in.
@@ -74,7 +74,7 @@ pub(super) struct SeatRow {
 #[derive(Serialize, ToSchema)]
 pub(super) struct SeatPage {
     tenant: u32,
-    /// Total number of seats.
+    /// Total number of seats, whatever the filters.
     of: usize,
     seats: Vec<SeatRow>,
     /// Pass as `after` to get the next page; null at the end.
@@ -165,24 +165,17 @@ pub(super) struct Commanded {
 
 /// GET the seats, by id, a page at a time.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<SeatPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &PARAMETERS)?;
     let api = &asked.api;
-    let after = query.after()?;
-    let max = query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize;
-    let views = api.node(tenant).query(tenant, move |machine| {
-        let mut views = machine.seats();
-        views.sort_by_key(|view| view.seat);
-        let of = views.len();
-        let page: Vec<_> = views.into_iter().filter(|view| view.seat.0 > after).take(max).collect();
-        let names: HashMap<_, _> = page.iter().filter_map(|view| Some((view.seat, machine.agent(view.seat)?.name))).collect();
-        (of, page, names)
-    });
-    let (of, page, mut names) = views.await.map_err(|error| Problem::of_port(&error))?;
+    let filter = Filter::read(api, tenant, &query, PAGE_MAX)?;
+    let max = filter.max;
+    let page = api.node(tenant).query(tenant, move |machine| filter.page(machine));
+    let (of, page) = page.await.map_err(|error| Problem::of_port(&error))??;
     let live = api.node(tenant).live();
-    let next = if page.len() == max { page.last().map(|view| view.seat.0.to_string()) } else { None };
-    let rows = page.iter().map(|view| SeatRow {
+    let next = if page.len() == max { page.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
+    let rows = page.into_iter().map(|(view, agent)| SeatRow {
         seat: view.seat.0.to_string(),
-        name: names.remove(&view.seat).unwrap_or_default(),
+        name: agent.name,
         presence: view.presence.into(),
         linked: view.linked,
         used_units: view.used,
@@ -194,7 +187,8 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
 
 /// GET one seat with its offers and claims.
 pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Asked) -> Result<Json<SeatDetail>, Problem> {
-    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    let (grant, tenant) = asked.api.allow_at_seat(&asked.headers, asked.need, (&tenant, &seat)).await?;
+    asked.query(&[])?;
     let (api, id) = (&asked.api, SeatId(checks::id("seat", &seat)?));
     let question = api.node(tenant).query(tenant, move |machine| {
         let view = machine.seats().into_iter().find(|view| view.seat == id)?;
@@ -205,7 +199,7 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
         return Err(Problem::not_found("unknown-seat", "the roster has no agent with this id"));
     };
     let names = Names::read(api, tenant).await?;
-    let with_attributes = api.shows_attributes(&asked.headers);
+    let with_attributes = grant.seat == Some(id) || api.shows_attributes(&asked.headers);
     let mut data = Vec::new();
     let offered = snapshot.offers.iter().map(|offer| (offer.conversation, offer.contact));
     for (conversation, contact) in
@@ -448,12 +442,17 @@ pub(super) fn command_shape() -> RefOr<Schema> {
 
 /// POST a command of a seat.
 pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let path = format!("seats/{seat}/commands");
-    let (tenant, key, ready) = sent.keyed_at(&tenant, &path, ACT_BYTES_MAX).await?;
+    let (grant, tenant) = sent.api.allow_at_seat(&sent.headers, sent.need, (&tenant, &seat)).await?;
+    let is_supervisor = grant.role.may(sent.need);
+    let key = idempotency::required(&sent.headers, &grant.name, &format!("{}/seats/{seat}/commands", tenant.0))?;
+    let ready = sent.json(grant, ACT_BYTES_MAX).await?;
     let seat = SeatId(checks::id("seat", &seat)?);
     let act = async {
         let act = read(&Fields::read(&ready.body)?)?;
         let act = match &act {
+            Act::Plain(SeatAct::Assign { .. } | SeatAct::Join { .. }) if !is_supervisor => {
+                return Err(checks::forbidden("assign and join need the permission act_at_any_seat"));
+            }
             Act::Plain(act) => *act,
             Act::Explained(act, text) => super::names::keep_reason(&ready.api, tenant, text).await.map(|()| *act)?,
             Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },

@@ -266,7 +266,8 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
         .into_iter()
         .map(|node| {
             json!({
-                "node": hex_id(node.node), "role": node.role, "ready": node.ready, "applied": node.applied,
+                "node": hex_id(node.node), "name": cluster.name_of(node.node),
+                "role": node.role, "ready": node.ready, "applied": node.applied,
                 "release": node.release, "decides": node.decides,
                 "silent_ms": node.silent.map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)), "skew_ms": node.skew_ms,
             })
@@ -275,6 +276,7 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
     Some(json!({
         "node": hex_id(cluster.me()),
         "leader": log.leader.map(hex_id),
+        "leader_name": log.leader.and_then(|leader| cluster.name_of(leader)),
         "term": log.term.0,
         "acknowledged_on_disks": log.disks,
         "voters": log.voters.iter().copied().map(hex_id).collect::<Vec<_>>(),

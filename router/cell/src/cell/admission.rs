@@ -25,6 +25,9 @@ pub(crate) struct Door {
     stay: Mutex<Stay>,
 }
 
+/// The stamp of a tenant whose first entry is not applied yet, and may never be.
+const PENDING: u64 = u64::MAX;
+
 /// The abode in the two lowest bits, none of them for here; above them the count of moves.
 fn stamp(abode: Abode, moves: &[Move]) -> u64 {
     (moves.len() as u64) << 2 | abode as u64
@@ -38,6 +41,15 @@ impl Door {
             stamp: AtomicU64::new(stamp(abode, &[])),
             stay: Mutex::new(Stay { abode, moves: Vec::new() }),
         }
+    }
+
+    /// For a tenant that is being created. It takes no other input yet: one that reached the log first could not be applied.
+    pub fn pending(share: usize) -> Self {
+        Self { stamp: AtomicU64::new(PENDING), ..Self::new(share, Abode::Here) }
+    }
+
+    pub fn is_pending(&self) -> bool {
+        self.stamp.load(Ordering::Acquire) == PENDING
     }
 
     /// Behind how many moves it is decided here; none when it is not.

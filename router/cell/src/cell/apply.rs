@@ -420,7 +420,7 @@ fn owed(unanswered: Vec<Unanswered>, vault: &dyn Vault) -> BTreeMap<u64, (Tenant
 
 /// A machine's door, which says from now on whether it is decided here.
 fn door_of<'d>(doors: &'d mut BTreeMap<TenantId, Arc<Door>>, front: &Front, machine: &Tenant) -> &'d Door {
-    let door = doors.entry(machine.id()).or_insert_with(|| front.open_door_as(machine.id(), machine.abode()));
+    let door = doors.entry(machine.id()).or_insert_with(|| front.prepare_door(machine.id()));
     front.locate(door, machine);
     door
 }

@@ -148,7 +148,7 @@ impl CellHandle {
 
     /// Creates a tenant with these limits: its first entry. A tenant that exists has its limits changed.
     pub fn create_tenant(&self, tenant: TenantId, limits: Limits) -> Submitted {
-        self.shared().front.open_door(tenant);
+        self.shared().front.prepare_door(tenant);
         self.submit(tenant, &Input::Admin(Admin::Limits(limits)))
     }
 
@@ -318,13 +318,13 @@ impl CellHandle {
     /// The same with those that have moved away.
     #[must_use]
     pub fn known_tenants(&self) -> Vec<TenantId> {
-        self.shared().front.each(|tenant, _| Some(tenant))
+        self.shared().front.each(|tenant, door| (!door.is_pending()).then_some(tenant))
     }
 
     /// Whether a tenant is among [`Self::known_tenants`].
     #[must_use]
     pub fn knows(&self, tenant: TenantId) -> bool {
-        self.shared().front.door(tenant).is_some()
+        self.shared().front.door(tenant).is_some_and(|door| !door.is_pending())
     }
 
     /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
@@ -339,7 +339,7 @@ impl CellHandle {
         self.shared().front.each(|tenant, door| Some((tenant, door.stay())).filter(|(_, stay)| !stay.moves.is_empty()))
     }
 
-    /// Resolves when a tenant comes or goes after this call: `false` when none ever will again.
+    /// Resolves when a tenant is created, comes or goes after this call: `false` when none ever will again.
     #[doc(hidden)]
     pub fn next_move(&self) -> impl Future<Output = bool> + Send + use<> {
         let moved = self.shared().front.next_move();

@@ -165,11 +165,20 @@ impl Front {
     }
 
     pub fn open_door_as(&self, tenant: TenantId, abode: Abode) -> Arc<Door> {
+        self.door_or(tenant, |share| Door::new(share, abode))
+    }
+
+    /// A door that opens once [`Self::locate`] has seen the tenant's machine.
+    pub fn prepare_door(&self, tenant: TenantId) -> Arc<Door> {
+        self.door_or(tenant, Door::pending)
+    }
+
+    fn door_or(&self, tenant: TenantId, new: impl FnOnce(usize) -> Door) -> Arc<Door> {
         let mut opening = self.opening.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(door) = self.door(tenant) {
             return door;
         }
-        let door = Arc::new(Door::new(self.share, abode));
+        let door = Arc::new(new(self.share));
         let mut doors = BTreeMap::clone(&self.doors.read());
         doors.insert(tenant, Arc::clone(&door));
         opening.publish(doors);
@@ -267,6 +276,11 @@ impl Front {
         let door = match (self.door(tenant), input) {
             (Some(door), Input::Move(_)) => door,
             (Some(door), _) if door.here_after().is_some() => door,
+            (Some(door), Input::Admin(Admin::Limits(limits))) if door.is_pending() => {
+                limits.check().map_err(|field| PortError::Invalid { what: format!("limits: {field} is out of range") })?;
+                door
+            }
+            (Some(door), _) if door.is_pending() => return Err(PortError::Unknown),
             (Some(_), _) => return Err(PortError::AskAgain { leader: None }),
             (None, Input::Move(MoveAct::Import { .. })) => self.open_door_as(tenant, Abode::Away),
             (None, _) => return Err(PortError::Unknown),

@@ -33,15 +33,15 @@ pub struct Cells {
 
 impl From<NodeHandle> for Cells {
     fn from(node: NodeHandle) -> Self {
-        Self::new(vec![node], std::iter::empty())
+        Self::new(vec![node])
     }
 }
 
 impl Cells {
-    /// Connections follow `tenants` when these move.
-    pub(super) fn new(parts: Vec<NodeHandle>, tenants: impl Iterator<Item = TenantId>) -> Self {
+    /// Connections follow their tenants when these move.
+    pub(super) fn new(parts: Vec<NodeHandle>) -> Self {
         let are_several = parts.len() > 1;
-        let watchers = Arc::new(Watchers::new(tenants.filter(|_| are_several)));
+        let watchers = Arc::new(Watchers::default());
         if are_several {
             let siblings: Arc<[_]> = parts.iter().map(NodeHandle::downgrade).collect();
             parts.iter().for_each(|part| drop(part.inner.siblings.set(Arc::clone(&siblings))));

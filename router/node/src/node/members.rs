@@ -90,7 +90,7 @@ impl Node {
             join_all(started.iter().flatten().map(NodeHandle::drain)).await;
             join_all(all.iter().map(Cluster::leave)).await;
         }
-        let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?, tenants.into_iter().flatten());
+        let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?);
         if all.len() > 1 {
             tidegate_cluster::look_after_moves(all.clone()).await;
             runtime.spawn(tidegate_cluster::spread(all.clone()));

@@ -23,6 +23,7 @@ mod policy;
 mod ports;
 mod returning;
 mod tasks;
+mod tenants;
 mod watchers;
 
 pub use accounts::AccountStatus;
@@ -33,6 +34,7 @@ pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
 #[doc(hidden)]
 pub use tasks::TaskData;
+pub use tenants::CreateTenantError;
 
 #[doc(hidden)]
 pub use {archive::Archive, events::News};

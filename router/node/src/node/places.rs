@@ -35,19 +35,30 @@ impl NodeHandle {
     pub fn residents(&self) -> Vec<TenantId> {
         let mut known = self.cell().known_tenants();
         if let Some(cluster) = self.cluster() {
-            known.retain(|tenant| cluster.atlas().place(*tenant).is_none_or(|(cell, _)| cell == cluster.cell()));
+            // A tenant that no configuration names was created in cell 1.
+            let first = self.beside(Some(CellId(1)));
+            known.retain(|tenant| match cluster.atlas().place(*tenant) {
+                Some((cell, _)) => cell == cluster.cell(),
+                None => cluster.cell() == CellId(1) || !first.has_tenant(*tenant),
+            });
         }
         known
     }
 
-    /// Resolves once a move has made [`Self::residents`] other ones than `known`; never on a node alone.
+    /// Resolves once a move or a new tenant has made [`Self::residents`] other ones than `known`.
     pub async fn residents_after(&self, known: &[TenantId]) -> Vec<TenantId> {
-        if let Some(mut redrawn) = self.atlas().map(|atlas| atlas.watch())
-            && redrawn.wait_for(|()| self.residents() != known).await.is_ok()
-        {
-            return self.residents();
+        let mut redrawn = self.atlas().map(|atlas| atlas.watch());
+        loop {
+            let (created, residents) = (self.cell().next_move(), self.residents());
+            if residents != known {
+                return residents;
+            }
+            tokio::select! {
+                true = created => {}
+                Some(()) = async { redrawn.as_mut()?.changed().await.ok() } => {}
+                else => std::future::pending().await,
+            }
         }
-        std::future::pending().await
     }
 
     /// As [`CellHandle::explain`](tidegate_cell::cell::CellHandle::explain), from the logs of all cells that had the contact.

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_cluster::Texts;
+use tidegate_cluster::{Condition, Texts};
 use tidegate_core::policy::{self, FileFault, FileFaults, Options};
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::{Admin, Input};
@@ -197,6 +197,21 @@ impl NodeHandle {
         }])))
     }
 
+    /// In a cluster the leader checks the condition again, because another node may activate a policy at the same time.
+    async fn log_policy(&self, tenant: TenantId, expected: IfActive, input: &Input<'_>) -> Result<Outcome, PortError> {
+        let Some(cluster) = self.cluster() else { return self.submit(tenant, input).await };
+        let condition = match expected {
+            IfActive::Any | IfActive::Some => Condition::Always,
+            IfActive::None => Condition::Policy(None),
+            IfActive::Is(hash) => Condition::Policy(Some(hash)),
+        };
+        match cluster.submit_if(tenant, condition, input).await {
+            // The leader runs a release that knows no conditions.
+            Err(PortError::Invalid { .. }) => self.submit(tenant, input).await,
+            answer => answer,
+        }
+    }
+
     /// Checks a policy and, unless it is a dry run, activates it by an entry.
     ///
     /// # Errors
@@ -249,7 +264,10 @@ impl NodeHandle {
         // Kept first: an active policy whose text was lost in a crash between the two could not be shown.
         let _kept = self.inner.runtime.spawn_blocking(move || node.inner.texts.keep(hash, &text)).await;
         let plan = policy::encode_with_peak_plans(&parsed, options, &peak_plans);
-        match self.submit(tenant, &Input::Admin(Admin::Policy { hash, plan: &plan })).await {
+        match self.log_policy(tenant, expected, &Input::Admin(Admin::Policy { hash, plan: &plan })).await {
+            Ok(Outcome::Conflict) => {
+                Err(ActivateError::Changed { active: self.policy_hash(tenant).await.map_err(ActivateError::Port)? })
+            }
             Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => Ok(checked),
             Ok(outcome) => Err(ActivateError::Refused(outcome)),
             Err(error) => Err(ActivateError::Port(error)),

@@ -5,16 +5,18 @@
 
 use super::{NodeHandle, WeakNode};
 use crate::actors::Live;
+use dashmap::DashMap;
 use parking_lot::{Mutex, MutexGuard};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use tidegate_model::port::Watch;
 use tidegate_model::{CellId, TenantId};
 
 type Register = Box<dyn Fn(&Live) -> Box<dyn Watch> + Send + Sync>;
 
-/// Those of all tenants that are configured.
-pub(super) struct Watchers(HashMap<TenantId, Arc<Crowd>>);
+/// Those of all tenants that have had any.
+#[derive(Default)]
+pub(super) struct Watchers(DashMap<TenantId, Arc<Crowd>>);
 
 /// One tenant's.
 #[derive(Default)]
@@ -52,10 +54,6 @@ impl Drop for Registration {
 }
 
 impl Watchers {
-    pub fn new(tenants: impl Iterator<Item = TenantId>) -> Self {
-        Self(tenants.map(|tenant| (tenant, Arc::default())).collect())
-    }
-
     /// Has `register` called with the live halves of the tenant's cell: now, and behind each move.
     pub fn watch(
         &self,
@@ -63,12 +61,15 @@ impl Watchers {
         tenant: TenantId,
         register: impl Fn(&Live) -> Box<dyn Watch> + Send + Sync + 'static,
     ) -> Box<dyn Watch> {
-        let Some(crowd) = self.0.get(&tenant) else { return register(node.at(tenant).live()) };
+        if node.inner.siblings.get().is_none() {
+            return register(node.live());
+        }
+        let crowd = Arc::clone(&self.0.entry(tenant).or_default());
         let (mut turn, place) = crowd.follow(node, tenant);
         let watcher = Arc::new(Watcher { registered: Mutex::new(register(place.live())), register: Box::new(register) });
         turn.came += 1;
         crowd.all.lock().insert(turn.came, Arc::downgrade(&watcher));
-        Box::new(Registration { crowd: Arc::clone(crowd), number: turn.came, _watcher: watcher })
+        Box::new(Registration { crowd: Arc::clone(&crowd), number: turn.came, _watcher: watcher })
     }
 
     /// Follows the tenants, for as long as there is a node.
@@ -80,7 +81,8 @@ impl Watchers {
             // O(connections of a tenant that has moved).
             let followed = tokio::task::spawn_blocking(move || {
                 for tenant in node.atlas().map(|atlas| atlas.travelled()).unwrap_or_default() {
-                    drop(watchers.0.get(&tenant).map(|crowd| crowd.follow(&node, tenant)));
+                    let crowd = watchers.0.get(&tenant).map(|crowd| Arc::clone(&crowd));
+                    drop(crowd.as_ref().map(|crowd| crowd.follow(&node, tenant)));
                 }
             });
             if followed.await.is_err() {

@@ -1,18 +1,24 @@
 //! What the desk and the console need beyond routing: users and passwords, the live view, canned replies, the FAQ and policy forms.
+//! Queues, tenants and agents' details are here too, because they use the same documents and policy edits.
 //!
-//! A server gives the API a [`Workplace`]; without one these routes answer 404. This file has what they share.
+//! A server gives the API a [`Workplace`]; without one the routes that need it answer 404. This file has what they share.
 
+mod agent_details;
 mod desk;
 mod files;
 mod library;
 mod live;
 mod passwords;
 mod policy_edit;
+mod queues;
+mod tenants;
 mod unanswered;
 mod users;
 mod versions;
 
+pub(super) use agent_details::AgentKey;
 pub use library::FaqEntry;
+pub(super) use queues::unknown_queue;
 pub(super) use users::LOGIN_PATTERN;
 pub(super) use versions::record_activation;
 
@@ -71,6 +77,8 @@ pub(super) fn operations() -> Vec<Op> {
         live::operations(),
         library::operations(),
         versions::operations(),
+        queues::operations(),
+        tenants::operations(),
         vec![files::operation(), policy_edit::operation(), unanswered::operation()],
     ];
     all.into_iter().flatten().map(|op| op.problems(&["no-such-route", "unknown-parameter", "busy", "closed", "internal"])).collect()
@@ -139,7 +147,7 @@ impl Api {
     }
 
     /// The agent whose desk token a request has.
-    async fn desk_agent(&self, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
+    pub(super) async fn desk_agent(&self, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
         let refused =
             || Problem::of("unauthorised", "the token is missing, unknown or has ended; sign in again").at("Authorization");
         let token = checks::bearer(headers).ok_or_else(refused)?;

@@ -61,7 +61,7 @@ async fn edit(Path(tenant): Path<String>, sent: Sent) -> Result<Json<EditedPolic
     Ok(Json(EditedPolicy { text: document.to_string(), document: to_json(document.as_item()), hash: active.as_ref().map(hex) }))
 }
 
-type Change = (String, Value);
+pub(super) type Change = (String, Value);
 
 fn read(body: &[u8]) -> Result<(Option<String>, Vec<Change>), Problem> {
     let fields = Fields::read(body)?;
@@ -74,7 +74,7 @@ fn read(body: &[u8]) -> Result<(Option<String>, Vec<Change>), Problem> {
     fields.end().map(|()| (text, changes))
 }
 
-fn apply(text: &str, changes: &[Change]) -> Result<DocumentMut, Problem> {
+pub(super) fn apply(text: &str, changes: &[Change]) -> Result<DocumentMut, Problem> {
     let mut document: DocumentMut = text
         .parse()
         .map_err(|error: toml_edit::TomlError| Problem::field("/text", format!("invalid TOML: {}", error.message())))?;
@@ -168,7 +168,7 @@ fn to_value(value: &Value) -> Option<toml_edit::Value> {
     })
 }
 
-fn to_json(item: &Item) -> Value {
+pub(super) fn to_json(item: &Item) -> Value {
     use toml_edit::Value as Toml;
     match item {
         Item::Value(Toml::String(text)) => text.value().as_str().into(),

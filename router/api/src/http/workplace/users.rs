@@ -234,10 +234,7 @@ async fn remove(Path(login): Path<String>, asked: Asked) -> Result<Json<UserRow>
     let grant = asked.api.grant(&asked.headers, asked.need)?;
     asked.query(&[])?;
     let user = known(&asked.api, &grant, &login)?;
-    // First, so that a removal that fails half-way can be repeated.
-    asked.api.write_document(NODE, &user.login, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now }))).await?;
-    asked.api.end_sessions(&user).await?;
-    asked.api.write_document::<User>(NODE, &user.login, |_| Ok(None)).await?;
+    asked.api.remove_user(&user).await?;
     Ok(Json(user.row()))
 }
 
@@ -254,6 +251,13 @@ async fn invite(Path(login): Path<String>, sent: Sent) -> Result<(axum::http::St
 }
 
 impl Api {
+    pub(super) async fn remove_user(&self, user: &User) -> Result<(), Problem> {
+        // First, so that a removal that fails half-way can be repeated.
+        self.write_document(NODE, &user.login, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now }))).await?;
+        self.end_sessions(user).await?;
+        self.write_document::<User>(NODE, &user.login, |_| Ok(None)).await
+    }
+
     /// The user whose session a grant is.
     pub(super) fn user_of(&self, grant: &AdminGrant) -> Option<User> {
         let user = self.workplace().ok()?.documents.get::<User>(NODE, grant.name.strip_prefix(SESSION)?)?;

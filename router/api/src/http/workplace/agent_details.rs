@@ -1,0 +1,154 @@
+//! An agent's login and attributes, which are kept beside the log because no routing decision reads them.
+//!
+//! A login is a [`User`] with the agent's seat, or comes from the configuration. Both, and the attributes, carry the seat's count of
+//! removals, so the next agent on a seat inherits nothing.
+
+use super::users::{LOGIN_RULE, NODE, User, login_of};
+use crate::http::Api;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use std::collections::HashMap;
+use std::sync::Arc;
+use tidegate_http::Problem;
+use tidegate_model::{SeatId, TenantId};
+use tidegate_store::auth::Role;
+use tidegate_store::documents::Document;
+
+/// One agent: a seat, and how many agents were removed from it before.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct AgentKey {
+    pub tenant: TenantId,
+    pub seat: SeatId,
+    pub removals: u32,
+}
+
+#[derive(Serialize, Deserialize)]
+struct AgentAttributes {
+    removals: u32,
+    attributes: Map<String, Value>,
+}
+
+impl Document for AgentAttributes {
+    const KIND: u8 = 5;
+    const COUNT_MAX: usize = 20_000;
+}
+
+/// A change of login that was checked and is not written yet.
+#[derive(Default)]
+pub(in crate::http) struct LoginChange {
+    /// The new user, and the one of a removed agent that it replaces.
+    add: Option<(User, Option<User>)>,
+    remove: Vec<User>,
+}
+
+fn agent_of(user: &User) -> Option<AgentKey> {
+    Some(AgentKey { tenant: TenantId(user.tenant?), seat: SeatId(user.seat?), removals: user.removals })
+}
+
+fn taken() -> Problem {
+    Problem::field("/login", "another user or agent has this login")
+}
+
+impl Api {
+    /// The configuration's logins from now on, each with its tenant, its seat and that seat's count of removals.
+    #[doc(hidden)]
+    pub fn replace_configured_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
+        let keyed = logins.iter().cloned().map(|(login, tenant, seat, removals)| (AgentKey { tenant, seat, removals }, login));
+        self.inner.configured_logins.store(Arc::new(keyed.collect()));
+        if let Some(sign_in) = self.security().and_then(|security| security.oidc.as_ref()) {
+            sign_in.replace_logins(logins);
+        }
+    }
+
+    /// Every agent's logins, a configured one first. O(users).
+    pub(in crate::http) fn logins(&self) -> HashMap<AgentKey, Vec<String>> {
+        let users = self.workplace().map(|workplace| workplace.documents.list::<User>(NODE)).unwrap_or_default();
+        let users = users.into_iter().filter_map(|user| Some((agent_of(&user)?, user.login)));
+        let mut logins = HashMap::<_, Vec<_>>::new();
+        for (agent, login) in self.inner.configured_logins.load().iter().cloned().chain(users) {
+            logins.entry(agent).or_default().push(login);
+        }
+        logins
+    }
+
+    async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Problem> {
+        if !self.node(agent.tenant).has_tenant(agent.tenant) {
+            return Ok(false);
+        }
+        let (access, exists) = self.seat_access(agent.tenant, agent.seat).await?;
+        Ok(exists && access.removals == agent.removals)
+    }
+
+    async fn is_configured(&self, login: &str) -> Result<bool, Problem> {
+        for (agent, own) in self.inner.configured_logins.load_full().iter() {
+            if own.eq_ignore_ascii_case(login) && self.is_on_roster(*agent).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The agent whose user has exactly this login, unless the configuration gives it to somebody.
+    pub(crate) async fn agent_with_login(&self, login: &str) -> Option<AgentKey> {
+        let user = self.workplace().ok()?.documents.get::<User>(NODE, login).filter(|user| user.role() == Role::Agent)?;
+        if self.is_configured(login).await.ok()? { None } else { agent_of(&user) }
+    }
+
+    /// Checks that an agent can have this login, or none. Whoever writes the roster may touch only users with the role `agent`.
+    pub(in crate::http) async fn plan_login(&self, agent: AgentKey, wanted: Option<&str>) -> Result<LoginChange, Problem> {
+        let current = self.logins().remove(&agent).unwrap_or_default();
+        if wanted.map_or(current.is_empty(), |wanted| current.iter().any(|login| login.eq_ignore_ascii_case(wanted))) {
+            return Ok(LoginChange::default());
+        }
+        if self.inner.configured_logins.load().iter().any(|(own, _)| *own == agent) {
+            return Err(Problem::field("/login", "this agent's login is set in the configuration file; change it there"));
+        }
+        let documents = &self.workplace()?.documents;
+        let remove: Vec<User> = current.iter().filter_map(|login| documents.get(NODE, login)).collect();
+        if remove.iter().any(|user| user.role() != Role::Agent) {
+            return Err(Problem::field("/login", "this seat belongs to a user with another role; change it under /v1/users"));
+        }
+        let Some(wanted) = wanted else { return Ok(LoginChange { add: None, remove }) };
+        let login = login_of(wanted).ok_or_else(|| Problem::field("/login", LOGIN_RULE))?;
+        let before = documents.get::<User>(NODE, &login);
+        let is_free = match before.as_ref().map(|user| (user.role(), agent_of(user))) {
+            None => true,
+            Some((Role::Agent, Some(other))) if other.tenant == agent.tenant => !self.is_on_roster(other).await?,
+            Some(_) => false,
+        };
+        if !is_free || self.is_configured(&login).await? {
+            return Err(taken());
+        }
+        let (role, tenant, seat) = (Role::Agent.word().to_owned(), Some(agent.tenant.0), Some(agent.seat.0));
+        Ok(LoginChange {
+            add: Some((User { login, role, tenant, seat, removals: agent.removals, ..User::default() }, before)),
+            remove,
+        })
+    }
+
+    /// Removes first, so that a change that fails half-way can be repeated.
+    pub(in crate::http) async fn change_login(&self, change: LoginChange) -> Result<(), Problem> {
+        for user in change.remove {
+            // They may have used single sign-on, and never chosen a password.
+            self.remove_user(&User { has_joined: true, ..user }).await?;
+        }
+        let Some((user, before)) = change.add else { return Ok(()) };
+        self.write_document(NODE, &user.login.clone(), move |now| if now == before { Ok(Some(user)) } else { Err(taken()) }).await
+    }
+
+    pub(in crate::http) fn agent_attributes(&self, agent: AgentKey) -> Map<String, Value> {
+        let key = agent.seat.0.to_string();
+        let stored = self.workplace().ok().and_then(|workplace| workplace.documents.get::<AgentAttributes>(agent.tenant, &key));
+        stored.filter(|stored| stored.removals == agent.removals).map(|stored| stored.attributes).unwrap_or_default()
+    }
+
+    /// Empty attributes remove the document.
+    pub(in crate::http) async fn write_agent_attributes(
+        &self,
+        agent: AgentKey,
+        attributes: Map<String, Value>,
+    ) -> Result<(), Problem> {
+        let stored = (!attributes.is_empty()).then_some(AgentAttributes { removals: agent.removals, attributes });
+        self.write_document(agent.tenant, &agent.seat.0.to_string(), |_| Ok(stored)).await
+    }
+}

@@ -1,0 +1,110 @@
+//! Creates a tenant while the node runs.
+//!
+//! The tenant exists only in the log of cell 1, which is its home, so it needs no configuration after a restart. Every step can be
+//! repeated: a second call finishes a creation that was interrupted.
+
+use super::{ActivateError, BootstrapError, Cells, NodeHandle, TenantConfig, bootstrap};
+use std::time::Duration;
+use tidegate_cell::cell::TENANTS_MAX;
+use tidegate_cluster::{Condition, PlacementError};
+use tidegate_core::{SEM_VERSION, Tenant};
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::PortError;
+
+/// How long a majority may take to record the tenant's home.
+const RECORD_WITHIN: Duration = Duration::from_secs(8);
+const NO_LEADER: PortError = PortError::AskAgain { leader: None };
+
+/// Why a tenant was not created, or not completely.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum CreateTenantError {
+    /// There is no room.
+    #[error("cell 1 has {TENANTS_MAX} tenants, which is the limit")]
+    TooMany,
+    /// The id has another home.
+    #[error("this id belongs to a tenant that is or was configured for another cell; choose another id")]
+    Taken,
+    /// The leader does not know the request.
+    #[error("the leader runs an older release; finish the upgrade before you create tenants")]
+    OldLeader,
+    /// The log did not take an entry.
+    #[error("the tenant could not be logged: {0:?}")]
+    Port(PortError),
+    /// Its home was not recorded.
+    #[error(transparent)]
+    Placement(PlacementError),
+    /// An account, the policy or an agent was refused.
+    #[error(transparent)]
+    Bootstrap(BootstrapError),
+}
+
+use CreateTenantError::Port;
+
+impl Cells {
+    /// Creates a tenant, and returns whether it is new. One that has a policy already is left as it is.
+    ///
+    /// # Errors
+    /// [`CreateTenantError`]. The tenant may exist without a policy then.
+    pub async fn create_tenant(&self, config: TenantConfig) -> Result<bool, CreateTenantError> {
+        let tenant = config.id;
+        if let Some(cluster) = self.first().cluster() {
+            cluster.catch_up_all().await.map_err(Port)?;
+            // Until then a configured tenant may still lack its own policy.
+            if !self.is_ready() {
+                return Err(Port(NO_LEADER));
+            }
+        }
+        let node = self.of(tenant);
+        let is_new = !node.has_tenant(tenant) && node.log_new_tenant(&config).await?;
+        if node.policy_hash(tenant).await.map_err(Port)?.is_some() {
+            return Ok(is_new);
+        }
+        // Refused if the leader has raised it further already.
+        node.submit(tenant, &Input::Admin(Admin::Version(self.common_version().await))).await.map_err(Port)?;
+        match bootstrap::bootstrap(node, config).await {
+            Ok(()) | Err(BootstrapError::Policy { cause: ActivateError::Changed { .. } | ActivateError::UnderWay, .. }) => {
+                Ok(is_new)
+            }
+            Err(BootstrapError::Port { cause, .. } | BootstrapError::Policy { cause: ActivateError::Port(cause), .. }) => {
+                Err(Port(cause))
+            }
+            Err(error) => Err(CreateTenantError::Bootstrap(error)),
+        }
+    }
+
+    /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses.
+    async fn common_version(&self) -> u32 {
+        let mut newest = if self.first().cluster().is_some() { 0 } else { SEM_VERSION };
+        for tenant in self.all().iter().flat_map(NodeHandle::residents).collect::<Vec<_>>() {
+            if newest < SEM_VERSION {
+                newest = newest.max(self.of(tenant).query(tenant, Tenant::version).await.unwrap_or(0));
+            }
+        }
+        newest
+    }
+}
+
+impl NodeHandle {
+    /// Logs a tenant's first entry; false if another node was quicker.
+    async fn log_new_tenant(&self, config: &TenantConfig) -> Result<bool, CreateTenantError> {
+        if self.cell().known_tenants().len() >= TENANTS_MAX {
+            return Err(CreateTenantError::TooMany);
+        }
+        let Some(cluster) = self.cluster() else {
+            return self.cell().create_tenant(config.id, config.limits).await.map(|_| true).map_err(Port);
+        };
+        match tokio::time::timeout(RECORD_WITHIN, cluster.record_home(config.id)).await.map_err(|_| Port(NO_LEADER))? {
+            Err(PlacementError::Tenant { .. }) => return Err(CreateTenantError::Taken),
+            recorded => recorded.map_err(CreateTenantError::Placement)?,
+        }
+        match cluster.submit_if(config.id, Condition::NewTenant, &Input::Admin(Admin::Limits(config.limits))).await {
+            Ok(outcome) if self.has_tenant(config.id) => Ok(outcome != Outcome::Conflict),
+            // This node is behind, or the last place has just gone.
+            Ok(_) => Err(Port(NO_LEADER)),
+            Err(PortError::Invalid { .. }) if config.limits.check().is_ok() => Err(CreateTenantError::OldLeader),
+            Err(error) => Err(Port(error)),
+        }
+    }
+}
