@@ -249,6 +249,9 @@ impl AiSeats {
     }
 }
 
+/// How long a stopping node waits for an AI agent to sign off.
+const SIGN_OFF_MAX: Duration = Duration::from_secs(3);
+
 /// An AI agent and its seat.
 #[derive(Clone)]
 struct Seated {
@@ -282,7 +285,8 @@ async fn follow(cells: Cells, seated: Seated, stopped: watch::Receiver<bool>) {
             next = cluster.reign_after(reign) => reign = next,
             () = left => reign = None,
             () = over => {
-                while served.join_next().await.is_some() {}
+                // Without a majority its last command is never answered. The next leader signs the seat in again anyway.
+                let _unanswered = tokio::time::timeout(SIGN_OFF_MAX, served.join_next()).await;
                 return;
             }
         }

@@ -66,3 +66,16 @@ async fn an_ai_agent_goes_on_at_the_next_leader() {
     }
     assert_eq!(answered, 3);
 }
+
+#[test]
+fn a_leader_with_an_ai_agent_stops_without_a_majority() {
+    let (policy, faq) = (include_str!("../../../examples/ai/policy.toml"), include_str!("../../../examples/faq/shop.en.toml"));
+    let mut stand = Stand::with(AGENT, &[("policy.toml", policy), ("shop.toml", faq)]);
+    let leader = stand.leader();
+    stand.until(leader, "the AI agent", |_| stand.get(leader, "/v1/tenants/1/seats")["seats"][3]["presence"] == "ready");
+    for (name, next) in [("STOP", 1), ("STOP", 2), ("TERM", 0)] {
+        crate::support::node::signal(name, &stand.node((leader + next) % 3).pid());
+    }
+    let (status, log) = stand.wait(leader);
+    assert!(status.success(), "{log}");
+}

@@ -227,6 +227,11 @@ impl Stand {
         self.nodes[at].take().expect("it runs").kill();
     }
 
+    /// Waits until a node that was told to stop has done so.
+    pub fn wait(&mut self, at: usize) -> (std::process::ExitStatus, String) {
+        self.nodes[at].take().expect("it runs").wait()
+    }
+
     /// Empties the directory of a node that does not run.
     pub fn empty(&self, at: usize) {
         std::fs::remove_dir_all(self.directory(at)).expect("its directory");
