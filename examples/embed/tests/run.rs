@@ -23,6 +23,17 @@ fn is_short(source: &str, lines_max: usize) {
 }
 
 #[test]
+fn twenty_lines_route_a_contact_when_its_timer_fires() {
+    run(env!("CARGO_BIN_EXE_minimal"), "minimal.rs", 20, &["contact 4711: Served after 30s"]);
+    assert!(include_str!("../README.md").contains(include_str!("../src/bin/minimal.rs")), "the README shows another program");
+}
+
+#[test]
+fn many_threads_share_a_router_and_each_contact_is_served_once() {
+    run(env!("CARGO_BIN_EXE_threads"), "threads.rs", 60, &["8000 contacts served, 8000 distinct"]);
+}
+
+#[test]
 fn the_router_in_a_thread_of_its_own() {
     run(env!("CARGO_BIN_EXE_router"), "router.rs", 60, &["the contact: Done", "accepted: Done"]);
 }

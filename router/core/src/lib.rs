@@ -1,5 +1,5 @@
 //! The deciding core: [`Tenant`], one deterministic machine a tenant, composed of small machines that reach each other by
-//! typed messages in log order.
+//! typed messages in log order. To route in your own program, start with [`embed::Router`], which drives one for you.
 //!
 //! It has no clock, no I/O and no randomness of its own (`no_std` + alloc: the compiler proves it). The live cell, the twin
 //! and an embedder all drive it by the same three calls:
@@ -19,6 +19,7 @@ extern crate alloc;
 mod dedup;
 mod dirty;
 pub mod distributor;
+pub mod embed;
 pub mod explain;
 mod fields;
 pub mod guard;

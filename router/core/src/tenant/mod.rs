@@ -96,7 +96,7 @@ pub struct Tenant {
     now: Timestamp,
     /// Log time and entry of the step being worked off.
     at: Timestamp,
-    seq: Seq,
+    pub(crate) seq: Seq,
     plan: Option<Box<Plan>>,
     /// The policy and lanes that a swap in progress carries contacts away from.
     previous: Option<Box<(Plan, Vec<LaneSet>)>>,

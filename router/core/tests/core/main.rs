@@ -10,6 +10,7 @@ mod callbacks;
 
 mod calls;
 mod effects;
+mod embed;
 mod eviction;
 mod explain;
 mod files;
