@@ -9,6 +9,9 @@
 //! One act at a time: after each, look with [`Distributor::find_seat`] (a contact came, or its rules changed) or
 //! [`Distributor::find_contact`] (a seat has free units) until nothing is found, before the next act. Ask
 //! [`Distributor::holds_back`] before each offer, and work off [`Distributor::next_look`] after each act.
+//! When a contact finds no seat, ask [`Distributor::skips_step`].
+
+mod routing;
 
 use crate::liveness::{self, Agents, Holds};
 use crate::policy::capacity::{Capacity, Doing, Held};
@@ -16,6 +19,7 @@ use crate::policy::peak::Peak;
 use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
 use crate::policy::{Options, PeakAction, PeakOffer, PeakPlan, PolicyFault};
+use crate::routing::{Rounds, Watches, steps};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use thiserror::Error;
@@ -62,6 +66,8 @@ pub enum Look {
     ForSeat(TicketSlot),
     /// This agent no longer holds capacity for an overdue contact: look for a contact.
     ForContact(SeatId),
+    /// As `ForSeat`, for a contact that may skip its step now. If it has offers out, use [`Distributor::find_further_seat`].
+    Again(TicketSlot),
 }
 
 #[derive(Clone, Debug)]
@@ -116,6 +122,8 @@ pub struct Distributor {
     holds: Holds,
     looks: VecDeque<Look>,
     peak: Peak,
+    watches: Watches,
+    rounds: Rounds,
 }
 
 impl Agents for Distributor {
@@ -147,10 +155,27 @@ impl Distributor {
     pub fn new(limits: MarketLimits, policy: Policy) -> Result<Self, PolicyFault> {
         let plan = Plan::compile([0; 32], policy)?;
         let mut market = Market::new(limits);
-        market.set_rule(plan::rule_of(&plan.policy));
+        plan.set_rules(&mut market);
+        let mut peak = Peak::default();
+        peak.replace(Vec::new(), &plan, Timestamp(0));
         let queue_lengths = alloc::vec![0; plan.queues.len()];
-        let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks, peak) = Default::default();
-        Ok(Self { plan, market, kinds, standing, queue_lengths, desks, seat_units, ai_agents, exclusions, holds, looks, peak })
+        let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks, watches, rounds) = Default::default();
+        Ok(Self {
+            plan,
+            market,
+            kinds,
+            standing,
+            queue_lengths,
+            desks,
+            seat_units,
+            ai_agents,
+            exclusions,
+            holds,
+            looks,
+            peak,
+            watches,
+            rounds,
+        })
     }
 
     /// Replaces the default options of the policy.
@@ -160,7 +185,7 @@ impl Distributor {
 
     /// Gives it the policy's peak plans. They start switched off.
     pub fn set_peak_plans(&mut self, plans: Vec<PeakPlan>, now: Timestamp) {
-        self.peak.replace(plans, now);
+        self.peak.replace(plans, &self.plan, now);
     }
 
     /// Switches a peak plan on for this long, or off for zero. An unknown name changes nothing.
@@ -204,7 +229,7 @@ impl Distributor {
     /// Counts an offer towards the pace of its queue.
     #[inline]
     fn count_offer(&mut self, ticket: TicketSlot, now: Timestamp) {
-        if !self.peak.is_empty() {
+        if !self.peak.is_empty() && !self.market.ticket_is_held(ticket) {
             let queue = self.kinds[self.standing[ticket.0 as usize].kind as usize].queue;
             self.peak.offered(self.plan.queues[usize::from(queue)].name, now);
         }
@@ -358,6 +383,9 @@ impl Distributor {
     pub fn next_look(&mut self, now: Timestamp) -> Option<Look> {
         loop {
             let look = self.looks.pop_front()?;
+            if matches!(look, Look::Again(ticket) if self.market.ticket_contact(ticket).is_none()) {
+                continue;
+            }
             let Look::ForSeat(ticket) = look else { return Some(look) };
             if self.market.ticket_contact(ticket).is_some() && !self.market.ticket_is_held(ticket) && self.review(ticket, now) {
                 return Some(look);
@@ -423,6 +451,10 @@ impl Distributor {
                 self.looks.push_back(Look::ForSeat(ticket));
             }
         }
+        for ticket in self.watches.let_down_by(self, seat) {
+            self.watches.forget(ticket);
+            self.looks.push_back(Look::Again(ticket));
+        }
     }
 
     /// A contact asks for an agent at `now`, with the seniority of `arrived`; `None` when its queue (and its overflow) is full or
@@ -439,6 +471,20 @@ impl Distributor {
         excluded: Option<SeatId>,
         now: Timestamp,
     ) -> Option<TicketSlot> {
+        self.enqueue_preferring(kind, contact, arrived, excluded, &[], now)
+    }
+
+    /// As [`Self::enqueue`], for a contact with preferred agents and their scores.
+    #[inline(always)]
+    pub fn enqueue_preferring(
+        &mut self,
+        kind: Kind,
+        contact: ContactId,
+        arrived: Timestamp,
+        excluded: Option<SeatId>,
+        preferred: &[(SeatId, u8)],
+        now: Timestamp,
+    ) -> Option<TicketSlot> {
         let entered = self.entered(kind, now)?;
         let mut kind = kind.0;
         while self.kinds[kind as usize].queue != entered {
@@ -448,7 +494,7 @@ impl Distributor {
         let queue = &self.plan.queues[usize::from(lanes.queue)];
         self.peak.enters(queue.name, self.queue_lengths[usize::from(lanes.queue)], now);
         self.queue_lengths[usize::from(lanes.queue)] += 1;
-        let step = wait::step_from(&queue.steps, &lanes.lanes, &self.market, 0, |lender| self.spares(lender, now));
+        let step = self.step_from(kind, 0, preferred, now);
         let ticket = self.market.ticket_insert(TicketSpec {
             contact,
             lane: LaneId(lanes.lanes[usize::from(step)][0]),
@@ -471,6 +517,10 @@ impl Distributor {
             Some(place) => *place = standing,
             None => self.standing.push(standing),
         }
+        if !preferred.is_empty() {
+            steps::prefer(&mut self.market, ticket, preferred);
+        }
+        self.settle_audience(ticket);
         if let Some(seat) = excluded {
             if self.ai_agents.contains(&seat) {
                 self.market.ticket_exclude(ticket, seat);
@@ -509,17 +559,22 @@ impl Distributor {
             WaitDue::FreeReservation => standing.wait.reserved_until = Timestamp::NEVER,
             WaitDue::Overdue => standing.wait.overdue = true,
             WaitDue::NextStep(step) => {
-                let spares = |lender: &LenderPlan| self.spares(lender, now);
-                standing.wait.step = wait::step_from(&queue.steps, &lanes.lanes, &self.market, step, spares);
+                standing.wait.step = self.step_from(standing.kind, step, &self.market.ticket_audience(ticket).preferred, now);
                 standing.wait.step_entered_at = now;
             }
         }
-        let lane = lanes.lanes[usize::from(standing.wait.step)][usize::from(standing.wait.overdue)];
+        self.move_ticket(ticket, standing, now);
+        Waits::Look
+    }
+
+    /// Moves a ticket to the lane of its new step or tier.
+    fn move_ticket(&mut self, ticket: TicketSlot, standing: Standing, now: Timestamp) {
+        let lane = self.kinds[standing.kind as usize].lanes[usize::from(standing.wait.step)][usize::from(standing.wait.overdue)];
         self.standing[ticket.0 as usize] = standing;
         self.market.ticket_move(ticket, LaneId(lane), None);
+        self.settle_audience(ticket);
         self.review(ticket, now);
         self.recheck_holds(ticket);
-        Waits::Look
     }
 
     /// Whether a queue can lend its agents now.
@@ -545,6 +600,7 @@ impl Distributor {
         self.count_offer(choice.ticket, now);
         let units = self.units(choice.ticket);
         self.market.ticket_hold(choice.ticket);
+        self.join_round(choice, now);
         self.market.seat_take(choice.seat, units, now);
         self.begins(choice, Doing::Offered, units, now);
         self.recheck_holds(choice.ticket);
@@ -596,6 +652,10 @@ impl Distributor {
         self.queue_lengths[usize::from(self.kinds[kind as usize].queue)] -= 1;
         self.market.ticket_remove(ticket);
         self.exclusions.forget(ticket);
+        if self.plan.has_routing {
+            self.watches.forget(ticket);
+            self.rounds.forget(ticket);
+        }
         self.holds.holders(ticket).into_iter().for_each(|seat| self.end_hold(seat));
     }
 

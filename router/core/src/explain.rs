@@ -108,6 +108,10 @@ pub enum Why {
         /// That seat.
         seat: SeatId,
     },
+    /// The contact waited for preferred agents with a higher score.
+    NotPreferred,
+    /// The agent already had an offer of this contact.
+    AlreadyOffered,
 }
 
 impl Why {
@@ -130,6 +134,8 @@ impl Why {
             Self::HandedOn => "handed_on",
             Self::Excluded => "excluded",
             Self::Reserved { .. } => "reserved",
+            Self::NotPreferred => "not_preferred",
+            Self::AlreadyOffered => "already_offered",
         }
     }
 }

@@ -29,6 +29,7 @@ pub mod payload;
 pub mod policy;
 #[cfg(feature = "rig")]
 pub mod rig;
+mod routing;
 mod slab;
 pub mod tenant;
 mod timers;
@@ -59,4 +60,5 @@ pub use tenant::{
 ///   Policies may have peak plans. An idle conversation is evicted before a new one is refused.
 /// - 8: contacts can be tasks, and can be changed or cancelled while they wait. Steps, dispositions and decline reasons are outputs.
 ///   A message just after the end of a contact returns to its queue, class and agent.
+///   Queues may have [`policy::QueueRouting`] settings, and tasks may have preferred agents.
 pub const SEM_VERSION: u32 = 8;

@@ -28,8 +28,7 @@ pub(crate) const AGENTS_MAX: u32 = 50_000;
 
 /// Whether the policy gives a demand's contacts to a group, at any step.
 pub(crate) fn serves(policy: &Policy, group: &Group, demand: &Demand) -> bool {
-    let queue = policy.queues.iter().find(|queue| queue.name == demand.queue_name());
-    queue.is_some_and(|queue| (0..queue.steps.len()).any(|step| group.can_serve(demand, queue, step)))
+    group.may_get(demand, policy)
 }
 
 impl Levers {

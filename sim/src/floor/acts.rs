@@ -74,7 +74,11 @@ impl Floor<'_> {
     /// A contact asks for an agent, or asks anew after a transfer.
     #[inline]
     pub(super) fn asks(&mut self, slot: u32, excluded: Option<SeatId>, now: u64) {
-        self.asks_as(slot, self.coming[usize::from(self.contacts[slot as usize].demand)].kind, excluded, now);
+        let mut request = self.coming[usize::from(self.contacts[slot as usize].demand)].kind;
+        if self.distributor.has_routing() && excluded.is_none() {
+            request = self.distributor.overflow_by_wait(request, Timestamp(now));
+        }
+        self.asks_as(slot, request, excluded, now);
     }
 
     #[inline]
@@ -84,9 +88,11 @@ impl Floor<'_> {
             contact.asked = now;
         }
         let (asked, number, d) = (Timestamp(contact.asked), ContactId(contact.number), usize::from(contact.demand));
+        let has_preferred = !self.setup.demands[d].preferred.is_empty() && !contact.had_agent;
+        let preferred = if has_preferred { self.draw_preferred(d, number.0) } else { Vec::new() };
         self.tell(Happened::Asks { at_ms: now, contact: number.0, demand: d as u32 });
         let offer = self.distributor.peak_offer(request, Timestamp(now));
-        let Some(ticket) = self.distributor.enqueue(request, number, asked, excluded, Timestamp(now)) else {
+        let Some(ticket) = self.distributor.enqueue_preferring(request, number, asked, excluded, &preferred, Timestamp(now)) else {
             self.contacts[slot as usize].left_queue = now;
             self.exits(slot, Exit::Refused(QUEUE_FULL), now);
             return self.forget(slot);
@@ -124,14 +130,19 @@ impl Floor<'_> {
 
     /// A waiting contact looks for an agent; whether it found one.
     #[inline]
-    fn finds_seat(&mut self, ticket: TicketSlot, now: u64) -> bool {
-        while let Some(choice) = &self.distributor.find_seat(ticket, Timestamp(now)).choice {
-            if !self.distributor.holds_back(choice, Timestamp(now)) {
-                self.matches(choice, now);
-                return true;
+    pub(super) fn finds_seat(&mut self, ticket: TicketSlot, now: u64) -> bool {
+        loop {
+            while let Some(choice) = &self.distributor.find_seat(ticket, Timestamp(now)).choice {
+                if !self.distributor.holds_back(choice, Timestamp(now)) {
+                    self.matches(choice, now);
+                    self.distributor.widen_offer(ticket, Timestamp(now));
+                    return true;
+                }
+            }
+            if !self.distributor.skips_step(ticket, Timestamp(now)) {
+                return false;
             }
         }
-        false
     }
 
     /// Searches that an act has left for others: an exclusion has lapsed, or an agent no longer holds capacity.
@@ -140,6 +151,7 @@ impl Floor<'_> {
         while let Some(look) = self.distributor.next_look(Timestamp(now)) {
             match look {
                 Look::ForSeat(ticket) if !self.finds_seat(ticket, now) => self.arm(self.owner[ticket.0 as usize], now),
+                Look::Again(ticket) => self.searches_again(ticket, now),
                 Look::ForContact(seat) => {
                     self.looks((seat.0 - 1) as u32, now);
                     self.resumes((seat.0 - 1) as u32, now);
@@ -151,7 +163,7 @@ impl Floor<'_> {
 
     /// Asks the distributor when this wait changes by itself.
     #[inline]
-    fn arm(&mut self, slot: u32, now: u64) {
+    pub(super) fn arm(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
         contact.due = match self.distributor.deadline(TicketSlot(contact.ticket)) {
             Timestamp::NEVER => EntryId::NONE,
@@ -196,7 +208,8 @@ impl Floor<'_> {
     pub(super) fn hangs_up(&mut self, slot: u32, now: u64) {
         let Contact { number, arrived, came_as, ticket, agent, state, fate, times, .. } = self.contacts[slot as usize];
         let ticket = TicketSlot(ticket);
-        let offered_to = if state == State::Offered {
+        let freed = self.withdraws(ticket, None, now);
+        let offered_to = if state == State::Offered && freed.is_empty() {
             let seat = self.agents[agent as usize].seat;
             if let Some(seat) = seat {
                 self.distributor.rescind(ticket, seat, Timestamp(now));
@@ -217,6 +230,7 @@ impl Floor<'_> {
         } else if self.is_counted(arrived) {
             self.demands[usize::from(came_as)].redials += 1;
         }
+        self.look_in_turn(freed, now);
         if let Some(agent) = offered_to {
             self.agents[agent as usize].held -= 1;
             self.settle(agent, now);
@@ -245,6 +259,10 @@ impl Floor<'_> {
     pub(super) fn looks(&mut self, agent: u32, now: u64) {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
+        if self.distributor.has_routing() {
+            while self.looks_once(agent, now) {}
+            return;
+        }
         while let Some(choice) = &self.distributor.find_contact(seat, Timestamp(now)).choice {
             if self.distributor.holds_back(choice, Timestamp(now)) {
                 break;
@@ -263,22 +281,13 @@ impl Floor<'_> {
 
     /// A decision: the offer goes out, and is accepted at once or after the group's reaction.
     #[inline]
-    fn matches(&mut self, choice: &Choice, now: u64) {
+    pub(super) fn matches(&mut self, choice: &Choice, now: u64) {
         let slot = self.owner[choice.ticket.0 as usize];
         let agent = (choice.seat_id.0 - 1) as u32;
         self.contacts[slot as usize].agent = agent;
         let group = usize::from(self.agents[agent as usize].group);
-        if let Some(accept) = &self.setup.groups[group].accept {
-            let after = whole_ms(accept.sample(&mut self.reaction));
-            self.distributor.offer(choice, Timestamp(now));
-            if self.parks {
-                self.share(agent, now);
-            }
-            self.agents[agent as usize].held += 1;
-            let contact = &mut self.contacts[slot as usize];
-            contact.state = State::Offered;
-            contact.due = self.agenda.schedule(Timestamp(now.saturating_add(after)), kind::ACCEPT, slot);
-            return;
+        if self.setup.groups[group].accept.is_some() {
+            return self.makes_offer(choice, now);
         }
         self.distributor.assign(choice, Timestamp(now));
         self.agents[agent as usize].held += 1;
@@ -289,11 +298,16 @@ impl Floor<'_> {
     pub(super) fn accepts(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
         let (ticket, agent) = (TicketSlot(contact.ticket), contact.agent);
+        let mut freed = self.withdraws(ticket, Some(agent), now);
         if let Some(seat) = self.agents[agent as usize].seat {
             self.distributor.accept(ticket, seat, Timestamp(now));
         }
         self.serves(slot, now);
-        self.may_give_way(agent, now);
+        if freed.is_empty() {
+            return self.may_give_way(agent, now);
+        }
+        freed.extend(self.parks.then_some(agent));
+        self.look_in_turn(freed, now);
     }
 
     /// What is served may give way where an offer did not: the agent looks once more.
@@ -347,7 +361,7 @@ impl Floor<'_> {
     }
 
     /// Contacts in one seat slow each other down: what is left of each goes on at the pace of so many. Parked ones stand still.
-    fn share(&mut self, agent: u32, now: u64) {
+    pub(super) fn share(&mut self, agent: u32, now: u64) {
         let beside = std::mem::take(&mut self.agents[agent as usize].beside);
         let seat = self.agents[agent as usize].seat;
         let parked: Vec<ContactId> = seat.into_iter().flat_map(|seat| self.distributor.parked(seat)).collect();
@@ -369,7 +383,7 @@ impl Floor<'_> {
     }
 
     /// An agent has looked for contacts: what he had parked goes on if none came that goes first.
-    fn resumes(&mut self, agent: u32, now: u64) {
+    pub(super) fn resumes(&mut self, agent: u32, now: u64) {
         if let (true, Some(seat)) = (self.parks, self.agents[agent as usize].seat) {
             self.distributor.resume(seat);
             self.share(agent, now);
@@ -524,6 +538,9 @@ impl Floor<'_> {
         for (_, id) in go.into_iter().take((there - wanted) as usize) {
             self.agents[id as usize].there = false;
             self.settle(id, now);
+            if self.distributor.has_routing() {
+                self.others_look(now);
+            }
         }
     }
 

@@ -73,7 +73,7 @@ pub(super) struct Contact {
     pub patience: f64,
     /// What is left of its service, of a usual agent without others beside.
     pub work: f64,
-    /// Since when `work` has been going down at `pace`, or it waits for its next agent; and when this segment began.
+    /// Since when `work` has been going down at `pace`, or it waits for its next agent; and when this segment began or will begin.
     pub since: u64,
     pub began: u64,
     pub pace: f64,

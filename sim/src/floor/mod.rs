@@ -26,6 +26,7 @@ mod play;
 mod pools;
 mod resume;
 mod roster;
+mod routing;
 mod setup;
 mod trunks;
 mod waits;

@@ -98,6 +98,24 @@ pub enum Happened {
         /// Who.
         contact: u64,
     },
+    /// The contact that asks next has this preferred agent.
+    Prefers {
+        /// Who.
+        contact: u64,
+        /// Whom.
+        agent: u32,
+        /// The agent's score.
+        score: u8,
+    },
+    /// An offer goes out that is not accepted in the same act.
+    Offers {
+        /// When.
+        at_ms: u64,
+        /// Of whom.
+        contact: u64,
+        /// To whom.
+        agent: u32,
+    },
 }
 
 /// Kinds of entries in the agenda.
@@ -145,6 +163,8 @@ pub(super) struct Floor<'s> {
     /// Decides who accepts a peak plan's offer, and the share who do.
     pub offers: Stream,
     pub accepts_offer: f64,
+    /// Draws preferred agents.
+    pub preferences: Stream,
     pub queues: Vec<Area>,
     pub demands: Vec<DemandOutcome>,
     pub waits: Vec<WaitCounts>,
@@ -250,6 +270,7 @@ impl<'s> Floor<'s> {
             latency: stream(Purpose::Latency, 0),
             offers: stream(Purpose::Fate, super::peak::OFFERS),
             accepts_offer: 0.0,
+            preferences: stream(Purpose::Fate, super::routing::PREFERENCES),
             queues: vec![Area::default(); setup.demands.len()],
             demands: vec![DemandOutcome::default(); setup.demands.len()],
             waits: vec![WaitCounts::default(); setup.demands.len()],

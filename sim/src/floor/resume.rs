@@ -8,8 +8,9 @@ use super::setup::{Setup, SetupError};
 use crate::report::Tally;
 use crate::scenario::{Arrivals, Scenario, Spread};
 use crate::workload::Sampler;
+use tidegate_core::policy::{QueueRouting, Unavailable};
 use tidegate_matcher::market::Choice;
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::{AgentProfile, Policy, Queue, SkipIf};
 use tidegate_model::record::{Passed, Terms};
 use tidegate_model::{ContactId, SeatId, Timestamp};
 
@@ -52,9 +53,10 @@ impl Setup {
     /// A setup with these profiles for its groups. It is not checked as a file is: a live queue may have nobody to serve it.
     pub(crate) fn for_resuming(
         scenario: Scenario,
-        policy: Policy,
+        mut policy: Policy,
         profiles: impl Iterator<Item = AgentProfile>,
     ) -> Result<Self, SetupError> {
+        policy.queues.iter_mut().for_each(count_signed_in_as_ready);
         let mut setup = Self::unchecked(scenario, policy)?.by_demand();
         setup.groups.iter_mut().zip(profiles).for_each(|(group, profile)| group.profile = profile);
         // A demand has lanes in every queue that it can overflow into.
@@ -101,6 +103,17 @@ impl Setup {
     }
 }
 
+/// Every agent of such a run is ready from the present on, so no contact may skip a step because of the warm-up.
+fn count_signed_in_as_ready(queue: &mut Queue) {
+    let mut routing = QueueRouting::of(queue);
+    for step in &mut queue.steps {
+        if let Some(rules) = routing.steps.get_mut(&step.name).filter(|rules| rules.skip_if == Some(Unavailable::NoReadyAgent)) {
+            (step.skip_if, rules.skip_if) = (SkipIf::NoSeat, None);
+        }
+    }
+    routing.store(queue);
+}
+
 impl Floor<'_> {
     fn place_open(&mut self, Resumed { demand, at_ms, agent }: Resumed, lasts_ms: f64) {
         let (slot, number) = (self.contacts.len() as u32, self.next_number);
@@ -109,7 +122,7 @@ impl Floor<'_> {
         let Some(id) = agent else {
             self.coming[demand].again.draw_work(&mut contact, &self.setup.demands[demand], at_ms);
             self.contacts.push(Contact { arrived: at_ms, patience: lasts_ms, ..contact });
-            return self.asks(slot, None, at_ms);
+            return self.asks_as(slot, self.coming[demand].kind, None, at_ms);
         };
         let (now, Some(seat)) = (Timestamp(at_ms), self.agents[id as usize].seat) else { return };
         let Some(ticket) = self.distributor.enqueue(self.coming[demand].kind, ContactId(number), now, None, now) else { return };

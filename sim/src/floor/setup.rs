@@ -77,6 +77,8 @@ pub(super) struct DemandSetup {
     pub class: ClassName,
     pub weight: u16,
     pub extra: Vec<(SkillName, Level)>,
+    /// Group and score of each preferred agent.
+    pub preferred: Vec<(usize, u8)>,
     pub within_ms: u64,
     pub deadline_ms: u64,
     pub patience: Option<Sampler>,
@@ -206,10 +208,12 @@ impl Setup {
         let roster = Roster::new(&scenario)?;
         let steps: usize = policy.queues.iter().map(|queue| queue.steps.len()).max().unwrap_or(1);
         let waiting: u64 = policy.queues.iter().map(|queue| u64::from(queue.length_max)).sum();
+        // A demand has lanes in every queue that it can overflow into.
+        let overflows = policy.queues.iter().filter(|queue| queue.overflow.is_some()).count();
         let limits = MarketLimits {
             tickets: waiting.min(TICKETS_MAX) as u32,
             seats: roster.agents() as u32 + 1,
-            lanes: (demands.len() * steps * 2) as u32 + 1,
+            lanes: (demands.len() * steps * 2 * (1 + overflows)).min(u16::MAX.into()) as u32 + 1,
             // What a seat has room for is part of its profile where the policy parks contacts.
             classes: groups.len() as u32 + roster.agents() as u32 + 1,
         };
@@ -341,14 +345,17 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
     let slow_down = demand.channel.as_ref().and_then(|name| scenario.channel.iter().find(|c| c.name == *name));
     let limited = demand.channel.as_ref().filter(|name| scenario.trunks(name).is_some());
     let trunks = limited.and_then(|name| scenario.channels().position(|channel| channel.name == *name));
-    // A channel that only has trunks slows nobody down.
-    let slow_down = slow_down.filter(|channel| trunks.is_none() || channel.slow_down.len() > 1);
+    let preferred = demand.channel.as_ref().map(|name| scenario.preferred_agents(name)).unwrap_or_default();
+    let group_of = |name: &str| scenario.group.iter().position(|group| group.name == name);
+    // A channel that only has trunks or preferred agents slows nobody down.
+    let slow_down = slow_down.filter(|channel| (trunks.is_none() && preferred.is_empty()) || channel.slow_down.len() > 1);
     let symbol = |name: &str| SkillName::of(name);
     let pool = scenario.ai.iter().enumerate().find_map(|(at, pool)| Some((at, *pool.containment.get(&demand.name)?)));
     Ok(DemandSetup {
         queue: QueueName::of(demand.queue_name()),
         class: demand.class.as_deref().map_or(ClassName::NONE, ClassName::of),
         weight: demand.weight,
+        preferred: preferred.iter().filter_map(|agent| Some((group_of(&agent.group)?, agent.score))).collect(),
         extra: demand.needs.iter().map(|(skill, level)| (symbol(skill), Level(*level))).collect(),
         within_ms: demand.within.unwrap_or(scenario.within).whole_ms(),
         deadline_ms: demand.deadline.map_or(u64::MAX, |deadline| deadline.whole_ms()),
@@ -395,10 +402,7 @@ fn group(scenario: &Scenario, policy: &Policy, i: usize) -> Result<GroupSetup, S
     let skills = group.skills.iter().map(|(skill, level)| Requirement { skill: skill.clone(), level: Level(*level) });
     let one = crate::scenario::Span::from_seconds(1.0).unwrap_or_default();
     let differ = Spread::LogNormal { mean: one, cv: group.handle_cv };
-    let serves = |demand: &Demand| {
-        let queue = policy.queues.iter().find(|queue| queue.name == demand.queue_name());
-        queue.is_some_and(|queue| (0..queue.steps.len()).any(|step| group.can_serve(demand, queue, step)))
-    };
+    let serves = |demand: &Demand| group.may_get(demand, policy);
     let steps_away = group.steps_away.as_ref().map(|steps_away| {
         let back_after = sampler(format!("group[{i}].steps_away.back_after"), &steps_away.back_after)?;
         Ok((steps_away.share, back_after))

@@ -13,9 +13,11 @@ use super::spread::Spread;
 use super::trunks::{self, TRUNKS_MAX};
 use super::work;
 use std::collections::BTreeSet;
+use tidegate_core::policy::QueueRouting;
 use tidegate_core::policy::{FileFault, FileFaults};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::policy::{Policy, Queue};
+use tidegate_model::{Level, SkillName};
 
 /// Longest scenario text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;
@@ -66,6 +68,7 @@ pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
     };
     whole(&scenario, &mut faults);
     trunks::check_used(&scenario, &mut faults);
+    super::preferred::check(&scenario, &mut faults);
     super::peak_plans::check(&periods, &mut faults);
     faults.done().map(|()| scenario)
 }
@@ -129,16 +132,30 @@ impl Scenario {
 }
 
 impl Group {
+    /// Whether the group's agents may get such a contact at any step of one of its [queues](Demand::queues).
+    pub fn may_get(&self, demand: &Demand, policy: &Policy) -> bool {
+        demand.queues(policy).any(|queue| (0..queue.steps.len()).any(|step| self.can_serve(demand, queue, step)))
+    }
+
     /// Whether the group's agents may get such a contact at this step of its queue.
     pub fn can_serve(&self, demand: &Demand, queue: &Queue, step: usize) -> bool {
         let has = |skill: &str, level: u8| self.skills.get(skill).is_some_and(|l| *l >= level);
+        let routing = QueueRouting::of(queue);
+        let needed = |skill: &str, level: u8| routing.needed_level(queue, step, SkillName::of(skill), Level(level));
         self.units >= demand.weight
-            && demand.needs.iter().all(|(skill, level)| has(skill, *level))
+            && demand.needs.iter().all(|(skill, level)| needed(skill, *level).is_none_or(|level| has(skill, level.0)))
             && queue.steps.get(step).is_some_and(|step| step.admits(|skill, level| has(skill, level.0)))
     }
 }
 
 impl Demand {
+    /// Its queue, and those that it can overflow into by expected wait.
+    pub fn queues<'p>(&self, policy: &'p Policy) -> impl Iterator<Item = &'p Queue> {
+        let named = |name: &str| policy.queues.iter().find(|queue| queue.name == name);
+        let next = move |queue: &&Queue| named(QueueRouting::of(queue).overflow_wait_over.and(queue.overflow.as_deref())?);
+        std::iter::successors(named(self.queue_name()), next).take(policy.queues.len())
+    }
+
     /// The policy's queue that it waits in.
     pub fn queue_name(&self) -> &str {
         self.queue.as_deref().unwrap_or(&self.name)

@@ -11,6 +11,7 @@
 
 use super::check::Faults;
 use super::file::{Channel, Scenario};
+use super::preferred::{self, PreferredAgent};
 use schemars::JsonSchema;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -33,6 +34,9 @@ pub(super) struct Written {
     /// Lines shared by all demands on this channel. A call that finds them all busy is blocked. Default: unlimited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     trunks: Option<u32>,
+    /// The preferred agents that each contact on this channel comes with, at most 20. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    preferred_agents: Vec<PreferredAgent>,
 }
 
 fn no_slow_down() -> Vec<f64> {
@@ -65,7 +69,7 @@ impl Scenario {
 
     /// Whether any channel has a limited number of trunks.
     pub fn has_trunks(&self) -> bool {
-        self.channels().count() < self.channel.len()
+        self.channel.iter().any(|entry| entry.name.starts_with(MARK) && !entry.name.starts_with(preferred::MARK))
     }
 
     /// Limits the trunks of one of the scenario's channels, or lifts the limit.
@@ -90,6 +94,7 @@ pub(super) fn serialize<S: Serializer>(entries: &[Channel], serializer: S) -> Re
         name: name.clone(),
         slow_down: slow_down.clone(),
         trunks: find(entries, name),
+        preferred_agents: preferred::find(entries, name),
     };
     channels(entries).map(written).collect::<Vec<_>>().serialize(serializer)
 }
@@ -100,5 +105,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
         return Err(D::Error::custom("a channel's name cannot begin with a null character"));
     }
     let trunks: Vec<Channel> = written.iter().filter_map(|channel| Some(entry(&channel.name, channel.trunks?))).collect();
-    Ok(written.into_iter().map(|Written { name, slow_down, .. }| Channel { name, slow_down }).chain(trunks).collect())
+    let lists: Vec<Channel> =
+        written.iter().filter_map(|channel| preferred::entry(&channel.name, &channel.preferred_agents)).collect();
+    Ok(written.into_iter().map(|Written { name, slow_down, .. }| Channel { name, slow_down }).chain(trunks).chain(lists).collect())
 }

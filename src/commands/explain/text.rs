@@ -184,6 +184,8 @@ fn why_words(why: &Why, lang: Lang) -> String {
         (Why::RuledOut { skill }, Lang::Zh) => format!("有 {skill}，因此不可"),
         (Why::Leaving, _) => lang.say("shift ends before the contact would", "在其结束前就要离开").into(),
         (Why::KeptBack, _) => lang.say("reserved for other contacts", "留给其他会话").into(),
+        (Why::NotPreferred, _) => lang.say("not a preferred agent at this step", "不是此步骤的优先坐席").into(),
+        (Why::AlreadyOffered, _) => lang.say("already offered this contact", "已收到该会话的分配").into(),
         (Why::Full { free, needs }, Lang::En) => format!("at capacity ({free} free, needs {needs})"),
         (Why::Full { free, needs }, Lang::Zh) => format!("已满（空闲 {free}，需要 {needs}）"),
         (Why::Declined, _) => lang.say("declined it before", "此前已拒接").into(),

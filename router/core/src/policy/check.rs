@@ -7,7 +7,7 @@
 use super::capacity;
 use super::plan::{Plan, QueuePlan, rule_of};
 use super::text::who::ALTERNATIVES_MAX;
-use super::wait;
+use super::{routing, wait};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -135,7 +135,13 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     names("class", policy.classes.iter().map(|c| &c.name))?;
     names("hours", policy.hours.iter().map(|h| &h.name))?;
     names("queue", policy.queues.iter().map(|q| &q.name))?;
-    names("queue.replaces", policy.queues.iter().flat_map(|q| core::iter::once(&q.name).chain(&q.replaces)))?;
+    names(
+        "queue.replaces",
+        policy
+            .queues
+            .iter()
+            .flat_map(|q| core::iter::once(&q.name).chain(q.replaces.iter().filter(|name| !routing::is_entry(name)))),
+    )?;
     names("tag", policy.tags.iter().map(|t| &t.tag))?;
     names("refuse.tag", policy.refusals.iter().map(|r| &r.tag))?;
     if policy.queues.is_empty() {
@@ -185,6 +191,7 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     let mut acyclic = BTreeSet::new();
     for queue in &policy.queues {
         check_queue(queue, &whole)?;
+        routing::check(queue, policy, &whole.skills)?;
         check_overflow(queue, &whole, &mut acyclic)?;
     }
     for refusal in &policy.refusals {

@@ -13,6 +13,7 @@ pub(crate) mod peak;
 mod place;
 mod places;
 pub(crate) mod plan;
+mod routing;
 mod text;
 pub(crate) mod wait;
 
@@ -20,6 +21,7 @@ pub use check::{PolicyFault, check};
 pub use nearest::nearest;
 pub use options::Options;
 pub use peak::{PEAK_PLANS_MAX, PEAK_RULES_MAX, PeakAction, PeakOffer, PeakPlan, PeakRule};
+pub use routing::{OFFERS_AT_ONCE_MAX, QueueRouting, QueueSelection, StepRouting, Unavailable};
 pub use text::{FileFault, FileFaults, parse, parse_whole, parse_with_options, parse_with_peak_plans};
 
 use alloc::vec::Vec;

@@ -2,6 +2,7 @@
 //!
 //! A [`PeakPlan`] is part of a policy and does nothing until it is switched on. `Peak` holds the plans, their expiries and the pace of
 //! the queues that they name. The tenant and the [`crate::Distributor`] both decide by it.
+//! Overflow by expected wait uses the same paces, and is always on.
 
 use super::check::{PolicyFault, fault, names, span};
 use super::plan::Plan;
@@ -150,15 +151,19 @@ impl Peak {
 
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
-        self.plans.is_empty()
+        self.plans.is_empty() && self.paces.is_empty()
     }
 
     /// Takes the plans of a new policy. A plan that keeps its name keeps its expiry.
-    pub(crate) fn replace(&mut self, plans: Vec<PeakPlan>, now: Timestamp) {
+    pub(crate) fn replace(&mut self, plans: Vec<PeakPlan>, policy: &Plan, now: Timestamp) {
         let until = plans.iter().map(|plan| self.until(symbol(&plan.name)).unwrap_or(Timestamp(0))).collect();
         let named = plans.iter().flat_map(|plan| &plan.rules).flat_map(|rule| rule.to.iter().chain([&rule.queue]));
         let pace = |queue| (queue, self.paces.get(&queue).copied().unwrap_or(Pace { since: now, offers: 0 }));
-        let paces = named.map(|name| pace(QueueName::of(name))).collect();
+        let overflowing = policy
+            .queues
+            .iter()
+            .filter_map(|q| Some([q.name, policy.queues[usize::from(q.overflow_wait_over.and(q.overflow)?)].name]));
+        let paces = named.map(|name| QueueName::of(name)).chain(overflowing.flatten()).map(pace).collect();
         *self = Self { plans, until, paces, rules: BTreeMap::new() };
         self.index();
     }
@@ -235,11 +240,28 @@ impl Peak {
         let length = |queue: u16| lengths.get(usize::from(queue)).copied().unwrap_or(0);
         let class = plan.classes[usize::from(class)];
         let needs_person = class.people_only || class.direct || needs_skills;
-        self.applying(plan.queues[usize::from(queue)].name, length(queue), now).find_map(|(rule, wait)| {
+        let by_plan = self.applying(plan.queues[usize::from(queue)].name, length(queue), now).find_map(|(rule, wait)| {
             let to = plan.queue(rule.to).filter(|_| !(needs_person && rule.action == PeakAction::AiFirst))?;
-            let takes = plan.queues[usize::from(to)].is_open(&plan.policy, now) && plan.door(to, now, length) == Ok(to);
-            (takes && self.expected_wait(rule.to, length(to), now)? < wait).then_some((to, rule.action))
-        })
+            (self.wait_in_target(plan, to, lengths, now)? < wait).then_some((to, rule.action))
+        });
+        by_plan.or_else(|| Some((self.overflow(plan, queue, lengths, now)?, PeakAction::Overflow)))
+    }
+
+    /// The expected wait in a queue that is open and has room.
+    fn wait_in_target(&self, plan: &Plan, to: u16, lengths: &[u32], now: Timestamp) -> Option<Millis> {
+        let (target, length) = (&plan.queues[usize::from(to)], lengths.get(usize::from(to)).copied().unwrap_or(0));
+        self.expected_wait(target.name, length, now).filter(|_| target.is_open(&plan.policy, now) && length < target.length_max)
+    }
+
+    /// Where `overflow_wait_over` sends a new contact. The chain is followed up to a queue within its limit; the shortest wait wins.
+    pub(crate) fn overflow(&self, plan: &Plan, queue: u16, lengths: &[u32], now: Timestamp) -> Option<u16> {
+        let own = self.expected_wait(plan.queues[usize::from(queue)].name, *lengths.get(usize::from(queue))?, now)?;
+        let chain = core::iter::successors(Some((queue, Some(own))), |&(from, wait)| {
+            let from = &plan.queues[usize::from(from)];
+            let to = from.overflow_wait_over.filter(|limit| wait.is_none_or(|wait| wait > *limit)).and(from.overflow)?;
+            Some((to, self.wait_in_target(plan, to, lengths, now)))
+        });
+        chain.filter(|(_, wait)| wait.is_some()).min_by_key(|(_, wait)| *wait).map(|(to, _)| to).filter(|to| *to != queue)
     }
 
     /// What a contact is offered that enters this queue behind `length` others.

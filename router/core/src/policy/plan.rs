@@ -3,14 +3,14 @@
 //! Compilation is pure and follows [`check`], which has refused by field whatever would break a premise that the machine rests
 //! on. What a wait means under a plan stands in [`super::wait`]; what a request meets at the door of a queue stands here.
 
-use super::Options;
 use super::capacity::Capacity;
 use super::check::{PolicyFault, check};
 use super::places::Places;
+use super::{Options, QueueRouting, StepRouting};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use tidegate_matcher::market::{Clause, Need, Preference, Rule, Skill};
+use tidegate_matcher::market::{Clause, Market, Need, Preference, Rule, Skill};
 use tidegate_model::hours::Hours;
 use tidegate_model::policy::{Alternative, Closed, Order, Policy, Requirement, SkipIf, Step};
 use tidegate_model::survey::Questions;
@@ -38,6 +38,7 @@ pub(crate) struct StepPlan {
     pub(crate) lender: Option<LenderPlan>,
     pub(crate) lasts: Option<Millis>,
     pub(crate) skip_if: SkipIf,
+    pub(crate) routing: StepRouting,
 }
 
 #[derive(Clone, Debug)]
@@ -58,6 +59,9 @@ pub(crate) struct QueuePlan {
     clock: Option<Arc<Hours>>,
     closed: Closed,
     pub(crate) overflow: Option<u16>,
+    pub(crate) overflow_wait_over: Option<Millis>,
+    /// To how many agents a contact is offered at once.
+    pub(crate) offer_to: u8,
     pub(crate) takes: Option<Millis>,
     /// By which mark its lanes tell a seat without room; none where units are all there is to it.
     pub(crate) marked_as: Option<QueueName>,
@@ -94,6 +98,8 @@ pub(crate) struct Plan {
     pub(crate) hash: [u8; 32],
     pub(crate) policy: Policy,
     pub(crate) options: Options,
+    /// Whether any queue has [`QueueRouting`] settings.
+    pub(crate) has_routing: bool,
     pub(crate) queues: Vec<QueuePlan>,
     pub(crate) classes: Vec<ClassPlan>,
     /// What the policy says of capacity beyond units.
@@ -129,6 +135,14 @@ impl Plan {
         }
     }
 
+    /// Gives the market the policy's rule, and those of the queues that differ from it.
+    pub(crate) fn set_rules(&self, market: &mut Market) {
+        let rule = rule_of(&self.policy);
+        let own = self.policy.queues.iter().filter_map(|q| Some((QueueName::of(&q.name), QueueRouting::of(q).rule(&self.policy)?)));
+        market.set_rule(rule);
+        market.set_queue_rules(own.filter(|(_, own)| *own != (rule.selection, rule.level_weight_ms)).collect());
+    }
+
     /// Compiles; O(policy).
     pub(crate) fn compile(hash: [u8; 32], policy: Policy) -> Result<Self, PolicyFault> {
         check(&policy)?;
@@ -159,6 +173,7 @@ impl Plan {
         let (default_queue, default_class, tags, orders) = (0, 0, Vec::new(), Vec::new());
         let options = Options::default();
         let mut plan = Self {
+            has_routing: policy.queues.iter().any(QueueRouting::is_set),
             hash,
             queues,
             classes,
@@ -291,6 +306,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
     let place = |name: &String| places.queues.get(&QueueName::of(name).0).copied();
     let clause = |a: &Alternative| Clause::new(skills(&a.requires), skills(&a.without));
     let need = |any_of: &[Alternative]| Need::any(any_of.iter().map(clause).collect()).unwrap_or_default();
+    let routing = QueueRouting::of(queue);
     let step = |s: &Step| StepPlan {
         name: tidegate_model::name::symbol(&s.name),
         need: need(&s.any_of),
@@ -301,6 +317,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         lender: s.lender.as_ref().and_then(|l| Some(LenderPlan { queue: place(&l.queue)?, waits_under: l.waits_under })),
         lasts: s.lasts,
         skip_if: s.skip_if,
+        routing: routing.steps.get(&s.name).cloned().unwrap_or_default(),
     };
     let promise = queue.promise.filter(|_| policy.order == Order::Promise).map_or(0, |promise| promise.0 as i64);
     QueuePlan {
@@ -317,6 +334,8 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         clock: None,
         closed: queue.closed,
         overflow: queue.overflow.as_ref().and_then(place),
+        overflow_wait_over: routing.overflow_wait_over,
+        offer_to: routing.offer_to.unwrap_or(1),
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,

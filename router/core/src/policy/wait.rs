@@ -4,8 +4,8 @@
 //! [`crate::Distributor`] both decide by these, so that the twin's fast mode cannot drift from the router. They know neither
 //! conversations nor tickets, and ask the market one thing only: whether a signed-in seat has the skills of a lane.
 
-use super::capacity;
 use super::plan::{ClassPlan, LenderPlan, QueuePlan, StepPlan, leaving_mark};
+use super::{capacity, routing};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, LaneId, LaneSpec, Market, Skill, Tier};
 use tidegate_model::policy::{AI_SKILL, SkipIf, WAIT_CAP_MS};
@@ -68,17 +68,22 @@ pub(crate) fn terms(queue: &QueuePlan, class: ClassPlan) -> Vec<(i64, i64)> {
 
 /// The lanes of a request, one pair a step: normal and overdue.
 pub(crate) fn lane_specs(queue: &QueuePlan, class: ClassPlan, weight: u16, extra: &[(SkillName, Level)]) -> Vec<[LaneSpec; 2]> {
-    let asked = extra.iter().filter(|(s, _)| !s.is_none()).map(|&(skill, level)| Skill { skill, level }).collect();
     let people = class.people_only.then_some(Skill { skill: SkillName::of(AI_SKILL), level: Level(1) });
     let leaving = queue.takes.map(|_| leaving_mark(queue.name));
     let full = queue.marked_as.map(|queue| capacity::refused(queue, weight));
-    let also = Clause::new(asked, people.into_iter().chain(leaving).chain(full).collect());
+    let also = |step: usize| {
+        let so_far = || queue.steps[..=step].iter().map(|step| &step.routing);
+        let relaxed =
+            |&(skill, level): &(SkillName, Level)| Some(Skill { skill, level: routing::relaxed(so_far(), skill, level)? });
+        let asked = extra.iter().filter(|(s, _)| !s.is_none()).filter_map(relaxed).collect();
+        Clause::new(asked, people.into_iter().chain(leaving).chain(full).collect())
+    };
     let spec = |(i, (step, (queue_weight_ms, slope_q16))): (usize, (&StepPlan, (i64, i64)))| {
         let normal = LaneSpec {
             queue: queue.name,
             queue_weight_ms,
             step: i as u8,
-            requires: step.need.and(&also),
+            requires: step.need.and(&also(i)),
             slope_q16,
             weight,
             tier: Tier::Normal,

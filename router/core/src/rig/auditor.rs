@@ -18,8 +18,9 @@ pub const WEIGHTS: [u32; 3] = [0, 1, 2];
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Owner {
     Waits,
+    /// To so many agents.
+    Offered(u8),
     /// By the offer that became the claim.
-    Offered(u64, SeatId),
     Served(u64, SeatId),
 }
 
@@ -39,6 +40,10 @@ pub struct Auditor {
     /// Units by claim and by seat.
     claims: BTreeMap<u64, (SeatId, u32)>,
     used: BTreeMap<SeatId, u32>,
+    /// The offers that are out.
+    offers: BTreeMap<u64, (ContactId, SeatId)>,
+    /// How many offers a contact may have beside its first.
+    further_offers: u8,
     /// Claims that take no units.
     parked: BTreeSet<u64>,
     guests: BTreeSet<u64>,
@@ -51,6 +56,11 @@ pub struct Auditor {
 }
 
 impl Auditor {
+    /// An auditor for policies that offer a contact to so many agents at once.
+    pub fn offering_to(agents: u8) -> Self {
+        Self { further_offers: agents.saturating_sub(1), ..Self::default() }
+    }
+
     /// Contacts that have left.
     pub fn left(&self) -> u64 {
         self.left
@@ -118,11 +128,15 @@ impl Auditor {
             },
             Output::Decision(record) => {
                 self.decisions += 1;
+                let (pair, further) = ((record.contact, record.seat), self.further_offers);
+                let is_repeat = further > 0 && self.offers.values().any(|other| *other == pair);
+                self.offers.insert(record.offer.0, pair);
                 let known = self.contact(record.contact)?;
-                if known.owner != Owner::Waits {
-                    return Err(format!("I1: {:?} is offered while {:?}", record.contact, known.owner));
-                }
-                known.owner = Owner::Offered(record.offer.0, record.seat);
+                known.owner = match known.owner {
+                    Owner::Waits => Owner::Offered(1),
+                    Owner::Offered(out) if out <= further && !is_repeat => Owner::Offered(out + 1),
+                    owner => return Err(format!("I1: {:?} is offered while {owner:?}", record.contact)),
+                };
                 let weight = known.weight;
                 let used = self.used.entry(record.seat).or_default();
                 // A supervisor may fill a seat, not overfill it. Before version 3 the contact had nothing of what was parked for it.
@@ -163,9 +177,13 @@ impl Auditor {
             }
             SeatNotice::Rescinded { offer, .. } => {
                 self.release(offer.0)?;
-                let offered = Owner::Offered(offer.0, seat);
-                if let Some(known) = self.contacts.values_mut().find(|c| c.owner == offered) {
-                    known.owner = Owner::Waits;
+                let offered = self.offers.remove(&offer.0).filter(|(_, to)| *to == seat);
+                if let Some(known) = offered.and_then(|(contact, _)| self.contacts.get_mut(&contact)) {
+                    known.owner = match known.owner {
+                        Owner::Offered(1) => Owner::Waits,
+                        Owner::Offered(out) => Owner::Offered(out - 1),
+                        other => other,
+                    };
                 }
             }
             // A guest has a unit where one is free, and nothing of the contact.
@@ -180,8 +198,9 @@ impl Auditor {
             }
             SeatNotice::Assigned { claim, .. } if self.guests.contains(&claim.0) => {}
             SeatNotice::Assigned { claim, contact, .. } => {
+                let offered = self.offers.remove(&claim.0);
                 let known = self.contact(contact)?;
-                if known.owner != Owner::Offered(claim.0, seat) {
+                if known.owner != Owner::Offered(1) || offered != Some((contact, seat)) {
                     return Err(format!("I1: {contact:?} goes to {seat:?} and was {:?}", known.owner));
                 }
                 known.owner = Owner::Served(claim.0, seat);

@@ -3,6 +3,7 @@
 //! The checker reads the policy, the roster and the open contacts through the tenant's public views. It knows nothing of
 //! exclusions, reservations or holds, so whichever of them fails to end shows as a pair that lasts too long.
 
+use crate::policy::QueueRouting;
 use crate::tenant::{AgentView, OpenContact, OpenStage};
 use crate::{OwnerRole, Tenant};
 use alloc::collections::BTreeMap;
@@ -71,13 +72,21 @@ fn pairs(tenant: &Tenant) -> Vec<Pair> {
     pairs
 }
 
-/// Agents whom the policy itself keeps from a contact (`spares`, `takes`) do not count, nor do AI agents after a transfer.
+/// Agents whom the policy itself keeps from a contact (`spares`, `takes`, `preferred_score`) do not count, nor do AI agents
+/// after a transfer.
 fn could_serve(policy: &Policy, agent: &AgentView, contact: &OpenContact, step: u8) -> bool {
     let has = |skill: SkillName, level: Level| agent.skills.iter().any(|known| known.0 == skill && known.1 >= level);
     let queue = policy.queues.iter().find(|queue| QueueName::of(&queue.name) == contact.queue && queue.takes.is_none());
-    let step = queue.and_then(|queue| queue.steps.get(usize::from(step))).filter(|step| step.spares == 0);
+    let Some(queue) = queue else { return false };
+    let routing = QueueRouting::of(queue);
+    let needed = |skill, level| routing.needed_level(queue, usize::from(step), skill, level);
+    let is_open = |name| routing.steps.get(name).is_none_or(|step| step.preferred_score.is_none());
+    let step = queue.steps.get(usize::from(step)).filter(|step| step.spares == 0 && is_open(&step.name));
     let people_only = policy.classes.iter().any(|class| ClassName::of(&class.name) == contact.class && class.people_only);
     step.is_some_and(|step| step.admits(|skill, level| has(SkillName::of(skill), level)))
-        && contact.skills.iter().all(|(skill, level)| skill.is_none() || has(*skill, *level))
+        && contact
+            .skills
+            .iter()
+            .all(|(skill, level)| skill.is_none() || needed(*skill, *level).is_none_or(|level| has(*skill, level)))
         && !((people_only || contact.segments > 0) && has(SkillName::of(AI_SKILL), Level(1)))
 }

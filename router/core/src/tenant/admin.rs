@@ -7,9 +7,9 @@ use super::names::NAMES_SINCE;
 use super::state::{ACCOUNTS_MAX, Account, NOWHERE, Seat, Step};
 use super::{Delta, PEAK_PLANS_SINCE, Tenant};
 use crate::payload;
-use crate::policy::PeakPlan;
 use crate::policy::capacity::UNITS_MAX;
-use crate::policy::plan::{Plan, rule_of};
+use crate::policy::plan::Plan;
+use crate::policy::{PeakPlan, QueueRouting};
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -55,7 +55,7 @@ impl Tenant {
 
     fn plan_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Result<Change, Refusal> {
         let (plan, peak_plans) = self.compile_policy(hash, bytes).ok_or(Refusal::Malformed)?;
-        if plan.policy.is_random() && self.version < 7 {
+        if (plan.policy.is_random() && self.version < 7) || (plan.has_routing && self.version < QueueRouting::SINCE) {
             return Err(Refusal::Malformed);
         }
         // Payloads of the first version sent such contacts to the default queue, and logs of then are decided so.
@@ -115,7 +115,7 @@ impl Tenant {
     pub(super) fn commit_admin(&mut self, change: Change) -> Outcome {
         match change {
             Change::Policy(plan, peak_plans) => {
-                self.peak.replace(peak_plans, self.at);
+                self.peak.replace(peak_plans, &plan, self.at);
                 self.activate(plan);
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
@@ -164,7 +164,7 @@ impl Tenant {
     }
 
     fn activate(&mut self, plan: Box<Plan>) {
-        self.market.set_rule(rule_of(&plan.policy));
+        plan.set_rules(&mut self.market);
         self.queue_lengths = alloc::vec![0; plan.queues.len()];
         self.free_empty_lanes();
         let sets = core::mem::take(&mut self.lane_sets);

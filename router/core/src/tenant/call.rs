@@ -158,7 +158,7 @@ impl Tenant {
         view.node = self.calls.0.get(&c.id).copied();
         view.is_waiting = matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside | Owner::Manual);
         view.is_callback = self.is_called_back(slot);
-        view.agents = own.into_iter().chain(self.guests_of(slot)).filter_map(agent).collect();
+        view.agents = own.into_iter().chain(self.round_of(slot).skip(1)).chain(self.guests_of(slot)).filter_map(agent).collect();
         Some(view)
     }
 }

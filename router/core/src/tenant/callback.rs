@@ -40,12 +40,12 @@ impl Tenant {
         self.beside.callbacks.insert(slot, Callback { due, attempts });
         self.item(slot, Item::CallbackAsked { due });
         let Some(c) = self.conversations.get(slot) else { return };
-        let (owner, engagement) = (c.owner, c.engagement);
+        let owner = c.owner;
         if due <= self.at && owner != Owner::Aside {
             return self.rearm(slot);
         }
         if owner == Owner::Offer {
-            self.rescind(engagement, Rescind::CustomerLeft);
+            self.withdraw_offers(slot, Rescind::CustomerLeft);
         }
         self.set_aside(slot);
     }
@@ -81,7 +81,7 @@ impl Tenant {
             return planned;
         };
         let conversation = self.ticket_owner[choice.ticket.0 as usize];
-        if !self.is_unanswerable(conversation) || self.is_called_back(conversation) {
+        if !self.is_unanswerable(conversation) || self.is_called_back(conversation) || self.market.ticket_is_held(choice.ticket) {
             return planned;
         }
         (Delta::Matched(matching::Change::Withhold { conversation, again: step }), planned.1)

@@ -138,6 +138,7 @@ impl Tenant {
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
         self.fold_peak(&mut chain);
+        self.routing.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

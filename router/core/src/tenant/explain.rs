@@ -24,7 +24,7 @@ use tidegate_model::{ContactId, ConversationId, Level, SeatId, Seq, SkillName, T
 pub(super) fn tell<O: Onlooker>(tenant: &Tenant, step: Step, delta: &Delta, onlooker: &mut O) {
     match (delta, step) {
         (Delta::Matched(Matched::Offer { face, choice, .. }), _) => onlooker.sees(tenant, Found::Pair { face: *face, choice }),
-        (Delta::Matched(Matched::Nothing), Step::FindSeat { conversation, contact }) => {
+        (Delta::Matched(Matched::Nothing | Matched::Unserved { .. }), Step::FindSeat { conversation, contact }) => {
             let waits = |c: &&Conversation| c.contact == contact && c.owner == Owner::Lane;
             if let Some(c) = tenant.conversations.get(conversation).filter(waits) {
                 onlooker.sees(tenant, Found::Nobody { contact, conversation: c.id });
@@ -182,7 +182,8 @@ impl Tenant {
             Bar::Full { free, needs } => Why::Full { free, needs },
             Bar::Excluded => Why::Excluded,
             Bar::Reserved(seat) => Why::Reserved { seat },
-            // A ticket that is decided about is not held.
+            Bar::NotPreferred => Why::NotPreferred,
+            Bar::Held => Why::AlreadyOffered,
             _ => Why::Unfit,
         };
         self.market.bars(ticket, SeatSlot(seat.market)).into_iter().map(why).collect()

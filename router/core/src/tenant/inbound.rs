@@ -443,6 +443,9 @@ impl Tenant {
         let spec = TicketSpec { contact, lane, arrived, head_start: class.head_start, excluded: exclusions, reserved };
         let TicketSlot(ticket) = self.market.ticket_insert(spec);
         self.own_ticket(ticket, slot);
+        if let Some(preferred) = self.routing.preferred.get(&slot) {
+            crate::routing::steps::prefer(&mut self.market, TicketSlot(ticket), preferred);
+        }
         if let Some(c) = self.conversations.get_mut(slot) {
             c.ticket = ticket;
         }
@@ -470,8 +473,7 @@ impl Tenant {
             Owner::Bot => self.exit(slot, Exit::AbandonedWithBot),
             Owner::Lane | Owner::Manual | Owner::Aside => self.exit(slot, unserved),
             Owner::Offer => {
-                let engagement = c.engagement;
-                self.rescind(engagement, tidegate_model::output::Rescind::CustomerLeft);
+                self.withdraw_offers(slot, tidegate_model::output::Rescind::CustomerLeft);
                 self.exit(slot, unserved);
             }
             Owner::Seat => {
@@ -489,6 +491,7 @@ impl Tenant {
         self.item(slot, Item::Ended { exit });
         self.leave_owner(slot);
         self.leave_lane_set(slot);
+        self.routing.preferred.remove(&slot);
         if self.is_called_back(slot) {
             self.beside.callbacks.remove(&slot);
         }
@@ -569,11 +572,11 @@ impl Tenant {
     /// After a poisoned decision: people look after this contact; everything else goes on.
     pub(super) fn park_for_people(&mut self, slot: u32) -> ContactId {
         let Some(c) = self.conversations.get(slot) else { return ContactId::NONE };
-        let (owner, engagement, contact) = (c.owner, c.engagement, c.contact);
+        let (owner, contact) = (c.owner, c.contact);
         match owner {
             Owner::Nobody => return ContactId::NONE,
             Owner::Manual => return contact,
-            Owner::Offer => self.rescind(engagement, tidegate_model::output::Rescind::TimedOut),
+            Owner::Offer => self.withdraw_offers(slot, tidegate_model::output::Rescind::TimedOut),
             // In service it has its agent; a poisoned message costs itself alone.
             Owner::Seat => return contact,
             Owner::Bot | Owner::Lane | Owner::Aside => {}
@@ -718,10 +721,13 @@ impl Tenant {
         self.dirty_conversations.mark(slot);
         let at = self.at;
         let Some(c) = self.conversations.get_mut(slot) else { return };
+        c.offers = c.offers.saturating_add(1);
+        if c.owner == Owner::Offer {
+            return;
+        }
         c.owner = Owner::Offer;
         c.engagement = engagement;
         c.seat = seat;
-        c.offers = c.offers.saturating_add(1);
         c.offered_at = c.offered_at.min(at);
         self.ledger.waiting -= 1;
         self.ledger.in_offer += 1;

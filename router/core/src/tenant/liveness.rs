@@ -134,6 +134,7 @@ impl Tenant {
         for ticket in self.liveness.exclusions.let_down_by(self, seat) {
             self.review_soon(ticket);
         }
+        self.recheck_watches(seat);
         if self.liveness.holds.is_over(self, seat) {
             self.liveness.holds.end(seat);
         }
@@ -152,6 +153,8 @@ impl Tenant {
     #[inline]
     pub(super) fn remove_ticket(&mut self, ticket: TicketSlot) {
         self.liveness.exclusions.forget(ticket);
+        self.routing.watches.forget(ticket);
+        self.routing.rounds.forget(ticket);
         self.liveness.transfers.remove(&ticket.0);
         self.market.ticket_remove(ticket);
         for holder in self.liveness.holds.holders(ticket) {

@@ -8,6 +8,7 @@ use super::state::{EffectRow, Engagement, Extra, LaneSet, NOWHERE, Owner, Stage,
 use super::{Delta, Tenant};
 use crate::policy::plan::{LenderPlan, Plan};
 use crate::policy::wait;
+use crate::routing::{Verdict, steps};
 use crate::timers::{Timed, Timer};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Choice, LaneId, LaneSpec, SeatSlot, TicketSlot};
@@ -25,6 +26,11 @@ pub(super) enum Change {
     Nothing,
     /// Somebody could have been offered, had a table not been full.
     HeldBack,
+    /// A waiting contact has found no agent, and may skip its step.
+    Unserved {
+        conversation: u32,
+        verdict: Verdict,
+    },
     /// The seats before this one had their turn at a free place.
     LookOn {
         from: u32,
@@ -65,18 +71,24 @@ impl Tenant {
     pub(super) fn plan_find_seat(&self, slot: u32, contact: ContactId) -> (Delta, u32) {
         let none = (Delta::Matched(Change::Nothing), 0);
         let Some(c) = self.conversations.get(slot) else { return none };
-        if c.contact != contact || c.owner != Owner::Lane {
+        let ticket = TicketSlot(c.ticket);
+        let is_further = self.routing.rounds.is_open(&self.market, ticket, self.at);
+        if c.contact != contact || (c.owner != Owner::Lane && !is_further) {
             return none;
         }
         self.probe(c.id);
         if !self.offer_fits() {
             return (Delta::Matched(Change::HeldBack), 0);
         }
-        if let Some(choice) = self.transfer_of(TicketSlot(c.ticket)) {
+        if let Some(choice) = self.transfer_of(ticket) {
             return (Delta::Matched(Change::Offer { face: Face::SelectAgent, choice, again: None }), 1);
         }
-        let selected = self.market.select_agent(TicketSlot(c.ticket), self.at);
-        let Some(choice) = selected.choice else { return (Delta::Matched(Change::Nothing), selected.work) };
+        let selected =
+            if is_further { self.market.select_further_agent(ticket, self.at) } else { self.market.select_agent(ticket, self.at) };
+        let Some(choice) = selected.choice else {
+            let (change, work) = self.plan_unserved(slot, c);
+            return (Delta::Matched(change), selected.work + work);
+        };
         if self.steps.is_empty() {
             return (Delta::Matched(Change::Offer { face: Face::SelectAgent, choice, again: None }), selected.work);
         }
@@ -106,7 +118,11 @@ impl Tenant {
         if !self.offer_fits() {
             return (Delta::Matched(if self.ledger.waiting > 0 { Change::HeldBack } else { Change::Nothing }), 0);
         }
-        let selected = self.market.select_contact(SeatSlot(seat.market), self.at);
+        let mut selected = self.market.select_contact(SeatSlot(seat.market), self.at);
+        if selected.choice.is_none() && !self.routing.rounds.is_empty() {
+            let joined = self.routing.rounds.find_for(&self.market, SeatSlot(seat.market), self.at);
+            (selected.choice, selected.work) = (joined.choice, selected.work + joined.work);
+        }
         let change =
             selected.choice.map_or(Change::Nothing, |choice| Change::Offer { face: Face::SelectContact, choice, again: None });
         (Delta::Matched(change), selected.work)
@@ -167,6 +183,7 @@ impl Tenant {
         match change {
             Change::Nothing => {}
             Change::HeldBack => self.held_back.somebody = true,
+            Change::Unserved { conversation, verdict } => self.commit_unserved(conversation, verdict),
             Change::LookOn { from, left } => self.look_on(from, left),
             Change::Offer { face, choice, again } => {
                 let before = self.engagements.room();
@@ -209,8 +226,11 @@ impl Tenant {
         let slot = self.engagements.next_slot();
         let offer = OfferId(self.next_offer << 24 | u64::from(slot));
         self.next_offer += 1;
-        self.peak.offered(queue_name, self.at);
+        if c.owner == Owner::Lane {
+            self.peak.offered(queue_name, self.at);
+        }
         self.market.ticket_hold(choice.ticket);
+        self.routing.rounds.offered(&mut self.market, choice, queue.offer_to, deadline);
         if self.market.seat_free_units(choice.seat) < units {
             self.market.seat_resize(choice.seat, self.market.seat_used_units(choice.seat) + units);
         }
@@ -271,6 +291,8 @@ impl Tenant {
         );
         if face == Face::SelectContact {
             self.steps.push_back(Step::FindContact { seat });
+        } else if face == Face::SelectAgent && self.routing.rounds.is_open(&self.market, choice.ticket, self.at) {
+            self.steps.push_back(Step::FindSeat { conversation, contact });
         }
         self.recheck_holds(choice.ticket);
     }
@@ -348,17 +370,22 @@ impl Tenant {
         Some(LaneId(lanes[usize::from(c.overdue)]))
     }
 
-    /// Enters step `from`, or the first one behind it that is not passed over, and arms its deadline.
-    pub(super) fn enter_step(&mut self, slot: u32, from: u8) {
-        let Some(plan) = &self.plan else { return };
-        let Some(c) = self.conversations.get(slot) else { return };
+    /// The step that a contact enters when step `from` is due.
+    pub(super) fn step_from(&self, slot: u32, from: u8) -> Option<u8> {
+        let (plan, c) = (self.plan.as_ref()?, self.conversations.get(slot)?);
         let steps = &plan.queues[usize::from(c.queue)].steps;
         let lanes = &self.lane_sets[c.lane_set as usize].lanes;
         let spares = |lender: &LenderPlan| {
             let lent = self.lane_sets.iter().filter(|set| set.queue == lender.queue);
             wait::oldest_wait(&self.market, lent.flat_map(|set| &set.lanes), self.at) < lender.waits_under
         };
-        let step = wait::step_from(steps, lanes, &self.market, from, spares);
+        let from = steps::first_applicable(steps, from, &self.market.ticket_audience(TicketSlot(c.ticket)).preferred);
+        Some(wait::step_from(steps, lanes, &self.market, from, spares))
+    }
+
+    /// Enters step `from`, or the first one behind it that is not passed over, and arms its deadline.
+    pub(super) fn enter_step(&mut self, slot: u32, from: u8) {
+        let Some(step) = self.step_from(slot, from) else { return };
         self.dirty_conversations.mark(slot);
         let at = self.at;
         if let Some(c) = self.conversations.get_mut(slot) {
@@ -376,6 +403,10 @@ impl Tenant {
         let ticket = TicketSlot(c.ticket);
         let reserved = if c.reserved_until == Timestamp::NEVER { None } else { self.market.ticket_reserved(ticket) };
         self.market.ticket_move(ticket, lane, reserved);
+        if let Some(plan) = &self.plan {
+            let (all, lanes) = (&plan.queues[usize::from(c.queue)].steps, &self.lane_sets[c.lane_set as usize].lanes);
+            steps::settle(&mut self.market, ticket, all, lanes, c.step, c.overdue);
+        }
         if reserved.is_none() {
             self.liveness.transfers.remove(&ticket.0);
         }

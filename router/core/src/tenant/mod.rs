@@ -34,6 +34,7 @@ mod outbox;
 mod peak;
 mod residence;
 mod room;
+mod routing;
 mod seat;
 mod shift;
 mod snapshot;
@@ -124,6 +125,7 @@ pub struct Tenant {
     held_back: HeldBack,
     beside: Beside,
     liveness: liveness::Liveness,
+    routing: routing::Routing,
     names: names::Names,
     residence: Residence,
     access: access::AccessTable,
@@ -214,6 +216,7 @@ impl Tenant {
             held_back: HeldBack::default(),
             beside: Beside::default(),
             liveness: liveness::Liveness::default(),
+            routing: routing::Routing::default(),
             names: names::Names::default(),
             residence: Residence::default(),
             access: access::AccessTable::default(),

@@ -27,7 +27,8 @@ impl Tenant {
         self.peak.until(symbol(name))
     }
 
-    /// The wait that peak plans expect for a contact that enters this queue at `now`. `None` unless a plan names the queue.
+    /// The wait that peak plans expect for a contact that enters this queue at `now`. `None` unless a plan names the queue,
+    /// or it takes part in an overflow by expected wait.
     pub fn expected_wait(&self, queue: QueueName, now: Timestamp) -> Option<Millis> {
         let length = self.queue_lengths.get(usize::from(self.plan.as_ref()?.queue(queue)?))?;
         self.peak.expected_wait(queue, *length, now)

@@ -368,6 +368,9 @@ impl Tenant {
         if let Some(role) = self.guest_role(slot) {
             return self.guest_joins(slot, role);
         }
+        if !self.routing.rounds.is_empty() {
+            self.win_round(slot);
+        }
         let at = self.at;
         let Some(engagement) = self.engagements.get_mut(slot) else { return ContactId::NONE };
         engagement.stage = Stage::Active;
@@ -388,6 +391,7 @@ impl Tenant {
         self.ledger.in_service += 1;
         self.queue_lengths[queue] -= 1;
         self.remove_ticket(TicketSlot(ticket));
+        self.routing.preferred.remove(&conversation);
         self.notify(seat_id, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Assigned { seat: seat_id });
         self.rearm(conversation);
@@ -404,7 +408,7 @@ impl Tenant {
         if self.guest_role(slot).is_some() {
             return self.rescind(slot, why);
         }
-        let conversation = engagement.conversation;
+        let (conversation, contact) = (engagement.conversation, engagement.contact);
         let seat_id = self.seats.get(engagement.seat).map_or(SeatId::NONE, |s| s.id);
         let ticket = self.conversations.get(conversation).map_or(NOWHERE, |c| c.ticket);
         if why != Rescind::SeatGone && ticket != NOWHERE {
@@ -414,6 +418,11 @@ impl Tenant {
             if let Some(c) = self.conversations.get_mut(conversation).filter(|_| ends) {
                 c.reserved_until = at;
             }
+        }
+        if self.market.ticket_audience(TicketSlot(ticket)).offered.len() > 1 {
+            // The other offers stay out, and another agent may take this one's place.
+            self.rescind(slot, why);
+            return self.steps.push_back(Step::FindSeat { conversation, contact });
         }
         // Before the seat looks for its next contact, which may be this one again.
         self.review_soon(TicketSlot(ticket));
@@ -435,6 +444,7 @@ impl Tenant {
         seat.engaged.retain(|e| *e != slot);
         let (id, market) = (seat.id, seat.market);
         self.notify(id, SeatNotice::Rescinded { offer: engagement.id, why });
+        self.leave_round(engagement.conversation, id);
         if market != NOWHERE {
             // A seat that did nothing wrong keeps its place among the idle; one that said no goes to the tail.
             let place = if matches!(why, Rescind::Declined | Rescind::Expired) { Place::Tail(at) } else { Place::Kept };

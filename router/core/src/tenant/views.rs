@@ -312,6 +312,9 @@ impl Tenant {
                 return Err("I2: a seat is over its capacity");
             }
         }
+        if !self.are_offers_accounted_for() {
+            return Err("I1: the offers that are out are not those of the offered contacts");
+        }
         if !self.are_lane_contacts_counted() {
             return Err("a lane set does not count the contacts that refer to it");
         }

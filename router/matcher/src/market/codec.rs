@@ -12,8 +12,8 @@ use super::line::NIL;
 use super::seats::Seat;
 use super::tickets::{Stands, Ticket};
 use super::{
-    Clause, Exclusions, LaneId, LaneSpec, Market, MarketLimits, Need, Preference, Rule, SeatSlot, Skill, TicketSlot, TicketSpec,
-    Tier, check_cost, check_rule,
+    Audience, Clause, Exclusions, LaneId, LaneSpec, Market, MarketLimits, Need, Preference, Rule, SeatSlot, Skill, TicketSlot,
+    TicketSpec, Tier, check_cost, check_rule,
 };
 use crate::market::lanes::lane_is_sound;
 use alloc::collections::BTreeSet;
@@ -23,6 +23,8 @@ use tidegate_model::policy::Selection;
 use tidegate_model::{ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
 
 const FORMAT: u64 = 2;
+/// Format 2, then the rules of queues and the audiences of tickets. Written only when there are any.
+const FORMAT_ROUTING: u64 = 3;
 /// Format 1 had one clause a lane and nothing that a seat must lack; it is still read.
 const FORMAT_ONE_CLAUSE: u64 = 1;
 /// "None" for handles.
@@ -36,7 +38,7 @@ pub enum DecodeError {
     #[error("market snapshot is cut short at offset {0}")]
     Short(usize),
     /// A format of another version.
-    #[error("market snapshot has format {0}; this release reads format {FORMAT}")]
+    #[error("market snapshot has format {0}; this release reads formats up to {FORMAT_ROUTING}")]
     Format(u64),
     /// A value that no market holds.
     #[error("market snapshot holds an impossible value before offset {0}")]
@@ -77,7 +79,8 @@ impl Market {
     fn write(&self, out: &mut impl Sink) {
         let l = &self.limits;
         let r = &self.rule;
-        for word in [FORMAT, u64::from(l.tickets), u64::from(l.seats), u64::from(l.lanes), u64::from(l.classes)] {
+        let format = if self.audiences.is_empty() && self.queue_rules.by_queue.is_empty() { FORMAT } else { FORMAT_ROUTING };
+        for word in [format, u64::from(l.tickets), u64::from(l.seats), u64::from(l.lanes), u64::from(l.classes)] {
             out.word(word);
         }
         for word in
@@ -148,6 +151,47 @@ impl Market {
             }
         }
         write_freed(out, &self.tickets_freed);
+        if format == FORMAT_ROUTING {
+            self.write_routing(out);
+        }
+    }
+
+    fn write_routing(&self, out: &mut impl Sink) {
+        let score = |score: Option<u8>| score.map_or(NONE, u64::from);
+        write_rows(out, self.queue_rules.by_queue.iter().map(|(queue, rule)| [queue.0, rule.0 as u64, rule.1 as u64]));
+        write_rows(out, self.queue_rules.places.iter().map(|(seat, places)| [u64::from(*seat), places.0 as u64, places.1 as u64]));
+        out.word(self.audiences.len() as u64);
+        for (ticket, audience) in &self.audiences {
+            out.word(u64::from(*ticket));
+            out.word(score(audience.min_score));
+            write_rows(out, audience.preferred.iter().map(|(seat, score)| [seat.0, u64::from(*score)]));
+            write_rows(out, audience.skipped.iter().map(|(lane, min_score)| [u64::from(lane.0), score(*min_score)]));
+            write_rows(out, audience.offered.iter().map(|seat| [seat.0]));
+        }
+    }
+
+    fn read_routing(&mut self, r: &mut Reader<'_>) -> Result<(), DecodeError> {
+        for _ in 0..r.count(3)? {
+            let (queue, selection, level_weight_ms) = (QueueName(r.word()?), r.selection()?, r.word()? as i64);
+            r.check(check_rule(&Rule { selection, level_weight_ms, ..self.rule }).is_ok())?;
+            self.queue_rules.by_queue.insert(queue, (selection, level_weight_ms));
+        }
+        self.settle_second_order();
+        for _ in 0..r.count(3)? {
+            self.queue_rules.places.insert(r.u32()?, (r.word()? as i64, r.word()? as i64));
+        }
+        for _ in 0..r.count(5)? {
+            let ticket = TicketSlot(r.u32()?);
+            let read = Audience {
+                min_score: r.score()?,
+                preferred: (0..r.count(2)?).map(|_| Ok((SeatId(r.word()?), r.u8()?))).collect::<Result<_, _>>()?,
+                skipped: (0..r.count(2)?).map(|_| Ok((LaneId(r.u16()?), r.score()?))).collect::<Result<_, _>>()?,
+                offered: (0..r.count(1)?).map(|_| r.word().map(SeatId)).collect::<Result<_, _>>()?,
+            };
+            r.check(self.ticket_contact(ticket).is_some() && read.skipped.iter().all(|(lane, _)| self.lane_spec(*lane).is_some()))?;
+            self.ticket_edit_audience(ticket, |audience| *audience = read);
+        }
+        r.check(!self.audiences.is_empty() || !self.queue_rules.by_queue.is_empty())
     }
 
     /// The market that [`Self::encode`] wrote. O(size · log size).
@@ -157,20 +201,13 @@ impl Market {
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut r = Reader { bytes, at: 0 };
         let format = r.word()?;
-        if format != FORMAT && format != FORMAT_ONE_CLAUSE {
+        if !(FORMAT_ONE_CLAUSE..=FORMAT_ROUTING).contains(&format) {
             return Err(DecodeError::Format(format));
         }
         let limits = MarketLimits { tickets: r.u32()?, seats: r.u32()?, lanes: r.u32()?, classes: r.u32()? };
         let mut market = Self::new(limits);
         market.rule = Rule {
-            selection: match r.word()? {
-                0 => Selection::LongestIdle,
-                1 => Selection::BestSkilled,
-                2 => Selection::LeastSkilled,
-                3 => Selection::LeastLoaded,
-                4 => Selection::RoundRobin,
-                _ => return Err(r.bad()),
-            },
+            selection: r.selection()?,
             idle_slope_q16: r.word()? as i64,
             level_weight_ms: r.word()? as i64,
             affinity_ms: r.word()? as i64,
@@ -184,6 +221,9 @@ impl Market {
         market.read_classes(&mut r)?;
         market.read_seats(&mut r)?;
         market.read_tickets(&mut r)?;
+        if format == FORMAT_ROUTING {
+            market.read_routing(&mut r)?;
+        }
         market.reserve();
         if r.at == bytes.len() { Ok(market) } else { Err(DecodeError::Trailing(r.at)) }
     }
@@ -268,6 +308,7 @@ impl Market {
                     }
                     r.check((seat.class as usize) < self.classes.len() && !vacant_classes.contains(&seat.class))?;
                     self.classes[seat.class as usize].seats += 1;
+                    self.seat_slots.insert(seat.id(), SeatSlot(at));
                     order.push((seat.link.key, at));
                 }
                 _ => return Err(r.bad()),
@@ -332,6 +373,11 @@ impl Market {
     }
 }
 
+fn write_rows<const N: usize>(out: &mut impl Sink, rows: impl ExactSizeIterator<Item = [u64; N]>) {
+    out.word(rows.len() as u64);
+    rows.flatten().for_each(|word| out.word(word));
+}
+
 fn write_need(out: &mut impl Sink, need: &Need) {
     out.word(need.clauses().len() as u64);
     for clause in need.clauses() {
@@ -385,6 +431,22 @@ impl Reader<'_> {
 
     fn u8(&mut self) -> Result<u8, DecodeError> {
         u8::try_from(self.word()?).map_err(|_| self.bad())
+    }
+
+    fn selection(&mut self) -> Result<Selection, DecodeError> {
+        Ok(match self.word()? {
+            0 => Selection::LongestIdle,
+            1 => Selection::BestSkilled,
+            2 => Selection::LeastSkilled,
+            3 => Selection::LeastLoaded,
+            4 => Selection::RoundRobin,
+            _ => return Err(self.bad()),
+        })
+    }
+
+    fn score(&mut self) -> Result<Option<u8>, DecodeError> {
+        let word = self.word()?;
+        (word != NONE).then(|| u8::try_from(word).map_err(|_| self.bad())).transpose()
     }
 
     fn flag(&mut self) -> Result<bool, DecodeError> {

@@ -55,6 +55,8 @@ pub enum Bar {
     },
     /// The contact excludes the seat: declined, missed, handed on.
     Excluded,
+    /// The contact waits for preferred agents with a higher score.
+    NotPreferred,
 }
 
 /// The least change to one seat or contact, everything else as it was, with which it would have been chosen.
@@ -77,6 +79,8 @@ pub enum Change {
     WaitedLonger(Millis),
 }
 
+type Precedence = (usize, Reverse<Option<u8>>);
+
 /// A pair that could meet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Candidate {
@@ -88,11 +92,13 @@ pub struct Candidate {
     pub terms: Terms,
     /// Among equal scores the lower one wins: idle place or draw, or virtual arrival and contact.
     rank: (i64, u64),
+    /// Goes before the score, the lower one first: the route, then the score as a preferred agent.
+    precedence: Precedence,
 }
 
 impl Candidate {
-    fn order(&self) -> (Reverse<i64>, (i64, u64)) {
-        (Reverse(self.terms.score()), self.rank)
+    pub(super) fn order(&self) -> (Precedence, Reverse<i64>, (i64, u64)) {
+        (self.precedence, Reverse(self.terms.score()), self.rank)
     }
 }
 
@@ -118,7 +124,11 @@ impl Market {
     pub fn bars(&self, t: TicketSlot, s: SeatSlot) -> Vec<Bar> {
         let (ticket, seat) = (self.live_ticket(t), self.live_seat(s));
         let mut bars = Vec::new();
-        if ticket.stands == Stands::Held {
+        let (audience, has_route) = (self.ticket_audience(t), self.routes_for(t, s).next().is_some());
+        if !has_route && self.reserved_seat(ticket).is_none() && audience.score(seat.id()) < audience.min_score {
+            bars.push(Bar::NotPreferred);
+        }
+        if ticket.stands == Stands::Held && (audience.offered.is_empty() || audience.offered.contains(&seat.id())) {
             bars.push(Bar::Held);
         }
         if let Some(own) = self.reserved_seat(ticket).filter(|own| *own != s) {
@@ -128,7 +138,7 @@ impl Market {
             bars.push(Bar::Shut);
         }
         let lane = usize::from(ticket.lane.0);
-        if !self.may_serve(seat.class, u32::from(ticket.lane.0)) {
+        if !has_route && !self.may_serve(seat.class, u32::from(ticket.lane.0)) {
             let before = bars.len();
             let skills = &self.classes[seat.class as usize].skills;
             // Of several alternatives the one that is nearest.
@@ -145,7 +155,7 @@ impl Market {
                 bars.push(Bar::Unfit);
             }
         }
-        if self.reserved_seat(ticket).is_none() && self.is_kept_back(lane, seat.class) {
+        if !has_route && self.reserved_seat(ticket).is_none() && self.is_kept_back(lane, seat.class) {
             bars.push(Bar::KeptBack);
         }
         let needs = self.lane_heads[lane].weight;
@@ -186,6 +196,9 @@ impl Market {
                     walked += 1;
                     continue;
                 }
+                if self.tickets[at as usize].has_audience {
+                    continue;
+                }
                 count += 1;
                 if taken < most {
                     taken += 1;
@@ -207,26 +220,46 @@ impl Market {
                 }
             }
         }
+        for t in self.audiences.keys().copied().map(TicketSlot).filter(|t| !self.ticket_is_held(*t) && self.bars(*t, s).is_empty())
+        {
+            count += 1;
+            all.push(self.by_ticket(t, s, now));
+        }
         Field::of(all, count, most)
     }
 
     /// The pair as a contact that looks for a seat compares it, whether or not anything bars it.
     pub fn by_seat(&self, t: TicketSlot, s: SeatSlot, now: Timestamp) -> Candidate {
-        let place = self.live_seat(s).link.key;
-        let rank = if self.rule.is_random() { self.draw(t, s, now) } else { place };
-        Candidate { ticket: t, seat: s, terms: self.terms(t, s, now), rank: (rank, 0) }
+        let audience = self.ticket_audience(t);
+        let (route, lane) = self.routes_for(t, s).next().unwrap_or((audience.skipped.len(), self.ticket_lane(t)));
+        let (terms, rank) = self.rate_seat(t, lane, s, now);
+        Candidate {
+            ticket: t,
+            seat: s,
+            terms,
+            rank: (rank, 0),
+            precedence: (route, Reverse(audience.score(self.live_seat(s).id()))),
+        }
     }
 
     /// The pair as a seat that looks for a contact compares it, whether or not anything bars it.
     pub fn by_ticket(&self, t: TicketSlot, s: SeatSlot, now: Timestamp) -> Candidate {
         let link = &self.live_ticket(t).link;
-        Candidate { ticket: t, seat: s, terms: self.terms(t, s, now), rank: (link.key, link.tie) }
+        let best = self.routes_for(t, s).map(|(_, lane)| self.terms_by(t, lane, s, now)).max_by_key(|terms| terms.score());
+        let terms = best.unwrap_or_else(|| self.terms(t, s, now));
+        Candidate { ticket: t, seat: s, terms, rank: (link.key, link.tie), precedence: Precedence::default() }
     }
 
     /// What would have given the winner's contact to this other seat: each change alone, exact to its unit. Nothing where no
     /// single change would do. O(skills).
     pub fn seat_changes(&self, winner: &Candidate, s: SeatSlot, now: Timestamp) -> Vec<Change> {
         let other = self.by_seat(winner.ticket, s, now);
+        // The arithmetic below is that of one lane under the market's rule.
+        let has_own_rules =
+            self.own_rule(self.ticket_lane(winner.ticket)).is_some() || !self.ticket_audience(winner.ticket).skipped.is_empty();
+        if has_own_rules || other.precedence != winner.precedence {
+            return Vec::new();
+        }
         let wins = |terms: Terms, rank: (i64, u64)| Candidate { terms, rank, ..other }.order() < winner.order();
         let normal = other.terms.overdue == 0;
         // Opened now, it would stand behind all who are idle.

@@ -10,6 +10,7 @@
 //! The structure follows the papers named in `docs/internals/matcher.md`: because every ticket of a lane ages at one rate, the
 //! order inside a lane never changes, and a freed seat compares one head a lane.
 
+mod audience;
 mod bits;
 mod bounds;
 mod buckets;
@@ -24,6 +25,7 @@ mod marks;
 mod need;
 mod pair;
 mod pick;
+mod queue_rules;
 mod random;
 mod ranks;
 mod seats;
@@ -34,6 +36,7 @@ mod types;
 mod views;
 mod walk;
 
+pub use audience::{Audience, Route};
 pub use bounds::{
     AFFINITY_MAX_MS, BoundsError, COST_MAX_MS, LEVEL_SCORE_MAX_MS, OVERDUE, PREFERENCES_MAX, PREFERENCES_MAX_MS, REQUIRES_MAX,
     SHARE_WEIGHT_MAX_MS, WEIGHT_MAX_MS, check_bounds, check_cost, check_rule, level_units_max,
@@ -135,6 +138,13 @@ pub struct Market {
     exclusions_freed: Vec<u32>,
     /// Exclusions of tickets that have more than fit.
     exceptional: BTreeMap<u32, BTreeSet<SeatId>>,
+
+    /// By ticket, of the few that have one.
+    audiences: BTreeMap<u32, Audience>,
+    /// Waiting tickets by the agents whom their audience admits.
+    routes: BTreeMap<SeatId, Reserved>,
+    seat_slots: BTreeMap<SeatId, SeatSlot>,
+    queue_rules: queue_rules::QueueRules,
 }
 
 impl Market {
@@ -176,6 +186,10 @@ impl Market {
             exclusions: Vec::new(),
             exclusions_freed: Vec::new(),
             exceptional: BTreeMap::new(),
+            audiences: BTreeMap::new(),
+            routes: BTreeMap::new(),
+            seat_slots: BTreeMap::new(),
+            queue_rules: queue_rules::QueueRules::default(),
         };
         market.reserve();
         market
@@ -235,6 +249,7 @@ impl Market {
     pub fn set_rule(&mut self, rule: Rule) {
         assert_eq!(check_rule(&rule), Ok(()), "the rule was not checked");
         self.rule = rule;
+        self.settle_second_order();
         self.count_queues();
     }
 

@@ -184,6 +184,7 @@ impl Market {
         let place = &mut self.seats[at as usize];
         let (generation, ranked) = (place.generation, self.ranking.on);
         *place = Seat { link: Link::new(0, seat.0), class, generation, units, live: true, ranked, ..Seat::vacant() };
+        self.seat_slots.insert(seat, SeatSlot(at));
         self.rank_more();
         SeatSlot(at)
     }
@@ -230,6 +231,8 @@ impl Market {
         }
         let seat = &mut self.seats[slot.0 as usize];
         let (class, generation) = (seat.class, seat.generation.wrapping_add(1));
+        self.seat_slots.remove(&seat.id());
+        self.queue_rules.places.remove(&slot.0);
         *seat = Seat { generation, ..Seat::vacant() };
         self.class_quit(class);
         self.seats_freed.push(slot.0);
@@ -243,6 +246,7 @@ impl Market {
         let seat = &mut self.seats[slot.0 as usize];
         seat.open = true;
         seat.kept_place = 0;
+        self.queue_rules.places.remove(&slot.0);
         self.seat_join_line(slot);
     }
 
@@ -259,6 +263,9 @@ impl Market {
     /// If fewer units are free.
     pub fn seat_take(&mut self, slot: SeatSlot, units: u16, now: Timestamp) {
         assert!(self.live_seat(slot).free() >= units, "more units are taken than are free");
+        if self.queue_rules.needs_second_order {
+            self.move_second_place(slot, None);
+        }
         self.seat_leave_line(slot);
         let seat = &mut self.seats[slot.0 as usize];
         seat.used += units;
@@ -273,6 +280,9 @@ impl Market {
     /// If fewer units are in use.
     pub fn seat_give(&mut self, slot: SeatSlot, units: u16, place: Place) {
         assert!(self.live_seat(slot).used >= units, "more units come back than are in use");
+        if self.queue_rules.needs_second_order {
+            self.move_second_place(slot, Some(place));
+        }
         self.seat_leave_line(slot);
         let seat = &mut self.seats[slot.0 as usize];
         seat.used -= units;

@@ -190,10 +190,19 @@ impl Market {
         if self.idle.count() == 0 {
             return nothing(1);
         }
+        if ticket.has_audience || !self.queue_rules.by_queue.is_empty() {
+            return self.select_further_agent(t, now);
+        }
+        self.select_in_lane(t, now)
+    }
+
+    /// The seat for a waiting ticket by its lane and the market's rule alone.
+    #[inline(always)]
+    pub(super) fn select_in_lane(&self, t: TicketSlot, now: Timestamp) -> Selected {
         if self.rule.is_random() {
             return self.select_at_random(t, now);
         }
-        let lane = usize::from(ticket.lane.0);
+        let lane = usize::from(self.tickets[t.0 as usize].lane.0);
         if self.walks(lane) { self.walk(t, now) } else { self.compare(t, now) }
     }
 
@@ -371,6 +380,11 @@ impl Market {
     /// O(lanes standing that its class may serve, and the lanes of its private list).
     #[inline(always)]
     pub fn select_contact(&self, s: SeatSlot, now: Timestamp) -> Selected {
+        if self.routes.is_empty() { self.select_from_lanes(s, now) } else { self.select_routed_contact(s, now) }
+    }
+
+    #[inline(always)]
+    pub(super) fn select_from_lanes(&self, s: SeatSlot, now: Timestamp) -> Selected {
         let seat = self.live_seat(s);
         if !seat.open || seat.free() == 0 || self.standing.count() == 0 && !seat.private {
             return nothing(1);
@@ -533,7 +547,7 @@ impl Market {
 
     /// The first two entries that do not exclude the seat, and how many that do came before the first. No more than
     /// `most` excluded entries are walked past in all.
-    fn first_two(&self, s: SeatSlot, entries: impl Iterator<Item = u32>, most: u32) -> (u32, u32, u32) {
+    pub(super) fn first_two(&self, s: SeatSlot, entries: impl Iterator<Item = u32>, most: u32) -> (u32, u32, u32) {
         let id = self.seats[s.0 as usize].id();
         let (mut first, mut walked, mut before) = (NIL, 0, 0);
         for at in entries {
@@ -582,7 +596,7 @@ impl Market {
 
     /// The same of a ticket of this lane and key.
     #[inline(always)]
-    fn terms_at(&self, l: usize, key: i64, is_private: bool, seat: &Seat, now_ms: i64) -> Terms {
+    pub(super) fn terms_at(&self, l: usize, key: i64, is_private: bool, seat: &Seat, now_ms: i64) -> Terms {
         let head = &self.lane_heads[l];
         let wait = head.wait(key, now_ms);
         if head.seat_mask() == 0 {
@@ -606,6 +620,6 @@ impl Market {
 }
 
 /// Entries of a seat's private list in one lane, by rank.
-fn private_of(list: &Reserved, lane: LaneId) -> impl Iterator<Item = u32> {
+pub(super) fn private_of(list: &Reserved, lane: LaneId) -> impl Iterator<Item = u32> {
     list.range((lane, i64::MIN, 0, 0)..=(lane, i64::MAX, u64::MAX, u32::MAX)).map(|entry| entry.3)
 }

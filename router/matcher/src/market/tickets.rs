@@ -23,6 +23,8 @@ pub(super) enum Stands {
     Exceptions,
     /// With the seat it is reserved for.
     Private,
+    /// With its preferred agents only.
+    Listed,
 }
 
 /// A ticket, or a free slot.
@@ -41,6 +43,7 @@ pub(super) struct Ticket {
     pub pool: u32,
     pub lane: LaneId,
     pub stands: Stands,
+    pub has_audience: bool,
 }
 
 impl Linked for Ticket {
@@ -63,6 +66,7 @@ impl Ticket {
             pool: NIL,
             lane: LaneId(0),
             stands: Stands::Vacant,
+            has_audience: false,
         }
     }
 }
@@ -107,6 +111,7 @@ impl Market {
             pool,
             lane: spec.lane,
             stands: Stands::Held,
+            has_audience: false,
         };
         self.lane_populate(spec.lane);
         TicketSlot(at)
@@ -208,6 +213,9 @@ impl Market {
         let ticket = &mut self.tickets[t.0 as usize];
         let (lane, pool) = (ticket.lane, ticket.pool);
         ticket.stands = Stands::Vacant;
+        if ticket.has_audience {
+            self.audiences.remove(&t.0);
+        }
         if pool != NIL {
             self.exclusions_freed.push(pool);
             self.exceptional.remove(&t.0);
@@ -300,6 +308,13 @@ impl Market {
             }
             self.tickets[at as usize].reserved = NIL;
         }
+        if self.tickets[at as usize].has_audience {
+            self.index_routes(at, true);
+            if self.audiences[&at].min_score.is_some() {
+                self.tickets[at as usize].stands = Stands::Listed;
+                return;
+            }
+        }
         self.count_standing(l, true);
         self.count_overdue(l, true);
         if pool != NIL && self.exceptional.contains_key(&at) {
@@ -326,12 +341,16 @@ impl Market {
         let stood = core::mem::replace(&mut ticket.stands, Stands::Held);
         let (l, key, contact, pool) = (usize::from(ticket.lane.0), ticket.link.key, ticket.link.tie, ticket.pool);
         let (lane, seat) = (ticket.lane, ticket.reserved);
+        if ticket.has_audience && matches!(stood, Stands::Line | Stands::Exceptions | Stands::Listed) {
+            self.index_routes(at, false);
+        }
         if matches!(stood, Stands::Line | Stands::Exceptions) {
             self.count_standing(l, false);
             self.count_overdue(l, false);
         }
         match stood {
             Stands::Vacant | Stands::Held => return,
+            Stands::Listed => {}
             Stands::Private => {
                 let reserved = self.private.get_mut(&seat).expect("a seat with reserved tickets has a list");
                 assert!(reserved.remove(&(lane, key, contact, at)), "a reserved ticket was lost");

@@ -180,9 +180,9 @@ impl NodeHandle {
     }
 
     /// Waits until the tenant can use policy options. A new cluster raises its tenants' versions just after it has formed.
-    async fn await_options(&self, tenant: TenantId, file: &str, field: &str) -> Result<(), ActivateError> {
+    async fn await_options(&self, tenant: TenantId, file: &str, field: &str, since: u32) -> Result<(), ActivateError> {
         for _ in 0..VERSION_CHECKS {
-            if self.query(tenant, |machine| machine.version()).await.map_err(ActivateError::Port)? >= Options::SINCE {
+            if self.query(tenant, |machine| machine.version()).await.map_err(ActivateError::Port)? >= since {
                 return Ok(());
             }
             tokio::time::sleep(VERSION_CHECK_EVERY).await;
@@ -192,7 +192,7 @@ impl NodeHandle {
             line: 0,
             column: 0,
             field: field.into(),
-            problem: format!("needs version {} of the routing logic on every node", Options::SINCE),
+            problem: format!("needs version {since} of the routing logic on every node"),
             remedy: "start or upgrade the other nodes first, or remove the setting".into(),
         }])))
     }
@@ -230,12 +230,14 @@ impl NodeHandle {
         if !holds {
             return Err(ActivateError::Changed { active });
         }
-        if options != Options::default() {
-            self.await_options(tenant, &source.file, "exclude_for").await?;
+        if let Some(queue) = parsed.queues.iter().find(|queue| policy::QueueRouting::is_set(queue)) {
+            self.await_options(tenant, &source.file, &format!("queue \"{}\"", queue.name), policy::QueueRouting::SINCE).await?;
+        } else if options != Options::default() {
+            self.await_options(tenant, &source.file, "exclude_for", Options::SINCE).await?;
         } else if parsed.is_random() {
-            self.await_options(tenant, &source.file, "selection").await?;
+            self.await_options(tenant, &source.file, "selection", Options::SINCE).await?;
         } else if !peak_plans.is_empty() {
-            self.await_options(tenant, &source.file, "peak_plan").await?;
+            self.await_options(tenant, &source.file, "peak_plan", Options::SINCE).await?;
         }
         let checked = ActivePolicy { hash, name: parsed.name.clone(), activated: !dry_run };
         if dry_run {

@@ -19,12 +19,9 @@ pub(super) fn stands_in(scenario: &Scenario, policy: &Policy) -> Vec<Vec<usize>>
 
 /// By demand and step of its queue: whether the group may be given it then.
 fn given(scenario: &Scenario, policy: &Policy, group: &Group) -> Vec<bool> {
-    let has = |skill: &str, level: u8| group.skills.get(skill).is_some_and(|mine| *mine >= level);
     let of = |demand: &Demand| {
-        let fits = group.units >= demand.weight && demand.needs.iter().all(|(skill, level)| has(skill, *level));
-        let queue = policy.queues.iter().find(|queue| queue.name == demand.queue_name());
-        let steps = queue.into_iter().flat_map(|queue| &queue.steps);
-        steps.map(|step| fits && step.admits(|skill, level| has(skill, level.0))).collect::<Vec<_>>()
+        let steps = demand.queues(policy).flat_map(|queue| (0..queue.steps.len()).map(move |step| (queue, step)));
+        steps.map(|(queue, step)| group.can_serve(demand, queue, step)).collect::<Vec<_>>()
     };
     scenario.demand.iter().flat_map(of).collect()
 }

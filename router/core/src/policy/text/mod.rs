@@ -221,15 +221,16 @@ fn options(raw: &RawPolicy, faults: &mut Faults<'_>) -> Options {
     Options { exclude_for, deadlines_in_opening_hours: raw.deadlines_in_opening_hours }
 }
 
+const SELECTIONS: [(&str, Selection); 6] = [
+    ("longest-idle", Selection::LongestIdle),
+    ("best-skilled", Selection::BestSkilled),
+    ("least-skilled", Selection::LeastSkilled),
+    ("least-loaded", Selection::LeastLoaded),
+    ("round-robin", Selection::RoundRobin),
+    ("random", Selection::LongestIdle),
+];
+
 fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
-    let selections = [
-        ("longest-idle", Selection::LongestIdle),
-        ("best-skilled", Selection::BestSkilled),
-        ("least-skilled", Selection::LeastSkilled),
-        ("least-loaded", Selection::LeastLoaded),
-        ("round-robin", Selection::RoundRobin),
-        ("random", Selection::LongestIdle),
-    ];
     let is_random = raw.selection.as_ref().is_some_and(|selection| selection.get_ref() == "random");
     if let Some(weight) = raw.level_weight.as_ref().filter(|_| is_random) {
         faults.add(weight.span().start, "level_weight", "has no effect with selection = \"random\"".into(), "remove it".into());
@@ -248,13 +249,13 @@ fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
         class: known("tag.class", t.class.as_ref(), &class_names, faults),
     };
     Policy {
-        selection: faults.one_of("selection", raw.selection.as_ref(), &selections, Selection::LongestIdle),
+        selection: faults.one_of("selection", raw.selection.as_ref(), &SELECTIONS, Selection::LongestIdle),
         order: faults.one_of("order", raw.order.as_ref(), &[("wait", Order::Wait), ("promise", Order::Promise)], Order::Wait),
         share_weight_ms: faults.span("share_weight", raw.share_weight.as_ref(), Millis(0)).0 as i64,
         idle_slope_q16: faults.slope("idle_slope", raw.idle_slope.as_ref(), 0),
         level_weight_ms: match is_random {
             true => tidegate_model::policy::RANDOM_LEVEL_WEIGHT,
-            false => faults.span("level_weight", raw.level_weight.as_ref(), Millis(60_000)).0 as i64,
+            false => faults.span("level_weight", raw.level_weight.as_ref(), super::routing::DEFAULT_LEVEL_WEIGHT).0 as i64,
         },
         affinity_ms: faults.span("affinity", raw.affinity.as_ref(), Millis(0)).0 as i64,
         preferred_for: faults.span("preferred_for", raw.preferred_for.as_ref(), Millis(30_000)),

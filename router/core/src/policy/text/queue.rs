@@ -2,11 +2,12 @@
 
 use super::faults::{Declared, Faults, Number};
 use super::who;
+use crate::policy::routing::{EVERY_SKILL, QueueRouting, QueueSelection, StepRouting, Unavailable};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
-use tidegate_model::policy::{Alternative, Closed, Lender, ONE_Q16, Preferred, Queue, Requirement, SkipIf, Step};
+use tidegate_model::policy::{Alternative, Closed, Lender, ONE_Q16, Preferred, Queue, Requirement, Selection, SkipIf, Step};
 use tidegate_model::{Level, Millis};
 use toml::Spanned;
 
@@ -36,6 +37,12 @@ pub(super) struct RawQueue {
     closed: Option<Spanned<String>>,
     #[serde(default)]
     overflow: Option<Spanned<String>>,
+    #[serde(default)]
+    overflow_wait_over: Option<Spanned<String>>,
+    #[serde(default)]
+    selection: Option<Spanned<String>>,
+    #[serde(default)]
+    offer_to: Option<u8>,
     #[serde(default)]
     takes: Option<Spanned<String>>,
     #[serde(default)]
@@ -70,6 +77,10 @@ struct RawStep {
     lasts: Option<Spanned<String>>,
     #[serde(default)]
     skip_if: Option<Spanned<String>>,
+    #[serde(default)]
+    relax: BTreeMap<Spanned<String>, u8>,
+    #[serde(default)]
+    preferred_score: Option<u8>,
     #[serde(default)]
     weight: Option<Spanned<String>>,
     #[serde(default)]
@@ -124,7 +135,7 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
         });
     }
     let closed = [("refuse", Closed::Refuse), ("wait", Closed::Wait), ("overflow", Closed::Overflow)];
-    Queue {
+    let mut queue = Queue {
         name: raw.name.get_ref().clone(),
         weight_ms: faults.signed("queue.weight", raw.weight.as_ref()),
         steps,
@@ -151,6 +162,38 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
         quiet_keeps_percent: quiet_keeps(raw, faults),
         callback_attempts: raw.callback_attempts.unwrap_or(3),
         callback_again_after: faults.span("queue.callback_again_after", raw.callback_again_after.as_ref(), Millis(1_800_000)),
+    };
+    routing(raw, names, faults).store(&mut queue);
+    queue
+}
+
+const SKIPS: [(&str, (SkipIf, Option<Unavailable>)); 4] = [
+    ("never", (SkipIf::Never, None)),
+    ("no-seat", (SkipIf::NoSeat, None)),
+    ("no-ready-agent", (SkipIf::Never, Some(Unavailable::NoReadyAgent))),
+    ("no-free-agent", (SkipIf::Never, Some(Unavailable::NoFreeAgent))),
+];
+
+fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) -> QueueRouting {
+    for skill in raw.step.iter().flat_map(|step| step.relax.keys()).filter(|skill| skill.get_ref() != EVERY_SKILL) {
+        known("queue.step.relax", Some(skill), &names.skills, faults);
+    }
+    let step = |raw: &RawStep| StepRouting {
+        relax: raw.relax.iter().map(|(skill, level)| (skill.get_ref().clone(), Level(*level))).collect(),
+        preferred_score: raw.preferred_score,
+        skip_if: match &raw.skip_if {
+            Some(written) => SKIPS.iter().find(|(name, _)| name == written.get_ref()).and_then(|(_, skip)| skip.1),
+            None => raw.preferred_score.and(Some(Unavailable::NoReadyAgent)),
+        },
+    };
+    QueueRouting {
+        selection: raw.selection.as_ref().map(|written| match written.get_ref().as_str() {
+            "random" => QueueSelection::Random,
+            _ => QueueSelection::By(faults.one_of("queue.selection", Some(written), &super::SELECTIONS, Selection::LongestIdle)),
+        }),
+        offer_to: raw.offer_to.filter(|count| *count != 1),
+        overflow_wait_over: faults.optional("queue.overflow_wait_over", raw.overflow_wait_over.as_ref()),
+        steps: raw.step.iter().map(|raw| (raw.name.clone(), step(raw))).collect(),
     }
 }
 
@@ -173,12 +216,7 @@ fn step(raw: &RawStep, names: &Names<'_>, faults: &mut Faults<'_>) -> Step {
         spares: raw.spares,
         lender: lender(raw, &names.queues, faults),
         lasts: faults.optional("queue.step.lasts", raw.lasts.as_ref()),
-        skip_if: faults.one_of(
-            "queue.step.skip_if",
-            raw.skip_if.as_ref(),
-            &[("never", SkipIf::Never), ("no-seat", SkipIf::NoSeat)],
-            SkipIf::Never,
-        ),
+        skip_if: faults.one_of("queue.step.skip_if", raw.skip_if.as_ref(), &SKIPS, (SkipIf::Never, None)).0,
     }
 }
 
