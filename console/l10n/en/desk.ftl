@@ -44,7 +44,7 @@ offer-expiring = Expired
 offer-accepting = Connecting…
 rescinded-customer_left = The customer left the queue.
 rescinded-expired = The offer expired. The contact is back in the queue.
-rescinded-timed_out = The contact timed out.
+rescinded-timed_out = Another agent accepted first, or the contact was rerouted.
 rescinded-seat_gone = The offer was withdrawn.
 chats = Chats
 chats-none = No active chats
@@ -322,6 +322,8 @@ failure-already-open = A call is in progress already.
 
 context-email = E-mail
 unverified = Given by the visitor. Not verified.
+task = Task
+task-reference = Reference
 customer-online = Online
 customer-offline = Not connected
 details = Details

@@ -44,7 +44,7 @@ offer-expiring = 已超时
 offer-accepting = 正在接入…
 rescinded-customer_left = 客户已离开排队。
 rescinded-expired = 未及时接待，会话已退回排队。
-rescinded-timed_out = 该会话已超时结束。
+rescinded-timed_out = 其他坐席先接待了，或该会话已改派。
 rescinded-seat_gone = 该会话已撤回。
 chats = 会话
 chats-none = 暂无会话
@@ -322,6 +322,8 @@ failure-already-open = 已有通话正在进行。
 
 context-email = 邮箱
 unverified = 由访客提供，未经验证。
+task = 任务
+task-reference = 业务编号
 customer-online = 在线
 customer-offline = 已离线
 details = 详情

@@ -220,7 +220,7 @@ fn answer_words(answer: Answer, lang: Lang) -> &'static str {
         Answer::Withdrawn(Rescind::Declined) => lang.say("declined after", "拒接，用时"),
         Answer::Withdrawn(Rescind::Expired) => lang.say("missed after", "漏接，历时"),
         Answer::Withdrawn(Rescind::CustomerLeft) => lang.say("the customer left after", "客户离开，历时"),
-        Answer::Withdrawn(Rescind::TimedOut) => lang.say("timed out after", "超时，历时"),
+        Answer::Withdrawn(Rescind::TimedOut) => lang.say("withdrawn after", "已撤回，历时"),
         Answer::Withdrawn(Rescind::SeatGone) => lang.say("the agent signed out after", "坐席签出，历时"),
     }
 }
@@ -232,6 +232,7 @@ fn exit_words(exit: Exit, lang: Lang) -> &'static str {
         Exit::AbandonedWithBot => lang.say("abandoned with the bot", "机器人接待时放弃"),
         Exit::CustomerLeft => lang.say("left during service", "服务中离开"),
         Exit::TimedOut => lang.say("timed out", "超时"),
+        Exit::Cancelled(_) => lang.say("cancelled", "已取消"),
         Exit::Refused(_) => lang.say("refused by a rule or a limit", "被规则或上限拒绝"),
         exit => exit.slug(),
     }

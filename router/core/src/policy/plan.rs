@@ -62,6 +62,7 @@ pub(crate) struct QueuePlan {
     pub(crate) overflow_wait_over: Option<Millis>,
     /// To how many agents a contact is offered at once.
     pub(crate) offer_to: u8,
+    pub(crate) follow_up_within: Option<Millis>,
     pub(crate) takes: Option<Millis>,
     /// By which mark its lanes tell a seat without room; none where units are all there is to it.
     pub(crate) marked_as: Option<QueueName>,
@@ -336,6 +337,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         overflow: queue.overflow.as_ref().and_then(place),
         overflow_wait_over: routing.overflow_wait_over,
         offer_to: routing.offer_to.unwrap_or(1),
+        follow_up_within: routing.follow_up_within,
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,

@@ -65,6 +65,8 @@ pub struct QueueRouting {
     pub offer_to: Option<u8>,
     /// New contacts go to the overflow queue while the expected wait is longer than this.
     pub overflow_wait_over: Option<Millis>,
+    /// For how long after a served contact a message returns to its queue, class and agent; none for two minutes.
+    pub follow_up_within: Option<Millis>,
     /// By the name of the step.
     pub steps: BTreeMap<String, StepRouting>,
 }
@@ -86,11 +88,6 @@ impl QueueRouting {
     /// Whether a queue has any.
     pub fn is_set(queue: &Queue) -> bool {
         queue.replaces.iter().any(|name| is_entry(name))
-    }
-
-    /// Whether a step of the queue waits for preferred agents.
-    pub fn has_preferred_steps(queue: &Queue) -> bool {
-        Self::of(queue).steps.values().any(|step| step.preferred_score.is_some())
     }
 
     fn read(queue: &Queue) -> Option<Self> {
@@ -140,6 +137,7 @@ pub(super) fn check(queue: &Queue, policy: &Policy, skills: &BTreeSet<&str>) -> 
     if let Some(count) = routing.offer_to.filter(|count| !(1..=OFFERS_AT_ONCE_MAX).contains(count)) {
         return Err(fault(at("offer_to"), alloc::format!("expected 1 to {OFFERS_AT_ONCE_MAX}, found {count}")));
     }
+    span(at("follow_up_within"), routing.follow_up_within.unwrap_or_default(), Millis(0))?;
     if let Some(wait) = routing.overflow_wait_over {
         span(at("overflow_wait_over"), wait, Millis(0))?;
         if queue.overflow.is_none() {

@@ -12,7 +12,7 @@ use crate::routing::{Verdict, steps};
 use crate::timers::{Timed, Timer};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Choice, LaneId, LaneSpec, SeatSlot, TicketSlot};
-use tidegate_model::output::{Effect, Output, SeatNotice};
+use tidegate_model::output::{Effect, Output, Progress, SeatNotice};
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{ContactId, EffectId, OfferId, SeatId, Timestamp};
 
@@ -386,6 +386,10 @@ impl Tenant {
     /// Enters step `from`, or the first one behind it that is not passed over, and arms its deadline.
     pub(super) fn enter_step(&mut self, slot: u32, from: u8) {
         let Some(step) = self.step_from(slot, from) else { return };
+        if let Some((plan, c)) = self.plan.as_ref().zip(self.conversations.get(slot)).filter(|(_, c)| step > c.step) {
+            let steps = &plan.queues[usize::from(c.queue)].steps;
+            self.report(slot, Progress::Escalated { queue: c.queue_name, step, name: steps[usize::from(step)].name });
+        }
         self.dirty_conversations.mark(slot);
         let at = self.at;
         if let Some(c) = self.conversations.get_mut(slot) {

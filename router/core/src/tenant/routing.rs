@@ -86,11 +86,11 @@ impl Tenant {
         })
     }
 
-    /// Withdraws every offer of an offered contact. What becomes of the contact is up to the caller.
+    /// Withdraws every offer of a contact. What becomes of the contact is up to the caller.
     pub(super) fn withdraw_offers(&mut self, conversation: u32, why: Rescind) {
         // The contact always refers to its oldest offer.
         for _ in 0..self.round_of(conversation).count().max(1) {
-            let Some(c) = self.conversations.get(conversation) else { return };
+            let Some(c) = self.conversations.get(conversation).filter(|c| c.owner == Owner::Offer) else { return };
             self.rescind(c.engagement, why);
         }
     }

@@ -1,6 +1,7 @@
 //! Properties of the tenant machine, one file each; they share one driver and one seeded population (feature `rig`).
 
 mod room;
+mod routing;
 mod scenario;
 mod support;
 

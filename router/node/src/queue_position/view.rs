@@ -13,7 +13,8 @@ use tidegate_model::ids::{AccountId, ContactId, ConversationId, OfferId, SeatId}
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::{ClassName, Level, QueueName, SkillName};
-use tidegate_model::output::{Item, Moved, Output, Rescind, SeatNotice};
+use tidegate_model::output::{Item, Moved, Output, Progress, Rescind, SeatNotice};
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::time::{Millis, Timestamp};
 
 /// What the view hears.
@@ -56,13 +57,19 @@ impl Event {
             Output::Seat { notice: SeatNotice::Offered { offer, conversation, deadline, timeout, .. }, .. } => {
                 Self::Offered { conversation, offer, at: deadline.before(timeout) }
             }
-            // A contact that leaves says so by its last item.
+            // A contact that leaves, moves or goes to another agent says so by an item.
             Output::Seat { notice: SeatNotice::Rescinded { why: Rescind::CustomerLeft | Rescind::TimedOut, .. }, .. } => {
                 return None;
             }
             Output::Seat { notice: SeatNotice::Rescinded { offer, .. }, .. } => Self::Rescinded { offer },
             Output::Conversation { conversation, life: tidegate_model::output::Life::Closed, .. } => Self::Closed { conversation },
             Output::PolicyActive { .. } | Output::Poisoned { .. } | Output::Moved(Moved::Came) => Self::Anew,
+            Output::Progress { conversation, progress: Progress::Updated { account, class, skills, .. }, .. } => {
+                Self::Asked { conversation, account, request: Some((class, skills)) }
+            }
+            Output::Progress { conversation, progress: Progress::FollowUp { account, class, .. }, .. } => {
+                Self::Asked { conversation, account, request: Some((class, Skills::default())) }
+            }
             Output::Moved(Moved::Left) => Self::Gone,
             _ => return None,
         })
@@ -71,9 +78,10 @@ impl Event {
     /// What an input asks for.
     pub(crate) fn asked(inbound: &Inbound<'_>) -> Self {
         let request = match inbound.act {
-            InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request } | InboundAct::Mail { request, .. } => {
-                Some((request.class, request.skills))
-            }
+            InboundAct::Begin { request, .. }
+            | InboundAct::RequestAgent { request }
+            | InboundAct::Mail { request, .. }
+            | InboundAct::Task(Task { action: TaskAction::Create { request, .. }, .. }) => Some((request.class, request.skills)),
             _ => None,
         };
         Self::Asked { conversation: inbound.conversation, account: inbound.account, request }
@@ -106,7 +114,10 @@ struct Contact {
     stage: Stage,
     /// It has waited for a seat, and not only for the acceptance of one that was free.
     backlogged: bool,
+    /// Its newest offer, and all that are out.
     offer: OfferId,
+    out: Vec<OfferId>,
+    /// Simultaneous offers count once.
     offers: u16,
     segments: u16,
 }
@@ -215,14 +226,16 @@ impl View {
             Event::Offered { conversation, offer, at } => self.offered(conversation, offer, at),
             Event::Rescinded { offer } => {
                 // What came back has waited for a seat, whatever came before.
-                if let Some(conversation) = self.offers.remove(&offer) {
+                let Some(conversation) = self.offers.remove(&offer) else { return };
+                let Some(contact) = self.contacts.get_mut(&conversation) else { return };
+                contact.out.retain(|other| *other != offer);
+                if contact.out.is_empty() {
                     self.stands_in_backlog(conversation);
                 }
             }
             Event::Closed { conversation } => {
-                if let Some(contact) = self.contacts.remove(&conversation) {
-                    self.offers.remove(&contact.offer);
-                }
+                self.forget_offers(conversation);
+                self.contacts.remove(&conversation);
             }
             Event::Anew | Event::Gone => {}
         }
@@ -249,6 +262,8 @@ impl View {
                 (contact.offers, contact.segments, contact.offer) = (0, 0, OfferId::NONE);
             }
             Item::Queued { queue } => {
+                // A change of routing has withdrawn any offer.
+                self.forget_offers(conversation);
                 self.leave(conversation, at, false);
                 self.enter(conversation, queue, at);
             }
@@ -257,14 +272,13 @@ impl View {
                 if let Some(contact) = self.contacts.get_mut(&conversation) {
                     contact.stage = Stage::Served(seat);
                     contact.segments = contact.segments.saturating_add(1);
-                    self.offers.remove(&contact.offer);
                 }
+                self.forget_offers(conversation);
             }
             Item::Ended { .. } => {
                 self.leave(conversation, at, false);
-                if let Some(contact) = self.contacts.remove(&conversation) {
-                    self.offers.remove(&contact.offer);
-                }
+                self.forget_offers(conversation);
+                self.contacts.remove(&conversation);
             }
             _ => {}
         }
@@ -301,13 +315,21 @@ impl View {
         }
         self.now = self.now.max(at);
         contact.offer = offer;
-        contact.offers = contact.offers.saturating_add(1);
+        contact.offers = contact.offers.saturating_add(u16::from(contact.out.is_empty()));
+        contact.out.push(offer);
         self.offers.insert(offer, conversation);
         if contact.stage == Stage::Waiting && contact.backlogged && contact.offers == 1 && contact.queued_at == self.now {
             contact.backlogged = false;
             if let Some(queue) = self.queues.get_mut(&contact.queue) {
                 queue.leaves_backlog(at);
             }
+        }
+    }
+
+    fn forget_offers(&mut self, conversation: ConversationId) {
+        let Some(contact) = self.contacts.get_mut(&conversation) else { return };
+        for offer in std::mem::take(&mut contact.out) {
+            self.offers.remove(&offer);
         }
     }
 
@@ -376,6 +398,7 @@ impl View {
         contact.waits_from = contact.queued_at;
         if !row.offer.is_none() {
             self.offers.insert(row.offer, row.conversation);
+            contact.out.push(row.offer);
         }
         let (key, waits_from) = (contact.key(), contact.waits_from);
         self.contacts.insert(row.conversation, Box::new(contact));

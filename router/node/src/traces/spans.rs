@@ -87,6 +87,8 @@ struct Open {
     stage: Stage,
     /// Offers so far: with the part it makes a span's number.
     offers: u64,
+    /// The offers that are out, each with its number and start.
+    out: Vec<(OfferId, u64, SystemTime)>,
     segment: u32,
     link: Option<SpanContext>,
     /// It was open when this node started, or when facts were lost: its beginning is told in log time.
@@ -205,6 +207,7 @@ impl Book {
             by: Seq(0),
             cursor: began,
             stage: Stage::Bot,
+            out: Vec::new(),
             offers: 0,
             segment: 1,
             link: None,
@@ -311,15 +314,20 @@ impl Open {
                 // The machine told of this very offer when the contact was taken up again: it counts once.
                 let is_known = matches!(self.stage, Stage::Offered { offer: known, .. } if known == offer);
                 self.offers -= u64::from(is_known && self.offers > 0);
-                self.wait(pen, times.decided);
+                if self.out.is_empty() {
+                    self.wait(pen, times.decided);
+                }
                 self.offers += 1;
+                self.out.push((offer, self.offers, self.cursor.max(times.decided)));
                 self.stage = Stage::Offered { offer, seat };
             }
-            What::Withdrawn { seat, why, .. } => {
+            What::Withdrawn { seat, offer, why } => {
+                self.turn_to(offer, seat);
                 self.offer(pen, times.decided, outcome(why), seat);
                 self.stage = Stage::Waiting;
             }
-            What::Assigned { seat, .. } => {
+            What::Assigned { seat, claim, .. } => {
+                self.turn_to(claim.offer(), seat);
                 self.offer(pen, times.received, ("accepted", None), seat);
                 let mut accept = Draft::of(Part::Accept, self.offers, times.durable);
                 accept.attributes.push(number("tidegate.seat", seat.0));
@@ -350,6 +358,13 @@ impl Open {
         }
     }
 
+    /// Of several offers, this one ends next.
+    fn turn_to(&mut self, offer: OfferId, seat: SeatId) {
+        if self.out.iter().any(|out| out.0 == offer) {
+            self.stage = Stage::Offered { offer, seat };
+        }
+    }
+
     fn wait(&mut self, pen: &mut Pen<'_>, end: SystemTime) {
         let mut wait = Draft::of(Part::Wait, self.offers, end);
         wait.attributes.push(KeyValue::new("tidegate.segment", i64::from(self.segment)));
@@ -367,7 +382,10 @@ impl Open {
     ) {
         let Stage::Offered { offer, seat } = self.stage else { return };
         let seat = if seat.is_none() { heard } else { seat };
-        let mut draft = Draft::of(Part::Offer, self.offers, end);
+        let known = self.out.iter().position(|out| out.0 == offer).map(|at| self.out.remove(at));
+        let (_, nth, start) = known.unwrap_or((offer, self.offers, self.cursor));
+        self.cursor = start;
+        let mut draft = Draft::of(Part::Offer, nth, end);
         draft.attributes.push(number("tidegate.offer", offer.0));
         draft.attributes.push(KeyValue::new("tidegate.offer.outcome", outcome));
         draft.attributes.extend(reason.map(|reason| KeyValue::new("tidegate.offer.reason", reason)));
@@ -576,6 +594,19 @@ mod tests {
         let offers =
             root.attributes.iter().find(|kv| kv.key.as_str() == "tidegate.offers").map(|kv| kv.value.as_str().into_owned());
         assert_eq!(offers.as_deref(), Some("2"), "as the machine counts them");
+    }
+
+    #[test]
+    fn simultaneous_offers_have_one_wait_and_a_span_each() {
+        let (mut told, queue) = (Told::new(8), QueueName::of("sales"));
+        told.begins(0, 7);
+        told.hears(10, What::Queued { conversation: TALK, queue });
+        let offered = |n| What::Offered { conversation: TALK, seat: SeatId(n), offer: OfferId(n), queue };
+        assert_eq!(told.hears(20, offered(1)), ["wait"]);
+        assert!(told.hears(20, offered(2)).is_empty());
+        assert_eq!(told.hears(30, What::Withdrawn { seat: SeatId(2), offer: OfferId(2), why: Rescind::TimedOut }), ["offer"]);
+        assert_eq!(told.hears(30, What::Assigned { conversation: TALK, seat: SeatId(1), claim: ClaimId(1) })[0], "offer");
+        assert!(told.book.offers.is_empty());
     }
 
     #[test]

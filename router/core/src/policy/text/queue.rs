@@ -44,6 +44,8 @@ pub(super) struct RawQueue {
     #[serde(default)]
     offer_to: Option<u8>,
     #[serde(default)]
+    follow_up_within: Option<Spanned<String>>,
+    #[serde(default)]
     takes: Option<Spanned<String>>,
     #[serde(default)]
     replaces: Vec<String>,
@@ -191,6 +193,7 @@ fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) -> QueueR
             "random" => QueueSelection::Random,
             _ => QueueSelection::By(faults.one_of("queue.selection", Some(written), &super::SELECTIONS, Selection::LongestIdle)),
         }),
+        follow_up_within: faults.optional("queue.follow_up_within", raw.follow_up_within.as_ref()),
         offer_to: raw.offer_to.filter(|count| *count != 1),
         overflow_wait_over: faults.optional("queue.overflow_wait_over", raw.overflow_wait_over.as_ref()),
         steps: raw.step.iter().map(|raw| (raw.name.clone(), step(raw))).collect(),
