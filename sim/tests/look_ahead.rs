@@ -209,6 +209,14 @@ fn policy(text: &str) -> Question {
 }
 
 #[test]
+fn the_warm_up_skips_no_step_and_settings_that_are_left_out_are_named() {
+    let text = POLICY.replace("lasts =", "skip_if = 'no-ready-agent', relax = { sales = 0 }, lasts =");
+    let forecast = ask(&overloaded(), &policy(&text)).expect("a forecast");
+    assert_eq!(forecast.basis.simplified_queues, ["support"]);
+    assert_eq!(forecast.proposed, Some(forecast.current));
+}
+
+#[test]
 fn proposals_meet_the_same_traffic() {
     let snapshot = overloaded();
     let change = |question: Question| ask(&snapshot, &question).expect("a forecast").change.expect("a proposal");

@@ -30,6 +30,8 @@ pub struct Basis {
     pub history_s: u64,
     /// The queues with traffic.
     pub queues: Vec<QueueBasis>,
+    /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
+    pub simplified_queues: Vec<String>,
 }
 
 /// The state and estimates of one queue.
@@ -140,10 +142,15 @@ impl Forecast {
                 abandoned: queue.patience.events,
             }
         });
+        let simplified: std::collections::BTreeSet<String> = variants.iter().flat_map(Variant::simplified_queues).collect();
         let has_proposal = variants.len() > 1;
         Self {
             runs: played.len(),
-            basis: Basis { history_s: snapshot.observed_ms / 1_000, queues: queues.collect() },
+            basis: Basis {
+                history_s: snapshot.observed_ms / 1_000,
+                queues: queues.collect(),
+                simplified_queues: simplified.into_iter().collect(),
+            },
             current: outlook(0, None),
             proposed: has_proposal.then(|| outlook(1, None)),
             change: has_proposal.then(|| outlook(1, Some(0))),

@@ -11,6 +11,7 @@ use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Scenario, Spread};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_core::policy::PeakAction;
+use tidegate_core::policy::QueueRouting;
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
 
@@ -48,6 +49,14 @@ impl Variant {
         let setup = setup.with_options(rules.options).with_unchecked_peak_plans(rules.peak_plans.clone(), periods);
         let open = place(model, &queues, &staff, now_ms);
         Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents: staff.len() })
+    }
+
+    /// The queues with steps that depend on a contact's own skills or preferred agents.
+    pub(super) fn simplified_queues(&self) -> impl Iterator<Item = String> {
+        let depends = |queue: &&Queue| {
+            QueueRouting::of(queue).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
+        };
+        self.setup.policy().queues.iter().filter(depends).map(|queue| queue.name.clone())
     }
 
     /// One run's outcome by queue; none if it was stopped.

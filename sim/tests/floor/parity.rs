@@ -516,11 +516,12 @@ wrap_up = "10h"
 const ROUTING_SETTINGS: [&str; 7] =
     ["selection", "offer_to", "overflow_wait_over", "preferred_score", "skip_if = \"no-free", "skip_if = \"no-ready", "relax"];
 
+/// At this rate no step ends in the very millisecond in which its agent becomes free. The two sides may order such a tie differently.
 fn routing_scenario() -> String {
     let preferred = "[{ group = 'seniors', score = 90 }, { group = 'seniors', score = 60 }, { group = 'juniors', score = 20 }]";
     format!("{SCENARIO}[[channel]]\nname = 'accounts'\npreferred_agents = {preferred}\n")
         .replace("class = \"gold\"", "class = 'gold'\nchannel = 'accounts'")
-        .replace("12/min", "6/min")
+        .replace("12/min", "7/min")
         .replace("{ agents = 3 }", "{ grid = '30min', by_interval = [3, 0, 4, 0, 0, 2] }")
         .replace("[[group]]", "[[group]]\naccept = { kind = 'exponential', mean = '4s' }")
 }

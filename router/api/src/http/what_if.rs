@@ -210,6 +210,8 @@ struct ForecastBasis {
     history_s: u64,
     /// The queues with traffic.
     queues: Vec<ForecastQueueBasis>,
+    /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
+    simplified_queues: Vec<String>,
 }
 
 /// The state and estimates of one queue.
