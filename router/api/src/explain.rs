@@ -123,7 +123,7 @@ struct ScoreTerms {
 #[derive(Debug, Serialize, ToSchema)]
 struct Reason {
     /// `signed_out`, `paused`, `not_responding`, `not_connected`, `no_skill`, `level_too_low`, `unfit`, `full`, `declined`, `missed`,
-    /// `handed_on`, `excluded` or `reserved`.
+    /// `handed_on`, `excluded`, `reserved`, `not_preferred` or `already_offered`.
     kind: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     skill: Option<String>,

@@ -373,7 +373,7 @@ pub enum Rescind {
     CustomerLeft,
     /// Nobody answered in time.
     Expired,
-    /// The contact's own time was up.
+    /// The router took it back: another agent accepted first, or the contact was changed or set aside after a fault.
     TimedOut,
     /// The seat signed out or its lease ended.
     SeatGone,

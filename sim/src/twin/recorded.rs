@@ -116,8 +116,12 @@ impl Witness for Recorder {
             Input::Inbound(Inbound { act: InboundAct::Begin { request, .. } | InboundAct::RequestAgent { request }, .. }) => {
                 tenant.request(&request);
             }
-            Input::Inbound(Inbound { act: InboundAct::Task(Task { action: TaskAction::Create { request, .. }, .. }), .. }) => {
-                tenant.request(&request)
+            Input::Inbound(Inbound {
+                act: InboundAct::Task(Task { action: TaskAction::Create { request, preferred, .. }, .. }),
+                ..
+            }) => {
+                tenant.request(&request);
+                tenant.recorded.preferred += u64::from(request.preferred.is_none() && preferred.iter().next().is_some());
             }
             Input::Seat(SeatInput { seat, act, .. }) => match act {
                 SeatAct::LinkDown => tenant.change(seat, entry.at, |seat| seat.unlinked = true),

@@ -11,6 +11,7 @@ use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundA
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
+use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{
     AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, Millis, OfferId, QueueName, ReasonName,
     SeatId, Seq, TenantId, Timestamp,
@@ -165,13 +166,22 @@ struct Twin {
     inner: std::collections::BTreeMap<u64, AccountId>,
     /// Contacts that got a peak plan's offer.
     offered: std::collections::BTreeSet<u64>,
+    /// Where agents take time to accept: the offers so far by contact and agent, each with its time.
+    out: Option<std::collections::BTreeMap<(u64, u32), (u64, OfferId)>>,
 }
 
 impl Twin {
     fn new(setup: &Setup, policy: &Policy) -> Self {
         let tenant = Tenant::new(TenantId(1), Limits::SMALL, Guard::none());
-        let mut twin =
-            Self { tenant, seq: 0, command: 0, met: Default::default(), inner: Default::default(), offered: Default::default() };
+        let mut twin = Self {
+            tenant,
+            seq: 0,
+            command: 0,
+            met: Default::default(),
+            inner: Default::default(),
+            offered: Default::default(),
+            out: setup.scenario().group.iter().all(|group| group.accept.is_some()).then(Default::default),
+        };
         twin.put(0, Input::Admin(Admin::Version(SEM_VERSION)));
         // An account's number is the weight of its contacts.
         for weight in [1, 2] {
@@ -218,6 +228,10 @@ impl Twin {
             }
             let Some((seat, offer, conversation)) = offers.first().copied() else { return };
             offers.remove(0);
+            if let Some(out) = &mut self.out {
+                out.insert((conversation.0 as u64, (seat.0 - 1) as u32), (at, offer));
+                continue;
+            }
             let known = self.met.insert(conversation.0 as u64, ((seat.0 - 1) as u32, at, offer));
             assert_eq!(known, None, "{conversation:?} was offered twice");
             self.seq += 1;
@@ -243,6 +257,10 @@ impl Twin {
         self.put(at, Input::Seat(SeatInput { seat: SeatId(u64::from(agent) + 1), command: CommandId::NONE, act }));
     }
 
+    fn offer(&self, contact: u64, agent: u32) -> Option<(u64, OfferId)> {
+        self.out.as_ref()?.get(&(contact, agent)).copied()
+    }
+
     fn claim(&self, contact: u64) -> Option<ClaimId> {
         self.met.get(&contact).map(|met| met.2.claim())
     }
@@ -261,6 +279,7 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
     setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| happened.push(h));
     let mut twin = Twin::new(setup, policy);
     let (mut differences, mut decisions) = (0, 0);
+    let (mut preferred, mut offers) = (Vec::new(), 0);
     for h in happened {
         match h {
             Happened::Asks { at_ms, contact, demand } => {
@@ -275,11 +294,25 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
                     *place = (tidegate_model::SkillName::of(skill), Level(*level));
                 }
                 twin.inner.insert(contact, AccountId(demand.weight.into()));
-                twin.inbound(at_ms, contact, InboundAct::Begin { with: FirstOwner::Queue, request });
+                let (with, packed) = (FirstOwner::Queue, PreferredAgents::pack(&std::mem::take(&mut preferred)));
+                let create = TaskAction::Create { with, request, preferred: PreferredAgents::read(&packed).expect("a valid list") };
+                let act =
+                    if packed.is_empty() { InboundAct::Begin { with, request } } else { InboundAct::Task(Task::new(create, 0)) };
+                twin.inbound(at_ms, contact, act);
+            }
+            Happened::Prefers { agent, score, .. } => preferred.push((SeatId(u64::from(agent) + 1), score)),
+            Happened::Offers { at_ms, contact, agent } => {
+                twin.until(at_ms);
+                offers += 1;
+                differences += usize::from(twin.offer(contact, agent).is_none_or(|(at, _)| at != at_ms));
             }
             Happened::Meets { at_ms, contact, agent } => {
                 twin.until(at_ms);
                 decisions += 1;
+                if let Some((_, offer)) = twin.offer(contact, agent) {
+                    twin.met.insert(contact, (agent, at_ms, offer));
+                    twin.seat(at_ms, agent, SeatAct::Accept { offer });
+                }
                 let same = twin.met.get(&contact).is_some_and(|met| (met.0, met.1) == (agent, at_ms));
                 differences += usize::from(!same);
             }
@@ -321,7 +354,7 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
             _ => {}
         }
     }
-    differences += twin.met.len().abs_diff(decisions);
+    differences += twin.met.len().abs_diff(decisions) + twin.out.map_or(0, |out| out.len().abs_diff(offers));
     (differences, decisions)
 }
 
@@ -434,4 +467,95 @@ fn another_rule_would_be_seen() {
     other.classes[1].head_start = Millis(29_000);
     let (differences, decisions) = compare(&setup, &other);
     assert!(differences > 0, "a head start of 29 s instead of 30 s changed none of {decisions} decisions");
+}
+
+/// Each setting that [`ROUTING_SETTINGS`] names is on a line of its own.
+const ROUTING: &str = r#"
+name = "routing"
+idle_close_after = "20d"
+default_queue = "sales"
+default_class = "regular"
+skills = ["sales", "support", "english"]
+class = [{ name = "regular" }, { name = "gold", head_start = "30s" }]
+[[queue]]
+name = "sales"
+offer_timeout = "10min"
+wrap_up = "10h"
+overdue_after = "1min"
+selection = "round-robin"
+offer_to = 3
+overflow = "support"
+overflow_wait_over = "25s"
+  [[queue.step]]
+  name = "own"
+  preferred_score = 50
+  lasts = "15s"
+  [[queue.step]]
+  name = "juniors"
+  who = "sales and not support"
+  skip_if = "no-free-agent"
+  lasts = "10s"
+  [[queue.step]]
+  name = "seniors"
+  who = "sales >= 5"
+[[queue]]
+name = "support"
+offer_timeout = "10min"
+wrap_up = "10h"
+  [[queue.step]]
+  name = "helpers"
+  who = "not sales"
+  skip_if = "no-ready-agent"
+  lasts = "40s"
+  [[queue.step]]
+  name = "others"
+  who = "sales"
+  relax = { english = 0 }
+"#;
+
+const ROUTING_SETTINGS: [&str; 7] =
+    ["selection", "offer_to", "overflow_wait_over", "preferred_score", "skip_if = \"no-free", "skip_if = \"no-ready", "relax"];
+
+/// At this rate no step ends in the very millisecond in which its agent becomes free. The two sides may order such a tie differently.
+fn routing_scenario() -> String {
+    let preferred = "[{ group = 'seniors', score = 90 }, { group = 'seniors', score = 60 }, { group = 'juniors', score = 20 }]";
+    format!("{SCENARIO}[[channel]]\nname = 'accounts'\npreferred_agents = {preferred}\n")
+        .replace("class = \"gold\"", "class = 'gold'\nchannel = 'accounts'")
+        .replace("12/min", "7/min")
+        .replace("{ agents = 3 }", "{ grid = '30min', by_interval = [3, 0, 4, 0, 0, 2] }")
+        .replace("[[group]]", "[[group]]\naccept = { kind = 'exponential', mean = '4s' }")
+}
+
+#[test]
+fn routing_settings_decide_alike_and_each_one_matters() {
+    let scenario = routing_scenario();
+    let parking = ROUTING.replace("offer_to = 3", "offer_to = 3\ninterrupted_by = ['support']");
+    let at_once = (ROUTING.replace("offer_to", "#"), scenario.replace("accept =", "#"));
+    for (case, (policy, scenario)) in [at_once, (ROUTING.into(), scenario.clone()), (parking, scenario.clone())].iter().enumerate()
+    {
+        let (setup, policy) = setup_of(policy, scenario);
+        let (differences, decisions) = compare(&setup, &policy);
+        assert!(decisions > 1_500 && differences == 0, "case {case}: {differences} of {decisions} decisions differ");
+    }
+    // Set up from a plain `Policy`, as every planning command does.
+    let digest = |policy: &str| {
+        let setup = setup_of(policy, &scenario).0;
+        setup.replicate(5, 0, false, &mut setup.tallies()).digest
+    };
+    let all = digest(ROUTING);
+    for setting in ROUTING_SETTINGS {
+        assert_ne!(digest(&ROUTING.replace(setting, "#")), all, "{setting} changed nothing");
+    }
+}
+
+#[test]
+fn a_scenario_keeps_and_checks_its_preferred_agents() {
+    let scenario = setup_of(ROUTING, &routing_scenario()).0.scenario().clone();
+    let written = scenario.to_toml().expect("a scenario");
+    assert_eq!(parse("again.toml", &written).as_ref(), Ok(&scenario));
+    assert!(scenario.preferred_agents("accounts").len() == 3 && !scenario.has_trunks());
+    for (good, bad) in [("score = 90", "score = 101"), ("group = \"juniors", "group = \"junors"), ("channel = \"", "#")] {
+        let faults = parse("bad.toml", &written.replace(good, bad)).expect_err(bad);
+        assert!(faults.to_string().contains("preferred_agents"), "{faults}");
+    }
 }

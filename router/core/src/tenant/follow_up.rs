@@ -10,6 +10,7 @@ use tidegate_model::output::{Progress, Refusal};
 use tidegate_model::task::TASKS_SINCE;
 use tidegate_model::{Millis, Timestamp};
 
+/// Unless the queue sets `follow_up_within`.
 const FOLLOW_UP_WITHIN: Millis = Millis(120_000);
 
 /// A contact that a message starts.
@@ -23,7 +24,8 @@ impl Tenant {
     /// Call when a contact has ended.
     pub(super) fn await_follow_up(&mut self, slot: u32, was_served: bool) {
         if let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= TASKS_SINCE) {
-            c.reserved_until = if was_served { self.at + FOLLOW_UP_WITHIN } else { Timestamp::NEVER };
+            let within = self.plan.as_ref().and_then(|plan| plan.queues.get(usize::from(c.queue))?.follow_up_within);
+            c.reserved_until = if was_served { self.at + within.unwrap_or(FOLLOW_UP_WITHIN) } else { Timestamp::NEVER };
         }
     }
 

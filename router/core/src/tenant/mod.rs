@@ -35,6 +35,7 @@ mod outbox;
 mod peak;
 mod residence;
 mod room;
+mod routing;
 mod seat;
 mod shift;
 mod snapshot;
@@ -126,6 +127,7 @@ pub struct Tenant {
     held_back: HeldBack,
     beside: Beside,
     liveness: liveness::Liveness,
+    routing: routing::Routing,
     names: names::Names,
     residence: Residence,
     access: access::AccessTable,
@@ -216,6 +218,7 @@ impl Tenant {
             held_back: HeldBack::default(),
             beside: Beside::default(),
             liveness: liveness::Liveness::default(),
+            routing: routing::Routing::default(),
             names: names::Names::default(),
             residence: Residence::default(),
             access: access::AccessTable::default(),

@@ -15,7 +15,7 @@ use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
 /// `data` is the transcript item that holds the caller's data.
 #[derive(Debug)]
 pub(super) enum Change {
-    Create { with: FirstOwner, asked: Asked, data: Option<Item> },
+    Create { with: FirstOwner, asked: Asked, data: Option<Item>, preferred: Vec<(SeatId, u8)> },
     Update { routing: Option<Asked>, data: Option<Item> },
     Cancel { reason: ReasonName },
 }
@@ -33,9 +33,14 @@ impl Tenant {
         let data = (!task.body.is_empty()).then_some(Item::TaskData { reference: task.reference });
         match task.action {
             TaskAction::Create { .. } if open.is_some() => Err(Refusal::AlreadyOpen),
-            TaskAction::Create { with, request, .. } => {
+            TaskAction::Create { with, request, preferred } => {
                 let with = if is_direct(plan, &request) { FirstOwner::Queue } else { with };
-                Ok(Change::Create { with, asked: resolve(&request, with == FirstOwner::Queue)?, data })
+                Ok(Change::Create {
+                    with,
+                    asked: resolve(&request, with == FirstOwner::Queue)?,
+                    data,
+                    preferred: preferred.iter().collect(),
+                })
             }
             TaskAction::Update { contact, queue: None, class: None, skills: None } => {
                 named(contact).map(|_| Change::Update { routing: None, data })
@@ -89,8 +94,11 @@ impl Tenant {
 
     pub(super) fn commit_task(&mut self, slot: u32, change: Change) {
         match change {
-            Change::Create { with, asked, data } => {
+            Change::Create { with, asked, data, preferred } => {
                 self.open_contact(slot);
+                if !preferred.is_empty() {
+                    self.routing.preferred.insert(slot, preferred);
+                }
                 data.into_iter().for_each(|item| self.item(slot, item));
                 self.route_new(slot, with, &asked);
             }
@@ -111,15 +119,9 @@ impl Tenant {
                 }
             }
             Change::Cancel { reason } => {
-                self.withdraw_offer(slot, Rescind::CustomerLeft);
+                self.withdraw_offers(slot, Rescind::CustomerLeft);
                 self.exit(slot, Exit::Cancelled(reason));
             }
-        }
-    }
-
-    fn withdraw_offer(&mut self, slot: u32, why: Rescind) {
-        if let Some(c) = self.conversations.get(slot).filter(|c| c.owner == Owner::Offer) {
-            self.rescind(c.engagement, why);
         }
     }
 
@@ -139,11 +141,12 @@ impl Tenant {
         let Some(old) = self.conversations.get(slot).cloned() else { return };
         let (ticket, stays) = (TicketSlot(old.ticket), asked.queue == old.queue);
         let excluded: Vec<SeatId> = self.market.ticket_exclusions(ticket);
+        let skipped = self.market.ticket_audience(ticket).skipped.clone();
         let reserved = self.market.ticket_reserved(ticket).filter(|_| stays && old.reserved_until > self.at);
         asked.preferred = reserved.and_then(|seat| self.market.seat_id(seat)).unwrap_or_default();
         // A transfer overrides skills, so it must not bring a class that is for people only to an AI agent.
         let transfer = self.liveness.transfers.get(&ticket.0).copied().filter(|to| *to == asked.preferred && !self.is_ai(*to));
-        self.withdraw_offer(slot, Rescind::TimedOut);
+        self.withdraw_offers(slot, Rescind::TimedOut);
         self.insert_ticket(slot, &asked, old.requested_at, None);
         let Some(c) = self.conversations.get_mut(slot) else { return };
         let ticket = TicketSlot(c.ticket);
@@ -162,6 +165,7 @@ impl Tenant {
             }
         }
         if stays {
+            self.market.ticket_edit_audience(ticket, |audience| audience.skipped = skipped);
             self.settle_lane(slot);
             self.rearm(slot);
         } else {

@@ -5,6 +5,8 @@
 //! agent ann: sales 7, english 4   signs in and is ready; "cost 20s" and "units 3" are no skills
 //! 王 calls                         a contact begins; "→ ann" says who serves it, "→ waits" that nobody does yet
 //! li calls: class elder, with bot
+//! li calls: needs english 5, prefers ann 90
+//! ann pauses                      until "ann returns"; after "ann hesitates" she answers no offer
 //! after 30s → li: ann             time passes; what happened then, in order, or "nothing"
 //! ann ends → 王                    the agent's oldest contact ends, and whom she gets next; "→ waits" for nobody
 //! ann ends li → li parked          one of several; contacts that are parked or go on are told, too
@@ -55,6 +57,7 @@ struct Story {
     /// Claims of each agent, oldest first.
     claims: BTreeMap<u64, Vec<(ClaimId, String)>>,
     refusing: Vec<u64>,
+    hesitating: Vec<u64>,
     said: Vec<String>,
 }
 
@@ -79,8 +82,9 @@ fn moment(text: &str) -> Timestamp {
 
 impl Story {
     fn new(policy: &str) -> Self {
-        let mut floor = Floor::new(policy, 0);
+        let mut floor = Floor::new(crate::scenario::PLAIN, 0);
         floor.send(&Input::Admin(Admin::Version(tidegate_core::SEM_VERSION)));
+        floor.policy(policy, 2);
         let (agents, customers) = (Vec::new(), Vec::new());
         Self {
             floor,
@@ -89,6 +93,7 @@ impl Story {
             contacts: BTreeMap::new(),
             claims: BTreeMap::new(),
             refusing: Vec::new(),
+            hesitating: Vec::new(),
             said: Vec::new(),
         }
     }
@@ -138,7 +143,7 @@ impl Story {
         }
         for (seat, offer) in answers {
             // An earlier answer may have withdrawn it.
-            if !self.floor.open_offers(seat).iter().any(|open| open.0 == offer) {
+            if self.hesitating.contains(&seat) || !self.floor.open_offers(seat).iter().any(|open| open.0 == offer) {
                 continue;
             }
             if self.refusing.contains(&seat) {
@@ -196,6 +201,11 @@ impl Story {
                 let seat = self.agent(name).expect("an agent");
                 self.refusing.push(seat);
             }
+            [name, "hesitates"] => self.hesitating.push(self.agent(name).expect("an agent")),
+            [name, act @ ("pauses" | "returns")] => {
+                let act = if act == "pauses" { SeatAct::Pause { reason: ReasonName::NONE } } else { SeatAct::Ready };
+                self.floor.seat(self.agent(name).expect("an agent"), act);
+            }
             [name, "accepts"] => {
                 let seat = self.agent(name).expect("an agent");
                 self.refusing.retain(|refusing| *refusing != seat);
@@ -236,19 +246,33 @@ impl Story {
     fn call(&mut self, name: &str, tail: &str) {
         let mut request = ContactRequest::default();
         let mut with = FirstOwner::Queue;
+        let mut preferred = Vec::new();
         for part in tail.split(',').map(str::trim).filter(|part| !part.is_empty()) {
             match part.split_once(' ').expect("a word and a name") {
                 ("class", class) => request.class = ClassName::of(class),
                 ("queue", queue) => request.queue = QueueName::of(queue),
                 ("tag", tag) => request.tags[0] = TagName::of(tag),
                 ("for", agent) => request.preferred = SeatId(self.agent(agent).expect("an agent")),
+                (word @ ("needs" | "prefers"), rest) => {
+                    let (name, number) = rest.split_once(' ').expect("a name and a number");
+                    let number = number.parse().expect("a number");
+                    if word == "needs" {
+                        request.skills.rotate_right(1);
+                        request.skills[0] = (tidegate_model::SkillName::of(name), Level(number));
+                    } else {
+                        preferred.push((SeatId(self.agent(name).expect("an agent")), number));
+                    }
+                }
                 ("with", "bot") => with = FirstOwner::Bot,
                 other => panic!("a customer cannot say: {other:?}"),
             }
         }
         self.customers.push(name.into());
         self.floor.jump(1);
-        let outcome = self.floor.customer(WEB, u128::from(symbol(name)), InboundAct::Begin { with, request });
+        let packed = tidegate_model::task::PreferredAgents::pack(&preferred);
+        let act =
+            if packed.is_empty() { InboundAct::Begin { with, request } } else { crate::routing::create(with, request, &packed) };
+        let outcome = self.floor.customer(WEB, u128::from(symbol(name)), act);
         if let tidegate_model::output::Outcome::Done { contact, .. } = outcome {
             self.contacts.insert(contact, name.into());
         }

@@ -57,7 +57,7 @@ impl Event {
             Output::Seat { notice: SeatNotice::Offered { offer, conversation, deadline, timeout, .. }, .. } => {
                 Self::Offered { conversation, offer, at: deadline.before(timeout) }
             }
-            // A contact that leaves says so by its last item.
+            // A contact that leaves, moves or goes to another agent says so by an item.
             Output::Seat { notice: SeatNotice::Rescinded { why: Rescind::CustomerLeft | Rescind::TimedOut, .. }, .. } => {
                 return None;
             }
@@ -114,7 +114,10 @@ struct Contact {
     stage: Stage,
     /// It has waited for a seat, and not only for the acceptance of one that was free.
     backlogged: bool,
+    /// Its newest offer, and all that are out.
     offer: OfferId,
+    out: Vec<OfferId>,
+    /// Simultaneous offers count once.
     offers: u16,
     segments: u16,
 }
@@ -223,14 +226,16 @@ impl View {
             Event::Offered { conversation, offer, at } => self.offered(conversation, offer, at),
             Event::Rescinded { offer } => {
                 // What came back has waited for a seat, whatever came before.
-                if let Some(conversation) = self.offers.remove(&offer) {
+                let Some(conversation) = self.offers.remove(&offer) else { return };
+                let Some(contact) = self.contacts.get_mut(&conversation) else { return };
+                contact.out.retain(|other| *other != offer);
+                if contact.out.is_empty() {
                     self.stands_in_backlog(conversation);
                 }
             }
             Event::Closed { conversation } => {
-                if let Some(contact) = self.contacts.remove(&conversation) {
-                    self.offers.remove(&contact.offer);
-                }
+                self.forget_offers(conversation);
+                self.contacts.remove(&conversation);
             }
             Event::Anew | Event::Gone => {}
         }
@@ -258,8 +263,7 @@ impl View {
             }
             Item::Queued { queue } => {
                 // A change of routing has withdrawn any offer.
-                let offer = contact.offer;
-                self.offers.remove(&offer);
+                self.forget_offers(conversation);
                 self.leave(conversation, at, false);
                 self.enter(conversation, queue, at);
             }
@@ -268,14 +272,13 @@ impl View {
                 if let Some(contact) = self.contacts.get_mut(&conversation) {
                     contact.stage = Stage::Served(seat);
                     contact.segments = contact.segments.saturating_add(1);
-                    self.offers.remove(&contact.offer);
                 }
+                self.forget_offers(conversation);
             }
             Item::Ended { .. } => {
                 self.leave(conversation, at, false);
-                if let Some(contact) = self.contacts.remove(&conversation) {
-                    self.offers.remove(&contact.offer);
-                }
+                self.forget_offers(conversation);
+                self.contacts.remove(&conversation);
             }
             _ => {}
         }
@@ -312,13 +315,21 @@ impl View {
         }
         self.now = self.now.max(at);
         contact.offer = offer;
-        contact.offers = contact.offers.saturating_add(1);
+        contact.offers = contact.offers.saturating_add(u16::from(contact.out.is_empty()));
+        contact.out.push(offer);
         self.offers.insert(offer, conversation);
         if contact.stage == Stage::Waiting && contact.backlogged && contact.offers == 1 && contact.queued_at == self.now {
             contact.backlogged = false;
             if let Some(queue) = self.queues.get_mut(&contact.queue) {
                 queue.leaves_backlog(at);
             }
+        }
+    }
+
+    fn forget_offers(&mut self, conversation: ConversationId) {
+        let Some(contact) = self.contacts.get_mut(&conversation) else { return };
+        for offer in std::mem::take(&mut contact.out) {
+            self.offers.remove(&offer);
         }
     }
 
@@ -387,6 +398,7 @@ impl View {
         contact.waits_from = contact.queued_at;
         if !row.offer.is_none() {
             self.offers.insert(row.offer, row.conversation);
+            contact.out.push(row.offer);
         }
         let (key, waits_from) = (contact.key(), contact.waits_from);
         self.contacts.insert(row.conversation, Box::new(contact));

@@ -88,7 +88,7 @@ fn insert(table: &mut Table, key: &str, value: &str) {
     }
 }
 
-/// Writes a step for late contacts behind the queue's last one, which then ends.
+/// Writes a step for late contacts behind the queue's last one, which then ends. It inherits `relax` without naming it.
 fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Step) -> Option<()> {
     let table = row(document.as_table_mut(), "queue", &queue.name)?;
     if table.get("step").is_none() {
@@ -102,6 +102,7 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
         Item::ArrayOfTables(steps) => {
             let last = steps.get_mut(steps.len().checked_sub(1)?)?;
             let mut next = last.clone();
+            next.remove("relax");
             insert(last, "lasts", &lasts);
             insert(&mut next, "name", LATE);
             insert(&mut next, "weight", &span(late.weight_ms));
@@ -110,6 +111,7 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
         Item::Value(Value::Array(steps)) => {
             let last = steps.iter_mut().last()?.as_inline_table_mut()?;
             let mut next = last.clone();
+            next.remove("relax");
             last.insert("lasts", lasts.into());
             next.insert("name", LATE.into());
             next.insert("weight", span(late.weight_ms).into());
