@@ -173,3 +173,28 @@ async fn bad_requests_change_nothing_and_the_largest_task_fits() {
     assert_eq!(call(node, Site::ADMIN, "PATCH", "contacts/2", json!({})).await.0, 404);
     assert_eq!(get(node, "contacts").await["contacts"], json!([before]));
 }
+
+#[tokio::test]
+async fn the_first_of_two_agents_to_accept_gets_the_task() {
+    let site = site();
+    let node = &site.start();
+    done(node, Site::ADMIN, "PUT", "queues/urgent", json!({ "offer_to": 2, "follow_up_within": "10min" })).await;
+    for act in ["sign_in", "ready"] {
+        post(node, "seats/1/commands", json!({ "act": act })).await;
+    }
+    ready(node).await;
+    let begun = post(node, "contacts", json!({ "account": 1, "queue": "urgent", "class": "gold" })).await;
+    let (lost, won) = (get(node, "seats/1").await["offers"][0]["offer"].take(), offer(node).await["offer"].take());
+    assert_eq!(ids(node, "contacts?agent=2").await, json!(["1"]));
+    command(node, json!({ "act": "accept", "offer": won })).await;
+    let late = call(node, Site::ADMIN, "POST", "seats/1/commands", json!({ "act": "accept", "offer": lost })).await;
+    assert_eq!(late.1["type"], "/problems/offer-gone");
+    assert_eq!(pick(&get(node, "seats/1").await, "presence used_units"), json!(["ready", 0]));
+    command(node, json!({ "act": "end", "claim": won })).await;
+    until(node, Site::ADMIN, "history/1", "/outcome", "served").await;
+    let segments = get(node, "history/1").await["segments"].take();
+    assert_eq!([0, 1].map(|at| pick(&segments[at], "agent outcome")), [json!(["1", "withdrawn"]), json!(["2", "completed"])]);
+
+    post(node, &format!("conversations/{}/messages", begun["conversation"].as_str().unwrap()), json!({ "text": "thanks" })).await;
+    assert_eq!(pick(&get(node, "contacts/2").await, "queue class seat offers"), json!(["urgent", "gold", "2", 1]));
+}

@@ -74,6 +74,13 @@ async fn record(archive: &Path) {
     patch(&node, 1, json!({ "class": "gold", "attributes": { "城市": "杭州" } })).await;
     create(&node, "b", json!({ "n": 2 })).await;
     post(&node, "contacts/2/cancel", json!({ "reason": "duplicate" })).await;
+    for seat in [1, 3] {
+        for act in ["sign_in", "ready"] {
+            post(&node, &format!("seats/{seat}/commands"), json!({ "act": act })).await;
+        }
+    }
+    post(&node, "contacts", json!({ "account": 1, "queue": "experts" })).await;
+    assert_eq!(get(&node, "contacts/3").await["offers"], 2, "the snapshot holds simultaneous offers");
     assert!(node.terminate().0.success());
     std::fs::write(site.path("replay.json"), replay(&site)["tenants"][0].to_string()).expect("written");
     tar(&site, "-czf", archive, &["data", "policy.toml", "replay.json"]);
