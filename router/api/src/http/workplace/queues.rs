@@ -101,8 +101,8 @@ fn queue_schema() -> RefOr<Schema> {
             &shape::integer(0, u32::MAX.into()),
         ),
         optional(&["exclusive"], &shape::switch()),
-        optional(&["replaces", "interrupted_by", "declare_skills"], &shape::list(text.clone(), VALUES_MAX)),
-        optional(&["step"], &shape::list(named("QueueStep"), VALUES_MAX)),
+        optional(&["replaces", "interrupted_by", "declare_skills"], &shape::array(text.clone())),
+        optional(&["step"], &shape::array(named("QueueStep"))),
     ];
     shape::extensible(&fields.concat())
 }
@@ -115,7 +115,7 @@ fn step_schema() -> RefOr<Schema> {
         optional(&["preferred_score"], &shape::integer(0, 100)),
         optional(&["urgency"], &f64::schema()),
         optional(&["spares"], &shape::integer(0, u16::MAX.into())),
-        optional(&["prefers"], &shape::list(named("QueuePreference"), VALUES_MAX)),
+        optional(&["prefers"], &shape::array(named("QueuePreference"))),
     ];
     shape::extensible(&fields.concat())
 }
