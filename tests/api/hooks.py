@@ -21,6 +21,9 @@ def before_call(context, case, kwargs):
     headers = case.headers
     if not headers:
         return
+    # The coverage phase ignores these headers' patterns and calls an empty value valid. A case meant to be valid gets a valid one.
+    if case.meta and case.meta.generation.mode.is_positive:
+        headers.update({name: "*" for name in ("If-Match", "If-None-Match") if headers.get(name) == ""})
     key = headers.get("Idempotency-Key")
     if isinstance(key, str) and re.fullmatch(r"[!-~]{1,128}", key):
         headers["Idempotency-Key"] = uuid.uuid4().hex
