@@ -66,9 +66,13 @@ fn with_current_targets(directives: &str) -> String {
         let (target, level) = directive.split_once('=').unwrap_or((directive, "trace"));
         let target = TARGETS.iter().fold(target.to_owned(), |target, (old, new)| target.replace(old, new));
         let current = match target.split_once("::").unwrap_or((&target, "")) {
-            ("tidegate_router", "") => ["cell", "store", "cluster", "node", "api", "http"].map(str::to_owned).to_vec(),
-            ("tidegate_router", path) if path.starts_with("cluster") => vec![path.to_owned()],
-            ("tidegate_router", path) => ["cell", "store", "node", "api"].map(|name| format!("{name}::{path}")).to_vec(),
+            ("tidegate_router", "") => {
+                ["cell", "store", "cluster", "webhook", "node", "diagnostics", "api", "http"].map(str::to_owned).to_vec()
+            }
+            ("tidegate_router", path) if path.starts_with("cluster") || path.starts_with("webhook") => vec![path.to_owned()],
+            ("tidegate_router", path) => {
+                ["cell", "store", "node", "diagnostics", "api"].map(|name| format!("{name}::{path}")).to_vec()
+            }
             ("tidegate", path) if !path.is_empty() => vec![format!("server::{path}")],
             _ => Vec::new(),
         };

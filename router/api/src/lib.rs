@@ -4,10 +4,10 @@
 
 #![forbid(unsafe_code)]
 
-pub mod explain;
 #[cfg(test)]
 #[path = "../../cluster/src/golden_check_tests.rs"]
 mod golden_check_tests;
 pub mod http;
-pub mod metrics;
 pub mod oidc;
+
+pub use tidegate_diagnostics::{explain, metrics};

@@ -14,4 +14,5 @@ pub mod node;
 pub mod queue_position;
 pub mod statistics;
 pub mod traces;
-pub mod webhook;
+
+pub use tidegate_webhook as webhook;

@@ -97,7 +97,7 @@ fn strays(file: &str, text: &str) -> Vec<String> {
 fn no_queue_is_made_beside_the_registry() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut files = Vec::new();
-    for name in ["cell", "store", "cluster", "node", "api"] {
+    for name in ["cell", "store", "cluster", "webhook", "node", "diagnostics", "api"] {
         sources(&root.join(name).join("src"), &mut files);
     }
     assert!(files.len() > 150);

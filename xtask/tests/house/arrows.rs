@@ -39,9 +39,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "tidegate-cluster",
         &["tidegate-cell", "tidegate-core", "tidegate-journal", "tidegate-model", "tidegate-replica", "tidegate-store"],
     ),
+    ("tidegate-webhook", &["tidegate-cell", "tidegate-http", "tidegate-model", "tidegate-store"]),
     (
         "tidegate-node",
         &[
+            "tidegate-webhook",
             "tidegate-cell",
             "tidegate-cluster",
             "tidegate-core",
@@ -52,8 +54,21 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "tidegate-diagnostics",
+        &[
+            "tidegate-cell",
+            "tidegate-cluster",
+            "tidegate-core",
+            "tidegate-matcher",
+            "tidegate-model",
+            "tidegate-node",
+            "tidegate-store",
+        ],
+    ),
+    (
         "tidegate-api",
         &[
+            "tidegate-diagnostics",
             "tidegate-cell",
             "tidegate-cluster",
             "tidegate-core",

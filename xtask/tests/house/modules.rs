@@ -4,7 +4,17 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CRATES: [&str; 7] = ["router/cell", "router/store", "router/cluster", "router/node", "router/api", "http", "server"];
+const CRATES: [&str; 9] = [
+    "router/cell",
+    "router/store",
+    "router/cluster",
+    "router/webhook",
+    "router/node",
+    "router/diagnostics",
+    "router/api",
+    "http",
+    "server",
+];
 const LINES_MAX: usize = 13_000;
 
 /// The first name of each path that follows `prefix`, inside braces too.

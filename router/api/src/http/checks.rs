@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use tidegate_http::Problem;
+pub(super) use tidegate_http::fields::decimal;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_store::auth::{AdminGrant, Permission};
 
@@ -214,12 +215,6 @@ impl<'q> Query<'q> {
 pub(super) fn id<T: TryFrom<u64>>(name: &str, text: &str) -> Result<T, Problem> {
     let id = decimal(text).and_then(|id| T::try_from(id).ok());
     id.ok_or_else(|| Problem::parameter(name, "expected a non-zero decimal id without a sign or leading zeros"))
-}
-
-/// The number of a decimal id.
-pub(super) fn decimal(text: &str) -> Option<u64> {
-    let plain = !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit());
-    if plain { text.parse().ok() } else { None }
 }
 
 /// A conversation's id in a path.

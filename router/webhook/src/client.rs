@@ -139,7 +139,7 @@ pub fn check_url(url: &str, inside: bool) -> Result<Uri, UrlError> {
 #[cfg(test)]
 mod tests {
     use super::{Message, URL_BYTES_MAX, UrlError, check_url, signature};
-    use crate::webhook::Secret;
+    use crate::Secret;
 
     #[test]
     fn urls_lead_outside() {

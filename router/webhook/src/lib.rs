@@ -11,6 +11,10 @@
 //! gap; those of one conversation one after the other, in log order; a repetition has the same `webhook-id`. A receiver costs
 //! nobody else anything: what is held for it is bounded, and it reads the journal at its own pace.
 //! It refuses to know the HTTP API that manages it (`http/webhooks.rs`) and what a fact means.
+//!
+//! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
+
+#![forbid(unsafe_code)]
 
 mod client;
 mod run;
@@ -19,4 +23,5 @@ pub use client::check_url;
 pub use run::Webhooks;
 pub use tidegate_store::webhook::*;
 
-pub(crate) use run::{EventSource, Signal};
+#[doc(hidden)]
+pub use run::{EventSource, Signal};

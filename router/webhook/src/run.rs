@@ -30,7 +30,8 @@ const AGAIN: Duration = Duration::from_secs(1);
 const UNSURE_MS: u64 = 50;
 
 /// What delivery needs of its node. `None` means that the node has stopped.
-pub(crate) trait EventSource: Send + Sync {
+#[doc(hidden)]
+pub trait EventSource: Send + Sync {
     /// The oldest retained event and the newest.
     fn range(&self, tenant: TenantId) -> Option<(EventNo, EventNo)>;
     fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>>;
@@ -43,7 +44,8 @@ pub(crate) trait EventSource: Send + Sync {
 }
 
 /// Wakes a reader when there may be more events.
-pub(crate) trait Signal: Send {
+#[doc(hidden)]
+pub trait Signal: Send {
     /// Whether there were any since the last call.
     fn take(&mut self) -> bool;
     /// Resolves with the next; false when there will be none.
@@ -147,7 +149,8 @@ impl Webhooks {
     /// # Errors
     /// What is kept, or settings that cannot be read: a node that silently forgets a subscription would lose its events. A
     /// damaged cursor pauses its subscription instead.
-    pub(crate) async fn start(
+    #[doc(hidden)]
+    pub async fn start(
         config: WebhooksConfig,
         store: Arc<dyn Store>,
         node: impl EventSource + 'static,
@@ -187,7 +190,8 @@ impl Webhooks {
     }
 
     /// Ends all loops; attempts under way are dropped (and made again later), cursors are saved.
-    pub(crate) async fn stop(&self) {
+    #[doc(hidden)]
+    pub async fn stop(&self) {
         self.inner.stopping.store(true, Ordering::Release);
         let all: Vec<_> = self.inner.hooks.lock().values().cloned().collect();
         for hook in &all {

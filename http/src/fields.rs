@@ -6,11 +6,11 @@
 //!
 //! Drive it: [`Fields::read`], one method call for each field, then [`Fields::end`].
 
+use crate::Problem;
+use crate::json::{self, Json};
 use serde_json::{Map, Number, Value};
 use std::cell::RefCell;
 use std::ops::RangeInclusive;
-use tidegate_http::Problem;
-use tidegate_http::json::{self, Json};
 
 /// Deepest nesting of a body.
 pub const DEPTH_MAX: usize = 8;
@@ -133,7 +133,7 @@ impl Fields {
         let expected = "a non-zero id as a decimal string";
         match self.take(name) {
             None => Ok(None),
-            Some(Value::String(text)) => match super::checks::decimal(&text) {
+            Some(Value::String(text)) => match decimal(&text) {
                 Some(id) => Ok(Some(id)),
                 None => Err(Problem::field(self.pointer(name), format!("expected {expected}, found {:?}", shown(&text)))),
             },
@@ -162,23 +162,27 @@ impl Fields {
     }
 
     /// As [`Self::object`]; an empty one when missing.
-    pub(super) fn object_or_empty(&self, name: &'static str) -> Result<Self, Problem> {
+    #[doc(hidden)]
+    pub fn object_or_empty(&self, name: &'static str) -> Result<Self, Problem> {
         self.members.borrow_mut().entry(name).or_insert_with(|| Map::new().into());
         self.object(name)
     }
 
     /// As [`Self::prose`]; none when missing.
-    pub(super) fn optional_prose(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<Option<String>, Problem> {
+    #[doc(hidden)]
+    pub fn optional_prose(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<Option<String>, Problem> {
         if self.has(name) { self.prose(name, bytes).map(Some) } else { self.optional_text(name, bytes) }
     }
 
     /// Any value, null included.
-    pub(super) fn any(&self, name: &'static str) -> Result<Value, Problem> {
+    #[doc(hidden)]
+    pub fn any(&self, name: &'static str) -> Result<Value, Problem> {
         self.take(name).ok_or_else(|| self.missing(name, "a value"))
     }
 
     /// A list of objects; empty when missing.
-    pub(super) fn objects(&self, name: &'static str, count_max: usize) -> Result<Vec<Self>, Problem> {
+    #[doc(hidden)]
+    pub fn objects(&self, name: &'static str, count_max: usize) -> Result<Vec<Self>, Problem> {
         let wrong = || Problem::field(self.pointer(name), format!("expected an array of at most {count_max} objects"));
         let object = |(at, value)| match value {
             Value::Object(members) => Ok(Self::of(format!("{}/{at}", self.pointer(name)), members)),
@@ -342,6 +346,12 @@ fn found(value: &Value) -> String {
 fn shown(text: &str) -> &str {
     let end = text.char_indices().map(|(at, _)| at).find(|at| *at >= 64).unwrap_or(text.len());
     &text[..end]
+}
+
+/// The number of a decimal id.
+pub fn decimal(text: &str) -> Option<u64> {
+    let plain = !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit());
+    if plain { text.parse().ok() } else { None }
 }
 
 #[cfg(test)]
