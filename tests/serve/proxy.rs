@@ -130,7 +130,7 @@ fn a_certificate_is_replaced_without_closing_connections_and_a_broken_one_is_not
     while !second.connects() {
         assert!(began.elapsed() < PATIENCE, "the new files were not noticed");
         // Paces the attempts.
-        std::thread::sleep(Duration::from_millis(100));
+        std::thread::park_timeout(Duration::from_millis(100));
     }
     assert!(!first.connects());
     assert!(second.send("/metrics", &[]).text.contains("\ntidegate_http_certificate_stale 0"));

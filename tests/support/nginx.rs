@@ -65,7 +65,7 @@ impl Nginx {
         while TcpStream::connect(address).is_err() {
             assert_eq!(child.try_wait().expect("a status"), None, "nginx has ended");
             // Paces the attempts.
-            std::thread::sleep(Duration::from_millis(10));
+            std::thread::park_timeout(Duration::from_millis(10));
         }
     }
 }

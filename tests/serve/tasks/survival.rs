@@ -54,7 +54,7 @@ overflow_wait_over = "1h"
 follow_up_within = "1min"
 step = [
   { name = "ready", requires = { support = 10 }, skip_if = "no-ready-agent", lasts = "1s" },
-  { name = "known", preferred_score = 80, relax = { english = 0 }, lasts = "20d" },
+  { name = "known", preferred_score = 80, skip_if = "never", relax = { english = 0 }, lasts = "20d" },
   { name = "anyone" },
 ]
 [desk]"#;
