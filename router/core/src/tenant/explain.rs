@@ -13,7 +13,7 @@ use crate::policy::plan::{QueuePlan, leaving_mark};
 use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
-use tidegate_matcher::market::{Bar, Candidate, Change, Choice, SeatSlot, TicketSlot};
+use tidegate_matcher::market::{Bar, Candidate, Change, Choice, Field, SeatSlot, TicketSlot};
 use tidegate_model::input::Input;
 use tidegate_model::name::symbol;
 use tidegate_model::output::Presence;
@@ -71,12 +71,17 @@ impl Tenant {
         });
         let by_seat: BTreeMap<u32, &Seat> =
             self.seats.iter().filter(|(_, seat)| seat.market != NOWHERE).map(|(_, seat)| (seat.market, seat)).collect();
-        let able = self.market.seats_for(ticket, at, rows);
+        // A transfer to a colleague and joining simultaneous offers compare nobody else.
+        let is_transfer = choice
+            .is_some_and(|choice| self.liveness.transfers.get(&ticket.0) == Some(&choice.seat_id) && choice.runner_up.is_none());
+        let alone = |choice: &Choice| Field { first: alloc::vec![self.market.by_seat(ticket, choice.seat, at)], count: 1 };
+        let able = choice.filter(|_| is_transfer).map_or_else(|| self.market.seats_for(ticket, at, rows), alone);
         let candidate = |c: &Candidate| {
             self.seat_said(by_seat.get(&c.seat.0)?, ticket, Some(c), winner.as_ref().filter(|_| face == Face::SelectAgent))
         };
         let (refused, reasons) = self.refused(ticket, rows, winner.as_ref().filter(|_| face == Face::SelectAgent));
         let others = match choice.filter(|_| face == Face::SelectContact) {
+            Some(choice) if is_transfer || c.owner == Owner::Offer => alone(choice),
             Some(choice) => self.market.tickets_for(choice.seat, at, rows),
             None => Default::default(),
         };

@@ -2,16 +2,16 @@
 
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::{Run, apply, guard, nightly, replay, seed};
-use std::collections::BTreeSet;
-use tidegate_core::explain::{Found, Onlooker};
+use std::collections::{BTreeSet, VecDeque};
+use tidegate_core::explain::{Explanation, Found, Onlooker};
 use tidegate_core::rig::auditor::Auditor;
 use tidegate_core::rig::liveness::Liveness;
 use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::{SEM_VERSION, Tenant, policy};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::limits::Limits;
-use tidegate_model::output::{Outcome, Refusal, Rescind};
-use tidegate_model::record::{Exit, Face};
+use tidegate_model::output::{Outcome, Output, Refusal, Rescind};
+use tidegate_model::record::Exit;
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{ClassName, ConversationId, Millis, QueueName, ReasonName, SeatId, Seq, codec};
 
@@ -276,20 +276,15 @@ fn restore(tenant: &mut Tenant) {
 }
 
 /// Compares each search with an explanation, which looks at every agent and contact.
-struct Exhaustive;
+#[derive(Default)]
+struct Exhaustive(VecDeque<Explanation>);
 
 impl Onlooker for Exhaustive {
     fn sees(&mut self, tenant: &Tenant, found: Found<'_>) {
-        let (_, explained) = tenant.explain(found, 1).expect("an open contact");
+        let (_, explained) = tenant.explain(found, 2).expect("an open contact");
         match found {
             Found::Nobody { .. } => assert_eq!(explained.able, 0, "{explained:?}"),
-            // A transfer to a colleague overrides the search.
-            Found::Pair { choice, .. } if explained.reasons.contains_key("reserved") || choice.terms.affinity > 0 => {}
-            Found::Pair { face: Face::SelectAgent, choice } => assert_eq!(explained.seats[0].seat, choice.seat_id, "{explained:?}"),
-            Found::Pair { face: Face::SelectContact, choice } => {
-                assert!(explained.contacts.iter().all(|best| best.contact == choice.contact), "{explained:?}");
-            }
-            _ => {}
+            _ => self.0.push_back(explained),
         }
     }
 }
@@ -304,9 +299,14 @@ fn invariants_hold_and_neither_restores_nor_fuel_change_a_decision() {
         let (mut auditor, mut strict, mut had_round) = (Auditor::offering_to(3), Auditor::default(), false);
         for (i, bytes) in run.log.iter().enumerate() {
             let entry = codec::decode(bytes).expect("a logged entry");
-            plain.handle_before(entry.at, entry.seq, entry.input, &mut Exhaustive);
+            let mut searches = Exhaustive::default();
+            plain.handle_before(entry.at, entry.seq, entry.input, &mut searches);
             while let Some(output) = plain.poll_output() {
                 assert_eq!(auditor.hear(&output), Ok(()), "seed {seed}");
+                if let Output::Decision(record) = &output {
+                    let explained = searches.0.pop_front().expect("a search");
+                    assert!(explained.agrees(record), "seed {seed}: {record:?} {explained:?}");
+                }
                 had_round = had_round || strict.hear(&output).is_err();
             }
             apply(&mut starved, bytes, |_| {});

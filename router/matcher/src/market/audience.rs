@@ -4,9 +4,10 @@
 //! not cover are kept in an index by agent, so that a free agent still reads one entry per lane. Other tickets pay for one flag.
 
 use super::line::NIL;
-use super::select::{nothing, private_of};
+use super::select::private_of;
 use super::tickets::Stands;
 use super::{Candidate, Choice, LaneId, Market, SeatSlot, Selected, TicketSlot, WALK_MAX};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use tidegate_model::record::RunnerUp;
 use tidegate_model::{SeatId, Timestamp};
@@ -128,25 +129,26 @@ impl Market {
     #[inline(never)]
     pub fn select_further_agent(&self, t: TicketSlot, now: Timestamp) -> Selected {
         let (ticket, audience) = (self.live_ticket(t), self.ticket_audience(t));
-        let mut work = 1;
+        let (mut seats, mut work) = (BTreeSet::new(), 1);
+        // It goes on until there is a runner-up too, which an explanation must find again.
         for (number, (lane, min_score)) in self.routes_of(t).enumerate() {
             let fits = |s: &SeatSlot| self.is_free_for(t, *s) && self.routes_for(t, *s).any(|(route, _)| route == number);
-            let mut seats: Vec<SeatSlot> = audience.scoring(0).filter_map(|seat| self.seat_find(seat)).filter(fits).collect();
+            seats.extend(audience.scoring(0).filter_map(|seat| self.seat_find(seat)).filter(fits));
             work += audience.preferred.len() as u32;
-            if seats.is_empty() && min_score.is_none() {
-                if lane == ticket.lane && ticket.stands != Stands::Held && self.own_rule(lane).is_none() {
+            if seats.len() < 2 && min_score.is_none() {
+                if seats.is_empty() && lane == ticket.lane && ticket.stands != Stands::Held && self.own_rule(lane).is_none() {
                     let found = self.select_in_lane(t, now);
                     return Selected { work: work + found.work, ..found };
                 }
-                seats = self.contenders(t, lane);
+                seats.extend(self.contenders(t, lane));
                 work += seats.len() as u32;
             }
-            let all = seats.iter().map(|s| self.by_seat(t, *s, now)).collect();
-            if let Some(choice) = self.best_of(all, |other| self.live_seat(other.seat).link.tie) {
-                return Selected { choice: Some(choice), work };
+            if seats.len() >= 2 {
+                break;
             }
         }
-        nothing(work)
+        let all = seats.iter().map(|s| self.by_seat(t, *s, now)).collect();
+        Selected { choice: self.best_of(all, |other| self.live_seat(other.seat).link.tie), work }
     }
 
     /// [`Self::select_contact`] over lanes and index. Adds O(lanes in the agent's part of the index).
