@@ -9,7 +9,7 @@
 //! It refuses to know cookies, paths and what becomes of a person. Drive it: [`Provider::new`], [`Provider::start`],
 //! [`Provider::finish`].
 
-use crate::http::Api;
+use futures_util::future::BoxFuture;
 use http_body_util::Full;
 use openidconnect::core::{
     CoreAuthenticationFlow, CoreClient, CoreGenderClaim, CoreIdTokenVerifier, CoreJsonWebKeySet, CoreJweContentEncryptionAlgorithm,
@@ -178,6 +178,12 @@ impl fmt::Debug for Provider {
     }
 }
 
+/// Logins that were given to agents while the node ran.
+pub(crate) trait AgentLogins: Sync {
+    /// The agent's tenant and seat, and how many agents were removed from that seat before.
+    fn find(&self, login: String) -> BoxFuture<'_, Option<(TenantId, SeatId, u32)>>;
+}
+
 impl Provider {
     /// A provider; it is not asked before somebody signs in, so a node starts without it.
     ///
@@ -260,7 +266,7 @@ impl Provider {
         &self,
         state: &str,
         code: &str,
-        api: Option<&Api>,
+        users: Option<&dyn AgentLogins>,
     ) -> Result<(Person, Option<u32>, String), OidcError> {
         let taken = self.pending.lock().remove(state);
         let pending = taken.filter(|one| one.at.elapsed() < PENDING_KEPT).ok_or(OidcError::State)?;
@@ -277,7 +283,7 @@ impl Provider {
         })?;
         let raw = answer.id_token().ok_or(OidcError::Identity("it is missing"))?.to_string();
         let claims = self.verify(&raw, &pending.nonce, metadata).await?;
-        let (person, removals) = self.person(&claims, api).await?;
+        let (person, removals) = self.person(&claims, users).await?;
         Ok((person, removals, pending.back))
     }
 
@@ -328,7 +334,7 @@ impl Provider {
     async fn person(
         &self,
         claims: &IdTokenClaims<Further, CoreGenderClaim>,
-        api: Option<&Api>,
+        users: Option<&dyn AgentLogins>,
     ) -> Result<(Person, Option<u32>), OidcError> {
         if claims.authorized_party().is_some_and(|party| **party != self.config.client_id) {
             return Err(OidcError::Identity("it was issued to another client"));
@@ -360,13 +366,13 @@ impl Provider {
             let seat = value.as_u64().or_else(|| value.as_str()?.parse().ok()).filter(|seat| *seat != 0)?;
             Some((row.tenant?, SeatId(seat)))
         });
-        if let (None, Some(api), Some(login)) = (by_claim, api, login) {
+        if let (None, Some(users), Some(login)) = (by_claim, users, login) {
             let login = if self.config.login_claim == "sub" { login.to_owned() } else { login.to_ascii_lowercase() };
-            if let Some(agent) =
-                api.agent_with_login(&login).await.filter(|agent| row.tenant.is_none_or(|only| only == agent.tenant))
+            if let Some((tenant, seat, removals)) = users.find(login).await
+                && row.tenant.is_none_or(|only| only == tenant)
             {
-                let person = Person { name, role: Role::Agent, tenant: Some(agent.tenant), seat: Some(agent.seat) };
-                return Ok((person, Some(agent.removals)));
+                let person = Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) };
+                return Ok((person, Some(removals)));
             }
         }
         let missing = match login {

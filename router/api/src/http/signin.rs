@@ -51,6 +51,12 @@ pub struct SignIn {
     sub_path: String,
 }
 
+impl crate::oidc::AgentLogins for Api {
+    fn find(&self, login: String) -> futures_util::future::BoxFuture<'_, Option<(TenantId, SeatId, u32)>> {
+        Box::pin(async move { self.agent_with_login(&login).await.map(|agent| (agent.tenant, agent.seat, agent.removals)) })
+    }
+}
+
 impl SignIn {
     /// With a provider; `secret` is the node's. `is_https` says that browsers reach this node by TLS: the cookie then never
     /// goes without.
