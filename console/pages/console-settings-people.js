@@ -54,7 +54,7 @@ async function invite(login) {
 
 /** @param {{agent: Json, user: Json, skills: string[], saved: Saved, close: () => void}} props */
 function AgentEditor({ agent, user, skills, saved, close }) {
-  const [draft, setDraft] = useState(agent);
+  const [draft, setDraft] = useState(/** @type {Json} */ ({ ...agent, login: "" }));
   // What a failed save has already created, so that the next one does not create it twice.
   const [made] = useState({ seat: agent.seat, login: "" });
   const bind = binder(draft, setDraft);

@@ -14,7 +14,7 @@ use std::time::Duration;
 use tidegate_journal::RealDisk;
 use tidegate_router::auth::{AdminGrant, Admins, Role};
 use tidegate_router::cell::Retain;
-use tidegate_router::events::{EventNo, EventsConfig, KINDS};
+use tidegate_router::events::{EVENT_TYPES, EventNo, EventsConfig, KINDS};
 use tidegate_router::http::Api;
 use tidegate_router::node::{EVENT_STREAMS_MAX, Node, NodeConfig, NodeHandle};
 use tower::ServiceExt as _;
@@ -146,7 +146,7 @@ fn check_cloud_event(event: &Value) {
         }
     }
     let kind = event["type"].as_str().and_then(|kind| kind.strip_prefix("tidegate.")?.strip_suffix(".v1")).expect("a type");
-    assert!(KINDS.contains(&kind), "{kind}");
+    assert!(EVENT_TYPES.contains(&kind), "{kind}");
     let time = event["time"].as_str().expect("a time");
     assert!(time.len() == 24 && time.as_bytes()[10] == b'T' && time.ends_with('Z'), "{time}");
     assert_eq!(event["datacontenttype"], "application/json");
@@ -166,7 +166,7 @@ async fn the_stream_is_what_the_log_says_and_resumes_where_it_broke() {
     let messages = all.take(wanted.len()).await;
     for (message, event) in messages.iter().zip(&wanted) {
         assert_eq!(message.id, event.no.to_string());
-        assert_eq!((&message.data["id"], &message.event), (&Value::from(message.id.clone()), &KINDS[event.fact.kind()].to_owned()));
+        assert_eq!((&message.data["id"], &message.event), (&Value::from(message.id.clone()), &event.fact.name().to_owned()));
         check_cloud_event(&message.data);
     }
     let sequences: Vec<&str> = messages.iter().map(|m| m.data["sequence"].as_str().unwrap_or_default()).collect();

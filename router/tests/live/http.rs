@@ -369,6 +369,8 @@ async fn policies_are_checked_with_line_and_field_and_activated_by_an_entry() {
     let got = rig.put(ADMIN, "/v1/tenants/1/policy?dry_run=maybe", &[], POLICY).await;
     assert_eq!(got.slug(), "bad-parameter");
     let got = rig.put(ADMIN, path, &[("content-type", "application/json")], POLICY).await;
+    assert_eq!(got.status, StatusCode::BAD_REQUEST, "as JSON, the policy goes in `text`");
+    let got = rig.put(ADMIN, path, &[("content-type", "text/xml")], POLICY).await;
     assert_eq!(got.status, StatusCode::UNSUPPORTED_MEDIA_TYPE);
 }
 

@@ -72,6 +72,8 @@ async fn a_follower_takes_mail_and_the_next_leader_sends_the_reply() {
     let (second, third) = ((leader + 1) % 3, (leader + 2) % 3);
     // The sender did not hear the first 250, and tries the next MX.
     for at in [second, third] {
+        // A new cluster defers mail until it has raised its routing logic.
+        stand.until(at, "the newest routing logic", |status| status["tenants"][0]["version"] == tidegate_core::SEM_VERSION);
         let mut client = Smtp::connect(stand.node(at).line["smtp"].as_str().expect("a listener"));
         assert!(client.send(WEI, &letter(WEI, "a", &[], "Hello")).starts_with("250"));
     }

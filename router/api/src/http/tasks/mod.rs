@@ -140,9 +140,6 @@ pub(super) async fn start(ready: &Ready, tenant: TenantId, key: Key, is_task: bo
         (reference, attributes) => TaskData::Present(reference, attributes.unwrap_or_default()),
     };
     fields.end()?;
-    if with == FirstOwner::Bot && !preferred.is_empty() {
-        return Err(Problem::of("contradictory", "preferred_agents needs a contact that starts in a queue").at("/preferred_agents"));
-    }
     let (request, warnings) = request.resolve(api, tenant, &data).await?;
     let target = (account, conversation, customer.map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, &id)));
     let n = if data == TaskData::None && preferred.is_empty() {
