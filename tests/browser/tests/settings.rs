@@ -217,7 +217,8 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     browser.press("[name=disabled]").await;
     browser.assert_accessible().await;
     save(&browser).await;
-    let agent = json!({ "seat": seat, "login": "ann", "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
+    let agent = json!({ "seat": seat, "login": "ann", "attributes": {}, "presence": "signed_out",
+        "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
     assert_eq!(node.ask(&path).await, agent);
     confirm(&browser, "[data-reset=ann]").await;
     assert_ne!(value(&browser, "#invitation").await, link);
