@@ -2,11 +2,12 @@
 
 use crate::support::node::{Node, Serve};
 use crate::support::run::{tidegate, tidegate_in};
-use crate::support::sip::{free_ports, until};
+use crate::support::sip::until;
 use serde_json::Value;
 use std::fs;
 use std::time::UNIX_EPOCH;
 use tempfile::TempDir;
+use tidegate_harness::lease_ports;
 
 const CHANNELS: [&str; 4] = ["web", "wechat", "email", "voice"];
 /// Three seconds at the default speed, with more customers than the agents can serve.
@@ -53,7 +54,7 @@ impl Place {
 
     /// A node on the prepared configuration, as `edit` leaves it.
     fn node(&self, edit: impl Fn(String) -> String) -> Node {
-        self.drill(&["--prepare", "--port", &free_ports().to_string()]).ends(0, &[]);
+        self.drill(&["--prepare", "--port", &lease_ports(10).to_string()]).ends(0, &[]);
         let file = self.path("setup/tidegate.toml");
         fs::write(&file, edit(fs::read_to_string(&file).expect("read"))).expect("written");
         Serve::on(&self.0.path().join("data")).arg("--config").arg(file).start()

@@ -30,6 +30,9 @@ fn empty_directory() -> TempDir {
 /// Runs a script that must succeed, and returns its stderr followed by its stdout. Whatever it started ends with it.
 #[track_caller]
 fn shell(dir: &TempDir, script: &str) -> String {
+    if script.contains("curl") {
+        tidegate_harness::require(&["curl"]);
+    }
     let binary = std::env::var_os("TIDEGATE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_tidegate").into());
     let binaries = Path::new(&binary).parent().expect("the binary's directory");
     let output = Command::new("timeout")

@@ -75,7 +75,7 @@ fn one(storm: &Storm, address: &str, ask: &Ask) {
 fn the_same_post_a_thousand_times_over_a_kill_is_one_effect_with_one_answer() {
     let stand = Stand::new();
     let token = stand.token();
-    let node = stand.start("127.0.0.1:0");
+    let node = stand.start(&tidegate_harness::lease_address());
     let address = node.address();
 
     let begin = Ask::new("POST", "/v1/tenants/1/conversations").by(&token).key("order-4711");

@@ -4,6 +4,7 @@ The manifests are linted and validated against Kubernetes' schemas. Then each po
 files run as a process. Only the mount points and addresses are replaced, by directories and loopback ports.
 """
 
+import itertools
 import json
 import os
 import re
@@ -14,7 +15,8 @@ import sys
 import tempfile
 import time
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -42,10 +44,19 @@ def render(values: str) -> Manifests:
     return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in manifests}
 
 
-def free_address(kind: socket.SocketKind) -> str:
-    with socket.socket(type=kind) as probe:
-        probe.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{probe.getsockname()[1]}"
+def leased_addresses() -> Iterator[str]:
+    """Addresses that no test takes meanwhile, by the rule in tests/harness/src/ports.rs."""
+    with ExitStack() as locks:
+        for first in range(10_000, 16_384, 16):
+            with suppress(OSError):
+                locks.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", first))
+                for port, kind in itertools.product(range(first + 1, first + 16), (socket.SOCK_STREAM, socket.SOCK_DGRAM)):
+                    with socket.socket(type=kind) as probe:
+                        probe.bind(("127.0.0.1", port))
+                yield from (f"127.0.0.1:{port}" for port in range(first + 1, first + 16))
+
+
+ADDRESSES = leased_addresses()
 
 
 class Pod:
@@ -59,7 +70,7 @@ class Pod:
         self.addresses: dict[str, str] = {}
         self.replacements: dict[str, str] = {}
         for port in self.container["ports"]:
-            address = free_address(socket.SOCK_DGRAM if port.get("protocol") == "UDP" else socket.SOCK_STREAM)
+            address = next(ADDRESSES)
             self.addresses[port["name"]] = self.replacements[f"0.0.0.0:{port['containerPort']}"] = address
         for mount in self.container["volumeMounts"]:
             directory = Path(name, mount["name"]).resolve()

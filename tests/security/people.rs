@@ -25,7 +25,7 @@ struct Provider {
 
 impl Provider {
     fn start(program: &str) -> Self {
-        let port = std::net::TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr()).expect("a free port").port();
+        let port = tidegate_harness::lease_ports(1);
         let mut command = Command::new(program);
         command.args(["--port", &port.to_string(), "--require-nonce", "true"]);
         for user in [LIN, ADA, EVE, NOBODY] {
@@ -63,7 +63,7 @@ fn node_under(home: &Path, provider: u16, sub_path: &str) -> Node {
     std::fs::write(home.join("oidc.secret"), "the-node-at-its-provider\n").expect("written");
     std::fs::write(home.join("admin.token"), "operations-0123456789abcdef0123456789abcdef\n").expect("written");
     // The node's own address must be known before it starts: browsers are sent back to it.
-    let port = std::net::TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr()).expect("a free port").port();
+    let port = tidegate_harness::lease_ports(1);
     let text = std::fs::read_to_string(example.join("tidegate.toml")).expect("read");
     let oidc = format!(
         r#"

@@ -1,7 +1,6 @@
 //! Each file of a data directory is deleted or damaged in turn: the node refuses to start and names it, starts and names it, or
 //! does without it and loses nothing. The directory is the golden one, which has every kind of file.
 
-use crate::serve::cluster::stand::free_ports;
 use crate::serve::connections::{customers, fill_segments, serve};
 use crate::serve::talk::soon;
 use crate::support::node::{Node, Serve};
@@ -13,6 +12,7 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use tidegate_channels::client::{NewVisitor, WebClient, open_session};
+use tidegate_harness::lease_ports;
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
 /// The node makes these anew, or does not need them. This log is whole, so the history is among them.
@@ -216,7 +216,7 @@ fn a_cluster_node_does_not_start_on_snapshots_without_their_log_or_without_its_k
     let home = tempfile::tempdir().expect("a temporary directory");
     run(Command::new("tar").args(["--no-same-owner", "-xzf", &format!("{GOLDEN}/cluster.tar.gz"), "-C"]).arg(home.path()));
     // A node that starts after all must reach only ports of this test.
-    let (file, mut ports) = (home.path().join("node2.toml"), free_ports(4)..);
+    let (file, mut ports) = (home.path().join("node2.toml"), lease_ports(4)..);
     let readdress = |line: &str| match line.split_once(" = ") {
         Some(("api", _)) => format!("api = \"http://127.0.0.1:{}\"\n", ports.next().expect("a port")),
         Some(("address", _)) => format!("address = \"127.0.0.1:{}\"\n", ports.next().expect("a port")),

@@ -19,7 +19,8 @@ fn configured() -> (TempDir, Node) {
     fs::write(dir.path().join("ops.token"), OPS).expect("written");
     let text = fs::read_to_string(from.join("tidegate.toml")).expect("the example");
     let admin = "[[admin]]\nname = \"ops\"\nscope = \"admin\"\ntoken_file = \"ops.token\"\n\n[[tenant]]";
-    fs::write(file(&dir), text.replacen("[[tenant]]", admin, 1)).expect("written");
+    fs::write(file(&dir), text.replacen("[[tenant]]", admin, 1).replacen("# segment_mib = 64", "segment_mib = 4", 1))
+        .expect("written");
     let node = Serve::on(&dir.path().join("data")).arg("--config").arg(file(&dir)).start();
     (dir, node)
 }
@@ -81,12 +82,14 @@ fn a_wrong_reload_is_refused_whole() {
 
     edit(&dir, "tidegate.toml", "sales = 11", "sales = 8");
     edit(&dir, "tidegate.toml", "account = 0", "account = 1");
-    edit(&dir, "tidegate.toml", "data_dir = \"data\"", "data_dir = \"other\"\nsegment_mib = 32");
+    edit(&dir, "tidegate.toml", "data_dir = \"data\"", "data_dir = \"other\"");
+    edit(&dir, "tidegate.toml", "segment_mib = 4", "segment_mib = 32");
     let said = reload(&node, "segment_mib changed: this needs a restart");
     assert!(said.contains("data_dir changed: this needs a restart"), "{said}");
     assert!(active(&node, OPS).contains("wrap_up = \"15s\""), "the old policy stays");
 
-    edit(&dir, "tidegate.toml", "data_dir = \"other\"\nsegment_mib = 32", "data_dir = \"data\"");
+    edit(&dir, "tidegate.toml", "data_dir = \"other\"", "data_dir = \"data\"");
+    edit(&dir, "tidegate.toml", "segment_mib = 32", "segment_mib = 4");
     reload(&node, "reloaded: 1 policies");
     assert!(active(&node, OPS).contains("wrap_up = \"17s\""));
 }

@@ -11,6 +11,7 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
+use tidegate_harness::lease_ports;
 use tidegate_model::{ContactId, TenantId};
 use tidegate_router::traces::trace_id;
 
@@ -37,8 +38,7 @@ pub struct Rotel {
 
 impl Rotel {
     pub fn start(program: &str) -> Self {
-        let free = || TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr()).expect("a free port").port();
-        let (port, other) = (free(), free());
+        let (port, other) = (lease_ports(1), lease_ports(1));
         let mut command = Command::new(program);
         command.args(["start", "--exporter", "blackhole", "--debug-log", "traces", "--debug-log-verbosity", "detailed"]);
         command.args(["--otlp-http-endpoint", &format!("127.0.0.1:{port}"), "--otlp-grpc-endpoint", &format!("127.0.0.1:{other}")]);

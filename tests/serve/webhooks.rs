@@ -86,7 +86,7 @@ async fn a_signed_webhook_reaches_a_desk_and_the_answer_goes_out() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let (api, mut calls) = provider().await;
     configured(dir.path(), &api);
-    let first = node(dir.path(), "127.0.0.1:0");
+    let first = node(dir.path(), &tidegate_harness::lease_address());
     let address = first.address();
     let ok = (200, "ok".to_owned());
 

@@ -118,7 +118,7 @@ fn node(dir: &Path, listen: &str) -> Node {
 async fn started() -> (tempfile::TempDir, Platform, Node) {
     let (dir, platform) = (tempfile::tempdir().expect("a temporary directory"), Platform::start(&[]));
     configured(dir.path(), &platform);
-    let node = node(dir.path(), "127.0.0.1:0");
+    let node = node(dir.path(), &tidegate_harness::lease_address());
     introduced(&platform, &node).await;
     (dir, platform, node)
 }
@@ -237,7 +237,7 @@ async fn pushes_over_kills_are_in_the_log_once() {
     let apart = if nightly { "5000" } else { "200" };
     let platform = Platform::start(&["--duplicates", "5", "--reorder", "1", "--seed", "618", "--tries-apart-ms", apart]);
     configured(dir.path(), &platform);
-    let mut running = node(dir.path(), "127.0.0.1:0");
+    let mut running = node(dir.path(), &tidegate_harness::lease_address());
     introduced(&platform, &running).await;
     let address = running.address();
     let (mut acknowledged, mut turns) = (Vec::new(), Vec::new());

@@ -5,11 +5,12 @@
 
 use serde_json::Value;
 use std::fs;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+use tidegate_harness::{is_root, lease_ports, require, skip};
 
 pub const SUPPORT: &str = "support@shop.example";
 /// Of every mailbox. Dovecot takes it as an XOAUTH2 token too.
@@ -42,7 +43,7 @@ pub fn eventually<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
 
 #[track_caller]
 fn run(command: &mut Command) -> String {
-    let output = command.stdin(Stdio::null()).output().unwrap_or_else(|error| panic!("{command:?}: {error}; run ./verify tools"));
+    let output = command.stdin(Stdio::null()).output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).expect("UTF-8")
 }
@@ -62,9 +63,17 @@ impl MailServers {
 
     /// `settings` are further lines of Postfix's `main.cf`.
     pub fn with(settings: &[&str]) -> Self {
-        // Below the ports that the system hands out, one of which could be taken while its server is down.
-        let is_free = |first: &u16| (*first..first + 5).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
-        let smtp = (12_000 + (std::process::id() % 1_000) as u16 * 5..20_000).step_by(5).find(is_free).expect("free ports");
+        require(&[
+            "/usr/sbin/postfix",
+            "/usr/lib/dovecot/imap",
+            "/usr/lib/dovecot/lmtp",
+            "/usr/lib/python3/dist-packages/dkim",
+            "openssl",
+        ]);
+        if !is_root() {
+            skip("only root can start Postfix and Dovecot");
+        }
+        let smtp = lease_ports(5);
         let (submission, imap, imaps, lmtp) = (smtp + 1, smtp + 2, smtp + 3, smtp + 4);
         let dir = tempfile::tempdir().expect("a temporary directory");
         let mut servers = Self { dir, smtp, submission, imap, imaps, lmtp, postfix: None, dovecot: None };
@@ -105,7 +114,7 @@ impl MailServers {
     fn spawn(&self, program: &str, options: &str, configuration: &str, port: u16) -> Option<Child> {
         let mut command = Command::new(program);
         command.arg(options).arg(self.path(configuration)).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let child = command.spawn().unwrap_or_else(|error| panic!("{program}: {error}; run ./verify tools"));
+        let child = command.spawn().unwrap_or_else(|error| panic!("{program}: {error}"));
         eventually(program, || TcpStream::connect(("127.0.0.1", port)).ok());
         Some(child)
     }

@@ -1,9 +1,10 @@
-//! A real nginx on loopback, with TLS, run from the example that we ship. `./verify tools` installs it.
+//! A real nginx on loopback, with TLS, run from the example that we ship.
 
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command};
 use std::time::Duration;
+use tidegate_harness::{lease_address, require};
 
 pub const EXAMPLE: &str = include_str!("../../packaging/nginx/tidegate.conf");
 
@@ -14,13 +15,13 @@ pub struct Nginx {
     /// The node's public URL.
     pub base: String,
     sub_path: &'static str,
-    /// Keeps the port until nginx starts.
-    reserved: Option<TcpListener>,
+    address: String,
     child: Option<Child>,
 }
 
 /// Writes a new self-signed `certificate.pem` for 127.0.0.1, and its `key.pem`.
 pub fn certify(dir: &Path) {
+    require(&["openssl", "curl"]);
     let request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=tidegate -keyout key.pem -out certificate.pem \
                    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE";
     std::fs::create_dir_all(dir).expect("a directory");
@@ -31,10 +32,11 @@ pub fn certify(dir: &Path) {
 impl Nginx {
     /// Chooses the address, which the node's configuration needs first.
     pub fn under(sub_path: &'static str) -> Self {
-        let (dir, port) = (tempfile::tempdir().expect("a directory"), TcpListener::bind("127.0.0.1:0").expect("a free port"));
+        require(&["/usr/sbin/nginx"]);
+        let (dir, address) = (tempfile::tempdir().expect("a directory"), lease_address());
         certify(dir.path());
-        let base = format!("https://{}{sub_path}", port.local_addr().expect("an address"));
-        Self { dir, base, sub_path, reserved: Some(port), child: None }
+        let base = format!("https://{address}{sub_path}");
+        Self { dir, base, sub_path, address, child: None }
     }
 
     /// The node's `[http]` section.
@@ -44,7 +46,7 @@ impl Nginx {
 
     /// Runs [`EXAMPLE`] or a variant of it in front of `node`, and returns once it listens.
     pub fn start(&mut self, site: &str, node: &str) {
-        let address = self.reserved.take().expect("one start").local_addr().expect("an address");
+        let address = &self.address;
         let dir = self.dir.path().to_str().expect("UTF-8");
         let changes = [
             ("127.0.0.1:8080", node),
@@ -61,7 +63,7 @@ impl Nginx {
         let main = format!("daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}\n{site} }}");
         std::fs::write(self.dir.path().join("nginx.conf"), main).expect("written");
         let child = Command::new("/usr/sbin/nginx").args(["-p", dir, "-c", "nginx.conf"]).spawn();
-        let child = self.child.insert(child.expect("nginx runs; ./verify tools installs it"));
+        let child = self.child.insert(child.expect("nginx runs"));
         while TcpStream::connect(address).is_err() {
             assert_eq!(child.try_wait().expect("a status"), None, "nginx has ended");
             // Paces the attempts.

@@ -1,9 +1,8 @@
-//! A real PostgreSQL server of a test's own, on loopback. `./verify tools` installs it.
+//! A real PostgreSQL server of a test's own, on loopback.
 
-use std::net::TcpListener;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use tidegate_harness::{is_root, lease_ports, skip};
 
 /// Stopped when dropped.
 pub struct Postgres {
@@ -17,16 +16,17 @@ fn run(command: &mut Command) -> String {
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
-fn is_root() -> bool {
-    Path::new("/proc/self").metadata().expect("this process").uid() == 0
+/// A program of the newest PostgreSQL that has a server.
+fn installed(name: &str) -> PathBuf {
+    let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    let newest = versions.map(|version| version.path().join("bin")).filter(|bin| bin.join("initdb").exists()).max();
+    newest.unwrap_or_else(|| skip("PostgreSQL is not installed")).join(name)
 }
 
 impl Postgres {
     pub fn new() -> Self {
-        // Below the ports that the system hands out by itself: one of those may be taken while the server is down.
-        let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
-        let port = (15_000 + (std::process::id() % 400) as u16 * 10..20_000).find(is_free).expect("a free port");
-        let server = Self { dir: tempfile::tempdir().expect("a temporary directory"), port };
+        installed("initdb");
+        let server = Self { dir: tempfile::tempdir().expect("a temporary directory"), port: lease_ports(1) };
         if is_root() {
             run(Command::new("chown").arg("postgres").arg(server.dir.path()));
         }
@@ -47,9 +47,7 @@ impl Postgres {
 
     /// One of the server's programs, in its directory. The server refuses to run as root.
     pub fn program(&self, name: &str) -> Command {
-        let versions = std::fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed; run ./verify tools");
-        let own = versions.flatten().map(|version| version.path().join("bin").join(name)).filter(|path| path.exists()).max();
-        let program = own.unwrap_or_else(|| name.into());
+        let program = installed(name);
         let mut command = Command::new(if is_root() { Path::new("setpriv") } else { &program });
         if is_root() {
             command.args(["--reuid=postgres", "--regid=postgres", "--init-groups"]).arg(program);

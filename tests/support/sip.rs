@@ -3,11 +3,12 @@
 //! Nothing here uses the node's own SIP or audio code.
 
 use std::fs;
-use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::net::{SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use tidegate_harness::{lease_ports, require};
 
 /// Tones above everything in the music on hold.
 pub const CALLER: f32 = 1_700.0;
@@ -177,14 +178,6 @@ impl Listener for Audio {
     }
 }
 
-/// The first of ten ports for a program that cannot choose its own: below those that the system hands out, and those for audio.
-pub fn free_ports() -> u16 {
-    static TAKEN: std::sync::atomic::AtomicU16 = std::sync::atomic::AtomicU16::new(0);
-    let is_free = |port: u16| UdpSocket::bind(("127.0.0.1", port)).is_ok() && TcpListener::bind(("127.0.0.1", port)).is_ok();
-    let next = || 3_000 + (std::process::id() % 100) as u16 * 60 + TAKEN.fetch_add(10, std::sync::atomic::Ordering::Relaxed);
-    std::iter::repeat_with(next).take(50).find(|first| (*first..first + 10).all(is_free)).expect("free ports")
-}
-
 /// A program with a directory of its own. It is killed when dropped.
 pub struct Program {
     pub child: Child,
@@ -194,10 +187,11 @@ pub struct Program {
 impl Program {
     /// `DIR` in an argument is the directory.
     pub fn start(dir: tempfile::TempDir, name: &str, arguments: &str) -> Self {
+        require(&[name]);
         let (log, mut command) = (fs::File::create(dir.path().join("output")).expect("a file"), Command::new(name));
         command.args(arguments.split(' ').map(|argument| argument.replace("DIR", &dir.path().to_string_lossy())));
         command.current_dir(dir.path()).stdin(Stdio::null()).stdout(log.try_clone().expect("a handle")).stderr(log);
-        Self { child: command.spawn().unwrap_or_else(|error| panic!("{name}: {error}; run ./verify tools")), dir }
+        Self { child: command.spawn().unwrap_or_else(|error| panic!("{name}: {error}")), dir }
     }
 
     pub fn read(&self, name: &str) -> String {
@@ -241,7 +235,7 @@ pub fn sipp_offer(port: &str) -> String {
 }
 
 pub fn sipp(scenario: &str, arguments: &str) -> Program {
-    let (dir, port) = (tempfile::tempdir().expect("a directory"), free_ports());
+    let (dir, port) = (tempfile::tempdir().expect("a directory"), lease_ports(10));
     fs::write(dir.path().join("calls.xml"), format!("<?xml version=\"1.0\"?>\n<scenario>\n{scenario}</scenario>\n"))
         .expect("written");
     let own = format!("-i 127.0.0.1 -p {port} -mp {} -cp {} -ci 127.0.0.1", port + 2, port + 8);
@@ -288,7 +282,7 @@ pub struct Baresip {
 
 impl Baresip {
     pub fn start(hertz: f32) -> Self {
-        let (dir, port) = (tempfile::tempdir().expect("a directory"), free_ports());
+        let (dir, port) = (tempfile::tempdir().expect("a directory"), lease_ports(10));
         write_wav(&dir.path().join("tone.wav"), &tone(hertz, 0..8_000).repeat(200));
         let (path, modules) = (
             dir.path().display(),
@@ -296,8 +290,12 @@ impl Baresip {
         );
         let config =
             format!("sip_listen 127.0.0.1:{port}\nnet_interface 127.0.0.1\naudio_source aufile,{path}/tone.wav\nsnd_path {path}\n");
-        fs::write(dir.path().join("config"), format!("{config}module_path /usr/lib/baresip/modules\n{modules}\n"))
-            .expect("written");
+        // Its default range for audio includes the leased ports.
+        fs::write(
+            dir.path().join("config"),
+            format!("{config}rtp_ports 61000-65000\nmodule_path /usr/lib/baresip/modules\n{modules}\n"),
+        )
+        .expect("written");
         fs::write(dir.path().join("accounts"), "<sip:agent@127.0.0.1>;regint=0;answermode=auto\n").expect("written");
         let program = Program::start(dir, "baresip", "-f DIR");
         until("baresip's listener", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());

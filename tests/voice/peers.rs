@@ -2,9 +2,10 @@
 
 use super::{Centre, LOOPBACK, metric, phones, site};
 use crate::support::sip::{
-    AGENT, Baresip, CALLER, COLLEAGUE, Listener, Program, SippCaller, free_ports, sipp, sipp_offer, sipp_request, until,
+    AGENT, Baresip, CALLER, COLLEAGUE, Listener, Program, SippCaller, sipp, sipp_offer, sipp_request, until,
 };
 use serde_json::json;
+use tidegate_harness::lease_ports;
 
 const MENU: &str = "[tenant.voice.menu.main]\nprompt = 'menu.wav'\ntimeout_s = 60\nkeys.2.queue = 'billing'\n";
 const PASSWORD: &str = "a-password-of-some-length";
@@ -71,7 +72,7 @@ fn sipp_presses_a_key_and_talks_to_baresip_before_and_after_hold_and_transfer() 
 
 #[test]
 fn the_same_works_through_kamailio_at_which_the_line_registers() {
-    let (agents, port) = ([AGENT, COLLEAGUE].map(Baresip::start), free_ports());
+    let (agents, port) = ([AGENT, COLLEAGUE].map(Baresip::start), lease_ports(10));
     let trunk = format!("[[tenant.voice.trunk]]\nserver = 'sip:127.0.0.1:{port}'\nregister = true\n{LOGIN}");
     let (site, _proxy) = (site("", &format!("{trunk}{MENU}{}", phones(&["201".into(), "202".into()]))), kamailio(port, &agents));
     std::fs::write(site.path("trunk.password"), "wrong").expect("written");
@@ -112,7 +113,7 @@ fn a_trunk_without_an_address_proves_its_login() {
 /// Callers and agents lose 5 % of their packets. A fifth of the callers cancel, and the others hang up at a random time.
 fn lossy_calls(count: u64) {
     const AGENTS: u64 = 40;
-    let (dir, port) = (tempfile::tempdir().expect("a directory"), free_ports());
+    let (dir, port) = (tempfile::tempdir().expect("a directory"), lease_ports(10));
     let _phones = Program::start(
         dir,
         "sipp",

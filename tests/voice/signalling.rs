@@ -4,12 +4,13 @@ use super::phone::Phone;
 use super::{Centre, append, dial, line, phones, site};
 use crate::support::node::Serve;
 use crate::support::run::tidegate;
-use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, free_ports, until};
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, until};
 use serde_json::json;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
+use tidegate_harness::lease_ports;
 
 /// What RFC 4475 asks of a user agent that is no registrar; 0 for no response. It leaves RFC 2543 to choice, and we refuse it.
 const TORTURE: &str = "badaspec 400 badbranch 400 baddn 400 badinv01 400 bcast 0 bext01 420 clerr 400 cparam01 405 dblreq 405 esc01 200 \
@@ -134,7 +135,8 @@ fn tcp_takes_messages_in_pieces_and_refuses_one_that_is_too_long() {
 /// One line of the node is the carrier of the other.
 #[test]
 fn an_agent_dials_over_tls_with_a_login_and_only_allowed_numbers() {
-    let (mut agent, mut colleague, port) = (Phone::new(AGENT), Phone::new(COLLEAGUE), free_ports());
+    tidegate_harness::require(&["openssl"]);
+    let (mut agent, mut colleague, port) = (Phone::new(AGENT), Phone::new(COLLEAGUE), lease_ports(10));
     let login = "username = 'shop'\npassword_file = 'trunk.password'\n";
     let trunk = format!("[[tenant.voice.trunk]]\nserver = 'sips:localhost:{port}'\nca_file = 'certificate.pem'\n{login}");
     let site = site("dial = ['+1555*']", &(trunk + &phones(&[agent.uri()])));

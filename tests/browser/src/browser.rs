@@ -8,10 +8,9 @@ use fantoccini::wd::{Capabilities, WindowHandle};
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
-use std::os::unix::fs::MetadataExt;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
-use tokio::net::TcpListener;
+use tidegate_harness::{is_root, lease_ports, require, skip};
 use tokio::process::{Child, Command};
 
 /// Longest time that anything may take before a test gives up: a guard against hanging, never a measure.
@@ -20,6 +19,8 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 /// A browser with at least one window.
 pub struct Browser {
     _driver: Driver,
+    /// Takes all that the browser writes.
+    _home: tempfile::TempDir,
     client: Client,
 }
 
@@ -35,23 +36,20 @@ impl Drop for Driver {
     }
 }
 
-async fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    listener.local_addr().expect("an address").port()
-}
-
 impl Browser {
     /// Starts one, with a window of this size and the browser's further arguments.
     pub async fn start(width: u32, height: u32, further: &[&str]) -> Self {
-        let port = free_port().await;
+        require(&["chromedriver"]);
+        let (port, home) = (lease_ports(1), tempfile::tempdir().expect("a directory"));
         let mut command = Command::new("chromedriver");
         command.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        command.envs(["HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.path())));
         let driver = Driver(command.spawn().expect("chromedriver runs: install chromium and chromium-driver"));
         let mut arguments = vec!["--headless=new".into(), "--disable-dev-shm-usage".into(), "--disable-gpu".into()];
         arguments.extend([format!("--window-size={width},{height}"), "--lang=en".into()]);
         arguments.extend(further.iter().map(|one| (*one).to_owned()));
         // Its sandbox does not start for the superuser; anybody else keeps it.
-        if std::fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0) {
+        if is_root() {
             arguments.push("--no-sandbox".into());
         }
         let mut wanted = Capabilities::new();
@@ -72,7 +70,7 @@ impl Browser {
                 Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
             }
         };
-        Self { _driver: driver, client }
+        Self { _driver: driver, _home: home, client }
     }
 
     /// Opens an address in the current window.
@@ -157,7 +155,7 @@ impl Browser {
 
     /// Fails if axe-core finds anything serious or critical in the current page or frame.
     pub async fn assert_accessible(&self) {
-        let modules = std::env::var("TIDEGATE_AXE").expect("TIDEGATE_AXE names a node_modules with axe-core; run ./verify browser");
+        let modules = std::env::var("TIDEGATE_AXE").unwrap_or_else(|_| skip("TIDEGATE_AXE names no node_modules with axe-core"));
         if self.ask("typeof axe").await == "undefined" {
             self.run(&std::fs::read_to_string(format!("{modules}/axe-core/axe.min.js")).expect("axe-core"), Vec::new()).await;
         }

@@ -438,8 +438,7 @@ async fn an_agent_signs_in_at_a_real_provider() {
     let Ok(program) = std::env::var("TIDEGATE_OIDC_PROVIDER") else {
         return println!("SKIPPED: TIDEGATE_OIDC_PROVIDER names no provider (./verify installs oidc-provider-mock)");
     };
-    let free = || std::net::TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr()).expect("a free port").port();
-    let (provider_port, port) = (free(), free());
+    let (provider_port, port) = (tidegate_harness::lease_ports(1), tidegate_harness::lease_ports(1));
     let lin = r#"{"sub":"u-lin","email":"lin@shop.example","email_verified":true,"roles":["agents"]}"#;
     let mut command = tokio::process::Command::new(program);
     command.args(["--port", &provider_port.to_string(), "--require-nonce", "true", "--user-claims", lin]);

@@ -8,12 +8,12 @@ use crate::support::node::{Answer, Node, PATIENCE, Serve, signal};
 use crate::support::run::{Ran, tidegate};
 use serde_json::Value;
 use std::ffi::OsString;
-use std::net::{Ipv4Addr, TcpListener, UdpSocket};
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 use tidegate_channels::client::{ClaimSeen, DeskClient, WebClient};
+use tidegate_harness::lease_ports;
 
 /// A library of this name beside the configurations is loaded into every node.
 pub const PRELOADED: &str = "slow-disk.so";
@@ -29,16 +29,6 @@ pub struct Stand {
     /// The network namespace and the address of each node, when they do not share the test's.
     hosts: Vec<(String, Ipv4Addr)>,
     _dir: tempfile::TempDir,
-}
-
-/// The first of so many ports in a row that are free for TCP and UDP. No two calls look at the same ones.
-pub fn free_ports(count: u16) -> u16 {
-    static CALLS: AtomicU16 = AtomicU16::new(0);
-    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok();
-    // Below the ports that the system hands out by itself: one of those may be taken while its node is down.
-    let own = u16::try_from(std::process::id() % 40).expect("below 40") * 300;
-    let begin = 20_000 + own + CALLS.fetch_add(1, Ordering::Relaxed) % 60 * 5;
-    (begin..60_000).step_by(usize::from(count)).find(|first| (*first..first + count).all(is_free)).expect("free ports")
 }
 
 impl Stand {
@@ -101,7 +91,7 @@ impl Stand {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let path = dir.path().join("cluster");
         // One more, for whoever joins later.
-        let (shown, port) = (path.to_str().expect("UTF-8"), free_ports(4));
+        let (shown, port) = (path.to_str().expect("UTF-8"), lease_ports(4));
         let made =
             tidegate(["cluster", "init", shown, "--port", &port.to_string(), "--cells", &cells.to_string(), "--json"]).ends(0, &[]);
         let made: Value = serde_json::from_str(&made.out).expect("JSON");

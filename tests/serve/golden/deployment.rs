@@ -2,7 +2,6 @@
 //!
 //! Addresses in the configuration are rewritten before every start, so a node only ever contacts ports that the test holds.
 
-use crate::serve::cluster::stand::free_ports;
 use crate::serve::talk::soon;
 use crate::support::node::{Node, PATIENCE, Serve};
 use axum::http::{HeaderMap, StatusCode};
@@ -19,6 +18,7 @@ use tidegate_channels::client::http::exchange;
 use tidegate_channels::client::{NewVisitor, WebClient, open_session};
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin};
+use tidegate_harness::lease_ports;
 use tokio::time::sleep;
 
 pub const ADMIN_TOKEN: &str = "golden-data-admin-token-for-tests-only";
@@ -155,7 +155,7 @@ impl Deployment {
 
     /// Starts all nodes on fresh ports and waits until each of them serves.
     pub async fn start(&mut self) {
-        let first_port = free_ports(3);
+        let first_port = lease_ports(3);
         let start = |name: &String| {
             let file = self.dir().join(format!("{name}.toml"));
             let mut ports = first_port..;

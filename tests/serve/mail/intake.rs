@@ -16,9 +16,10 @@ pub fn nested(depth: usize) -> String {
 
 /// Whether swaks succeeded, and the dialogue.
 fn swaks(server: &str, arguments: &[&str]) -> (bool, String) {
+    tidegate_harness::require(&["swaks"]);
     let mut command = Command::new("swaks");
     command.args(["--server", server, "--helo", "customer.example", "--from", WEI, "--to", SUPPORT]).args(arguments);
-    let ran = command.output().expect("swaks; run ./verify tools");
+    let ran = command.output().expect("swaks");
     (ran.status.success(), String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned())
 }
 
