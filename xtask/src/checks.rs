@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use crate::process::{Run, cargo, command, env_or, is_set, script, target};
-use crate::{suites, tools};
+use crate::{system, tools};
 
 /// Ends a part that cannot run here. The runner counts it, and decides whether that is allowed.
 pub fn skip(reason: &str) -> Result<()> {
@@ -16,7 +16,13 @@ pub fn skip(reason: &str) -> Result<()> {
     Ok(())
 }
 
+pub fn fmt() -> Result<()> {
+    system::require_component("fmt", "rustfmt")?;
+    cargo("fmt --all --check").run()
+}
+
 pub fn clippy() -> Result<()> {
+    system::require_component("clippy", "clippy")?;
     cargo("clippy --locked --workspace --all-targets --keep-going -- -D warnings").run()
 }
 
@@ -28,15 +34,19 @@ pub fn rustdoc() -> Result<()> {
     cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings").run()
 }
 
-pub fn minimum_rust(arguments: &str) -> Result<()> {
+/// Nothing runs what this builds, so it is not optimised.
+pub fn minimum_rust() -> Result<()> {
+    oldest_cargo("build --config profile.dev.opt-level=0")
+}
+
+pub fn oldest_cargo(arguments: &str) -> Result<()> {
     let packages = "--locked -p tidegate-model -p tidegate-matcher -p tidegate-core";
     script("oldest-cargo").args(arguments.split(' ')).args(packages.split(' ')).run()
 }
 
 pub fn package() -> Result<()> {
     tools::cargo_tool("cargo-deb", "3.8.0")?;
-    tools::apt("lintian", "lintian")?;
-    tools::apt("python3", "python3")?;
+    system::require("lintian python3")?;
     script("package").run()
 }
 
@@ -44,12 +54,13 @@ pub fn benches() -> Result<()> {
     cargo("bench --locked -p tidegate-benches --features peers --no-fail-fast").env("TIDEGATE_BENCH_DAY", "1").run()
 }
 
-fn test_binary() -> Result<PathBuf> {
-    suites::build_binary().map(|()| target("debug/tidegate"))
+/// The binary as the part `build` made it.
+pub fn test_binary() -> PathBuf {
+    target("debug/tidegate")
 }
 
 pub fn demo() -> Result<()> {
-    play(&test_binary()?, &["--speed", &env_or("TIDEGATE_DEMO_SPEED", "1440")])
+    play(&test_binary(), &["--speed", &env_or("TIDEGATE_DEMO_SPEED", "1440")])
 }
 
 pub fn demo_trace() -> Result<()> {
@@ -58,7 +69,7 @@ pub fn demo_trace() -> Result<()> {
     }
     let may = std::path::absolute(env_or("TIDEGATE_DATA", ""))?.join("anonymous-bank/may.txt.gz");
     let speed = env_or("TIDEGATE_DEMO_SPEED", "1440");
-    play(&test_binary()?, &["--speed", &speed, "--trace", &may.to_string_lossy(), "--day", "1999-05-23"])
+    play(&test_binary(), &["--speed", &speed, "--trace", &may.to_string_lossy(), "--day", "1999-05-23"])
 }
 
 pub fn release() -> Result<()> {
@@ -101,7 +112,7 @@ pub fn contract(examples: u32) -> Result<()> {
     let programs = tools::venv("schemathesis", "schemathesis==4.32.5")?;
     let directory = tempfile::tempdir()?;
     // Hundreds of failed authentications are part of the check.
-    let mut serve = command(test_binary()?, "serve --json --auth-failures 100000 --listen 127.0.0.1:0 --dir");
+    let mut serve = command(test_binary(), "serve --json --auth-failures 100000 --listen 127.0.0.1:0 --dir");
     let mut node = Node(serve.arg(directory.path()).stdout(Stdio::piped()).spawn()?);
     let mut line = String::new();
     BufReader::new(node.0.stdout.as_mut().context("the node's output")?).read_line(&mut line)?;

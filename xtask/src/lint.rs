@@ -10,7 +10,7 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 
 use crate::process::{Run, command, root, target};
-use crate::tools;
+use crate::{system, tools};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Language {
@@ -98,7 +98,7 @@ fn language(path: &str, text: &str) -> Option<Language> {
 }
 
 fn linters() -> Result<[Linter; 5]> {
-    tools::apt("shellcheck", "shellcheck")?;
+    system::require("shellcheck")?;
     let python = tools::venv("python-linters", "ruff==0.17.8 mypy==2.5.0")?;
     let modules =
         tools::npm("js-linters", "eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1 typescript@5.9.3 @types/node@20.19.43")?;

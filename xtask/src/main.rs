@@ -4,15 +4,20 @@
 #![forbid(unsafe_code)]
 
 mod checks;
+mod filters;
 mod lint;
 mod options;
 mod outcome;
 mod packages;
 mod parts;
+mod peers;
 mod process;
 mod python;
+mod releases;
 mod runner;
 mod suites;
+mod system;
+mod timing;
 mod tools;
 
 use std::process::ExitCode;
@@ -22,18 +27,20 @@ use anyhow::{Context, Result};
 use options::Options;
 
 const USAGE: &str = "\
-usage: ./verify [--quick | --nightly [--again] | --list | --help] [--within MINUTES] [PART...]
+usage: ./verify [--install] [--quick | --nightly [--again] [--crate CRATE]...] [--within MINUTES] [--list] [PART...]
        cargo xtask test CRATE [NEXTEST ARGUMENT...]
 
   (no option)        everything that must hold for every commit
+  --install          first install the missing Debian packages, as root or with sudo; without it, their tests are skipped
   --quick            formatting, lints, licences, and the tests that start no nodes and run no long simulations
   --nightly          the long tier; a part that passed on this tree is not repeated, unless --again is given
+  --crate CRATE      only the parts of the long tier that cover this crate; may be repeated
   --within MINUTES   skip the parts that do not fit; they are counted, and fail the run when CI is set
-  --list             list the parts and what each checks
+  --list             list the parts instead of running them, with their usual durations
   PART...            run only these parts
 
 environment: TIDEGATE_DATA (outside data sets), TIDEGATE_SEED (replay a seed),
-             TIDEGATE_FUZZ_SECONDS (time per fuzz target), CARGO_TARGET_DIR, CI";
+             TIDEGATE_FUZZ_SECONDS (time per fuzz target), CARGO_TARGET_DIR, CI (implies --install)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -52,9 +59,11 @@ fn dispatch(arguments: &[&str]) -> Result<ExitCode> {
     match arguments {
         _ if arguments.iter().take(2).any(|argument| ["--help", "-h"].contains(argument)) => println!("{USAGE}"),
         ["test", package, rest @ ..] => suites::one_crate(package, rest)?,
-        ["run-part", name] => (parts::find(name).context("no such part")?.run)()?,
-        ["verify", rest @ ..] if rest.contains(&"--list") => runner::list(),
+        ["provide", variables @ ..] => peers::provide(variables)?,
+        ["measure-part", name] => return timing::measure(process::command(process::own_program(), "run-part").arg(name)),
+        ["run-part", name] => system::skip_if_missing(parts::find(name).context("no such part")?.run())?,
         ["verify", rest @ ..] => match Options::parse(rest) {
+            Ok(options) if options.list => runner::list(&options),
             Ok(options) => return runner::run(&options),
             Err(error) => return usage_error(&error.to_string()),
         },

@@ -106,7 +106,7 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
                 Some(skip) => skip.reasons.push(reason.to_owned()),
                 None => skips.push(Skip { test: test.clone(), reasons: vec![reason.to_owned()], counted_as_passed: true }),
             }
-        } else if trimmed.starts_with("PASS [") || trimmed.starts_with("FAIL [") {
+        } else if ["PASS [", "LEAK [", "FAIL ["].iter().any(|status| trimmed.starts_with(status)) {
             test = format!("{}: ", trimmed.rsplit(' ').next().unwrap_or_default());
         } else if trimmed.starts_with("Summary [")
             || line.starts_with("test result: ")

@@ -1,11 +1,13 @@
-//! The table of the gate's parts, in the order in which they run.
+//! The table of the gate's parts: when each runs, what it checks and how long it usually takes.
 
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Result;
 
+use crate::filters::{self, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::{Run, cargo};
-use crate::{checks, lint, packages, python, suites, tools};
+use crate::{checks, lint, packages, peers, python, releases, suites};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,19 +23,79 @@ impl Tier {
     }
 }
 
+/// The parts of a lane run one after another, in the table's order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lane {
+    /// Downloads and linters.
+    Setup,
+    Build,
+    Tests,
+    /// Paced runs of the binary, which mostly wait.
+    Waiting,
+    /// Compiler runs that share the build's target directory, and so its lock.
+    Compiler,
+    /// Compiler runs in target directories of their own.
+    Models,
+    /// The long tier.
+    Alone,
+}
+
+/// The lanes of a stage run side by side.
+pub const STAGES: [&[Lane]; 3] = [&[Setup, Build], &[Tests, Waiting, Compiler, Models], &[Alone]];
+
+pub enum Work {
+    /// Counts as one check.
+    Check(fn() -> Result<()>),
+    /// Its log holds a test runner's counts.
+    Tests(fn() -> Result<()>),
+    /// A filter that selects tests of the workspace build, and a function that completes and runs their nextest command.
+    Nextest(fn() -> String, fn(Command) -> Result<()>),
+}
+
 pub struct Part {
     pub name: &'static str,
     pub tier: Tier,
+    pub lane: Lane,
     pub about: &'static str,
-    /// Whether its log holds a test runner's counts.
-    pub runs_tests: bool,
-    pub run: fn() -> Result<()>,
+    /// An estimate for two cores and a built tree.
+    pub minutes: u64,
+    /// In the long tier, the crates whose behaviour it checks: their names without `tidegate-`, separated by spaces.
+    pub crates: &'static str,
+    pub work: Work,
 }
 
 impl Part {
     /// A guard against hangs, far above what a slow machine needs.
     pub fn limit(&self) -> Duration {
-        Duration::from_mins(if self.tier == Nightly { 60 } else { 40 })
+        Duration::from_mins(if self.lane == Alone { 60.max(self.minutes * 2) } else { 60 })
+    }
+
+    /// Whether it reads no clock, and so can make do with the processor time that tests leave.
+    pub fn yields(&self) -> bool {
+        matches!(self.lane, Compiler | Models) && self.name != "doctests"
+    }
+
+    /// Whether it uses what the part `build` made.
+    pub fn needs_build(&self) -> bool {
+        matches!(self.lane, Tests | Waiting)
+            || matches!(self.work, Work::Nextest(..))
+            || ["repeat", "contract-deep", "wheel"].contains(&self.name)
+    }
+
+    /// Whether it starts many nodes at once, whose syncs would wait for each other on a disk.
+    pub fn wants_memory_files(&self) -> bool {
+        matches!(self.lane, Tests | Waiting) || self.name == "repeat"
+    }
+
+    pub fn covers(&self, package: &str) -> bool {
+        self.crates.split_whitespace().any(|name| name == package.trim_start_matches("tidegate-"))
+    }
+
+    pub fn run(&self) -> Result<()> {
+        match self.work {
+            Work::Check(run) | Work::Tests(run) => run(),
+            Work::Nextest(filter, run) => run(suites::nextest(&filter(), self.tier == Nightly)),
+        }
     }
 }
 
@@ -41,65 +103,79 @@ pub fn find(name: &str) -> Option<&'static Part> {
     PARTS.iter().find(|part| part.name == name)
 }
 
-const fn check(name: &'static str, tier: Tier, about: &'static str, run: fn() -> Result<()>) -> Part {
-    Part { name, tier, about, runs_tests: false, run }
+const fn part(name: &'static str, tier: Tier, lane: Lane, minutes: u64, about: &'static str, work: Work) -> Part {
+    Part { name, tier, lane, about, minutes, crates: "", work }
 }
 
-const fn tests(name: &'static str, tier: Tier, about: &'static str, run: fn() -> Result<()>) -> Part {
-    Part { name, tier, about, runs_tests: true, run }
+const fn long(name: &'static str, minutes: u64, crates: &'static str, about: &'static str, work: Work) -> Part {
+    Part { name, tier: Nightly, lane: Alone, about, minutes, crates, work }
 }
 
+/// Every test of some crates, at full count.
+macro_rules! seeds {
+    ($name:literal, $minutes:literal, $crates:literal, $about:literal) => {
+        long($name, $minutes, $crates, $about, Nextest(|| filters::of_crates($crates), |mut nextest| nextest.run()))
+    };
+}
+
+use Lane::{Alone, Build, Compiler, Models, Setup, Tests, Waiting};
 use Tier::{Commit, Nightly, Quick};
+use Work::{Check, Nextest};
 
 #[rustfmt::skip]
 pub const PARTS: &[Part] = &[
-    check("tools", Quick, "installs missing tools and test peers", tools::install),
-    check("fmt", Quick, "Rust formatting", || cargo("fmt --all --check").run()),
-    check("lint", Quick, "linters and type checkers for JavaScript, Python and shell", lint::run),
-    check("deny", Quick, "bans, licences and sources of dependencies", checks::deny),
-    check("clippy", Quick, "Rust lints; the released Rust API still compiles", checks::clippy),
-    check("build", Quick, "builds every test binary", suites::build),
-    tests("tests", Quick, "unit, property and integration tests, house rules, links, compatibility", suites::workspace),
-    tests("doctests", Quick, "examples in the API documentation", || cargo("test --locked --workspace --doc --no-fail-fast").run()),
-    tests("cluster", Commit, "clusters of real processes under faults", suites::cluster),
-    tests("browser", Commit, "the pages in Chromium against a real node", || suites::browser(false)),
-    tests("fuzz", Commit, "each fuzz target on its corpus and 500 mutations", suites::fuzz),
-    tests("python", Commit, "the Python package: frames, Ctrl-C, a local Dask cluster", python::in_place),
-    check("demo", Commit, "the built-in day through the binary: ledger and parity", checks::demo),
-    check("demo-trace", Commit, "the bank's real 23 May 1999 through the binary", checks::demo_trace),
-    check("contract", Commit, "Schemathesis: a real node answers as openapi.json declares", || checks::contract(15)),
-    check("helm", Commit, "the Helm chart is valid, and what it renders runs three nodes on loopback", packages::helm),
-    tests("loom", Commit, "the lock-free code under every schedule of a small model", || suites::loom(false)),
-    tests("shuttle", Commit, "the lock-free code and a whole cell under random schedules", || suites::shuttle(false)),
-    check("rustdoc", Commit, "the API documentation builds without warnings", checks::rustdoc),
-    check("minimum-rust", Commit, "the embeddable crates build with their oldest supported Rust", || checks::minimum_rust("build")),
+    part("tools", Quick, Setup, 1, "installs tools and test peers; system packages only with --install", Check(peers::install_all)),
+    part("fmt", Quick, Setup, 1, "Rust formatting", Check(checks::fmt)),
+    part("lint", Quick, Setup, 1, "linters and type checkers for JavaScript, Python and shell", Check(lint::run)),
+    part("deny", Quick, Setup, 1, "bans, licences and sources of dependencies", Check(checks::deny)),
+    part("build", Quick, Build, 8, "builds every test binary", Check(suites::build)),
+    part("tiers", Quick, Tests, 1, "every test belongs to some part", Check(filters::check_tiers)),
+    part("tests", Quick, Tests, 8, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, |mut nextest| nextest.run())),
+    part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
+    part("nodes", Commit, Tests, 5, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
+    part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
+    part("browser", Commit, Tests, 4, "the pages in Chromium against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
+    part("demo", Commit, Waiting, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
+    part("demo-trace", Commit, Waiting, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
+    part("contract", Commit, Waiting, 2, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(15))),
+    part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
+    part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
+    part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),
+    part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
+    part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings", Check(checks::rustdoc)),
+    part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
+    part("shuttle", Commit, Models, 2, "the lock-free code and a whole cell under random schedules", Work::Tests(|| suites::shuttle(false))),
+    part("minimum-rust", Commit, Models, 1, "the embeddable crates build with their oldest supported Rust", Check(checks::minimum_rust)),
 
-    check("release", Nightly, "the release binary plays the day and the week", checks::release),
-    tests("upgrade", Nightly, "a rolling upgrade from the released commit under load", suites::upgrade),
-    tests("speech", Nightly, "a spoken call with piper and whisper-tiny", suites::speech),
-    tests("repeat", Nightly, "the cluster and browser tests five times in a row", suites::repeat),
-    tests("fuzz-timed", Nightly, "each fuzz target for 30 s with a fresh seed; ten million audited inputs", suites::fuzz_timed),
-    tests("fuzz-asan", Nightly, "coverage-guided fuzzing under AddressSanitizer", suites::fuzz_asan),
-    tests("asan", Nightly, "the matcher's tests under AddressSanitizer", suites::asan),
-    tests("valgrind", Nightly, "the matcher's unit tests under Valgrind", suites::valgrind),
-    tests("miri", Nightly, "the matcher's unit tests under Miri", suites::miri),
-    tests("loom-deep", Nightly, "the loom models with more preemptions", || suites::loom(true)),
-    tests("shuttle-deep", Nightly, "the shuttle models at full count", || suites::shuttle(true)),
-    tests("seeds-model", Nightly, "model and matcher at full count", || suites::seeds("tidegate-{model,matcher}")),
-    tests("seeds-core", Nightly, "core and outcomes at full count", || suites::seeds("tidegate-{core,outcomes}")),
-    tests("seeds-journal", Nightly, "the journal at full count", || suites::seeds("tidegate-journal")),
-    tests("seeds-sim", Nightly, "simulator, planner and file readers at full count", || suites::seeds("tidegate-{sim,plan,exchange}")),
-    tests("seeds-channels", Nightly, "channels and AI agents at full count", suites::seeds_channels),
-    tests("seeds-replica", Nightly, "replication and transport at full count", || suites::seeds("tidegate-{replica,rig,wire}")),
-    tests("seeds-router", Nightly, "the router at full count", || suites::seeds("tidegate-router")),
-    tests("seeds-node", Nightly, "the end-to-end tests at full count", || suites::seeds("tidegate")),
-    tests("browser-deep", Nightly, "the pages through 200 dropped connections", || suites::browser(true)),
-    tests("stale-leader", Nightly, "200 leaders are paused for five seconds and resumed", suites::stale_leader),
-    tests("minimum-rust-tests", Nightly, "the embeddable crates' tests with their oldest supported Rust", suites::minimum_rust),
-    check("contract-deep", Nightly, "Schemathesis with 400 examples per operation", || checks::contract(400)),
-    tests("model-server", Nightly, "the language model client against a real llama.cpp", suites::model_server),
-    check("package", Nightly, "builds, lints, unpacks and starts the Debian package", checks::package),
-    check("install", Nightly, "the demo and the tutorials, installed from Git, the crates and the .deb", packages::install),
-    tests("wheel", Nightly, "pip installs the Python package in a clean environment, where its tests pass", python::wheel),
-    check("bench-figures", Nightly, "every benchmark beside its peers", checks::benches),
+    long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
+    long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
+    long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser five times in a row", Work::Tests(suites::repeat)),
+    long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for 30 s with a fresh seed; ten million audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)),
+    long("fuzz-asan", 50, "fuzz", "coverage-guided fuzzing under AddressSanitizer", Work::Tests(suites::fuzz_asan)),
+    long("asan", 5, "matcher", "the matcher's tests under AddressSanitizer", Work::Tests(suites::asan)),
+    long("valgrind", 5, "matcher", "the matcher's unit tests under Valgrind", Work::Tests(suites::valgrind)),
+    long("miri", 10, "matcher", "the matcher's unit tests under Miri", Work::Tests(suites::miri)),
+    long("loom-deep", 20, "matcher", "the loom models with more preemptions", Work::Tests(|| suites::loom(true))),
+    long("shuttle-deep", 20, "matcher cell", "the shuttle models at full count", Work::Tests(|| suites::shuttle(true))),
+    seeds!("seeds-model", 10, "model matcher", "model and matcher at full count"),
+    seeds!("seeds-core", 20, "core outcomes", "core and outcomes at full count"),
+    seeds!("seeds-journal", 10, "journal", "the journal at full count"),
+    seeds!("seeds-sim", 50, "sim", "the simulator at full count"),
+    seeds!("seeds-plan", 10, "plan exchange report", "the planner, its file readers and its reports at full count"),
+    seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents at full count"),
+    seeds!("seeds-replica", 30, "replica rig wire", "replication and transport at full count"),
+    seeds!("seeds-store", 15, "store cipher history", "the stores at full count, with five million keys"),
+    seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics api", "the router at full count"),
+    long("seeds-node", 120, "tidegate server node api history drill email voice", "the end-to-end tests at full count", Nextest(|| filters::of_crates("tidegate server drill"), |mut nextest| nextest.run())),
+    long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)),
+    long("browser-deep", 15, "browser console channels", "the pages through 200 dropped connections", Nextest(|| BROWSER.into(), |mut nextest| nextest.run())),
+    long("stale-leader", 25, "cluster replica", "200 leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),
+    long("minimum-rust-tests", 10, "model matcher core", "the embeddable crates' tests with their oldest supported Rust", Work::Tests(suites::minimum_rust)),
+    long("contract-deep", 20, "api channels http", "Schemathesis with 400 examples per operation", Check(|| checks::contract(400))),
+    long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)),
+    long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),
+    long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)),
+    long("wheel", 10, "python", "pip installs the Python package in a clean environment, where its tests pass", Work::Tests(python::wheel)),
+    long("bench-figures", 60, "benches", "every benchmark beside its peers", Check(checks::benches)),
 ];

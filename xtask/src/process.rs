@@ -1,10 +1,12 @@
 //! Paths of the repository, and helpers to run other programs.
 
 use std::ffi::OsStr;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use tempfile::TempDir;
 
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask lies in the repository")
@@ -51,6 +53,29 @@ pub fn script(name: &str) -> Command {
 
 pub fn on_path(program: &str) -> bool {
     std::env::split_paths(&env_or("PATH", "")).any(|directory| directory.join(program).is_file())
+}
+
+/// This program. The workspace build replaces its file, but not what this path leads to.
+pub fn own_program() -> PathBuf {
+    format!("/proc/{}/exe", std::process::id()).into()
+}
+
+/// Waits until no other process holds the lock of this name, and holds it until the file is dropped.
+pub fn lock(name: &str) -> Result<File> {
+    fs::create_dir_all(target("verify"))?;
+    let file = File::create(target(&format!("verify/{name}.lock")))?;
+    file.lock()?;
+    Ok(file)
+}
+
+/// A temporary directory in memory, unless the caller chose `TMPDIR` or there is too little room. Tests also load libraries from it,
+/// and start servers in it under other users.
+pub fn memory_directory() -> Option<TempDir> {
+    use std::os::unix::fs::PermissionsExt;
+    let room = rustix::fs::statvfs("/dev/shm").ok().filter(|_| !is_set("TMPDIR"))?;
+    let is_fit = room.f_bavail * room.f_frsize >= 6 << 30 && !room.f_flag.contains(rustix::fs::StatVfsMountFlags::NOEXEC);
+    let directory = is_fit.then(|| tempfile::tempdir_in("/dev/shm"))?.ok()?;
+    fs::set_permissions(directory.path(), fs::Permissions::from_mode(0o1777)).ok().map(|()| directory)
 }
 
 /// Ways to run a command to its end.

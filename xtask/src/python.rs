@@ -5,14 +5,13 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use crate::process::{Run, cargo, command, root, target};
-use crate::{suites, tools};
+use crate::process::{Run, command, root, target};
+use crate::{checks, tools};
 
 const PACKAGES: &str = "pytest==9.2.0 pandas==3.1.2 polars==2.2.0 dask[distributed]==2026.11.0";
 
 /// Uses the workspace's own build, which takes seconds where a wheel takes minutes.
 pub fn in_place() -> Result<()> {
-    cargo("build --locked --package tidegate-features --package tidegate-python --lib").run()?;
     let outside = tempfile::tempdir()?;
     command("cp", "-r").arg(root().join("sim/python/tidegate")).arg(outside.path()).run()?;
     fs::copy(target("debug/lib_native.so"), outside.path().join("tidegate/_native.abi3.so"))?;
@@ -24,13 +23,14 @@ pub fn wheel() -> Result<()> {
     let outside = tempfile::tempdir()?;
     let bin = outside.path().join("venv/bin");
     command(tools::venv("python", PACKAGES)?.join("python"), "-m venv").arg(outside.path().join("venv")).run()?;
-    command(bin.join("pip"), &format!("install --quiet {PACKAGES} .")).current_dir(root().join("sim/python")).run()?;
+    command(bin.join("pip"), &format!("install --quiet --no-cache-dir {PACKAGES} ."))
+        .current_dir(root().join("sim/python"))
+        .run()?;
     test(&bin, outside.path())
 }
 
 fn test(bin: &Path, outside: &Path) -> Result<()> {
-    suites::build_binary()?;
     command("cp", "-r").arg(root().join("sim/python/tests")).arg(outside).run()?;
     let mut pytest = command(bin.join("python"), "-m pytest -p no:cacheprovider tests");
-    pytest.env("TIDEGATE_BINARY", target("debug/tidegate")).env("TIDEGATE_ROOT", root()).current_dir(outside).run()
+    pytest.env("TIDEGATE_BINARY", checks::test_binary()).env("TIDEGATE_ROOT", root()).current_dir(outside).run()
 }

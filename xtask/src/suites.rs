@@ -1,128 +1,111 @@
 //! The parts that run tests. All but the models and sanitizers share one build of the workspace.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
-use crate::process::{Run, cargo, command, env_or, is_set, on_path, root, script, target};
-use crate::{checks, tools};
+use crate::process::{Run, cargo, env_or, memory_directory, on_path, own_program, root, script, target};
+use crate::{checks, parts, system, tools};
 
-/// The released commit that the upgrade test starts from. Clones carry no tags.
-const RELEASE: &str = "bff9ba36";
-
-// Filters of nextest. `.config/nextest.toml` leaves the long tier out of each.
-const CLUSTER: &str = "(package(tidegate) & test(/^serve::cluster::/))";
-const BROWSER: &str = "package(tidegate-browser)";
-const FUZZ: &str = "package(tidegate-fuzz)";
-const UPGRADE: &str = "(package(tidegate) & test(/^serve::cluster::rolling::nightly::/))";
-const MODEL_SERVER: &str = "(package(tidegate-model-client) & test(/^real::/))";
-/// What `--quick` leaves out: whole nodes and long simulations.
-const SLOW: &str =
-    "test(/^(serve|contract|rig|why|plan|apart|live|cell|core_rig|tutorials|calibrate_bands|calibrate_bank|demo|voice)::/)";
+/// What the part `build` leaves for nextest. With these files it does not call cargo, whose lock clippy may hold for minutes.
+const BINARIES: &str = "verify/binaries.json";
+const METADATA: &str = "verify/metadata.json";
 
 /// `cargo xtask test`. Selecting `tidegate-features` too keeps the dependency features of the workspace build.
 pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
     tools::nextest()?;
     if package == "tidegate-browser" {
-        tools::browser()?;
-        build_binary()?;
+        cargo("build --locked --package tidegate-features --package tidegate --bin tidegate").run()?;
     }
     let names_a_target = arguments.iter().any(|argument| ["--lib", "--bins", "--test"].contains(argument));
+    let (report, files) = (root().join("target/nextest/default/junit.xml"), memory_directory());
+    let _ = fs::remove_file(&report);
     let mut nextest = cargo("nextest run --package tidegate-features --package");
-    nextest.arg(package).args((!names_a_target).then_some("--tests")).args(arguments).envs(tools::peers()?).run()
+    nextest.arg(package).args((!names_a_target).then_some("--tests")).args(arguments).env("TIDEGATE_XTASK", own_program());
+    let result = nextest.envs(files.as_ref().map(|directory| ("TMPDIR", directory.path()))).run();
+    // Nextest counts a skip as a pass, and hides what it printed.
+    let report = fs::read_to_string(report).unwrap_or_default();
+    let reasons: Vec<_> = report.split("<testcase ").filter_map(|test| test.split_once("SKIPPED: ")?.1.lines().next()).collect();
+    if !reasons.is_empty() {
+        println!("{} of the passed tests were skipped; `./verify --install tools` installs missing packages:", reasons.len());
+        BTreeSet::from_iter(reasons).iter().for_each(|reason| println!("  {reason}"));
+    }
+    result
 }
 
 pub fn build() -> Result<()> {
-    cargo("test --locked --workspace --tests --no-run").run()
+    tools::nextest()?;
+    let binaries = cargo("nextest list --locked --workspace --tests --list-type binaries-only --message-format json").read()?;
+    fs::write(target(BINARIES), binaries)?;
+    fs::write(target(METADATA), cargo("metadata --locked --format-version 1 --all-features --no-deps").read()?)?;
+    cargo("build --locked --package tidegate-features --package tidegate-python --lib").run()
 }
 
-/// Builds `<target>/debug/tidegate` as the tests have it.
-pub fn build_binary() -> Result<()> {
-    cargo("build --locked --package tidegate-features --package tidegate --bin tidegate").run()
+/// A command of nextest on what the part `build` made.
+pub fn on_the_build(arguments: &str) -> Command {
+    let (subcommand, arguments) = arguments.split_once(' ').unwrap_or((arguments, ""));
+    let mut nextest = cargo(&format!("nextest {subcommand} --binaries-metadata"));
+    nextest.arg(target(BINARIES)).arg("--cargo-metadata").arg(target(METADATA)).args(arguments.split_whitespace());
+    nextest.env("TIDEGATE_XTASK", own_program());
+    nextest
 }
 
 /// What tests print goes to the log, where the runner looks for skips.
-fn nextest(filter: &str, full_count: bool) -> Result<Command> {
-    tools::nextest()?;
-    let mut nextest = cargo("nextest run --locked --workspace --tests --success-output immediate --failure-output immediate");
-    nextest.args(["--filterset", filter]).envs(tools::peers()?);
+pub fn nextest(filter: &str, full_count: bool) -> Command {
+    let mut nextest = on_the_build("run --success-output immediate --failure-output immediate --filterset");
+    nextest.arg(filter);
     if full_count {
         nextest.args(["--profile", "nightly"]).env("TIDEGATE_NIGHTLY", "1");
     }
-    Ok(nextest)
+    nextest
 }
 
-pub fn workspace() -> Result<()> {
-    let slow = if is_set("TIDEGATE_QUICK") { SLOW } else { "none()" };
-    nextest(&format!("not ({CLUSTER} | {BROWSER} | {FUZZ} | {slow})"), false)?.run()
+/// Runs so many tests at once for every two cores.
+fn side_by_side(mut nextest: Command, tests: usize) -> Result<()> {
+    let cores = std::thread::available_parallelism()?.get();
+    // Beyond this, memory is the limit.
+    nextest.arg(format!("--test-threads={}", (cores * tests / 2).clamp(1, 12))).run()
 }
 
-pub fn cluster() -> Result<()> {
-    nextest(CLUSTER, false)?.run()
+/// These tests mostly wait for leases, timers and peers.
+pub fn nodes(nextest: Command) -> Result<()> {
+    side_by_side(nextest, 5)
 }
 
-pub fn browser(full_count: bool) -> Result<()> {
-    tools::browser()?;
-    nextest(BROWSER, full_count)?.run()
+/// Each of these tests runs three nodes or a browser.
+pub fn heavy_nodes(nextest: Command) -> Result<()> {
+    side_by_side(nextest, 3)
 }
 
 pub fn repeat() -> Result<()> {
-    (0..5).try_for_each(|_| cluster().and_then(|()| browser(false)))
+    ["nodes", "cluster", "browser"].repeat(5).into_iter().filter_map(parts::find).try_for_each(parts::Part::run)
 }
 
-pub fn fuzz() -> Result<()> {
-    nextest(FUZZ, false)?.run()
-}
-
-pub fn fuzz_timed() -> Result<()> {
+pub fn fuzz_timed(mut nextest: Command) -> Result<()> {
     let seed = env_or("TIDEGATE_SEED", &SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs().to_string());
     println!("TIDEGATE_SEED={seed}");
-    let mut nextest = nextest(FUZZ, true)?;
     nextest.env("TIDEGATE_SEED", seed).env("TIDEGATE_FUZZ_SECONDS", env_or("TIDEGATE_FUZZ_SECONDS", "30"));
     nextest.env("TIDEGATE_AUDITED_INPUTS", env_or("TIDEGATE_AUDITED_INPUTS", "10000000")).run()
 }
 
-/// The tests of the packages that match a glob, at full count.
-pub fn seeds(packages: &str) -> Result<()> {
-    nextest(&format!("package({packages}) - {UPGRADE} - {MODEL_SERVER}"), true)?.run()
-}
-
-pub fn seeds_channels() -> Result<()> {
-    seeds("tidegate-{channels,answers,ai,model-client}")?;
-    // No default build compiles the dictionary.
+/// No default build compiles the dictionary.
+pub fn jieba() -> Result<()> {
     cargo("test --locked -p tidegate-answers --features jieba --lib --test answers -- text:: pairs:: faq::").run()
 }
 
-pub fn stale_leader() -> Result<()> {
-    nextest(&format!("{CLUSTER} & test(::stale::)"), false)?.args(["--profile", "nightly"]).env("TIDEGATE_ROUNDS", "200").run()
+pub fn stale_leader(mut nextest: Command) -> Result<()> {
+    nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_ROUNDS", "200").run()
 }
 
 /// The speech server downloads its models on its first run.
-pub fn speech() -> Result<()> {
-    tools::apt("curl", "curl")?;
+pub fn speech(mut nextest: Command) -> Result<()> {
+    system::require("curl")?;
     let python =
         tools::venv("speech", "piper-tts==1.8.0 faster-whisper==1.2.1 ctranslate2==4.9.5 onnxruntime==1.32.0")?.join("python");
-    let mut nextest = nextest("(package(tidegate) & test(/^voice::speech::nightly::/))", false)?;
-    nextest.env("TIDEGATE_SPEECH_PYTHON", python).env("TIDEGATE_SPEECH_MODELS", target("verify").join("speech-models"));
-    nextest.args(["--profile", "nightly"]).run()
-}
-
-/// Builds the released commit, unless `TIDEGATE_OLD_RELEASE` names its binary already.
-pub fn upgrade() -> Result<()> {
-    let mut nextest = nextest(UPGRADE, false)?;
-    if !is_set("TIDEGATE_OLD_RELEASE") {
-        let source = target(&format!("release-{RELEASE}"));
-        fs::create_dir_all(&source)?;
-        let archive = source.join("source.tar");
-        let extracted = command("git", &format!("archive {RELEASE} --output")).arg(&archive).run();
-        extracted.with_context(|| format!("this clone lacks commit {RELEASE}; fetch the whole history"))?;
-        command("tar", "-xf").arg(archive).current_dir(&source).run()?;
-        cargo("build --locked --package tidegate").current_dir(&source).env("CARGO_TARGET_DIR", source.join("target")).run()?;
-        nextest.env("TIDEGATE_OLD_RELEASE", source.join("target/debug/tidegate"));
-    }
-    nextest.args(["--profile", "nightly"]).run()
+    nextest.env("TIDEGATE_SPEECH_PYTHON", python).env("TIDEGATE_SPEECH_MODELS", target("verify").join("speech-models")).run()
 }
 
 /// Tests that exist only under `cfgs`, in a target directory of their own so that the flags rebuild nothing else.
@@ -153,7 +136,7 @@ pub fn shuttle(full_count: bool) -> Result<()> {
 
 pub fn fuzz_asan() -> Result<()> {
     tools::cargo_tool("cargo-fuzz", "0.13.2")?;
-    tools::apt("g++", "build-essential")?;
+    system::require("build-essential")?;
     script("fuzz-asan").run()
 }
 
@@ -164,7 +147,7 @@ pub fn asan() -> Result<()> {
 }
 
 pub fn valgrind() -> Result<()> {
-    tools::apt("valgrind", "valgrind")?;
+    system::require("valgrind")?;
     // Memory that is still reachable at exit belongs to crossbeam-epoch's global collector; lost memory is ours.
     let flags = "'--error-exitcode=99', '--num-callers=60', '--leak-check=full', '--errors-for-leak-kinds=definite,indirect'";
     let suppressions = root().join(".ci/leaks.valgrind");
@@ -183,14 +166,13 @@ pub fn miri() -> Result<()> {
 
 pub fn minimum_rust() -> Result<()> {
     // Dependencies of the tests alone may declare a newer compiler.
-    checks::minimum_rust("test --ignore-rust-version --tests --no-fail-fast")
+    checks::oldest_cargo("test --ignore-rust-version --tests --no-fail-fast")
 }
 
-pub fn model_server() -> Result<()> {
+pub fn model_server(nextest: Command) -> Result<()> {
     if !on_path("llama-server") {
         return checks::skip("no llama-server on the path (conda-forge's llama.cpp has one)");
     }
     let python = tools::venv("gguf", "gguf==0.19.0 huggingface_hub==2.8.0")?.join("python");
-    let nextest = nextest(MODEL_SERVER, true)?;
     script("with-model-server").arg(python).arg(nextest.get_program()).args(nextest.get_args()).run()
 }

@@ -131,3 +131,23 @@ fn planted_manifests_are_caught() {
     assert_caught(&reasons(&plant(root, good, "| `serde` | yes |\n")), "no reason for `serde`");
     assert_caught(&reasons(&plant(root, good, &format!("{why}| `rand` | once upon a time, for seeds |\n"))), "no longer");
 }
+
+/// A library without unit tests says `test = false`, which saves compiling it twice. A test added later would never run.
+fn unbuilt_tests(tree: &Tree) -> Vec<String> {
+    let is_untested = |manifest: &toml::Table| table(manifest, &["lib"]).and_then(|lib| lib.get("test")?.as_bool()) == Some(false);
+    let mut violations = Vec::new();
+    for (path, _) in members(tree).iter().filter(|(_, manifest)| is_untested(manifest)) {
+        let sources = path.replace("Cargo.toml", "src/");
+        let has_tests = |text: &str| ["#[test]", "::test]", "::test(", "cfg(test)"].iter().any(|mark| text.contains(mark));
+        let files = tree.ending(".rs").filter(|file| file.path.starts_with(&sources) && has_tests(&file.text));
+        violations.extend(files.map(|file| format!("{}: its tests never run: remove `test = false` from {path}", file.path)));
+    }
+    violations
+}
+
+#[test]
+fn unit_tests_are_built() {
+    assert_clean("unit tests", &unbuilt_tests(&Tree::load()));
+    let planted = [("Cargo.toml", "workspace.members = ['a']"), ("a/Cargo.toml", "lib.test = false"), ("a/src/b.rs", "#[test]")];
+    assert_caught(&unbuilt_tests(&Tree::planted(&planted)), "a/src/b.rs");
+}

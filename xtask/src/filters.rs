@@ -1,0 +1,58 @@
+//! Which tests of the workspace build each part runs, as nextest filters, and the check that together they leave none out.
+//!
+//! For the parts that run on every commit, `.config/nextest.toml` also takes away the modules named `nightly`.
+
+use anyhow::{Result, ensure};
+
+use crate::parts::{PARTS, Part, Tier, Work};
+use crate::process::{Run, is_set};
+use crate::suites;
+
+pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|security|serve|tutorials|voice)::/) - test(/^serve::cluster::/) \
+                         | package(tidegate-router) & test(/^(live|cell::kill)::/)";
+pub const CLUSTER: &str = "package(tidegate) & test(/^serve::cluster::/)";
+pub const BROWSER: &str = "package(tidegate-browser)";
+pub const FUZZ: &str = "package(tidegate-fuzz)";
+pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";
+pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
+pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";
+pub const MODEL_SERVER: &str = "package(tidegate-model-client) & test(/^real::/)";
+/// The long simulations, which `--quick` leaves out.
+const SLOW: &str = "test(/^(contract|rig|why|plan|apart|cell|core_rig|calibrate_bands|calibrate_bank)::/)";
+/// No test, but the child process of others.
+const CHILD: &str = "test(/::the_node_that_is_killed$/)";
+
+fn any<T: AsRef<str>>(filters: impl IntoIterator<Item = T>) -> String {
+    filters.into_iter().fold("(none()".to_owned(), |all, filter| format!("{all} | ({})", filter.as_ref())) + ")"
+}
+
+/// The part `tests`: whatever no other part of its tier runs.
+pub fn in_process() -> String {
+    format!("not {}", any([NODES, CLUSTER, BROWSER, FUZZ].into_iter().chain(is_set("TIDEGATE_QUICK").then_some(SLOW))))
+}
+
+/// The tests of the space-separated `crates`, except those that need the set-up of another part.
+pub fn of_crates(crates: &str) -> String {
+    let package = |name| if name == "tidegate" { "package(tidegate)".to_owned() } else { format!("package(tidegate-{name})") };
+    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, SPEECH, MODEL_SERVER]))
+}
+
+/// The names of the tests that none of `parts` runs.
+fn left_out<'a>(parts: impl Iterator<Item = &'a Part>) -> Result<String> {
+    let selected = parts.filter_map(|part| match part.work {
+        Work::Nextest(filter, _) if part.tier == Tier::Nightly => Some(filter()),
+        Work::Nextest(filter, _) => Some(format!("default() & ({})", filter())),
+        _ => None,
+    });
+    let filter = format!("not ({} | {CHILD})", any(selected));
+    suites::on_the_build("list --ignore-default-filter --message-format oneline --filterset").arg(filter).read()
+}
+
+/// The part `tiers`.
+pub fn check_tiers() -> Result<()> {
+    let planted = left_out(PARTS.iter().filter(|part| part.name != "seeds-store"))?;
+    ensure!(planted.contains("keys::tests::nightly::"), "without the part seeds-store, its long test was not missed:\n{planted}");
+    let missed = left_out(PARTS.iter())?;
+    ensure!(missed.trim().is_empty(), "no part runs these tests; add their crate to one in xtask/src/parts.rs:\n{missed}");
+    Ok(())
+}
