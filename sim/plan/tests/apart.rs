@@ -127,6 +127,20 @@ fn intervals_hold_the_exact_values() {
     assert!(held >= least && missed <= most_apart, "{held} of {} held, {missed} sums missed", 3 * seeds);
 }
 
+/// The requirement is an estimate too. Judged by the independent run's interval alone, two equally precise runs of the same
+/// scenario would disagree one time in six.
+#[test]
+fn the_sum_is_judged_by_the_error_of_both_runs() {
+    let figure = |(mean, half): (f64, f64)| Figure { mean: Some(mean), ci95: Some([mean - half, mean + half]), n: 32 };
+    let adds_up = |requirement, independent| {
+        let (requirement, independent, rounding) = (figure(requirement), figure(independent), figure((0.0, 0.0)));
+        Apart { load: requirement, parts: Vec::new(), requirement, independent, rounding, people: 10.0, planned: 10.0 }.adds_up()
+    };
+    assert!(adds_up((10.0, 0.09), (10.14, 0.12)) && !adds_up((10.0, 0.09), (10.16, 0.12)), "the difference is known to 0.15");
+    assert!(adds_up((10.0, 0.0), (9.89, 0.12)) && !adds_up((10.0, 0.0), (9.87, 0.12)), "an exact requirement adds no error");
+    assert!(adds_up((10.0, 0.01), (10.09, 0.01)) && !adds_up((10.0, 0.01), (10.11, 0.01)), "a tenth of an agent always passes");
+}
+
 #[test]
 fn two_queues_that_share_agents_need_fewer() {
     let text = "length = \"2d\"\nwarm_up = \"2h\"\n\

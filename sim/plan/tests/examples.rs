@@ -2,10 +2,10 @@
 //!
 //! The plan is simulated with customers of another seed until every target, those of single demands included, is shown to hold with the
 //! stated confidence; what may err at one look is spent over the looks. Then the requirement is taken apart: of all agents, of each
-//! group, of the busiest interval. Load and parts must sum to the requirement of an independent run within a tenth of an agent, or that run's
-//! half-width where it is more.
+//! group, of the busiest interval. Load and parts must sum to the requirement of an independent run within a tenth of an agent, or within
+//! the 95 % half-width of the difference where that is more.
 //!
-//! The bank's week and the Double-11 midnight take minutes in the dev profile and run with `TIDEGATE_NIGHTLY=1`; always run are the bank's first
+//! The bank's week and the Double-11 midnight take minutes in the dev profile and run in the long tier; always run are the bank's first
 //! morning and a midnight with a fortieth of the customers.
 
 use tidegate_plan::apart::{Question as Why, paid, replications, take_each_apart};
@@ -130,33 +130,15 @@ fn adds_up(setup: &Setup, planned: &Planned, played: Played) {
             let mean = |figure: tidegate_sim::run::Figure| figure.mean.expect("a mean");
             let sum = mean(found.load) + found.parts.iter().map(|part| mean(part.agents)).sum::<f64>();
             let (independent, half) = (mean(found.independent), found.independent.half_width().expect("an interval"));
-            println!(
-                "  {name}: the parts sum to {sum:.3}, an independent run to {independent:.3} ± {half:.3}; {replications} replications"
-            );
-            if (sum - independent).abs() > half.max(0.1) {
+            let own = found.requirement.half_width().expect("an interval");
+            println!("  {name}: parts {sum:.3} ± {own:.3}, independent {independent:.3} ± {half:.3}; {replications} replications");
+            assert!((sum - mean(found.requirement)).abs() < 1e-6, "{name}: {found:#?}");
+            if !found.adds_up() {
                 apart.push(name.to_owned());
             }
         }
     }
     assert!(apart.is_empty(), "the parts do not sum to the independent total: {apart:?}");
-}
-
-fn nightly(name: &str) {
-    if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|value| value == "1") {
-        check(&example(name, |_| {}), Played { effort: Effort::default(), replications: u64::MAX, each: true });
-    } else {
-        println!("SKIPPED: TIDEGATE_NIGHTLY=1 plans {name}");
-    }
-}
-
-#[test]
-fn a_banks_week() {
-    nightly("bank-week.toml");
-}
-
-#[test]
-fn a_double_11() {
-    nightly("double-11.toml");
 }
 
 /// A tenth of what the search plays otherwise: the plan may be dearer, and must hold all the same.
@@ -204,4 +186,22 @@ fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
     let planned = plan(&question).expect("a plan");
     println!("{:?}, cost {}", planned.pools, planned.cost);
     assert!(planned.pools[0].slots <= 60, "{:?}", planned.pools);
+}
+
+mod nightly {
+    use super::{Effort, Played, check, example};
+
+    fn check_in_full(name: &str) {
+        check(&example(name, |_| {}), Played { effort: Effort::default(), replications: u64::MAX, each: true });
+    }
+
+    #[test]
+    fn a_banks_week() {
+        check_in_full("bank-week.toml");
+    }
+
+    #[test]
+    fn a_double_11() {
+        check_in_full("double-11.toml");
+    }
 }

@@ -39,7 +39,7 @@ pub struct Why {
     requirement: Figure,
     /// The requirement of a run with other seeds.
     independent: Figure,
-    /// Whether the two agree within a tenth of an agent, or the half-width of the second.
+    /// Whether the two agree within a tenth of an agent, or the half-width of their difference.
     adds_up: bool,
     /// The plan's people, the absent included.
     planned: f64,

@@ -166,9 +166,12 @@ impl Apart {
         (self.requirement.mean.unwrap_or(0.0) - self.independent.mean.unwrap_or(0.0)).abs()
     }
 
-    /// Whether the parts sum to the independent total within a tenth of an agent, or within its half-width where that is more.
+    /// Whether the parts sum to the independent total within a tenth of an agent, or within the 95 % half-width of
+    /// their difference where that is more.
     pub fn adds_up(&self) -> bool {
-        self.gap() <= self.independent.half_width().unwrap_or(0.0).max(0.1)
+        // Both are estimates, from different seeds, so their variances add.
+        let [own, other] = [self.requirement, self.independent].map(|figure| figure.half_width().unwrap_or(0.0));
+        self.gap() <= libm::hypot(own, other).max(0.1)
     }
 }
 
