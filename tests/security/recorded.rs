@@ -8,7 +8,7 @@ use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
-use tidegate_router::http::{ACTS, Act, UNRECORDED};
+use tidegate_router::http::{ACTS, Act, UNRECORDED, audited_routes};
 
 const POLICY: &str = include_str!("../../examples/serve/policy.toml");
 const AGENT: &str = r#"{"name":"Zhao","units":2,"skills":{"sales":3}}"#;
@@ -108,7 +108,23 @@ fn every_act_is_recorded_before_and_after_and_the_chain_holds() {
     verify(dir.path(), &["--head", "12"]).ends(2, &["NUMBER:HASH"]);
 }
 
-/// Each route of the table, asked by an administrator with a body of which nothing can be made: one record of what was asked
+/// Method and path of each write to a tenant that the API's document declares and that is not audited.
+fn unaudited_writes() -> Vec<(String, String)> {
+    let document: Value = serde_json::from_str(include_str!("../../docs/api/openapi.json")).expect("JSON");
+    let audited = audited_routes();
+    let mut writes = Vec::new();
+    for (path, operations) in document["paths"].as_object().expect("paths") {
+        for method in ["POST", "PUT", "PATCH", "DELETE"] {
+            let is_audited = audited.iter().any(|act| act.method == method && act.path == path);
+            if path.starts_with("/v1/tenants/") && operations[method.to_lowercase()].is_object() && !is_audited {
+                writes.push((method.to_owned(), path.clone()));
+            }
+        }
+    }
+    writes
+}
+
+/// Each audited route, asked by an administrator with a body of which nothing can be made: one record of what was asked
 /// and one of how it ended, both of its own act; nothing for those that are excused. The last one is the drain.
 #[test]
 fn each_act_is_recorded_once_and_by_its_own_name() {
@@ -126,8 +142,8 @@ fn each_act_is_recorded_once_and_by_its_own_name() {
     let send = |method: &str, path: &str| {
         ask(&node.address(), method, path, &[bearer(&node.admin()), b"idempotency-key: once".to_vec()], "[]").status
     };
-    let (drains, acts): (Vec<&Act>, Vec<&Act>) = ACTS.iter().partition(|act| act.action == "node.drain");
-    assert!(acts.len() >= 18 && drains.len() == 1, "{} acts", acts.len());
+    let (drains, acts): (Vec<Act>, Vec<Act>) = audited_routes().into_iter().partition(|act| act.action == "node.drain");
+    assert!(acts.len() >= ACTS.len() && drains.len() == 1, "{} acts", acts.len());
     for act in acts {
         let before = lines().len();
         let status = send(act.method, &path_of(act.path));
@@ -135,7 +151,11 @@ fn each_act_is_recorded_once_and_by_its_own_name() {
         let expected = [(act.action.to_owned(), "asked".to_owned()), (act.action.to_owned(), outcome.to_owned())];
         assert_eq!(since(before), expected, "{} {}: {status}", act.method, act.path);
     }
+    let unaudited = unaudited_writes();
     for (method, path, _) in UNRECORDED {
+        assert!(unaudited.contains(&((*method).to_owned(), (*path).to_owned())), "{method} {path} is not walked");
+    }
+    for (method, path) in &unaudited {
         let before = lines().len();
         let status = send(method, &path_of(path));
         assert!((400..500).contains(&status), "{method} {path}: {status}");

@@ -5,7 +5,7 @@ use crate::support::node::Node;
 use serde_json::{Value, json};
 use tidegate_channels::client::DeskClient;
 use tidegate_router::auth::{Permission, Role};
-use tidegate_router::http::ACTS;
+use tidegate_router::http::audited_routes;
 
 /// A token of a role; an agent's has seat 1.
 fn make(node: &Node, role: Role, tenant: Option<u32>) -> String {
@@ -25,7 +25,8 @@ fn make(node: &Node, role: Role, tenant: Option<u32>) -> String {
 
 /// A path of the table with ids in it, of which no act can be made.
 pub fn path_of(path: &str) -> String {
-    path.replace("{tenant}", "1")
+    let filled = path
+        .replace("{tenant}", "1")
         .replace("{id}", "000000000000")
         .replace("{cell}", "1")
         .replace("{agent}", "0")
@@ -34,6 +35,17 @@ pub fn path_of(path: &str) -> String {
         .replace("{conversation}", "abc")
         .replace("{customer}", "abc")
         .replace("{event}", "1-0")
+        .replace("{contact}", "999999")
+        .replace("{identity}", "abc")
+        .replace("{file}", "abc")
+        .replace("{hash}", "abc")
+        .replace("{item}", "absent")
+        .replace("{login}", "absent")
+        .replace("{name}", "absent")
+        .replace("{n}", "1")
+        .replace("{plan}", "absent");
+    assert!(!filled.contains('{'), "{path}: add a value for its parameter to `path_of`");
+    filled
 }
 
 #[test]
@@ -44,7 +56,7 @@ fn every_role_meets_every_administrative_route() {
     let mut asked = 0;
     for role in Role::ALL {
         let token = make(&node, role, None);
-        for act in ACTS {
+        for act in audited_routes() {
             if act.action == "node.drain" && role.may(act.need) {
                 // It would end the node: `recorded.rs` drains one.
                 continue;
