@@ -3,7 +3,6 @@
 //! What a plan is worth is proved in `sim/plan/tests`; here stand the face, and the page's transcript.
 
 use crate::support::run::tidegate;
-use serde_json::Value;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -25,35 +24,6 @@ fn the_page_is_what_any_number_of_threads_prints() {
     assert_eq!(line, "$ tidegate plan examples/scenarios/two-desks.toml");
     let printed = tidegate(["plan".as_ref(), desk().as_os_str(), "--threads".as_ref(), "1".as_ref()]).ends(0, &[]).out;
     assert_eq!(printed, expected);
-}
-
-/// Another plan takes as long again: nightly.
-#[test]
-fn a_plan_is_data_and_a_scenario_that_holds() {
-    if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1") {
-        is_data_and_a_scenario();
-    } else {
-        println!("SKIPPED: TIDEGATE_NIGHTLY=1 writes a staffed scenario and simulates it");
-    }
-}
-
-fn is_data_and_a_scenario() {
-    let dir = tempfile::tempdir().expect("a directory");
-    let (desk, staffed) = (desk(), dir.path().join("staffed.toml"));
-    let arguments = ["plan".as_ref(), desk.as_os_str(), "--threads".as_ref(), "2".as_ref(), "--json".as_ref(), "-o".as_ref()];
-    let ran = tidegate(arguments.into_iter().chain([staffed.as_os_str()])).ends(0, &["ready for `tidegate simulate`"]);
-    let plan: Value = serde_json::from_str(&ran.out).expect("JSON");
-    assert!(plan["standing"] == "shown" && !plan["seed"].is_null() && !plan["config_sha256"].is_null(), "{plan}");
-    for target in plan["targets"].as_array().expect("targets") {
-        assert!(target["seen"]["mean"].is_f64() && target["seen"]["ci95"].is_array() && target["seen"]["n"].is_u64(), "{target}");
-    }
-    for rule in plan["compared"].as_array().expect("rules of thumb") {
-        assert!(rule["cost_when_it_holds"].as_f64().is_none_or(|cost| Some(cost) >= plan["cost"].as_f64()), "{rule} is cheaper");
-    }
-    let simulated = tidegate(["simulate".as_ref(), staffed.as_os_str(), "--json".as_ref(), "--seed".as_ref(), "77".as_ref()]);
-    let simulated: Value = serde_json::from_str(&simulated.ends(0, &[]).out).expect("JSON");
-    let level = &simulated["report"]["all"]["service_level"]["served_within_of_offered"];
-    assert!(level["ci95"][1].as_f64() >= Some(0.8), "the staffed scenario gives {level}");
 }
 
 /// Ctrl-C before there is a plan; what comes of it later is held by `sim/plan/tests/exact.rs`.
@@ -103,5 +73,36 @@ fn mistakes_say_where_and_what_to_do() {
         std::fs::write(&path, changed).expect("written");
         let ran = tidegate(["plan".as_ref(), path.as_os_str()]).ends(3, &words);
         assert_eq!(ran.out, "", "a mistake prints no data");
+    }
+}
+
+mod nightly {
+    use super::{desk, tidegate};
+    use serde_json::Value;
+
+    #[test]
+    fn a_plan_is_data_and_a_scenario_that_holds() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let (desk, staffed) = (desk(), dir.path().join("staffed.toml"));
+        let arguments = ["plan".as_ref(), desk.as_os_str(), "--threads".as_ref(), "2".as_ref(), "--json".as_ref(), "-o".as_ref()];
+        let ran = tidegate(arguments.into_iter().chain([staffed.as_os_str()])).ends(0, &["ready for `tidegate simulate`"]);
+        let plan: Value = serde_json::from_str(&ran.out).expect("JSON");
+        assert!(plan["standing"] == "shown" && !plan["seed"].is_null() && !plan["config_sha256"].is_null(), "{plan}");
+        for target in plan["targets"].as_array().expect("targets") {
+            assert!(
+                target["seen"]["mean"].is_f64() && target["seen"]["ci95"].is_array() && target["seen"]["n"].is_u64(),
+                "{target}"
+            );
+        }
+        for rule in plan["compared"].as_array().expect("rules of thumb") {
+            assert!(
+                rule["cost_when_it_holds"].as_f64().is_none_or(|cost| Some(cost) >= plan["cost"].as_f64()),
+                "{rule} is cheaper"
+            );
+        }
+        let simulated = tidegate(["simulate".as_ref(), staffed.as_os_str(), "--json".as_ref(), "--seed".as_ref(), "77".as_ref()]);
+        let simulated: Value = serde_json::from_str(&simulated.ends(0, &[]).out).expect("JSON");
+        let level = &simulated["report"]["all"]["service_level"]["served_within_of_offered"];
+        assert!(level["ci95"][1].as_f64() >= Some(0.8), "the staffed scenario gives {level}");
     }
 }

@@ -3,7 +3,6 @@
 //! What a cover is worth is proved in `sim/plan/tests/rostering`; here stand the face, and the page's transcript.
 
 use crate::support::run::tidegate;
-use serde_json::Value;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -13,42 +12,6 @@ fn root() -> &'static Path {
 
 fn shop() -> OsString {
     root().join("examples/scenarios/shifts.toml").into()
-}
-
-/// A plan takes a minute of two cores in this profile: nightly.
-#[test]
-fn a_plan_goes_out_as_files_and_its_roster_comes_back() {
-    if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1") {
-        goes_out_and_comes_back();
-    }
-}
-
-fn goes_out_and_comes_back() {
-    let dir = tempfile::tempdir().expect("a directory");
-    let file = |name: &str| OsString::from(dir.path().join(name));
-    let mut arguments: Vec<OsString> = vec!["plan".into(), shop(), "--json".into()];
-    for (flag, name) in
-        [("--need", "need.json"), ("--rules", "rules.json"), ("--write-roster", "roster.csv"), ("--calendar", "team.ics")]
-    {
-        arguments.extend([flag.into(), file(name)]);
-    }
-    let made: Value = serde_json::from_str(&tidegate(arguments).ends(0, &["need.json", "team.ics"]).out).expect("JSON");
-    assert!(made["standing"] == "shown" && made["shifts"]["scored"]["holds"] == true, "{made}");
-    let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).expect("written");
-    let need: Value = serde_json::from_str(&read("need.json")).expect("JSON");
-    assert_eq!(need["skill_sets"][1]["gain"].as_array().map(Vec::len), Some(12), "{need}");
-    let rules: Value = serde_json::from_str(&read("rules.json")).expect("JSON");
-    assert_eq!(rules["shifts"][0]["latest"], "2026-11-11T12:00+08:00", "{rules}");
-    let groups = made["shifts"]["cover"]["groups"].as_array().expect("groups");
-    let shifts: u64 = groups.iter().filter_map(|group| group["shifts"].as_u64()).sum();
-    assert_eq!(read("team.ics").matches("BEGIN:VEVENT").count() as u64, shifts);
-
-    let arguments: [OsString; 7] =
-        ["plan".into(), shop(), "--json".into(), "--seed".into(), "77".into(), "--roster".into(), file("roster.csv")];
-    let back: Value = serde_json::from_str(&tidegate(arguments).ends(0, &[]).out).expect("JSON");
-    let level = |of: &Value| of["report"]["all"]["service_level"]["served_within_of_offered"]["mean"].as_f64().expect("a level");
-    let (before, after) = (level(&made["shifts"]["scored"]), level(&back));
-    assert!((before - after).abs() < 0.03, "{before} before, {after} after");
 }
 
 #[test]
@@ -78,4 +41,41 @@ fn the_page_is_what_the_command_prints() {
         }
     }
     assert!(runs >= 1, "{runs} transcripts");
+}
+
+mod nightly {
+    use super::{shop, tidegate};
+    use serde_json::Value;
+    use std::ffi::OsString;
+
+    /// A plan takes a minute of two cores in this profile.
+    #[test]
+    fn a_plan_goes_out_as_files_and_its_roster_comes_back() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let file = |name: &str| OsString::from(dir.path().join(name));
+        let mut arguments: Vec<OsString> = vec!["plan".into(), shop(), "--json".into()];
+        for (flag, name) in
+            [("--need", "need.json"), ("--rules", "rules.json"), ("--write-roster", "roster.csv"), ("--calendar", "team.ics")]
+        {
+            arguments.extend([flag.into(), file(name)]);
+        }
+        let made: Value = serde_json::from_str(&tidegate(arguments).ends(0, &["need.json", "team.ics"]).out).expect("JSON");
+        assert!(made["standing"] == "shown" && made["shifts"]["scored"]["holds"] == true, "{made}");
+        let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).expect("written");
+        let need: Value = serde_json::from_str(&read("need.json")).expect("JSON");
+        assert_eq!(need["skill_sets"][1]["gain"].as_array().map(Vec::len), Some(12), "{need}");
+        let rules: Value = serde_json::from_str(&read("rules.json")).expect("JSON");
+        assert_eq!(rules["shifts"][0]["latest"], "2026-11-11T12:00+08:00", "{rules}");
+        let groups = made["shifts"]["cover"]["groups"].as_array().expect("groups");
+        let shifts: u64 = groups.iter().filter_map(|group| group["shifts"].as_u64()).sum();
+        assert_eq!(read("team.ics").matches("BEGIN:VEVENT").count() as u64, shifts);
+
+        let arguments: [OsString; 7] =
+            ["plan".into(), shop(), "--json".into(), "--seed".into(), "77".into(), "--roster".into(), file("roster.csv")];
+        let back: Value = serde_json::from_str(&tidegate(arguments).ends(0, &[]).out).expect("JSON");
+        let level =
+            |of: &Value| of["report"]["all"]["service_level"]["served_within_of_offered"]["mean"].as_f64().expect("a level");
+        let (before, after) = (level(&made["shifts"]["scored"]), level(&back));
+        assert!((before - after).abs() < 0.03, "{before} before, {after} after");
+    }
 }
