@@ -51,6 +51,7 @@ use parking_lot::Mutex;
 use settings::Settings;
 use std::collections::HashMap;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use tidegate_channels::channel::{Channel, Check, Host, Running, RunsOn, Started, Status, Terms};
@@ -99,7 +100,20 @@ impl Channel for Email {
         Vec::from_iter((old != new).then_some("a mailbox"))
     }
 
-    async fn start(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Started {
+    // Both are boxed, so that IMAP and SMTP are compiled here and not in the crate that awaits them.
+    #[inline(never)]
+    fn start(&self, accounts: Vec<(Account, Settings)>, host: Host) -> impl Future<Output = Started> + Send {
+        Box::pin(self.start_fetchers(accounts, host)) as Pin<Box<dyn Future<Output = Started> + Send + '_>>
+    }
+
+    #[inline(never)]
+    fn listen(&self, accounts: Vec<(Account, Settings)>, host: Host) -> impl Future<Output = Option<Started>> + Send {
+        Box::pin(self.start_listeners(accounts, host)) as Pin<Box<dyn Future<Output = Option<Started>> + Send + '_>>
+    }
+}
+
+impl Email {
+    async fn start_fetchers(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Started {
         let leaders: Vec<_> = self.open(accounts, &host).into_iter().map(|mailbox| Arc::new(Leader::new(mailbox, &host))).collect();
         let fetch = |leader: Arc<Leader>| async move {
             if let Some(imap) = &leader.mailbox.settings.imap {
@@ -110,7 +124,7 @@ impl Channel for Email {
         Ok(Box::new(Leading { leaders, tasks }))
     }
 
-    async fn listen(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Option<Started> {
+    async fn start_listeners(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Option<Started> {
         let mailboxes: Arc<[_]> = self.open(accounts, &host).into();
         let mut endpoints: Vec<smtp::Endpoint> = Vec::new();
         for (mailbox, settings) in mailboxes.iter().filter_map(|mailbox| Some((mailbox, mailbox.settings.smtp.as_ref()?))) {

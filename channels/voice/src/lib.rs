@@ -60,9 +60,15 @@ impl Channel for Voice {
         Vec::from_iter((old != new).then_some("a telephone line, or a file that it names,"))
     }
 
-    async fn start(&self, accounts: Vec<(Account, Config)>, host: Host) -> Started {
-        Ok(Box::new(Lines(Exchange::start(accounts, host).await?)))
+    // Boxed, so that the SIP stack is compiled here and not in the crate that awaits this.
+    #[inline(never)]
+    fn start(&self, accounts: Vec<(Account, Config)>, host: Host) -> impl Future<Output = Started> + Send {
+        Box::pin(start_lines(accounts, host)) as BoxFuture<Started>
     }
+}
+
+async fn start_lines(accounts: Vec<(Account, Config)>, host: Host) -> Started {
+    Ok(Box::new(Lines(Exchange::start(accounts, host).await?)))
 }
 
 struct Lines(Arc<Exchange>);

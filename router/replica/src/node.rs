@@ -180,7 +180,7 @@ impl Node {
             end.put(pen);
         };
         std::thread::Builder::new().name("replica-log".into()).spawn(write).map_err(OpenError::Thread)?;
-        let (node, opened) = Self::with::<Tokio>(store, wire, config, Hands::Threads, ended, records, damage);
+        let (node, opened) = Self::on_tokio(store, wire, config, ended, records, damage);
         Ok((Self { syncs, ..node }, opened))
     }
 
@@ -221,6 +221,19 @@ impl Node {
     fn checked<D: Disk>(disk: D, config: &Config) -> Result<Fresh<D>, OpenError> {
         config.check().map_err(|what| OpenError::Config { what })?;
         Store::open(disk, config)
+    }
+
+    /// Not generic, so that the engine is compiled once, here, and not in every crate that names a disk.
+    #[inline(never)]
+    fn on_tokio(
+        store: Arc<Store>,
+        wire: Arc<dyn Wire>,
+        config: Config,
+        ended: Ended,
+        records: u64,
+        damage: Vec<Damage>,
+    ) -> (Self, Opened) {
+        Self::with::<Tokio>(store, wire, config, Hands::Threads, ended, records, damage)
     }
 
     fn with<R: Runtime>(

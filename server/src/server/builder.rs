@@ -8,6 +8,7 @@ use crate::config::{self, Checked, Environment};
 use crate::data_dir::{self, inventory, secret};
 use crate::{backup, cluster};
 use anyhow::Context;
+use futures_util::future::BoxFuture;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_channels::channel::Channel;
@@ -101,6 +102,15 @@ impl Builder {
     /// # Errors
     /// Every fault of the configuration with its line, or what else failed.
     pub async fn start(self) -> Result<Server, Error> {
+        self.start_boxed().await
+    }
+
+    #[inline(never)]
+    fn start_boxed(self) -> BoxFuture<'static, Result<Server, Error>> {
+        Box::pin(self.start_inner())
+    }
+
+    async fn start_inner(self) -> Result<Server, Error> {
         let Self { registry, file, environment, tokens, set_log_level, .. } = self;
         let checked = match self.checked {
             Some(checked) => checked,

@@ -2,6 +2,9 @@
 //!
 //! One axum server carries customers and desks (`channels`) and administration, health and metrics (`router`). Tokens of
 //! customers and agents come from one authority; administration has tokens of its own.
+//!
+//! The body of an `async fn` is compiled in each crate that awaits it, with that crate's optimisation. The large public ones therefore
+//! go through a `_boxed` function, which keeps them here, and with them the listener and everything else that they spawn.
 
 mod apply;
 mod builder;
@@ -26,6 +29,7 @@ use crate::live_review::LiveReview;
 use crate::system::{random, wall_ms};
 use anyhow::Context;
 use apply::FromFile;
+use futures_util::future::BoxFuture;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -133,6 +137,15 @@ impl Server {
     /// Starts node, channels and listener; returns once it serves.
     #[doc(hidden)]
     pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
+        Self::assemble_boxed(parts, dir).await
+    }
+
+    #[inline(never)]
+    fn assemble_boxed(parts: Parts, dir: &Path) -> BoxFuture<'_, anyhow::Result<Self>> {
+        Box::pin(Self::assemble_inner(parts, dir))
+    }
+
+    async fn assemble_inner(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
         let Parts { listen, mut cells, cluster, mut ai, reviews, secret, file, .. } = parts;
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
         // First: the log holds a descriptor for each of its segments.
@@ -308,6 +321,15 @@ impl Server {
 
     /// Goes down gracefully: calls finish, clients are told, what was taken is decided and answered, a snapshot is written.
     pub async fn drain(self) -> Result<(), Error> {
+        self.drain_boxed().await
+    }
+
+    #[inline(never)]
+    fn drain_boxed(self) -> BoxFuture<'static, Result<(), Error>> {
+        Box::pin(self.drain_inner())
+    }
+
+    async fn drain_inner(self) -> Result<(), Error> {
         self.finish_calls().await;
         if let Some(learning) = &self.learning {
             learning.abort();

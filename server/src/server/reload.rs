@@ -10,6 +10,7 @@ use crate::channels::Registry;
 use crate::channels::web::{Web, allow_lists};
 use crate::config::{self, Change, Checked, Environment};
 use anyhow::{Context, anyhow};
+use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
@@ -48,6 +49,15 @@ impl Server {
     /// # Errors
     /// [`ReloadError`].
     pub async fn reload(&self) -> Result<String, ReloadError> {
+        self.reload_boxed().await
+    }
+
+    #[inline(never)]
+    fn reload_boxed(&self) -> BoxFuture<'_, Result<String, ReloadError>> {
+        Box::pin(self.reload_inner())
+    }
+
+    async fn reload_inner(&self) -> Result<String, ReloadError> {
         let no_file = || ReloadError::Refused(anyhow!("no configuration file was given"));
         self.reloader.as_ref().ok_or_else(no_file)?.lock().await.reload(self).await
     }

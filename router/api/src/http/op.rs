@@ -1,9 +1,13 @@
 //! How a route of this API is declared: once, with its handler, permission, audit action and description.
 
 use super::{Api, shape};
+use axum::extract::Request;
 use axum::handler::Handler;
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
+use std::sync::Arc;
 use tidegate_http::operation::Operation;
+use tidegate_model::port::BoxFuture;
 use tidegate_store::auth::Permission;
 use utoipa::openapi::path::{HttpMethod, ParameterIn};
 use utoipa::openapi::{RefOr, Schema};
@@ -25,9 +29,22 @@ pub(super) struct Route {
     pub(super) exemption: Option<&'static str>,
 }
 
+/// A handler without its type, so that axum's services are compiled once and not once for each route.
+#[derive(Clone)]
+struct AnyHandler(Arc<dyn Fn(Request, Api) -> BoxFuture<Response> + Send + Sync>);
+
+impl Handler<(), Api> for AnyHandler {
+    type Future = BoxFuture<Response>;
+
+    fn call(self, request: Request, api: Api) -> Self::Future {
+        (self.0)(request, api)
+    }
+}
+
 macro_rules! methods {
     ($($name:ident $method:ident $filter:ident),+) => {$(
-        pub(super) fn $name<H: Handler<T, Api>, T: 'static>(path: &'static str, handler: H) -> Op {
+        pub(super) fn $name<H: Handler<T, Api, Future = BoxFuture<Response>>, T: 'static>(path: &'static str, handler: H) -> Op {
+            let handler = AnyHandler(Arc::new(move |request, api| handler.clone().call(request, api)));
             new(HttpMethod::$method, stringify!($filter), path, on(MethodFilter::$filter, handler))
         }
     )+};

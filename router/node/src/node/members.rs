@@ -83,7 +83,7 @@ impl Node {
             let ring = |(own, all)| Arc::new(Keyring { own, all, atlas: Arc::clone(cell.atlas()) }) as Arc<dyn Sealer>;
             let sealer = config.keys.clone().zip(keys.clone()).map(ring);
             let member = Member { cluster: cell.clone(), sealer, everybody: Arc::clone(&everybody) };
-            start_with(config, runtime, Some(member), move |config, sink| cell.start_cell(config, disk, sink))
+            start_with(config, runtime, Some(member), Box::new(move |config, sink| cell.start_cell(config, disk, sink)))
         };
         let started = join_all(configs.into_iter().zip(disks).zip(all.clone()).map(start)).await;
         if started.iter().any(Result::is_err) {

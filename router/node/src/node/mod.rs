@@ -50,7 +50,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_cell::cell::{
-    Cell, CellConfig, CellHandle, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError, TenantSeed,
+    Cell, CellConfig, CellHandle, CellSink, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError,
+    TenantSeed,
 };
 use tidegate_cell::gauge::Gauges;
 use tidegate_cluster::{Cluster, JoinError, NotesError};
@@ -211,7 +212,7 @@ impl Node {
     where
         D: Disk + Clone + Send + 'static,
     {
-        start_with(config, runtime, None, move |cell, sink| Cell::start(cell, disk, sink)).await
+        start_with(config, runtime, None, Box::new(move |cell, sink| Cell::start(cell, disk, sink))).await
     }
 
     /// Starts a node without a disk: what is acknowledged is in this process and nowhere else.
@@ -223,21 +224,21 @@ impl Node {
         log: MemoryLog,
         runtime: &tokio::runtime::Handle,
     ) -> Result<NodeHandle, NodeError> {
-        start_with(config, runtime, None, move |cell, sink| Cell::start_in_memory(cell, log, sink)).await
+        start_with(config, runtime, None, Box::new(move |cell, sink| Cell::start_in_memory(cell, log, sink))).await
     }
 }
 
-async fn start_with<F>(
+/// Starts a cell on its log; blocks.
+type StartCell = Box<dyn FnOnce(CellConfig, Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send>;
+
+/// Neither generic nor `async`, so that the actors are compiled once, here, and not in every crate that starts a node.
+#[inline(never)]
+fn start_with(
     config: NodeConfig,
     runtime: &tokio::runtime::Handle,
     member: Option<members::Member>,
-    start_cell: F,
-) -> Result<NodeHandle, NodeError>
-where
-    F: FnOnce(CellConfig, Box<dyn tidegate_cell::cell::CellSink>) -> Result<(CellHandle, RecoveryReport), StartError>
-        + Send
-        + 'static,
-{
+    start_cell: StartCell,
+) -> BoxFuture<Result<NodeHandle, NodeError>> {
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
     let starting = runtime.spawn(async move {
@@ -362,7 +363,7 @@ where
         }
         Ok(node)
     });
-    starting.await.map_err(|_| NodeError::Runtime)?
+    Box::pin(async move { starting.await.map_err(|_| NodeError::Runtime)? })
 }
 
 impl NodeHandle {

@@ -30,6 +30,7 @@ use tidegate_http::Problem;
 use tidegate_model::port::{AgentGrant, Authenticator, Blobs, PortError};
 use tidegate_model::{AccountId, Millis, TenantId};
 use tidegate_store::documents::{Document, DocumentError, Documents};
+use tidegate_store::replicated::Object;
 
 /// Largest body of most of these routes, in bytes.
 const BODY_BYTES_MAX: usize = 32 * 1_024;
@@ -84,6 +85,8 @@ pub(super) fn operations() -> Vec<Op> {
     all.into_iter().flatten().map(|op| op.problems(&["no-such-route", "unknown-parameter", "busy", "closed", "internal"])).collect()
 }
 
+type WriteDocument = Box<dyn FnOnce(&Documents) -> Result<Object, Refused> + Send>;
+
 /// A [`Problem`] that a [`DocumentError`] converts to.
 struct Refused(Problem);
 
@@ -129,13 +132,19 @@ impl Api {
         key: &str,
         change: impl FnOnce(Option<D>) -> Result<Option<D>, Problem> + Send + 'static,
     ) -> Result<(), Problem> {
-        let (documents, key, cluster) = (Arc::clone(&self.workplace()?.documents), key.to_owned(), self.cells().first().cluster());
+        let key = key.to_owned();
+        self.write_with(Box::new(move |documents| documents.update(tenant, &key, |before| change(before).map_err(Refused)))).await
+    }
+
+    /// The part of [`Self::write_document`] that is compiled once for all changes.
+    async fn write_with(&self, write: WriteDocument) -> Result<(), Problem> {
+        let (documents, cluster) = (Arc::clone(&self.workplace()?.documents), self.cells().first().cluster());
         if let Some(cluster) = cluster
             && !cluster.can_share_documents().await
         {
             return Err(port(PortError::AskAgain { leader: None }));
         }
-        let written = tokio::task::spawn_blocking(move || documents.update(tenant, &key, |before| change(before).map_err(Refused)));
+        let written = tokio::task::spawn_blocking(move || write(&documents));
         let object = written.await.map_err(|_| Problem::internal("the change panicked"))?.map_err(|Refused(problem)| problem)?;
         match cluster {
             Some(cluster) if !cluster.share_document(object).await => {
