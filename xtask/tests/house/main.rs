@@ -21,3 +21,4 @@ mod modules;
 mod packages;
 mod sources;
 mod text;
+mod vacuous_tests;
