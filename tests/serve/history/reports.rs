@@ -96,6 +96,8 @@ async fn a_shift_is_reported_by_queue_channel_and_agent(centre: Centre) {
         let output =
             std::process::Command::new(python).args(["-c", read]).arg(centre.site.path("agents.xlsx")).output().expect("it runs");
         assert_eq!(String::from_utf8_lossy(&output.stdout), "s =HYP 3\n", "{output:?}");
+    } else {
+        println!("SKIPPED: TIDEGATE_PYTHON names no Python with openpyxl (./verify installs one)");
     }
 
     assert_eq!(centre.query("SELECT queue, outcome, agent_name, channel FROM contacts WHERE contact = 2"), "sales|served|Lin|shop");

@@ -108,7 +108,7 @@ fn walked(root: &Path) -> Vec<String> {
 fn the_walk_finds_what_git_lists() {
     let root = root();
     let walked = walked(&root);
-    let Some(listed) = listed_by_git(&root) else { return };
+    let Some(listed) = listed_by_git(&root) else { return println!("SKIPPED: git lists no files here") };
     let missing = listed.iter().filter(|path| root.join(path).is_file() && !walked.contains(path)).collect::<Vec<_>>();
     assert!(missing.is_empty(), "the walk misses {missing:?}");
 }
