@@ -1,4 +1,4 @@
-//! Facts about a public interface, and their comparison with those recorded from the release.
+//! Facts about a public interface, and their comparison with those recorded from each release.
 //!
 //! A baseline has one line per subject: the subject, then its facts, separated by tabs. A plain fact is a promise and must
 //! stay. A fact that starts with `!` is a burden on the caller, such as a required field: it may go, but a released subject
@@ -6,6 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+
+/// The releases that have a directory of baselines, oldest first. The Python package's test reads this line too.
+const RELEASES: [&str; 1] = ["101e0dad"];
+/// The baselines of release `bff9ba36`, which lie beside those directories.
+const FIRST_BASELINES: [&str; 8] = ["cli", "config", "http", "json", "metrics", "pages", "problems", "scenario"];
 
 /// Facts by subject, both sorted.
 #[derive(Debug, Default, PartialEq)]
@@ -43,22 +48,29 @@ impl Facts {
         breaks
     }
 
-    /// Fails on any break of the baseline `name`. While [`recording`], replaces the baseline first.
+    /// Fails on any break of a release's baseline `name`. While [`recording`], first writes the newest release's if it is missing.
     #[track_caller]
     pub fn assert_compatible(&self, name: &str) {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/compat/released/{name}.tsv"));
-        if recording().is_some() {
-            std::fs::write(&path, self.to_text()).expect("the baseline is writable");
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat/released");
+        let first = FIRST_BASELINES.contains(&name).then(|| root.clone());
+        let directories = first.into_iter().chain(RELEASES.map(|release| root.join(release)));
+        let paths: Vec<_> = directories.map(|directory| directory.join(format!("{name}.tsv"))).collect();
+        if let Some(newest) = paths.last().filter(|newest| recording().is_some() && !newest.exists()) {
+            std::fs::write(newest, self.to_text()).expect("the release's directory exists");
         }
-        let released = Self::parse(&std::fs::read_to_string(&path).expect("the baseline exists"));
-        assert!(!released.0.is_empty(), "{} is empty", path.display());
-        let breaks = self.breaks(&released);
-        assert!(
-            breaks.is_empty(),
-            "{name}: this breaks users of the release. Keep the old form beside the new one \
-             (docs/contributing/compatibility.md):\n  {}",
-            breaks.join("\n  ")
-        );
+        for path in paths {
+            let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+            let released = Self::parse(&text);
+            assert!(!released.0.is_empty(), "{} is empty", path.display());
+            let breaks = self.breaks(&released);
+            assert!(
+                breaks.is_empty(),
+                "{}: this breaks users of the release. Keep the old form beside the new one \
+                 (docs/contributing/compatibility.md):\n  {}",
+                path.display(),
+                breaks.join("\n  ")
+            );
+        }
     }
 
     fn to_text(&self) -> String {

@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 use tidegate_model::problem::PROBLEMS;
 
 /// Served, but not part of the OpenAPI document.
-const PAGES: [&str; 7] = ["/", "/chat", "/chat/", "/desk", "/desk/", "/wall", "/wall/"];
+const PAGES: [&str; 12] =
+    ["/", "/chat", "/chat/", "/console", "/console/", "/desk", "/desk/", "/sign-in", "/sign-in/", "/wall", "/wall/", "/widget.js"];
 
 fn operations(document: &Value) -> Facts {
     let mut facts = Facts::default();

@@ -4,25 +4,18 @@ use super::facts::Facts;
 use super::schema::{elements, entries};
 use crate::serve::talk::{meet, soon};
 use serde_json::{Value, json};
-use std::fs;
-use std::path::Path;
-
-const INPUTS: [&str; 7] = [
-    "tests/compat/scenario.toml",
-    "examples/intervals/desks.csv",
-    "examples/intervals/night.csv",
-    "examples/faq/shop.en.toml",
-    "examples/review/rules.toml",
-    "examples/serve/policy.toml",
-    "examples/serve/tidegate.toml",
-];
 
 /// Each command's name in the baseline, and its arguments. `data` is the directory of a stopped node.
-const COMMANDS: [(&str, &str); 20] = [
+const COMMANDS: &[(&str, &str)] = &[
     ("simulate", "scenario.toml --reps 4"),
     ("plan", "scenario.toml"),
     ("compare", "scenario.toml scenario.toml --reps 4"),
     ("forecast", "desks.csv --queue sales --days 1"),
+    ("staff", "morning.csv --aht 5min"),
+    ("capacity", "daily.csv --aht 5min --open-hours 12 --weeks 4 --fte 85"),
+    ("calibrate", "generated-week.csv.gz"),
+    ("backtest", "generated-week.csv.gz --reps 2"),
+    ("example", "list"),
     ("intervals convert", "night.csv converted.csv --zone Europe/Berlin"),
     ("erlang a", "--arrivals 4/min --aht 5min --patience 2min --target 80/20s"),
     ("erlang b", "--arrivals 10/h --aht 1h --max-block 2%"),
@@ -54,10 +47,7 @@ fn keys(facts: &mut Facts, subject: &str, value: &Value) {
 
 #[tokio::test]
 async fn released_json_keys_are_still_printed() {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    for input in INPUTS.map(|input| Path::new(env!("CARGO_MANIFEST_DIR")).join(input)) {
-        fs::copy(&input, dir.path().join(input.file_name().expect("a file"))).expect("copied");
-    }
+    let dir = super::samples();
     let mut facts = Facts::default();
     let node = super::serve(dir.path(), "--dir data");
     keys(&mut facts, "serve", &node.line);
@@ -69,7 +59,7 @@ async fn released_json_keys_are_still_printed() {
     assert!(node.terminate().0.success());
 
     let explain = format!("{} --dir data", claim.contact);
-    for (name, arguments) in COMMANDS.into_iter().chain([("explain", explain.as_str())]) {
+    for (name, arguments) in COMMANDS.iter().copied().chain([("explain", explain.as_str())]) {
         let mut output = super::json(dir.path(), &format!("{name} --json {arguments}"));
         // Its keys are data: the kinds of entry that this run happened to log.
         if let Some(kinds) = output.get_mut("kinds") {

@@ -1,7 +1,7 @@
 //! Released metrics keep their names, types and label names.
 //!
-//! The node under test is a cluster of one with two cells, a webhook, traces, two equal agents and a served contact. That
-//! makes it export every metric of the release.
+//! The node under test is a cluster of one with two cells, a webhook, traces, a mailbox, two equal agents and a served contact.
+//! That makes it export every released metric but `tidegate_http_certificate_stale`, which needs TLS.
 
 use super::facts::Facts;
 use crate::serve::talk::{meet, soon};
@@ -13,7 +13,8 @@ use std::net::{TcpListener, UdpSocket};
 use std::time::{Duration, Instant};
 
 /// These appear a moment after the events that they count.
-const LATE: [&str; 3] = ["tidegate_fairness_jain{", "tidegate_class_waited{", "tidegate_queue_served_total{"];
+const LATE: [&str; 4] =
+    ["tidegate_mail_fetch_age_seconds{", "tidegate_fairness_jain{", "tidegate_class_waited{", "tidegate_queue_served_total{"];
 
 /// The metrics that have a sample in `scrape`, which is in Prometheus' text format.
 fn metrics(scrape: &str) -> Facts {
@@ -35,13 +36,18 @@ async fn released_metrics_are_still_exported() {
     let port = UdpSocket::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).expect("a free port").port();
     let made = super::json(dir.path(), &format!("cluster init . --nodes 1 --cells 2 --port {port} --json"));
     let file = made["configurations"][0].as_str().expect("a path");
-    // The address of the collector and of the webhook. Their metrics exist whether or not it answers.
+    // The address of the collector, the webhook and the IMAP server. Their metrics exist whether or not it answers.
     let receiver = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let url = format!("http://{}", receiver.local_addr().expect("an address"));
     let mut config = fs::read_to_string(dir.path().join(file)).expect("the configuration");
     for seat in [101, 102] {
         config += &format!("\n[[tenant.agent]]\nseat = {seat}\nname = \"agent{seat}\"\nskills = {{ support = 1 }}\nunits = 3\n");
     }
+    config += &format!(
+        "[[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\npassword_file = 'admin.token'\n\
+         imap.server = '{}'\nsend.directory = 'sent'\nverify.trusted_header = 'mx.shop.example'\n",
+        url.replace("http:", "imap+plain:")
+    );
     config += &format!("[webhooks]\nallow_inside = true\n[traces]\nendpoint = \"{url}\"\n");
     fs::write(dir.path().join(file), config).expect("written");
     let token = fs::read_to_string(dir.path().join("admin.token")).expect("the token");

@@ -1,13 +1,17 @@
-//! Compares the binary with baselines recorded from the release: what is gone or changed fails, additions pass.
+//! Compares the binary with baselines recorded from each release: what is gone or changed fails, additions pass.
 //!
-//! Commands and flags are checked in `src/compat_tests.rs`, and Rust items in `tests/released`.
+//! Commands and flags are checked in `src/compat_tests.rs`, Rust items in `tests/released`, and the Python package in
+//! `sim/python/tests/test_released.py`.
 
+mod client_frames;
 mod config;
+mod exit_codes;
 mod facts;
 mod http;
 mod json_output;
 mod metrics;
 mod schema;
+mod server_frames;
 
 use crate::support::node::{Node, Serve};
 use serde_json::Value;
@@ -16,6 +20,28 @@ use std::process::Command;
 
 /// The root package keeps its released feature: the `unexpected_cfgs` lint denies an unknown name.
 const _: bool = cfg!(feature = "jieba");
+
+const INPUTS: [&str; 10] = [
+    "tests/compat/scenario.toml",
+    "examples/intervals/daily.csv",
+    "examples/intervals/desks.csv",
+    "examples/intervals/morning.csv",
+    "examples/intervals/night.csv",
+    "examples/bank-1999/generated-week.csv.gz",
+    "examples/faq/shop.en.toml",
+    "examples/review/rules.toml",
+    "examples/serve/policy.toml",
+    "examples/serve/tidegate.toml",
+];
+
+/// A temporary directory with a copy of each of the [`INPUTS`].
+fn samples() -> tempfile::TempDir {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    for input in INPUTS.map(|input| Path::new(env!("CARGO_MANIFEST_DIR")).join(input)) {
+        std::fs::copy(&input, dir.path().join(input.file_name().expect("a file"))).expect("copied");
+    }
+    dir
+}
 
 /// Today's binary, or the one being recorded, set to run in `dir`.
 fn binary(dir: &Path, arguments: &str) -> Command {

@@ -8,7 +8,7 @@ from rustdoc import Json
 from syntax import Generics, Syntax
 
 # Async functions whose future was not `Send` in the release, by the name of their wrapper.
-NOT_SEND: set[str] = set()
+NOT_SEND: set[str] = {"Drill_play"}
 
 
 def call(syntax: Syntax, name: str, target: str, function: Json, outer: Generics) -> str:

@@ -1,6 +1,7 @@
 """Writes `tests/released/api`: Rust source that uses every public item of a release as a dependent crate would.
 
-Usage: main.py DIRECTORY, where DIRECTORY holds the release's rustdoc JSON. See docs/contributing/compatibility.md.
+Usage: main.py DIRECTORY COMMIT, where DIRECTORY holds the rustdoc JSON of the release COMMIT. Checks that another release
+already has are left out. See docs/contributing/compatibility.md.
 """
 
 import sys
@@ -13,6 +14,7 @@ from pathlib import Path
 import data
 import functions
 import traits
+from baseline import Baseline, split_checks
 from names import Names, UnnameableError, public_paths
 from rustdoc import Crate, Export, ItemPath, Json, variant
 from syntax import Generics, Syntax
@@ -41,10 +43,9 @@ class Checks:
         for (generics, ty), bounds in self._bounds.items():
             self._lines.append(traits.satisfies(syntax, generics, ty, " + ".join(sorted(bounds))))
 
-    def text(self) -> str:
-        """The file's content."""
-        head = "// Generated from the release by ../generate/main.py. If this fails to compile, restore the item that it uses."
-        return "\n".join([head, *self._names.imports(), *self._lines]) + "\n"
+    def baseline(self) -> Baseline:
+        """All checks of the crate."""
+        return Baseline(self._names.imports(), split_checks("\n".join(self._lines)))
 
     def _export(self, export: Export) -> Iterator[str]:
         if (export.definition, export.kind) not in self._owners:
@@ -107,14 +108,20 @@ def _order(crate: Crate, block: Json) -> tuple[ItemPath, list[str]]:
 
 def main() -> None:
     """Writes one file for each Tidegate crate that `Cargo.toml` depends on."""
-    if len(sys.argv) != 2:
+    if len(sys.argv) != 3:
         raise SystemExit(__doc__)
     dependencies = tomllib.loads((PACKAGE / "Cargo.toml").read_text(encoding="utf-8"))["dependencies"]
     names = [name.replace("-", "_") for name in dependencies if name.startswith("tidegate-")]
-    crates = [Crate(Path(sys.argv[1]) / f"{name}.json") for name in names]
+    release: dict[str, Crate] = {}
+    crates = [Crate(Path(sys.argv[1]) / f"{name}.json", release) for name in names]
+    directory = PACKAGE / "api" / sys.argv[2]
+    directory.mkdir(exist_ok=True)
+    older = [Baseline.parse(file.read_text(encoding="utf-8")) for file in PACKAGE.glob("api/**/*.in") if file.parent != directory]
+    paths = {path for baseline in older for path in baseline.imports.values()}
+    meanings = {baseline.meaning(check) for baseline in older for check in baseline.checks}
     for crate in crates:
-        file = PACKAGE / "api" / f"{crate.name.removeprefix('tidegate_')}.in"
-        file.write_text(Checks(crate, crates).text(), encoding="utf-8")
+        file = directory / f"{crate.name.removeprefix('tidegate_')}.in"
+        file.write_text(Checks(crate, crates).baseline().without(paths, meanings).text(), encoding="utf-8")
 
 
 if __name__ == "__main__":

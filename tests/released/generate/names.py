@@ -20,11 +20,14 @@ PUBLIC_MODULES = {
     "http::response::Parts": "axum::http::response",
     "hyper::body": "hyper::body",
     "jiff::civil": "jiff::civil",
+    "jiff::tz": "jiff::tz",
     "opentelemetry::trace": "opentelemetry::trace",
     "prost::encoding": "prost::encoding",
     "quinn_proto": "quinn",
     "rustls_pki_types": "rustls::pki_types",
     "serde_core": "serde",
+    "serde_core::de::DeserializeOwned": "serde::de",
+    "tokio::io": "tokio::io",
     "tokio::runtime": "tokio::runtime",
     "tokio::sync": "tokio::sync",
     "tokio::sync::mpsc": "tokio::sync::mpsc",
@@ -32,6 +35,7 @@ PUBLIC_MODULES = {
     "tokio::time": "tokio::time",
     "toml::ser": "toml::ser",
     "utoipa::openapi": "utoipa::openapi",
+    "utoipa::openapi::path::ParameterIn": "utoipa::openapi::path",
 }
 
 
@@ -89,9 +93,6 @@ class Names:
         self._taken.add(free)
         return free
 
-    def imports(self) -> list[str]:
-        """One `use` line per module."""
-        modules = defaultdict(list)
-        for (*module, name), local in sorted(self._imports.items()):
-            modules["::".join(module)].append(name if name == local else f"{name} as {local}")
-        return [f"pub use ::{module}::{{{', '.join(names)}}};" for module, names in sorted(modules.items())]
+    def imports(self) -> dict[str, ItemPath]:
+        """The path behind each imported name."""
+        return {local: path for path, local in self._imports.items()}

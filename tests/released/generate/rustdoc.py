@@ -1,8 +1,10 @@
 """Reads rustdoc's JSON and finds the public paths of every item."""
 
 import json
+import sys
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -35,13 +37,20 @@ class Export:
 class Crate:
     """One crate's documentation."""
 
-    def __init__(self, file: Path) -> None:
+    def __init__(self, file: Path, release: dict[str, "Crate"]) -> None:
+        """Loads `file`, and adds the crate to `release` under its name."""
         self.json = json.loads(file.read_text(encoding="utf-8"))
         if self.json["format_version"] != FORMAT_VERSION:
             raise SystemExit(f"{file}: format {self.json['format_version']}; this generator reads {FORMAT_VERSION}")
-        root = self.item(self.json["root"])
-        self.name: str = root["name"]
-        self.exports = sorted(self._exports(root, (self.name,)), key=lambda export: (export.path, export.kind))
+        self.name: str = self.item(self.json["root"])["name"]
+        self._release = release
+        release[self.name] = self
+
+    @cached_property
+    def exports(self) -> list[Export]:
+        """Every public path of this crate. Read it only once all crates of the release are loaded."""
+        found = self._exports(self.item(self.json["root"]), (self.name,))
+        return sorted(found, key=lambda export: (export.path, export.kind))
 
     def item(self, item_id: int) -> Json:
         """The item with this id."""
@@ -65,10 +74,22 @@ class Crate:
             if use := self.item(item_id)["inner"].get("use"):
                 item_id, name = use["id"], use["name"]
                 if use["is_glob"]:
-                    yield from self._exports(self.item(item_id), prefix)
+                    yield from self._members(item_id, prefix)
                     continue
-            summary = self.json["paths"][str(item_id)]
+            summary = self.json["paths"].get(str(item_id))
+            if summary is None:
+                print(f"{'::'.join(prefix)}::{name} comes from a hidden module: write its checks by hand", file=sys.stderr)
+                continue
             item = self.item(item_id) if summary["crate_id"] == 0 else None
             yield Export((*prefix, name), summary["kind"], tuple(summary["path"]), item)
-            if item and summary["kind"] == "module":
-                yield from self._exports(item, (*prefix, name))
+            if summary["kind"] == "module":
+                yield from self._members(item_id, (*prefix, name))
+
+    def _members(self, module_id: int, prefix: ItemPath) -> Iterator[Export]:
+        """The exports of a module, which may be a re-export from another crate of the release."""
+        summary = self.json["paths"].get(str(module_id))
+        if summary is None or summary["crate_id"] == 0:
+            yield from self._exports(self.item(module_id), prefix)
+        elif owner := self._release.get(summary["path"][0]):
+            own_id = next(key for key, own in owner.json["paths"].items() if own == summary | {"crate_id": 0})
+            yield from (replace(export, item=None) for export in owner._exports(owner.item(own_id), prefix))

@@ -125,7 +125,8 @@ def _method(syntax: Syntax, name: str, function: Json) -> str:
     inputs = ", ".join(f"{'self' if n == 'self' else '_'}: {syntax.type(ty)}" for n, ty in function["sig"]["inputs"])
     result = f" -> {syntax.type(output)}" if output else ""
     keyword = "async fn" if function["header"]["is_async"] else "fn"
-    return f"{keyword} {name}{generics.declaration()}({inputs}){result}{generics.where()} {{ panic!() }}"
+    body = "async { panic!() }" if result.startswith(" -> impl Future<") else "panic!()"
+    return f"{keyword} {name}{generics.declaration()}({inputs}){result}{generics.where()} {{ {body} }}"
 
 
 def _has_default(member: Json) -> bool:

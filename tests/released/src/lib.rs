@@ -1,4 +1,4 @@
-//! Uses every public item of the last release as a dependent crate would. The check is that this type-checks.
+//! Uses every public item of each release as a dependent crate would. The check is that this type-checks.
 //!
 //! The files in `api/` are generated; see `docs/contributing/compatibility.md`. Only clippy reads them, so test builds pay
 //! nothing. No code here ever runs.
@@ -29,11 +29,21 @@ macro_rules! discriminants {
     };
 }
 
+/// Includes the generated file of each crate from a directory of the package.
 macro_rules! crates {
-    ($($name:ident),*) => {
-        $(pub mod $name { include!(concat!("../api/", stringify!($name), ".in")); })*
+    ($directory:literal: $($name:ident),*) => {
+        $(pub mod $name { include!(concat!("../", $directory, "/", stringify!($name), ".in")); })*
     };
 }
 
-crates!(ai, answers, channels, cipher, console, core, exchange, journal, matcher, model);
-crates!(model_client, outcomes, plan, replica, report, rig, router, sim, wire);
+crates!("api": ai, answers, channels, cipher, console, core, exchange, journal, matcher, model);
+crates!("api": model_client, outcomes, plan, replica, report, rig, router, sim, wire);
+
+/// What this release has beyond `bff9ba36`.
+pub mod release_101e0dad {
+    crates!("api/101e0dad": ai, answers, api, cell, channels, cipher, cluster, console, core, diagnostics, drill, email, exchange);
+    crates!("api/101e0dad": history, http, journal, matcher, media, model, model_client, node, outcomes, plan, replica, report);
+    crates!("api/101e0dad": rig, router, server, sim, store, voice, webhook, wire);
+}
+
+pub mod server;
