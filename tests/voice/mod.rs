@@ -2,6 +2,7 @@
 
 mod agents;
 mod golden;
+mod golden_recording;
 mod path;
 mod peers;
 pub mod phone;

@@ -20,6 +20,7 @@ macro_rules! on_both {
 mod cluster;
 mod commands;
 mod golden;
+mod golden_postgres;
 mod nightly;
 mod reports;
 mod retention;

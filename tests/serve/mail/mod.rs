@@ -1,6 +1,7 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
 mod golden;
+mod golden_imap;
 mod hurried;
 mod intake;
 mod operation;
