@@ -233,18 +233,34 @@ fn judged(name: &str, fitted: &Calibration, replications: u64, days: bool) -> Ju
 }
 
 /// What the method does to months that follow those it has seen: choices are made here, September is for the end.
+/// The guide's table of errors must be what the method gives.
 #[test]
 fn months_are_predicted_from_those_before() {
     if fitted().is_none() {
         return;
     }
+    let guide = include_str!("../../docs/guides/planning/calibrate.md").replace('−', "-").to_lowercase();
+    let mut missing = Vec::new();
     for until in 3..MONTHS.len() {
         let before = fit(&MONTHS[..until]).expect("months");
         let found = judged(MONTHS[until], &before, 8, false);
         println!("{:<10} {}", MONTHS[until], Figures::beside(found.truth, found.twin));
         let away = before.presence.as_ref().and_then(|presence| presence.steps_away.as_ref()).expect("looks enough");
         println!("{:<10} {:.3?} leave their desk, back after {:.0?} s", "", away.share, away.back_s);
+        let (truth, twin) = (found.truth, found.twin);
+        let row = format!(
+            "| {} | {:.2} %, {:+.1} | {:.1} s, {:+.0} % | {:.1} %, {:+.1} |",
+            MONTHS[until],
+            truth.abandonment(),
+            twin.abandonment() - truth.abandonment(),
+            truth.mean_wait_s(),
+            (twin.mean_wait_s() / truth.mean_wait_s() - 1.0) * 100.0,
+            truth.in_time(),
+            twin.in_time() - truth.in_time()
+        );
+        missing.extend((!guide.contains(&row)).then_some(row));
     }
+    assert!(missing.is_empty(), "docs/guides/planning/calibrate.md lacks these rows: {missing:#?}");
 }
 
 #[test]
