@@ -14,7 +14,7 @@ use std::time::Duration;
 use tidegate_journal::RealDisk;
 use tidegate_router::auth::{AdminGrant, Admins, Role};
 use tidegate_router::cell::Retain;
-use tidegate_router::events::{EVENT_TYPES, EventNo, EventsConfig, KINDS};
+use tidegate_router::events::{EVENT_TYPES, EventNo, EventsConfig};
 use tidegate_router::http::Api;
 use tidegate_router::node::{EVENT_STREAMS_MAX, Node, NodeConfig, NodeHandle};
 use tower::ServiceExt as _;
@@ -172,7 +172,8 @@ async fn the_stream_is_what_the_log_says_and_resumes_where_it_broke() {
     let sequences: Vec<&str> = messages.iter().map(|m| m.data["sequence"].as_str().unwrap_or_default()).collect();
     assert!(sequences.windows(2).all(|pair| pair[0] < pair[1]), "{sequences:?}");
     let kinds: std::collections::BTreeSet<&str> = messages.iter().map(|message| message.event.as_str()).collect();
-    for kind in KINDS.iter().filter(|kind| {
+    // A new type must occur here, or be named among those that this conversation does not cause.
+    for kind in EVENT_TYPES.iter().filter(|kind| {
         ![
             "contact.poisoned",
             "decision.made",
@@ -182,6 +183,10 @@ async fn the_stream_is_what_the_log_says_and_resumes_where_it_broke() {
             "contact.explained",
             "conversation.flagged",
             "conversation.closed",
+            "contact.escalated",
+            "contact.updated",
+            "contact.offer_declined",
+            "claim.disposition",
         ]
         .contains(*kind)
     }) {

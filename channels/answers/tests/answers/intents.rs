@@ -3,7 +3,7 @@
 //! The sets are read from `TIDEGATE_DATA`: slices on every commit, and the whole sets in the long tier. A FAQ is made of the known texts,
 //! one entry an intent, so that what is measured is what answers customers. Run with `--nocapture` for the figures.
 
-use crate::texts::{OUT_OF_SCOPE, Texts, banking77, banking77_slice, clinc150, clinc150_slice, unseen};
+use crate::texts::{OUT_OF_SCOPE, Texts, banking77_slice, clinc150_slice, unseen};
 use std::collections::BTreeMap;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::classify::Confusion;
@@ -81,12 +81,6 @@ fn slices_are_answered_or_left_alone() {
     both(&banking, &clinc);
 }
 
-#[test]
-fn whole_sets_are_answered_or_left_alone() {
-    let (Some(banking), Some(clinc)) = (banking77(), clinc150()) else { return };
-    both(&banking, &clinc);
-}
-
 /// Invented questions, many for each intent, so that learning from a large FAQ is tested without the outside data.
 #[test]
 fn invented_questions_are_answered_or_left_alone() {
@@ -102,4 +96,15 @@ fn invented_questions_are_answered_or_left_alone() {
     }
     let strangers = ["who painted this ceiling", "play some jazz", "the soup is too salty", "when does the ferry leave"];
     kept(&measured("invented", &texts, Vec::new(), &strangers));
+}
+
+mod nightly {
+    use super::both;
+    use crate::texts::{banking77, clinc150};
+
+    #[test]
+    fn whole_sets_are_answered_or_left_alone() {
+        let (Some(banking), Some(clinc)) = (banking77(), clinc150()) else { return };
+        both(&banking, &clinc);
+    }
 }
