@@ -246,12 +246,19 @@ impl<'a> Taken<'a> {
     /// The parts of one group's people, or of all.
     fn of(&self, group: Option<usize>) -> Result<Apart, ApartError> {
         let all = Coalition::of(&self.causes);
-        let worths: BTreeMap<Coalition, Vec<f64>> = self.worths.iter().map(|(on, need)| (*on, people_of(group, need))).collect();
+        let mut worths: BTreeMap<Coalition, Vec<f64>> =
+            self.worths.iter().map(|(on, need)| (*on, people_of(group, need))).collect();
         let mut controls = Controls::new(&self.load);
         let requirement = match &self.more {
             Some((load, need)) => {
                 let surer = Controls::new(load).figure(&people_of(group, need))?;
                 controls.sure = Some((worths[&all].clone(), surer));
+                // The regression moves the parts to the longer run's estimate. It cannot when it is collinear, as for a group
+                // whose need did not vary in the shorter run. What is left is added here, so that the parts always add up.
+                let left = surer.mean.unwrap_or(0.0) - controls.figure(&worths[&all])?.mean.unwrap_or(0.0);
+                if left.abs() > 1e-9 {
+                    worths.entry(all).or_default().iter_mut().for_each(|need| *need += left);
+                }
                 surer
             }
             None => controls.figure(&worths[&all])?,
