@@ -118,8 +118,8 @@ impl Mrg32k3a {
     #[must_use]
     pub fn jumped(&self, log2_steps: u32, times: u64) -> Self {
         let (one, two) = step_matrices();
-        let one = power(square_times(one, log2_steps, M1), times, M1);
-        let two = power(square_times(two, log2_steps, M2), times, M2);
+        let one = power::<M1>(square_times::<M1>(one, log2_steps), times);
+        let two = power::<M2>(square_times::<M2>(two, log2_steps), times);
         self.through(&Jump { one, two })
     }
 
@@ -127,13 +127,13 @@ impl Mrg32k3a {
     #[must_use]
     pub fn jumped_back(&self, log2_steps: u32) -> Self {
         let (one, two) = step_matrices();
-        let one = square_times(inverse(one, M1), log2_steps, M1);
-        let two = square_times(inverse(two, M2), log2_steps, M2);
+        let one = square_times::<M1>(inverse(one, M1), log2_steps);
+        let two = square_times::<M2>(inverse(two, M2), log2_steps);
         self.through(&Jump { one, two })
     }
 
     pub(crate) fn through(&self, jump: &Jump) -> Self {
-        Self { first: apply(&jump.one, self.first, M1), second: apply(&jump.two, self.second, M2) }
+        Self { first: apply::<M1>(&jump.one, self.first), second: apply::<M2>(&jump.two, self.second) }
     }
 }
 
@@ -148,12 +148,12 @@ impl Jump {
     /// The jump of 2^`log2_steps` steps.
     pub(crate) fn of(log2_steps: u32) -> Self {
         let (one, two) = step_matrices();
-        Self { one: square_times(one, log2_steps, M1), two: square_times(two, log2_steps, M2) }
+        Self { one: square_times::<M1>(one, log2_steps), two: square_times::<M2>(two, log2_steps) }
     }
 
     /// The jump twice as long.
     pub(crate) fn doubled(&self) -> Self {
-        Self { one: product(&self.one, &self.one, M1), two: product(&self.two, &self.two, M2) }
+        Self { one: product::<M1>(&self.one, &self.one), two: product::<M2>(&self.two, &self.two) }
     }
 
     #[cfg(test)]
@@ -166,34 +166,37 @@ fn step_matrices() -> ([[u64; 3]; 3], [[u64; 3]; 3]) {
     ([[0, 1, 0], [0, 0, 1], [M1 - A13N, A12, 0]], [[0, 1, 0], [0, 0, 1], [M2 - A23N, 0, A21]])
 }
 
-fn apply(matrix: &[[u64; 3]; 3], vector: [u64; 3], modulus: u64) -> [u64; 3] {
-    matrix.map(|row| dot(row, vector, modulus))
+/// A modulus that is a constant turns each division into a multiplication. Every stream of every agent and contact starts here.
+fn apply<const MODULUS: u64>(matrix: &[[u64; 3]; 3], vector: [u64; 3]) -> [u64; 3] {
+    [dot::<MODULUS>(&matrix[0], &vector), dot::<MODULUS>(&matrix[1], &vector), dot::<MODULUS>(&matrix[2], &vector)]
 }
 
 /// Each product is below 2⁶⁴; they are reduced before they are added.
-fn dot(row: [u64; 3], column: [u64; 3], modulus: u64) -> u64 {
-    let [x, y, z] = [0, 1, 2].map(|i| row[i] * column[i] % modulus);
-    (x + y + z) % modulus
+#[inline]
+fn dot<const MODULUS: u64>(row: &[u64; 3], column: &[u64; 3]) -> u64 {
+    (row[0] * column[0] % MODULUS + row[1] * column[1] % MODULUS + row[2] * column[2] % MODULUS) % MODULUS
 }
 
-fn product(left: &[[u64; 3]; 3], right: &[[u64; 3]; 3], modulus: u64) -> [[u64; 3]; 3] {
-    left.map(|row| [0, 1, 2].map(|j| dot(row, [right[0][j], right[1][j], right[2][j]], modulus)))
+fn product<const MODULUS: u64>(left: &[[u64; 3]; 3], right: &[[u64; 3]; 3]) -> [[u64; 3]; 3] {
+    let [[a, b, c], [d, e, f], [g, h, i]] = *right;
+    let columns = [[a, d, g], [b, e, h], [c, f, i]];
+    [apply::<MODULUS>(&columns, left[0]), apply::<MODULUS>(&columns, left[1]), apply::<MODULUS>(&columns, left[2])]
 }
 
-fn square_times(mut matrix: [[u64; 3]; 3], times: u32, modulus: u64) -> [[u64; 3]; 3] {
+fn square_times<const MODULUS: u64>(mut matrix: [[u64; 3]; 3], times: u32) -> [[u64; 3]; 3] {
     for _ in 0..times {
-        matrix = product(&matrix, &matrix, modulus);
+        matrix = product::<MODULUS>(&matrix, &matrix);
     }
     matrix
 }
 
-fn power(mut base: [[u64; 3]; 3], mut exponent: u64, modulus: u64) -> [[u64; 3]; 3] {
+fn power<const MODULUS: u64>(mut base: [[u64; 3]; 3], mut exponent: u64) -> [[u64; 3]; 3] {
     let mut result = [[1, 0, 0], [0, 1, 0], [0, 0, 1]];
     while exponent > 0 {
         if exponent & 1 == 1 {
-            result = product(&base, &result, modulus);
+            result = product::<MODULUS>(&base, &result);
         }
-        base = product(&base, &base, modulus);
+        base = product::<MODULUS>(&base, &base);
         exponent >>= 1;
     }
     result
