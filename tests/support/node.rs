@@ -13,7 +13,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tidegate_channels::client::{DeskClient, NewVisitor, WebClient, open_session};
-use tidegate_harness::{lease_address, use_small_segments};
+use tidegate_harness::{lease_address, tune_node};
 
 /// Longest time that anything may take before the test gives up: a guard against hanging, never a measure.
 pub const PATIENCE: Duration = Duration::from_secs(60);
@@ -68,7 +68,7 @@ impl Serve {
     /// Starts it; returns once it serves.
     #[track_caller]
     pub fn start(mut self) -> Node {
-        use_small_segments(&mut self.command);
+        tune_node(&mut self.command);
         let mut child =
             self.command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the binary runs");
         let said = Said::of(child.stderr.take().expect("standard error is piped"));

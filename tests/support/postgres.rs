@@ -16,16 +16,16 @@ fn run(command: &mut Command) -> String {
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
-/// A program of the newest PostgreSQL that has a server.
-fn installed(name: &str) -> PathBuf {
+/// The programs of the newest PostgreSQL that has a server.
+fn installed() -> PathBuf {
     let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let newest = versions.map(|version| version.path().join("bin")).filter(|bin| bin.join("initdb").exists()).max();
-    newest.unwrap_or_else(|| skip("PostgreSQL is not installed")).join(name)
+    newest.unwrap_or_else(|| skip("PostgreSQL is not installed"))
 }
 
 impl Postgres {
     pub fn new() -> Self {
-        installed("initdb");
+        installed();
         let server = Self { dir: tempfile::tempdir().expect("a temporary directory"), port: lease_ports(1) };
         if is_root() {
             run(Command::new("chown").arg("postgres").arg(server.dir.path()));
@@ -47,7 +47,7 @@ impl Postgres {
 
     /// One of the server's programs, in its directory. The server refuses to run as root.
     pub fn program(&self, name: &str) -> Command {
-        let program = installed(name);
+        let program = Some(installed().join(name)).filter(|own| own.exists()).unwrap_or_else(|| name.into());
         let mut command = Command::new(if is_root() { Path::new("setpriv") } else { &program });
         if is_root() {
             command.args(["--reuid=postgres", "--regid=postgres", "--init-groups"]).arg(program);

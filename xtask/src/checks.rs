@@ -31,7 +31,13 @@ pub fn deny() -> Result<()> {
 }
 
 pub fn rustdoc() -> Result<()> {
-    cargo("doc --locked --workspace --no-deps").env("RUSTDOCFLAGS", "-D warnings").run()
+    let mut doc = cargo("doc --locked --workspace --no-deps");
+    // With the variables that `cargo clippy` sets, cargo reuses its results instead of checking every library again.
+    let driver = Path::new(command("rustc", "--print sysroot").read()?.trim_end()).join("bin/clippy-driver");
+    if let Ok(driver) = driver.canonicalize() {
+        doc.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+    }
+    doc.env("RUSTDOCFLAGS", "-D warnings").run()
 }
 
 /// Nothing runs what this builds, so it is not optimised.

@@ -112,6 +112,7 @@ pub fn speech(mut nextest: Command) -> Result<()> {
 fn models(cfgs: &[&str], arguments: &str, full_count: bool) -> Command {
     let mut test = cargo(&format!("test --locked --release --no-fail-fast --test integration {arguments}"));
     test.env("RUSTFLAGS", format!("--cfg {}", cfgs.join(" --cfg "))).env("CARGO_TARGET_DIR", target(&cfgs.join("-")));
+    test.env("CARGO_PROFILE_RELEASE_STRIP", "debuginfo");
     // The short runs take less time than optimising them fully would.
     if full_count {
         test.env("TIDEGATE_NIGHTLY", "1")

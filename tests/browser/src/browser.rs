@@ -16,6 +16,16 @@ use tokio::process::{Child, Command};
 /// Longest time that anything may take before a test gives up: a guard against hanging, never a measure.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Leaves out the browser's own interface and services, which are two thirds of the cost of a start.
+const LEAN: [&str; 5] = [
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton,\
+     PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
+    "--disable-extensions",
+    "--disable-component-update",
+    "--disable-component-extensions-with-background-pages",
+    "--disable-software-rasterizer",
+];
+
 /// A browser with at least one window.
 pub struct Browser {
     _driver: Driver,
@@ -47,7 +57,7 @@ impl Browser {
         let driver = Driver(command.spawn().expect("chromedriver runs: install chromium and chromium-driver"));
         let mut arguments = vec!["--headless=new".into(), "--disable-dev-shm-usage".into(), "--disable-gpu".into()];
         arguments.extend([format!("--window-size={width},{height}"), "--lang=en".into()]);
-        arguments.extend(further.iter().map(|one| (*one).to_owned()));
+        arguments.extend(LEAN.iter().chain(further).map(|one| (*one).to_owned()));
         // Its sandbox does not start for the superuser; anybody else keeps it.
         if is_root() {
             arguments.push("--no-sandbox".into());

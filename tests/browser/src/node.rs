@@ -73,7 +73,7 @@ impl Node {
     async fn run(dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
         let mut command = Command::new(binary());
         command.args(["serve", "--json", "--listen", listen, "--dir"]).arg(dir.path().join("data")).args(further);
-        tidegate_harness::use_small_segments(command.as_std_mut());
+        tidegate_harness::tune_node(command.as_std_mut());
         let errors = std::fs::File::create(dir.path().join("stderr")).expect("a file");
         let mut child = command.stdout(Stdio::piped()).stderr(errors).kill_on_drop(true).spawn().expect("the binary runs");
         let mut line = String::new();

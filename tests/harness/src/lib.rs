@@ -1,7 +1,7 @@
 //! What lets tests that start processes run side by side, on any contributor's machine.
 //!
 //! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed, and
-//! [`use_small_segments`] makes a node cheap to start.
+//! [`tune_node`] fits a node to a shared machine.
 #![forbid(unsafe_code)]
 
 mod ports;
@@ -12,15 +12,24 @@ use std::process::Command;
 pub use ports::{lease_address, lease_ports};
 pub use skip::{is_root, require, skip};
 
-/// Gives a `tidegate serve` log segments of 4 MiB, unless its configuration file chooses a size.
-///
-/// A node fills each new segment with zeroes, which at the default size is most of the cost of a start. The long tier keeps
-/// the default.
-pub fn use_small_segments(serve: &mut Command) {
+/// The setting that a file may choose itself, the variable that otherwise sets it, and its value.
+const NODE_SETTINGS: [(&str, &str, &str); 2] = [
+    // A node fills each new segment with zeroes, which at the default size is much of the cost of a start.
+    ("segment_mib", "TIDEGATE__SEGMENT_MIB", "4"),
+    // The load of other tests makes a node late, and a late node would refuse this test's customers.
+    ("admission", "TIDEGATE__ADMISSION__MIN_PER_SECOND", "1000000"),
+];
+
+/// Makes a `tidegate serve` with a configuration file fit to run beside other tests. The long tier keeps the defaults.
+pub fn tune_node(serve: &mut Command) {
     let directory = serve.get_current_dir().unwrap_or("".as_ref());
-    let file = serve.get_args().skip_while(|argument| *argument != "-c" && *argument != "--config").nth(1);
+    let file =
+        serve.get_args().skip_while(|argument| *argument != "serve").skip_while(|own| *own != "-c" && *own != "--config").nth(1);
     let configuration = file.and_then(|file| std::fs::read_to_string(directory.join(file)).ok()).unwrap_or_default();
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_none() && !configuration.lines().any(|line| line.starts_with("segment_mib")) {
-        serve.env("TIDEGATE__SEGMENT_MIB", "4");
+    for (setting, variable, value) in NODE_SETTINGS {
+        let is_chosen = configuration.lines().any(|line| line.trim_start_matches('[').starts_with(setting));
+        if !is_chosen && std::env::var_os("TIDEGATE_NIGHTLY").is_none() {
+            serve.env(variable, value);
+        }
     }
 }

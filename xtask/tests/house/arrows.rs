@@ -180,17 +180,23 @@ pub fn cargo(arguments: &[&str], target: Option<&Path>) -> String {
     String::from_utf8(output.stdout).expect("cargo writes UTF-8")
 }
 
-fn tree_of(room: &str, edges: &str, depth: &str) -> Vec<String> {
-    let arguments = ["tree", "--locked", "-p", room, "-e", edges, "--depth", depth, "--prefix", "none", "--format", "{p}"];
+fn tree_of(room: &str) -> Vec<String> {
+    let arguments = ["tree", "--locked", "-p", room, "-e", "normal,build,dev", "--prefix", "none", "--format", "{p}"];
     names(room, &cargo(&[&arguments[..], &["--all-features"]].concat(), None))
 }
 
 #[test]
 fn arrows_point_down_only() {
     let mut violations = Vec::new();
+    let metadata = cargo(&["metadata", "--locked", "--no-deps", "--format-version", "1"], None);
+    let metadata: serde_json::Value = serde_json::from_str(&metadata).expect("JSON");
+    let packages = metadata["packages"].as_array().expect("packages");
     for (room, _) in ALLOWED {
-        violations.extend(forbidden_edges(room, &tree_of(room, "normal,build", "1"), false));
-        violations.extend(forbidden_edges(room, &tree_of(room, "normal,build,dev", "1"), true));
+        let package = packages.iter().find(|package| package["name"] == *room).unwrap_or_else(|| panic!("no crate {room}"));
+        for dependency in package["dependencies"].as_array().expect("dependencies") {
+            let direct = names(room, dependency["name"].as_str().expect("a name"));
+            violations.extend(forbidden_edges(room, &direct, dependency["kind"] == "dev"));
+        }
     }
     violations.dedup();
     assert_clean("arrows", &violations);
@@ -198,7 +204,7 @@ fn arrows_point_down_only() {
 
 #[test]
 fn deciding_rooms_compile_no_runtime() {
-    let found = WITHOUT_RUNTIME.iter().flat_map(|room| runtimes_in(room, &tree_of(room, "normal,build,dev", "99")));
+    let found = WITHOUT_RUNTIME.iter().flat_map(|room| runtimes_in(room, &tree_of(room)));
     assert_clean("no async runtime below the rims", &found.collect::<Vec<_>>());
 }
 
