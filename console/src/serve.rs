@@ -1,6 +1,7 @@
 //! Answers with a file: packed or plain, whole or "not modified", under headers that let a page do only what it must.
 //!
-//! Packing and hashing happen once, when [`routes`] is called. Nothing depends on a request but two of its headers and the chat's inbox.
+//! Packing and hashing happen once, when a file is first requested. Nothing depends on a request but two of its headers and the
+//! chat's inbox.
 
 use crate::table::{FILES, File, Kind};
 use axum::Router;
@@ -14,7 +15,7 @@ use flate2::write::GzEncoder;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::io::Write;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 macro_rules! csp {
     ($frames:literal) => {
@@ -55,12 +56,12 @@ struct Ready {
 }
 
 impl Ready {
-    fn of(file: File) -> Arc<Self> {
+    fn of(file: File) -> Self {
         let plain = Bytes::from(file.served());
         let hash = Sha256::digest(&plain);
         let tag: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
         let tag = HeaderValue::from_str(&format!("\"{tag}\"")).unwrap_or(HeaderValue::from_static("\"\""));
-        Arc::new(Self { file, packed: pack(&plain), plain, tag })
+        Self { file, packed: pack(&plain), plain, tag }
     }
 
     fn answer(&self, asked: &HeaderMap) -> Response {
@@ -136,7 +137,7 @@ pub fn routes_framed(inboxes: impl IntoIterator<Item = (String, Vec<String>)>) -
     let policies: Policies = Arc::new(inboxes.into_iter().filter_map(policy).collect());
     let mut router = Router::new();
     for file in FILES {
-        let ready = Ready::of(*file);
+        let ready = Arc::new(LazyLock::new(|| Ready::of(*file)));
         let policies = (file.name == "chat.html").then(|| Arc::clone(&policies));
         let answer = move |RawQuery(query), asked: HeaderMap| async move {
             let mut response = ready.answer(&asked);
