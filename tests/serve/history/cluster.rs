@@ -3,6 +3,7 @@
 use super::{ALWAYS, fields, serve_new, texts};
 use crate::serve::cluster::stand::Stand;
 use crate::support::postgres::Postgres;
+use crate::support::run::tidegate;
 use crate::support::sip::until;
 use serde_json::{Value, json};
 
@@ -26,10 +27,17 @@ async fn serve_at(stand: &Stand, at: usize, text: &str) -> String {
 async fn a_replaced_node_gets_the_history_from_another_and_an_erasure_reaches_all() {
     let mut stand = Stand::new();
     let first = serve_at(&stand, stand.leader(), "the very first").await;
-    // Each stop writes a snapshot, and the log before the older of two goes.
-    for _ in 0..3 {
+    // Each stop writes a snapshot. The log before the older of two goes in the background, which a stop does not wait for.
+    let (mut served, mut is_trimmed) = (1, false);
+    while !is_trimmed {
+        assert!(served < 20, "the start of the log is never trimmed");
         serve_at(&stand, stand.leader(), "later").await;
+        served += 1;
         stand.nodes.iter_mut().for_each(|node| assert!(node.take().expect("it runs").terminate().0.success()));
+        is_trimmed = (0..3).all(|at| {
+            let replayed = tidegate(["replay".as_ref(), stand.directory(at).as_os_str()]).ends(0, &[]);
+            replayed.err.contains("the start of the log has expired")
+        });
         stand.restart_all();
     }
     let new = (stand.leader() + 1) % 3;
@@ -41,7 +49,7 @@ async fn a_replaced_node_gets_the_history_from_another_and_an_erasure_reaches_al
     stand.empty(new);
     stand.restart(new);
     serve_at(&stand, stand.leader(), "last").await;
-    (0..3).for_each(|at| expect_served(&stand, at, 5));
+    (0..3).for_each(|at| expect_served(&stand, at, served + 1));
     assert_eq!(
         open(&stand, new).query_row("SELECT name FROM label WHERE tenant = 9", [], |row| row.get(0)),
         Ok("copied".to_owned())
@@ -59,7 +67,7 @@ async fn a_replaced_node_gets_the_history_from_another_and_an_erasure_reaches_al
     for at in 0..3 {
         let db = open(&stand, at);
         until("the index entry to go", || {
-            db.query_row("SELECT count(*) FROM search", [], |row| row.get::<_, i64>(0)).ok().filter(|rows| *rows == 4)
+            db.query_row("SELECT count(*) FROM search", [], |row| row.get::<_, i64>(0)).ok().filter(|rows| *rows as u64 == served)
         });
     }
 }
