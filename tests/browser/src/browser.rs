@@ -8,6 +8,7 @@ use fantoccini::wd::{Capabilities, WindowHandle};
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
+use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tidegate_harness::{is_root, lease_ports, require, skip};
@@ -25,6 +26,12 @@ const LEAN: [&str; 5] = [
     "--disable-component-extensions-with-background-pages",
     "--disable-software-rasterizer",
 ];
+
+/// Switches that keep background windows at full speed: each is somebody's foreground window.
+pub const AWAKE: &[&str] =
+    &["--disable-background-timer-throttling", "--disable-renderer-backgrounding", "--disable-backgrounding-occluded-windows"];
+
+const HEADLESS_SHELL: &str = "/usr/bin/chromium-headless-shell";
 
 /// A browser with at least one window.
 pub struct Browser {
@@ -64,6 +71,11 @@ impl Browser {
         }
         let mut wanted = Capabilities::new();
         let mut options = json!({ "args": arguments });
+        // The same engine at half the processor time, but without the browser's permissions and privacy settings.
+        // So tests that pass other switches get the whole browser, and so does the long tier.
+        if further == AWAKE && Path::new(HEADLESS_SHELL).exists() && std::env::var_os("TIDEGATE_NIGHTLY").is_none() {
+            options["binary"] = json!(HEADLESS_SHELL);
+        }
         if width < 500 {
             // No window is that narrow; a telephone is.
             options["mobileEmulation"] = json!({ "deviceMetrics": { "width": width, "height": height, "pixelRatio": 1.0 } });

@@ -15,7 +15,7 @@ mod node;
 mod site;
 
 #[cfg(feature = "browser")]
-pub use browser::{Browser, PATIENCE};
+pub use browser::{AWAKE, Browser, PATIENCE};
 #[cfg(feature = "browser")]
 pub use cutter::{Cutter, Way};
 #[cfg(feature = "browser")]

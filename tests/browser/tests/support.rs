@@ -5,12 +5,10 @@
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Instant;
+pub use tidegate_browser::AWAKE;
 use tidegate_browser::{Browser, Node};
 
 pub const LIVE: &str = "document.querySelector('main')?.dataset.link === 'live'";
-/// Background windows of a test are somebody's foreground window: they must not be slowed.
-pub const AWAKE: &[&str] =
-    &["--disable-background-timer-throttling", "--disable-renderer-backgrounding", "--disable-backgrounding-occluded-windows"];
 pub const ENTER: &str = "\u{e007}";
 pub const CTRL: &str = "\u{e009}";
 pub const ALT: &str = "\u{e00a}";
