@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
+use tidegate_harness::tries_seed;
 use tidegate_model::NodeId;
 use tidegate_replica::plant::Plant;
 use tidegate_rig::host::Host;
@@ -82,11 +83,14 @@ fn every_seed_keeps_what_it_acknowledged() {
     if asked.is_none() {
         seeds.extend(FAILED_ONCE.iter().filter(|seed| **seed >= to));
     }
+    // The other seeds follow this run's own for as long as something has not happened.
+    let is_due = |seed: u64| asked.is_some() || tries_seed(seed) || FAILED_ONCE.contains(&seed);
+    seeds.sort_by_key(|seed| !is_due(*seed));
     let sums = Mutex::new(Sums::default());
     let failed = Mutex::new(BTreeMap::new());
     let lock = |sums| -> std::sync::MutexGuard<'_, Sums> { Mutex::lock(sums).unwrap_or_else(PoisonError::into_inner) };
     each(
-        |at| seeds.get(at as usize).copied().map(Plan::new),
+        |at| seeds.get(at as usize).copied().filter(|seed| is_due(*seed) || !untested(&lock(&sums)).is_empty()).map(Plan::new),
         |plan, outcome| {
             // Every fifth is made again: that the same seed is the same history is one fact, not one a seed.
             let again = if plan.seed.is_multiple_of(5) { run(&plan) } else { outcome.clone() };
@@ -109,10 +113,20 @@ fn every_seed_keeps_what_it_acknowledged() {
     if to - from < 50 {
         return;
     }
-    // What never happened was not tested.
-    let missing: Vec<Fault> = FAULTS.into_iter().filter(|fault| !sums.faults.contains_key(fault)).collect();
-    assert!(missing.is_empty(), "faults that never struck: {missing:?}");
-    assert!(sums.acknowledged > 0 && sums.in_doubt > 0 && sums.dead > 0 && sums.repairs > 0 && sums.installed > 0, "{sums:#?}");
+    assert!(untested(&sums).is_empty(), "these never happened: {:?}", untested(&sums));
+}
+
+/// What never happened was not tested.
+fn untested(sums: &Sums) -> Vec<String> {
+    let faults = FAULTS.into_iter().filter(|fault| !sums.faults.contains_key(fault)).map(|fault| format!("{fault:?}"));
+    let events = [
+        ("acknowledged", sums.acknowledged),
+        ("in doubt", sums.in_doubt),
+        ("dead", sums.dead),
+        ("repairs", sums.repairs),
+        ("installed", sums.installed),
+    ];
+    faults.chain(events.into_iter().filter(|(_, count)| *count == 0).map(|(name, _)| name.to_owned())).collect()
 }
 
 /// Bits flip in the log and the snapshots of one of three replicas after the other. Each run's judge holds all that clients were told against

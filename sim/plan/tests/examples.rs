@@ -167,7 +167,8 @@ fn a_small_double_11() {
             arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 40.0).parse().expect("a rate"));
         }
     });
-    check(&night, QUICK);
+    // So few refunds come that a tight plan takes 17,000 replications to confirm. With fewer, the planner adds an agent instead.
+    check(&night, Played { effort: Effort { judgement: 1_000_000, ..QUICK.effort }, ..QUICK });
 }
 
 /// A search whose rounds end early leaves a pool at what it began with.

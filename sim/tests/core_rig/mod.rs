@@ -77,7 +77,8 @@ fn nothing_breaks_whatever_fails() {
     let (seeds, mut tally) = (seeds(), Tally::default());
     let chosen: Option<Vec<usize>> =
         variable("TIDEGATE_FAULTS").map(|list| list.split(',').filter_map(|n| n.parse().ok()).collect());
-    for seed in seeds.clone() {
+    let is_chosen = variable("TIDEGATE_SEED").or(variable("TIDEGATE_SEEDS")).is_some();
+    for seed in seeds.clone().filter(|seed| is_chosen || tidegate_harness::tries_seed(*seed)) {
         let life = live_whole(seed, None);
         if (life.end.is_err() || chosen.is_some())
             && let Some(failure) = Failure::of(seed, chosen.as_deref(), None)

@@ -27,7 +27,8 @@ fn cover(load: f64, agents: u32, length: &str) {
         let config = RunConfig { seed, replications: 20, antithetic: false, precision: None, shard: (1, 1) };
         Outcome::new(&setup, "none".into(), seed, false, simulate(&setup, &config, &Alone)).report.all
     };
-    let runs: Vec<_> = (0..seeds).map(run).collect();
+    let runs: Vec<_> = (0..seeds).filter(|seed| tidegate_harness::tries_seed(*seed)).map(run).collect();
+    let seeds = runs.len() as u64;
     let readings: [(f64, Reading); 3] = [(0.5, |ci95| ci95.p50), (0.95, |ci95| ci95.p95), (0.99, |ci95| ci95.p99)];
     for (share, of) in readings {
         let intervals: Vec<[f64; 2]> = runs.iter().filter_map(|run| of(&run.wait_s.ci95)).collect();

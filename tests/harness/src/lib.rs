@@ -1,15 +1,17 @@
 //! What lets tests that start processes run side by side, on any contributor's machine.
 //!
-//! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed, and
-//! [`tune_node`] fits a node to a shared machine.
+//! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed,
+//! [`tune_node`] fits a node to a shared machine, and [`tries_seed`] shortens the longest simulations.
 #![forbid(unsafe_code)]
 
 mod ports;
+mod seeds;
 mod skip;
 
 use std::process::Command;
 
 pub use ports::{lease_address, lease_ports};
+pub use seeds::tries_seed;
 pub use skip::{is_root, require, skip};
 
 /// The setting that a file may choose itself, the variable that otherwise sets it, and its value.
