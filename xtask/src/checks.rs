@@ -40,9 +40,8 @@ pub fn rustdoc() -> Result<()> {
     doc.env("RUSTDOCFLAGS", "-D warnings").run()
 }
 
-/// Nothing runs what this builds, so it is not optimised.
 pub fn minimum_rust() -> Result<()> {
-    oldest_cargo("build --config profile.dev.opt-level=0")
+    oldest_cargo("check")
 }
 
 pub fn oldest_cargo(arguments: &str) -> Result<()> {

@@ -34,14 +34,14 @@ pub enum Lane {
     Waiting,
     /// Compiler runs that share the build's target directory, and so its lock.
     Compiler,
-    /// Compiler runs in target directories of their own.
+    /// Compiler runs in target directories of their own, which wait for no stage.
     Models,
     /// The long tier.
     Alone,
 }
 
-/// The lanes of a stage run side by side.
-pub const STAGES: [&[Lane]; 3] = [&[Setup, Build], &[Tests, Waiting, Compiler, Models], &[Alone]];
+/// The lanes of a stage run side by side. [`Lane::Models`] runs beside both stages, and [`Lane::Alone`] after them.
+pub const STAGES: [&[Lane]; 2] = [&[Setup, Build], &[Tests, Waiting, Compiler]];
 
 pub enum Work {
     /// Counts as one check.
@@ -130,7 +130,7 @@ pub const PARTS: &[Part] = &[
     part("deny", Quick, Setup, 1, "bans, licences and sources of dependencies", Check(checks::deny)),
     part("build", Quick, Build, 8, "builds every test binary", Check(suites::build)),
     part("tiers", Quick, Tests, 1, "every test belongs to some part", Check(filters::check_tiers)),
-    part("tests", Quick, Tests, 8, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, |mut nextest| nextest.run())),
+    part("tests", Quick, Tests, 8, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, suites::in_process)),
     part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
     part("nodes", Commit, Tests, 5, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
@@ -145,7 +145,7 @@ pub const PARTS: &[Part] = &[
     part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings", Check(checks::rustdoc)),
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
     part("shuttle", Commit, Models, 2, "the lock-free code and a whole cell under random schedules", Work::Tests(|| suites::shuttle(false))),
-    part("minimum-rust", Commit, Models, 1, "the embeddable crates build with their oldest supported Rust", Check(checks::minimum_rust)),
+    part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
 
     long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
     long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),

@@ -64,14 +64,21 @@ pub fn run(options: &Options) -> Result<ExitCode> {
         println!("These Debian packages will be installed: {absent}\n");
     }
     let mut finished: Vec<Finished> = Vec::new();
-    for lanes in STAGES {
-        let is_built = !finished.iter().any(|done| done.part.lane == Lane::Build && done.outcome.counts.failed > 0);
-        std::thread::scope(|scope| {
-            let runner = &runner;
-            let lanes: Vec<_> = lanes.iter().map(|lane| scope.spawn(move || runner.run_lane(*lane, is_built))).collect();
-            lanes.into_iter().try_for_each(|lane| lane.join().expect("a lane does not panic").map(|parts| finished.extend(parts)))
-        })?;
-    }
+    let is_built =
+        |finished: &[Finished]| !finished.iter().any(|done| done.part.lane == Lane::Build && done.outcome.counts.failed > 0);
+    std::thread::scope(|scope| -> Result<()> {
+        let runner = &runner;
+        let start = |lane: Lane, is_built: bool| scope.spawn(move || runner.run_lane(lane, is_built));
+        let models = start(Lane::Models, false);
+        for lanes in STAGES {
+            for lane in lanes.iter().map(|lane| start(*lane, is_built(&finished))).collect::<Vec<_>>() {
+                finished.extend(lane.join().expect("a lane does not panic")?);
+            }
+        }
+        finished.extend(models.join().expect("a lane does not panic")?);
+        Ok(())
+    })?;
+    finished.extend(runner.run_lane(Lane::Alone, is_built(&finished))?);
     let total = runner.summarise(&finished, &absent);
     Ok(if total.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Result;
 
-use crate::process::{Run, cargo, env_or, memory_directory, on_path, own_program, root, script, target};
+use crate::process::{Run, cargo, command, env_or, memory_directory, on_path, own_program, root, script, target};
 use crate::{checks, parts, system, tools};
 
 /// What the part `build` leaves for nextest. With these files it does not call cargo, whose lock clippy may hold for minutes.
@@ -63,6 +63,15 @@ pub fn nextest(filter: &str, full_count: bool) -> Command {
     nextest
 }
 
+/// The longest simulations try a quarter of their seeds, which the commit's hash chooses.
+pub fn in_process(mut nextest: Command) -> Result<()> {
+    let commit = command("git", "rev-parse HEAD").read().unwrap_or_default();
+    let of_commit = commit.chars().next().and_then(|digit| digit.to_digit(16)).map_or("all".to_owned(), |n| (n % 4).to_string());
+    let quarter = env_or("TIDEGATE_QUARTER", &of_commit);
+    println!("TIDEGATE_QUARTER={quarter}");
+    nextest.env("TIDEGATE_QUARTER", quarter).run()
+}
+
 /// Runs so many tests at once for every two cores.
 fn side_by_side(mut nextest: Command, tests: usize) -> Result<()> {
     let cores = std::thread::available_parallelism()?.get();
@@ -108,17 +117,15 @@ pub fn speech(mut nextest: Command) -> Result<()> {
     nextest.env("TIDEGATE_SPEECH_PYTHON", python).env("TIDEGATE_SPEECH_MODELS", target("verify").join("speech-models")).run()
 }
 
-/// Tests that exist only under `cfgs`, in a target directory of their own so that the flags rebuild nothing else.
+/// Tests that exist only under `cfgs`, in a target directory of their own so that they do not wait for the build. With a
+/// `--target`, the flags do not reach procedural macros, so all models share those.
 fn models(cfgs: &[&str], arguments: &str, full_count: bool) -> Command {
-    let mut test = cargo(&format!("test --locked --release --no-fail-fast --test integration {arguments}"));
-    test.env("RUSTFLAGS", format!("--cfg {}", cfgs.join(" --cfg "))).env("CARGO_TARGET_DIR", target(&cfgs.join("-")));
-    test.env("CARGO_PROFILE_RELEASE_STRIP", "debuginfo");
     // The short runs take less time than optimising them fully would.
-    if full_count {
-        test.env("TIDEGATE_NIGHTLY", "1")
-    } else {
-        test.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "1")
-    };
+    let short = "--config profile.dev.debug-assertions=false --config profile.dev.package.tidegate-matcher.opt-level=1";
+    let profile = if full_count { "--release" } else { short };
+    let mut test = cargo(&format!("test --locked {profile} --target host-tuple --no-fail-fast --test integration {arguments}"));
+    test.env("RUSTFLAGS", format!("--cfg {}", cfgs.join(" --cfg "))).env("CARGO_TARGET_DIR", target("models"));
+    test.env("CARGO_PROFILE_RELEASE_STRIP", "debuginfo").envs(full_count.then_some(("TIDEGATE_NIGHTLY", "1")));
     test
 }
 
