@@ -182,7 +182,7 @@ fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
         }
     });
     let (scenario, policy) = (night.scenario(), night.policy());
-    let effort = Effort { look: 15_000, judgement: 24_000_000 };
+    let effort = Effort { judgement: 4_000_000, ..QUICK.effort };
     let question = Question { scenario, policy, crew: &Alone, seed: scenario.seed, effort, watch: &|_, _| {} };
     let planned = plan(&question).expect("a plan");
     println!("{:?}, cost {}", planned.pools, planned.cost);

@@ -98,10 +98,14 @@ const ALLOWED: &[(&str, &[&str])] = &[
 ];
 
 /// What a room's tests may see beside that: the router's tests replay its log in the twin.
-const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[(
-    "tidegate-router",
-    &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
-)];
+const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
+    (
+        "tidegate-router",
+        &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
+    ),
+    ("tidegate-rig", &["tidegate-harness"]),
+    ("tidegate-sim", &["tidegate-harness"]),
+];
 
 /// Rooms whose whole tree, tests included, has no async runtime, socket stack or actor framework.
 const WITHOUT_RUNTIME: &[&str] = &[
