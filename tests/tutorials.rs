@@ -133,6 +133,9 @@ fn readme_commands(readme: &str) -> Vec<String> {
 /// Runs one command of a README. A demo plays only its two busiest hours, and a node stops once it has printed its links.
 #[track_caller]
 fn run_readme_command(dir: &TempDir, arguments: &str) {
+    // The standard ports that a README shows may be taken, by another test or by the machine's own servers.
+    let any_port = |word| if str::starts_with(word, "127.0.0.1:") { "127.0.0.1:0" } else { word };
+    let arguments = arguments.split(' ').map(any_port).collect::<Vec<_>>().join(" ");
     let script = match arguments.split(' ').next() {
         Some("demo") if !arguments.contains("--ai") => format!("tidegate {arguments} --hours 20-22 --speed 600"),
         Some("serve") => format!(
