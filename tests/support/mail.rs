@@ -134,9 +134,15 @@ impl MailServers {
     pub fn stop_dovecot(&mut self) {
         if let Some(server) = self.dovecot.take() {
             // Its sessions would go on for a while by themselves.
-            drop(Command::new("doveadm").arg("-c").arg(self.path("dovecot.conf")).args(["kick", SUPPORT]).output());
+            self.kick();
             stop(Some(server));
         }
+    }
+
+    /// Ends the mailbox's IMAP connections. Returns whether it had any.
+    pub fn kick(&self) -> bool {
+        let kicked = Command::new("doveadm").arg("-c").arg(self.path("dovecot.conf")).args(["kick", SUPPORT]).output();
+        kicked.is_ok_and(|output| output.status.success())
     }
 
     pub fn doveadm(&self, arguments: &[&str]) -> String {

@@ -3,7 +3,7 @@
 use super::stand::Stand;
 use crate::serve::mail::{Smtp, WEI, letter, threads};
 use crate::serve::talk::{soon, take};
-use crate::support::mail::{MailServers, SUPPORT, eventually};
+use crate::support::mail::{MailServers, eventually};
 
 const MESSAGES: usize = 2_000;
 const CUSTOMERS: usize = 200;
@@ -33,7 +33,8 @@ fn two_thousand_messages_arrive_once_over_kills_and_a_disconnect() {
                 assert_ne!(stand.leader(), leader);
                 stand.restart(leader);
             }
-            1 => drop(servers.doveadm(&["kick", SUPPORT])),
+            // While the lead moves, no node is connected.
+            1 => eventually("an IMAP connection to end", || servers.kick().then_some(())),
             2 => {
                 (0..3).for_each(|at| stand.kill(at));
                 stand.restart_all();
