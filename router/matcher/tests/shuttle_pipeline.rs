@@ -226,22 +226,22 @@ fn random(body: fn(), count: usize) {
 
 #[test]
 fn pipeline_under_random_schedules() {
-    random(pipeline, iterations(100, 100_000));
+    random(pipeline, iterations(400, 100_000));
 }
 
 #[test]
 fn pipeline_under_pct() {
-    shuttle::check_pct(pipeline, iterations(100, 100_000), 3);
+    shuttle::check_pct(pipeline, iterations(400, 100_000), 3);
 }
 
 #[test]
 fn combining_under_random_schedules() {
-    random(combining, iterations(500, 400_000));
+    random(combining, iterations(2_000, 400_000));
 }
 
 #[test]
 fn combining_under_pct() {
-    shuttle::check_pct(combining, iterations(500, 400_000), 3);
+    shuttle::check_pct(combining, iterations(2_000, 400_000), 3);
 }
 
 /// Demands that `body` fails within `count` schedules, half of them random and half PCT, once `plant` is in.

@@ -61,7 +61,7 @@ fn the_cell_under_random_schedules() {
 #[test]
 fn the_cell_under_pct() {
     // Few changes of priority: whole days in which one thread is always late, and little happens. The judge judges all the same.
-    run(PctScheduler::new(3, iterations(64, 100_000)), Log::Sound);
+    run(PctScheduler::new(3, iterations(250, 100_000)), Log::Sound);
 }
 
 /// Demands that `body` fails within so many schedules, random and PCT in turn.
