@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::TokenAuthority;
 use tidegate_channels::client::ClientError;
-use tidegate_channels::client::desk::{ClaimSeen, DeskClient, DeskEvent, OfferSeen};
+use tidegate_channels::client::desk::{ClaimSeen, DeskClient, DeskEvent, OfferSeen, Snapshot};
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::port::AgentGrant;
@@ -51,8 +51,6 @@ pub struct Shift {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Act {
     Accept(String, usize),
-    /// An accepted offer's assignment has not come; its contact must have ended while the desk was cut off.
-    StopAwaitingAssignment,
     End(String),
     WrapUp(String),
     Pause,
@@ -79,8 +77,7 @@ impl Duty {
     }
 
     fn idle(&self) -> bool {
-        // The assignment may follow the acknowledgement. An agent who signed out between them would strand the customer.
-        self.claims.is_empty() && self.wrapping == 0 && !self.due.values().any(|act| *act == Act::StopAwaitingAssignment)
+        self.claims.is_empty() && self.wrapping == 0 && !self.due.values().any(|act| matches!(act, Act::Accept(..) | Act::GoHome))
     }
 
     /// What a desk that was cut off would have heard: the seat as it stands, against what it believes.
@@ -155,12 +152,27 @@ impl Shift {
             duty.at(self.clock.wall(pause.until_ms), Act::Resume);
         }
         duty.at(self.clock.wall(self.shift.sign_out_ms), Act::GoHome);
-        while !(duty.going_home && duty.idle()) {
+        let mut awaits_snapshot = false;
+        loop {
+            // An offer made just before the pause may be unread, and a SIP phone accepts it without the desk. Signing out
+            // then would strand the customer, so the agent leaves only when a fresh snapshot shows an empty seat.
+            if duty.going_home && duty.idle() && !awaits_snapshot {
+                awaits_snapshot = true;
+                match desk.resume().await {
+                    Err(error) if bases.len() == 1 => return Err(error),
+                    // In a cluster, the client tries the other nodes by itself.
+                    _ => {}
+                }
+            }
             let next = duty.due.first_key_value().map(|((at, _), _)| *at);
             tokio::select! {
                 biased;
                 event = desk.next_event() => {
-                    for event in duty.missed(event?) {
+                    let event = event?;
+                    if let DeskEvent::Snapshot(seat) = &event && std::mem::take(&mut awaits_snapshot) && can_leave(seat) {
+                        break;
+                    }
+                    for event in duty.missed(event) {
                         self.take(event, &mut duty, histories, &mut desk).await?;
                     }
                 }
@@ -189,7 +201,6 @@ impl Shift {
             }
             DeskEvent::Rescinded { offer, .. } => duty.due.retain(|_, act| !matches!(act, Act::Accept(o, _) if *o == offer)),
             DeskEvent::Assigned(ClaimSeen { claim, contact, conversation, .. }) => {
-                duty.due.retain(|_, act| *act != Act::StopAwaitingAssignment);
                 let needs = self.needs.get(&conversation).copied().unwrap_or_default();
                 let seat = desk.session().seat.clone();
                 let held = duty.claims.len() + 1;
@@ -229,17 +240,16 @@ impl Shift {
                 let done = desk.accept(offer).await;
                 if done.is_ok() {
                     histories.accepted(*place, sent, Instant::now());
-                    duty.at(Instant::now() + super::history::UNOWNED_AFTER, Act::StopAwaitingAssignment);
                 }
                 done
             }
-            Act::StopAwaitingAssignment => return Ok(()),
             Act::End(claim) => desk.end(claim).await,
             Act::WrapUp(claim) => desk.wrap_up(claim, "done").await,
             Act::Pause => {
                 duty.paused = true;
                 desk.pause("break").await
             }
+            Act::Resume if duty.going_home => return Ok(()),
             Act::Resume => {
                 duty.paused = false;
                 desk.ready().await
@@ -261,6 +271,11 @@ impl Shift {
     }
 }
 
+/// Whether the seat holds no work and can be offered none.
+fn can_leave(seat: &Snapshot) -> bool {
+    seat.presence != "ready" && seat.offers.is_empty() && seat.claims.is_empty()
+}
+
 impl Plan {
     /// What each conversation's contact needs.
     fn needs(&self) -> Arc<HashMap<String, Needs>> {
@@ -272,19 +287,5 @@ impl Plan {
             }
         }
         Arc::new(needs)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_agent_who_awaits_an_assignment_does_not_go_home() {
-        let mut duty = Duty::default();
-        duty.at(Instant::now(), Act::Resume);
-        assert!(duty.idle());
-        duty.at(Instant::now(), Act::StopAwaitingAssignment);
-        assert!(!duty.idle());
     }
 }
