@@ -103,7 +103,14 @@ pub async fn look_after_moves(all: Vec<Cluster>) {
 }
 
 async fn redraw(all: &[Cluster], atlas: &Atlas) {
-    for (tenant, stays) in survey(all) {
+    // Read first: a tenant that arrives meanwhile is then among those that have moved.
+    let others = all.iter().skip(1).filter_map(|cluster| Some((cluster.cell(), cluster.inner.cell.get()?.tenants())));
+    let (residents, moved) = (others.collect::<Vec<_>>(), survey(all));
+    for (cell, tenants) in residents {
+        let left_out = tenants.into_iter().filter(|tenant| atlas.home(*tenant).is_none() && !moved.contains_key(tenant));
+        left_out.for_each(|tenant| atlas.set_home(tenant, cell));
+    }
+    for (tenant, stays) in moved {
         let route = routing_table::route(&stays);
         // A replica that is given another one's state goes back for a while, and the atlas does not.
         if route.len() <= atlas.place(tenant).map_or(0, |(_, moves)| moves) {

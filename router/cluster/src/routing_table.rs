@@ -18,8 +18,8 @@ pub(crate) type Route = Arc<[Move]>;
 
 /// See the module head.
 pub struct Atlas {
-    /// As configured.
-    homes: HashMap<TenantId, CellId>,
+    /// As configured, or as found in the logs.
+    homes: ArcSwap<HashMap<TenantId, CellId>>,
     /// Of those that have moved; never an empty one.
     routes: ArcSwap<HashMap<TenantId, Route>>,
     redrawn: watch::Sender<()>,
@@ -39,18 +39,18 @@ pub struct Leg {
 #[doc(hidden)]
 impl Atlas {
     pub fn new(homes: impl Iterator<Item = (TenantId, CellId)>) -> Self {
-        Self { homes: homes.collect(), routes: ArcSwap::default(), redrawn: watch::Sender::default() }
+        Self { homes: ArcSwap::from_pointee(homes.collect()), routes: ArcSwap::default(), redrawn: watch::Sender::default() }
     }
 
-    /// None for a tenant that is not configured and has never moved. O(1).
+    /// None for a tenant of cell 1 that is not configured and has never moved. O(1).
     pub fn home(&self, tenant: TenantId) -> Option<CellId> {
-        self.homes.get(&tenant).copied().or_else(|| Some(self.routes.load().get(&tenant)?.first()?.from))
+        self.homes.load().get(&tenant).copied().or_else(|| Some(self.routes.load().get(&tenant)?.first()?.from))
     }
 
     /// The cell that decides for it, and behind how many moves; none as [`Self::home`]. O(1).
     pub fn place(&self, tenant: TenantId) -> Option<(CellId, usize)> {
         let moved = self.routes.load().get(&tenant).and_then(|route| Some((route.last()?.to, route.len())));
-        moved.or_else(|| Some((*self.homes.get(&tenant)?, 0)))
+        moved.or_else(|| Some((*self.homes.load().get(&tenant)?, 0)))
     }
 
     /// Where it has been, and last where it is; empty when it has never moved.
@@ -66,6 +66,14 @@ impl Atlas {
     /// Changes with any route.
     pub fn watch(&self) -> watch::Receiver<()> {
         self.redrawn.subscribe()
+    }
+
+    /// Records the home of a tenant that the configuration has left out. By one task.
+    pub(super) fn set_home(&self, tenant: TenantId, cell: CellId) {
+        let mut homes = HashMap::clone(&self.homes.load());
+        homes.insert(tenant, cell);
+        self.homes.store(Arc::new(homes));
+        self.redrawn.send_replace(());
     }
 
     /// By one task.

@@ -62,4 +62,5 @@ pub use tenant::{
 /// - 8: contacts can be tasks, and can be changed or cancelled while they wait. Steps, dispositions and decline reasons are outputs.
 ///   A message just after the end of a contact returns to its queue, class and agent.
 ///   Queues may have [`policy::QueueRouting`] settings, and tasks may have preferred agents.
-pub const SEM_VERSION: u32 = 8;
+/// - 9: accounts can be removed. A full tenant evicts a conversation that has been idle for seconds before it refuses a new one.
+pub const SEM_VERSION: u32 = 9;

@@ -20,6 +20,9 @@ pub mod market;
 pub mod room;
 
 // The edges.
+#[cfg(all(feature = "std", target_os = "linux"))]
+#[doc(hidden)]
+pub mod allocator;
 #[cfg(feature = "std")]
 pub mod fence;
 #[cfg(feature = "std")]

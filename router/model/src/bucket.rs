@@ -39,6 +39,12 @@ impl Bucket {
         }
     }
 
+    /// Gives a token back.
+    #[doc(hidden)]
+    pub fn refund(&mut self) {
+        self.milli = (self.milli + 1_000).min(self.cap_milli);
+    }
+
     /// Whole tokens that are left.
     pub const fn left(&self) -> u64 {
         self.milli / 1_000

@@ -449,6 +449,12 @@ pub trait Authenticator: Send + Sync + 'static {
     fn agent_with_generation(&self, token: &str) -> Result<(AgentGrant, Option<u32>), AuthError> {
         Ok((self.agent(token)?, None))
     }
+
+    /// How long a connection may go on before its valid token is checked again. It is closed when that check fails.
+    fn recheck_after(&self, token: &str) -> Millis {
+        let _ = token;
+        Millis(4_000)
+    }
 }
 
 /// Who draws agents' tokens for others: sign-in of people, and the platform's programs.
@@ -466,6 +472,27 @@ pub trait DeskTokens: Send + Sync + 'static {
     fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<alloc::string::String, AuthError> {
         let _ = generation;
         self.desk_token(grant, life_s)
+    }
+
+    /// As [`Self::desk_token_of`], for a person's session, which can be renewed until `renewable_s` seconds from now.
+    ///
+    /// # Errors
+    /// As [`Self::desk_token`].
+    fn desk_session(
+        &self,
+        grant: &AgentGrant,
+        generation: u32,
+        life_s: u64,
+        renewable_s: u64,
+    ) -> Result<alloc::string::String, AuthError> {
+        let _ = renewable_s;
+        self.desk_token_of(grant, generation, life_s)
+    }
+
+    /// A new token for a valid session, and its life of at most `life_s` seconds. `None` if the token is not a session's.
+    fn renew_desk_session(&self, token: &str, life_s: u64) -> Option<(alloc::string::String, u64)> {
+        let _ = (token, life_s);
+        None
     }
 }
 

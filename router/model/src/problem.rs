@@ -65,11 +65,37 @@ const fn row(
 /// Every type, by slug in alphabetical order.
 pub const PROBLEMS: &[ProblemType] = &[
     row(
+        "account-in-use",
+        409,
+        ["The account is in use", "渠道账号正在使用"],
+        [
+            "It has an open contact or an unsent reply, or the configuration file lists it.",
+            "该账号仍有进行中的会话或未发出的回复，或者配置文件中列有该账号。",
+        ],
+        [
+            "End its contacts, or take it out of the file and restart. Then remove it.",
+            "先结束其会话，或从配置文件中删去并重启，然后再删除。",
+        ],
+    ),
+    row(
         "already-open",
         409,
         ["A contact is already open", "已有进行中的会话"],
         ["A conversation can have only one open contact at a time.", "同一对话同时只能有一个进行中的会话。"],
         ["Use the open contact, or wait until it ends.", "请在当前会话中继续，或等待其结束。"],
+    ),
+    row(
+        "ambiguous-customer",
+        409,
+        ["The id could mean two customers", "该 ID 可能指两位客户"],
+        [
+            "It is your own id of one customer, and Tidegate's id of another. Nothing was done.",
+            "它既是一位客户在您系统中的 ID，又是另一位客户在潮闸中的 ID。未执行任何操作。",
+        ],
+        [
+            "Repeat the request with `customer_form`: `own`, `hex` or `decimal`.",
+            "请带上 `customer_form`（`own`、`hex` 或 `decimal`）重试。",
+        ],
     ),
     row(
         "audit-failed",
@@ -132,6 +158,16 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Retry after Retry-After, with the same idempotency key.", "请按 Retry-After 等待后，用相同的幂等键重试。"],
     ),
     row(
+        "changed",
+        412,
+        ["Somebody else changed this", "内容已被他人修改"],
+        [
+            "The If-Match or If-None-Match condition failed. Nothing was written.",
+            "If-Match 或 If-None-Match 不成立，未写入任何内容。",
+        ],
+        ["Read it again, merge your changes, and retry with its ETag.", "重新读取，合并后以其 ETag 重试。"],
+    ),
+    row(
         "claim-gone",
         409,
         ["This contact is no longer assigned to you", "该会话已不由您接待"],
@@ -146,6 +182,19 @@ pub const PROBLEMS: &[ProblemType] = &[
         [
             "Use another node or wait for the restart, then retry with the same idempotency key.",
             "请改用其他节点或等待重启，再用相同的幂等键重试。",
+        ],
+    ),
+    row(
+        "code-required",
+        403,
+        ["A one-time code is needed", "需要动态验证码"],
+        [
+            "The password is right, but the code is missing, wrong or used. `totp` is present if the user has yet to set up an app.",
+            "密码正确，但动态验证码缺失、错误或已被使用。若用户尚未绑定验证器应用，响应中会带有 `totp`。",
+        ],
+        [
+            "Sign in again with `code`: the six digits that the authenticator app shows.",
+            "带上 `code`（验证器应用显示的六位数字）重新登录。",
         ],
     ),
     row(
@@ -763,6 +812,13 @@ pub const PROBLEMS: &[ProblemType] = &[
         ["Sign in first", "请先登录"],
         ["This inbox accepts only verified visitors.", "该收件箱只接受已验证的访客。"],
         ["Open the session with a signed identity.", "用签名身份打开会话。"],
+    ),
+    row(
+        "weak-password",
+        422,
+        ["The password is too easy to guess", "密码过于简单"],
+        ["It is a common password, a simple pattern or close to the login.", "该密码很常见、规律简单，或与登录名相近。"],
+        ["Choose another, such as three unrelated words.", "请换一个，例如三个互不相关的词。"],
     ),
 ];
 

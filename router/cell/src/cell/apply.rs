@@ -143,7 +143,7 @@ impl Apply {
         for (_, tenant) in machines.iter() {
             door_of(&mut doors, &shared.front, tenant);
         }
-        let unanswered = owed(unanswered, &*vault);
+        let unanswered = owed(unanswered, &machines, &|position| vault.entry(position));
         let snapshots =
             Due { entries: config.snapshot_entries, bytes: config.snapshot_bytes, since_entries: 0, since_bytes: 0, on: on_disk };
         let seeds = config.tenants.clone();
@@ -244,7 +244,7 @@ impl Apply {
                 if let Some(sealer) = &self.shared.sealer {
                     sealer.begin(&self.machines.claims(), &|_, _| true);
                 }
-                self.unanswered = owed(found.unanswered, &*self.vault);
+                self.unanswered = owed(found.unanswered, &self.machines, &|position| self.vault.entry(position));
                 self.last = found.last.unwrap_or(Last { seq: Seq(0), at: Timestamp(0), resume: 0 });
                 self.egress.forget_digests();
                 for (_, tenant) in self.machines.iter() {
@@ -412,10 +412,18 @@ impl Apply {
 }
 
 /// Answers still owed, without those who waited for them.
-fn owed(unanswered: Vec<Unanswered>, vault: &dyn Vault) -> BTreeMap<u64, (TenantId, Carried)> {
-    let bytes = |position| (position != ELSEWHERE).then(|| vault.entry(position)).flatten().unwrap_or_default();
-    let carried = |position| Carried { bytes: bytes(position), reply: None, submitted: None, position };
-    unanswered.into_iter().map(|u| (u.seq.0, (u.tenant, carried(u.position)))).collect()
+fn owed(
+    unanswered: Vec<Unanswered>,
+    machines: &Machines,
+    entry_at: &dyn Fn(u64) -> Option<Vec<u8>>,
+) -> BTreeMap<u64, (TenantId, Carried)> {
+    let mut waiting = machines.waiting_inputs();
+    let carried = |Unanswered { seq, tenant, position }| {
+        let logged = || (position != ELSEWHERE).then(|| entry_at(position)).flatten();
+        let bytes = waiting.remove(&seq).or_else(logged).unwrap_or_default();
+        (seq.0, (tenant, Carried { bytes, reply: None, submitted: None, position }))
+    };
+    unanswered.into_iter().map(carried).collect()
 }
 
 /// A machine's door, which says from now on whether it is decided here.
@@ -446,5 +454,28 @@ impl Decided {
             Some(run) if run.tenant == tenant => run.outputs += count,
             _ => self.runs.push(Run { tenant, outputs: count }),
         }
+    }
+}
+
+#[cfg(all(test, not(any(loom, shuttle))))]
+mod tests {
+    use super::*;
+    use tidegate_model::codec;
+    use tidegate_model::input::{Admin, Input};
+    use tidegate_model::limits::Limits;
+
+    #[test]
+    fn an_input_that_waits_in_another_nodes_snapshot_keeps_its_bytes() {
+        let (mut machines, tenant, mut last) = (Machines::new(), TenantId(1), Vec::new());
+        // The digest takes more fuel than there is, so the input after it waits.
+        let limits = Input::Admin(Admin::Limits(Limits { fuel: 1, ..Limits::SMALL }));
+        for (seq, input) in (1..).zip([limits, Input::Hash, Input::Admin(Admin::Version(2))]) {
+            last.clear();
+            codec::encode(&mut last, tenant, &input);
+            codec::stamp(&mut last, Seq(seq), Timestamp(1));
+            machines.replay(&last, &mut Vec::new()).expect("an entry");
+        }
+        let owed = owed(vec![Unanswered { seq: Seq(3), tenant, position: ELSEWHERE }], &machines, &|_| None);
+        assert_eq!(owed[&3].1.bytes, last);
     }
 }

@@ -89,7 +89,7 @@ impl<D: Disk> DiskVault<D> {
             return Ok(());
         }
         let unanswered = found.unanswered.iter().filter_map(|owed| Some((owed.seq, self.log.read(owed.position).ok()?)));
-        let mut owed: HashMap<Seq, Vec<u8>> = unanswered.collect();
+        let mut owed: HashMap<Seq, Vec<u8>> = unanswered.chain(found.machines.waiting_inputs()).collect();
         let mut past = self.log.past(found.last.map_or(0, |last| last.resume)).map_err(unreadable(reached))?;
         let mut outputs = Vec::new();
         loop {

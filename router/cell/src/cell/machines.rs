@@ -139,6 +139,11 @@ impl Machines {
         claims
     }
 
+    /// The inputs that wait inside the machines. A snapshot from another node has them, although this node's log does not.
+    pub(crate) fn waiting_inputs(&self) -> BTreeMap<Seq, Vec<u8>> {
+        self.tenants.values().flat_map(Tenant::waiting_inputs).map(|(seq, entry)| (seq, entry.to_vec())).collect()
+    }
+
     /// Prefetches for an entry some sixteen (`far`) or eight places ahead. No effect on any result.
     pub fn prefetch(&self, entry: &[u8], far: bool) {
         if let Some(tenant) = codec::tenant(entry).and_then(|id| self.tenants.get(&id)) {

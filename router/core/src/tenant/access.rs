@@ -38,7 +38,9 @@ impl AccessChange {
         postcard::to_extend(&(self, removals), alloc::vec![PAYLOAD_TAG]).unwrap_or_default()
     }
 
-    fn read(payload: &[u8]) -> Option<(Self, u32)> {
+    /// The reverse of [`Self::payload`].
+    #[doc(hidden)]
+    pub fn read(payload: &[u8]) -> Option<(Self, u32)> {
         let (change, rest) = postcard::take_from_bytes(payload.strip_prefix(&[PAYLOAD_TAG])?).ok()?;
         rest.is_empty().then_some(change)
     }

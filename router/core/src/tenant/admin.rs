@@ -5,7 +5,7 @@
 
 use super::names::NAMES_SINCE;
 use super::state::{ACCOUNTS_MAX, Account, NOWHERE, Seat, Step};
-use super::{Delta, PEAK_PLANS_SINCE, Tenant};
+use super::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE, Delta, PEAK_PLANS_SINCE, Tenant};
 use crate::payload;
 use crate::policy::capacity::UNITS_MAX;
 use crate::policy::plan::Plan;
@@ -27,6 +27,7 @@ pub(super) enum Change {
     Agent { seat: SeatId, profile: AgentProfile },
     Access { seat: SeatId, change: super::AccessChange },
     Account { account: AccountId, profile: AccountProfile },
+    RemoveAccount(AccountId),
     Limits(Limits),
     Version(u32),
     Names(Vec<String>),
@@ -91,6 +92,9 @@ impl Tenant {
     }
 
     fn plan_account(&self, account: AccountId, bytes: &[u8]) -> Result<Change, Refusal> {
+        if bytes == ACCOUNT_REMOVAL && self.version >= ACCOUNT_REMOVAL_SINCE {
+            return self.plan_account_removal(account).map(|()| Change::RemoveAccount(account));
+        }
         let profile = payload::read_account(bytes).ok_or(Refusal::Malformed)?;
         if account.is_none() || !(1..=UNITS_MAX).contains(&profile.weight) {
             return Err(Refusal::Malformed);
@@ -141,6 +145,7 @@ impl Tenant {
                     Err(i) => self.accounts.insert(i, row),
                 }
             }
+            Change::RemoveAccount(account) => self.remove_account(account),
             Change::Limits(limits) => {
                 self.engagements.set_limit(limits.engagements);
                 self.effects.set_limit(limits.effects);

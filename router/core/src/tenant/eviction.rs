@@ -13,6 +13,12 @@ use tidegate_model::output::{LimitKind, Refusal};
 const EVICTION_SINCE: u32 = 7;
 /// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
 const IDLE_MIN: Millis = Millis(600_000);
+/// The version from which a conversation that was active more recently goes too, if the alternative is to refuse a customer.
+const EARLY_EVICTION_SINCE: u32 = 9;
+/// Time for its last items to reach the transcript, from which it gets its numbers when it comes back.
+const EARLY_IDLE_MIN: Millis = Millis(2_000);
+/// A prime above any table's size. Neighbouring slots are of the same age, so the second search spreads over the table.
+const STRIDE: u64 = 2_654_435_761;
 /// Idle conversations that are compared.
 const SAMPLE: usize = 16;
 /// Slots that are searched for them.
@@ -24,18 +30,24 @@ impl Tenant {
         if self.conversations.room() > 0 {
             return Ok(None);
         }
-        let end = if self.version >= EVICTION_SINCE { self.conversations.end() } else { 0 };
-        let start = mix(self.seq.0) % u64::from(end.max(1));
-        let slots = (0..end.min(SEARCH_MAX)).map(|step| ((start + u64::from(step)) % u64::from(end)) as u32);
-        let idle = slots.filter_map(|slot| {
-            self.conversations.get(slot).filter(|c| self.is_evictable(slot, c)).map(|c| (c.last_event_at, slot))
-        });
-        idle.take(SAMPLE).min().map(|(_, slot)| Some(slot)).ok_or(Refusal::Limit(LimitKind::Conversations))
+        let search = |since: u32, idle_min, stride| self.longest_idle(idle_min, stride).filter(|_| self.version >= since);
+        let found = search(EVICTION_SINCE, IDLE_MIN, 1).or_else(|| search(EARLY_EVICTION_SINCE, EARLY_IDLE_MIN, STRIDE));
+        found.map(Some).ok_or(Refusal::Limit(LimitKind::Conversations))
     }
 
-    fn is_evictable(&self, slot: u32, c: &Conversation) -> bool {
+    fn longest_idle(&self, idle_min: Millis, stride: u64) -> Option<u32> {
+        let end = self.conversations.end();
+        let start = mix(self.seq.0) % u64::from(end.max(1));
+        let slots = (0..end.min(SEARCH_MAX)).map(|step| ((start + u64::from(step) * stride) % u64::from(end)) as u32);
+        let idle = slots.filter_map(|slot| {
+            self.conversations.get(slot).filter(|c| self.is_evictable(slot, c, idle_min)).map(|c| (c.last_event_at, slot))
+        });
+        idle.take(SAMPLE).min().map(|(_, slot)| slot)
+    }
+
+    fn is_evictable(&self, slot: u32, c: &Conversation, idle_min: Millis) -> bool {
         // A reply that is still being tried needs its conversation for the result.
-        let idle_min = || self.mailboxes.retry_for(c.account).map_or(IDLE_MIN, |retry| retry.max(IDLE_MIN));
+        let idle_min = || self.mailboxes.retry_for(c.account).map_or(idle_min, |retry| retry.max(idle_min));
         c.owner == Owner::Nobody
             && c.last_event_at + idle_min() < self.at
             && !(self.is_order(slot) || self.awaits_order(c.id) || self.calls.has(c.id))

@@ -417,6 +417,7 @@ impl Tenant {
         self.next_contact += 1;
         self.ledger.offered += 1;
         let Some(c) = self.conversations.get_mut(slot) else { return };
+        self.contact_index.insert(contact.0.into(), slot);
         c.contact = contact;
         c.began_at = self.at;
         c.requested_at = Timestamp::NEVER;
@@ -553,6 +554,7 @@ impl Tenant {
             offers: c.offers,
             segments: c.segments,
         };
+        self.contact_index.remove(c.contact.0.into(), slot);
         c.contact = ContactId::NONE;
         c.engagement = NOWHERE;
         let (customer, seat, served) = (c.customer, c.seat, exit == Exit::Served);

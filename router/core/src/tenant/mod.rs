@@ -11,6 +11,7 @@
 //! distributor), `timing`, `outbox`, `admin`; and `residence`, by which the whole goes from one log into another.
 
 mod access;
+mod accounts;
 mod admin;
 mod beside;
 mod browse;
@@ -45,6 +46,8 @@ mod timing;
 mod views;
 
 pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
+#[doc(hidden)]
+pub use accounts::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
@@ -104,6 +107,8 @@ pub struct Tenant {
     accounts: Vec<Account>,
     conversations: Slab<Conversation>,
     conversation_index: Index,
+    /// The conversation of each open contact. Only queries read it.
+    contact_index: Index,
     seats: Slab<Seat>,
     seat_index: Index,
     engagements: Slab<Engagement>,
@@ -197,6 +202,7 @@ impl Tenant {
             accounts: Vec::new(),
             conversations: Slab::new(limits.conversations),
             conversation_index: Index::new(limits.conversations),
+            contact_index: Index::new(limits.conversations),
             seats: Slab::new(limits.seats),
             seat_index: Index::new(limits.seats),
             engagements: Slab::new(limits.engagements),

@@ -18,6 +18,7 @@ impl Tenant {
         // A key may land on any page of these, so that nearly every input meets a fresh one until all are written.
         self.dedup.prefault(left);
         self.conversation_index.prefault(left);
+        self.contact_index.prefault(left);
         self.seat_index.prefault(left);
         self.customer_index.prefault(left);
         // These fill from their beginnings: better the first part of each than all of one.

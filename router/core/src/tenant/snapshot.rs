@@ -206,6 +206,9 @@ impl Tenant {
                 self.conversation_index.prefetch(ahead.id.0);
             }
             self.conversation_index.insert(c.id.0, slot);
+            if !c.contact.is_none() {
+                self.contact_index.insert(c.contact.0.into(), slot);
+            }
             if c.ticket != NOWHERE {
                 owners.insert(c.ticket, slot);
             }

@@ -1,11 +1,13 @@
 //! A full table of conversations: idle ones make room, open ones never do.
 
 use crate::scenario::{Floor, PLAIN, WEB};
-use crate::support::replay;
-use tidegate_model::ConversationId;
+use crate::support::{guard, replay};
+use tidegate_core::Tenant;
+use tidegate_core::tenant::ACCOUNT_REMOVAL;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{LimitKind, Outcome, Refusal};
+use tidegate_model::{ContactId, ConversationId};
 
 const MINUTE: u64 = 60_000;
 const FULL: Outcome = Outcome::Refused(Refusal::Limit(LimitKind::Conversations));
@@ -65,6 +67,42 @@ fn any_number_of_customers_pass_through_a_small_table() {
     }
     assert_eq!((floor.tenant.conversations(), floor.tenant.ledger().offered), (4, 994));
     assert_eq!(replay(&floor.log, Limits { conversations: 4, ..Limits::SMALL }).full_digest(), floor.tenant.full_digest());
+}
+
+#[test]
+fn from_version_9_a_customer_is_not_refused_beside_conversations_that_have_just_ended() {
+    for (version, is_refused) in [(8, true), (9, false)] {
+        let mut floor = full(version);
+        assert_eq!(begin(&mut floor, 5) == FULL, is_refused);
+        assert_eq!(begin(&mut floor, 6), FULL, "the other ended this moment");
+        floor.pass(3_000);
+        assert_eq!(begin(&mut floor, 6) == FULL, is_refused);
+        assert_eq!(begin(&mut floor, 7), FULL, "all are open");
+    }
+}
+
+#[test]
+fn from_version_9_an_account_without_open_contacts_can_be_removed() {
+    let remove = Input::Admin(Admin::Account { account: WEB, profile: ACCOUNT_REMOVAL });
+    assert_eq!(full(8).send(&remove), Outcome::Refused(Refusal::Malformed));
+    let mut floor = full(9);
+    assert_eq!(floor.send(&remove), Outcome::Refused(Refusal::Unfit));
+    floor.leave(1);
+    floor.leave(4);
+    assert!(matches!(floor.send(&remove), Outcome::Done { .. }));
+    assert_eq!(begin(&mut floor, 1), Outcome::Refused(Refusal::UnknownAccount));
+}
+
+#[test]
+fn exactly_the_open_contacts_are_found_by_id_also_after_a_restore() {
+    let mut floor = full(9);
+    floor.begin(5);
+    let mut bytes = Vec::new();
+    floor.tenant.snapshot(&mut bytes);
+    for tenant in [&floor.tenant, &Tenant::restore(&bytes, guard()).expect("its own snapshot")] {
+        let found = (0..=6).map(|id| tenant.find_contact(ContactId(id)).map_or(0, |(_, view)| view.conversation.0));
+        assert_eq!(found.collect::<Vec<_>>(), [0, 1, 0, 0, 4, 5, 0]);
+    }
 }
 
 #[test]
