@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use tidegate_cell::cell::Step;
 use tidegate_cell::transcript::body_of;
 use tidegate_core::payload;
+use tidegate_core::tenant::AccessChange;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Moved, Outcome, Output, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, Policy};
@@ -48,6 +49,8 @@ pub(crate) enum What {
         name: String,
         is_ai: bool,
     },
+    /// An agent is removed from a seat, after so many others.
+    Removed(SeatId, u32),
     Account(AccountId, String),
     Symbols(Vec<String>),
     /// The tenant moves to another cell.
@@ -106,6 +109,9 @@ fn accepted(input: Input<'_>) -> Option<What> {
             Some(What::Disposition(claim, code))
         }
         Input::Admin(Admin::Agent { seat, profile }) => {
+            if let Some((AccessChange::Remove, removals)) = AccessChange::read(profile) {
+                return Some(What::Removed(seat, removals));
+            }
             let profile = payload::read_agent(profile)?;
             Some(What::Agent { seat, is_ai: profile.skills.iter().any(|skill| skill.skill == AI_SKILL), name: profile.name })
         }
@@ -148,7 +154,7 @@ impl Queue {
             self.changes.push_back(change);
         });
         (self.last, self.last_at) = (step.seq, step.at);
-        self.limit();
+        self.limit(QUEUE_BYTES_MAX);
     }
 
     /// Moves everything out of `newer`, which goes on from where it ends.
@@ -160,7 +166,7 @@ impl Queue {
         }
         self.changes.append(&mut newer.changes);
         (self.last, self.last_at, self.bytes) = (newer.last, newer.last_at, self.bytes + newer.bytes);
-        self.limit();
+        self.limit(QUEUE_BYTES_MAX);
     }
 
     /// Forgets the changes up to `seq`.
@@ -170,8 +176,9 @@ impl Queue {
         self.after = self.after.max(seq.min(self.last));
     }
 
-    fn limit(&mut self) {
-        if self.bytes > QUEUE_BYTES_MAX {
+    /// Forgets everything if it holds more than this.
+    pub fn limit(&mut self, bytes_max: usize) {
+        if self.bytes > bytes_max {
             *self = Self::at(self.last, self.last_at);
         }
     }

@@ -6,6 +6,7 @@
 use crate::read::item_of;
 use crate::rows::{conversation_of, conversation_text};
 use crate::sql::{Db, Dialect, params};
+use crate::store::forget_customers;
 use crate::{Error, History, Shared};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -87,7 +88,8 @@ impl Shared {
         if is_marked {
             secure(db, 1)?;
         }
-        self.index(db, tenant, &changed)?;
+        let erased = self.index(db, tenant, &changed)?;
+        forget_customers(db, tenant, erased.into_iter())?;
         if is_marked { secure(db, 0) } else { Ok(()) }
     }
 }
@@ -131,12 +133,18 @@ impl History {
                     db.each(&under_key(), &sets, &mut |_, row| {
                         contacts.push((ContactId(row.int(0)), conversation_of(row.text(1))))
                     })?;
-                    self.shared.purge(db, some[0].0, &contacts)
+                    self.shared.purge(db, some[0].0, &contacts)?;
+                    // This covers the contacts without any body. One with a body that can be read came after the erasure.
+                    let bodies = self.shared.items_of(db, some[0].0, &contacts, true)?;
+                    let bare = contacts.iter().zip(bodies).filter(|(_, bodies)| bodies.iter().all(|body| body.is_erased()));
+                    forget_customers(db, some[0].0, bare.map(|((contact, _), _)| *contact))
                 })?;
             }
-            if text.lines().any(|line| line == EVERYBODY) {
+            let is_complete = text.lines().any(|line| line == EVERYBODY);
+            if is_complete {
                 self.purge_all()?;
             }
+            self.shared.count_erasures(is_complete)?;
             // The write-ahead log still has the old pages. A long report may keep it from being emptied; it is then overwritten later.
             self.shared.pool.with_writer(|db| {
                 if db.dialect() == Dialect::Sqlite { db.script("PRAGMA wal_checkpoint(TRUNCATE)") } else { Ok(()) }

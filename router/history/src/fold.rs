@@ -3,6 +3,7 @@
 //! Everything here is also in the database after each batch, so that any node can go on from the cursor.
 
 use crate::change::{Change, What};
+use crate::people::FormerAgent;
 use crate::rows::{Contact, HOUR_MS, Segment, reason_of};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tidegate_model::name::symbol;
@@ -68,6 +69,8 @@ pub(crate) struct Changed<'a> {
     pub ended: BTreeSet<ContactId>,
     pub segments: BTreeSet<u64>,
     pub agents: BTreeSet<SeatId>,
+    /// With the number of agents who were removed from the seat before.
+    pub removed: Vec<(SeatId, u32, FormerAgent)>,
     pub items: Vec<NewItem<'a>>,
     /// Finished periods: since, agent, until.
     pub periods: Vec<(Timestamp, SeatId, Timestamp, State)>,
@@ -158,6 +161,13 @@ impl Open {
             }
             What::Agent { seat, name, is_ai } => {
                 self.agent(*seat, at, changed, |agent| (agent.name, agent.is_ai) = (name.clone(), *is_ai))
+            }
+            // The seat's row stays, without a name until its next agent comes.
+            What::Removed(seat, removals) => {
+                let agent = self.agents.entry(*seat).or_default();
+                let former = FormerAgent { name: std::mem::take(&mut agent.name), is_ai: agent.is_ai, removed_at: at };
+                changed.removed.push((*seat, *removals, former));
+                changed.agents.insert(*seat);
             }
             What::Account(account, name) => drop(changed.labels.insert(("account", account.0.into()), name)),
             What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),

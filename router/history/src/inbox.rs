@@ -9,6 +9,8 @@ use tidegate_model::{Millis, Seq, Timestamp};
 
 /// With so much waiting, the projector does not wait for its next round.
 const URGENT_BYTES: usize = 4 << 20;
+/// While the database fails, no more than this waits in memory. The log has it all.
+const OUTAGE_BYTES: usize = 1 << 20;
 
 /// One cell's.
 #[derive(Default)]
@@ -46,6 +48,9 @@ impl Follower for Inbox {
     fn step(&self, step: &Step<'_>) {
         let mut state = self.state.lock();
         state.queue.push(step);
+        if state.is_failing {
+            state.queue.limit(OUTAGE_BYTES);
+        }
         if step.seq > state.stored() {
             state.behind_since.get_or_insert(step.at);
         }
@@ -73,7 +78,11 @@ impl Inbox {
     }
 
     pub fn take_into(&self, backlog: &mut Queue) {
-        backlog.take_from(&mut self.state.lock().queue);
+        let mut state = self.state.lock();
+        backlog.take_from(&mut state.queue);
+        if state.is_failing {
+            backlog.limit(OUTAGE_BYTES);
+        }
     }
 
     pub fn set_stored(&self, cursor: Cursor) {
@@ -82,6 +91,15 @@ impl Inbox {
             state.behind_since = (cursor.seq < state.queue.last).then_some(cursor.at);
         }
         self.progressed.notify_all();
+    }
+
+    /// The database may no longer hold what was stored.
+    pub fn forget_stored(&self) {
+        self.state.lock().stored = None;
+    }
+
+    pub fn is_failing(&self) -> bool {
+        self.state.lock().is_failing
     }
 
     /// Returns what it was before.
@@ -120,5 +138,28 @@ impl Inbox {
 
     pub fn is_closed(&self) -> bool {
         self.state.lock().is_closed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tidegate_model::output::{Output, Presence, SeatNotice};
+    use tidegate_model::{SeatId, TenantId};
+
+    #[test]
+    fn an_outage_keeps_little_in_memory_and_leaves_the_rest_to_the_log() {
+        let (inbox, mut backlog) = (Inbox::default(), Queue::default());
+        let outputs = [Output::Seat { seat: SeatId(1), notice: SeatNotice::Presence { presence: Presence::Ready } }];
+        inbox.set_failing(true);
+        for seq in 1..=100_000 {
+            inbox.step(&Step { tenant: TenantId(1), seq: Seq(seq), at: Timestamp(seq), outputs: &outputs, entry: &|_| None });
+            if seq % 1_000 == 0 {
+                inbox.take_into(&mut backlog);
+                assert!(backlog.bytes <= OUTAGE_BYTES);
+            }
+        }
+        assert_eq!(backlog.last, Seq(100_000));
+        assert_eq!(backlog.after.0 + backlog.changes.len() as u64, 100_000, "it knows from where on it must read the log");
     }
 }

@@ -14,16 +14,19 @@ mod fold;
 #[cfg(test)]
 mod growth_tests;
 mod inbox;
+mod people;
 mod periods;
 mod projector;
 mod read;
 mod report;
 mod retention;
+mod rollback;
 mod rows;
 mod schema;
 mod search;
 mod sql;
 mod store;
+mod trial;
 mod words;
 
 pub use erasure::{note_erasure, note_unknown_erasures};
@@ -63,6 +66,9 @@ pub enum Error {
     /// The database or the log failed. It is tried again.
     #[error("{0}")]
     Unavailable(String),
+    /// The database refuses us in a way that waiting does not cure. It is tried again all the same.
+    #[error("{0}")]
+    Misconfigured(String),
     /// The database holds entries that this log does not.
     #[error(
         "it belongs to another log, or is newer than this node's restored one; stop the node, and restore the database from a backup \
@@ -188,6 +194,8 @@ struct Shared {
     threads: Mutex<Vec<JoinHandle<()>>>,
     errors: AtomicU64,
     is_foreign: AtomicBool,
+    /// Set from when the database is found to have lost erasures until they are applied again.
+    lacks_erasures: AtomicBool,
     /// How often the database has been replaced by another node's.
     copies: AtomicU64,
     copying: Mutex<()>,
@@ -201,6 +209,8 @@ struct Shared {
 pub struct Settings {
     /// Without one, [`FILE`] in the history's directory.
     pub database: Option<Database>,
+    /// The PostgreSQL schema of its tables, which is created if need be. Without one, the user's `search_path` decides.
+    pub schema: Option<String>,
     /// A tenant that is not listed keeps everything.
     pub retention: BTreeMap<TenantId, Retention>,
 }
@@ -209,7 +219,7 @@ impl History {
     /// A history for so many cells, with its files in `dir`. `secret` keys the search index. It connects when it first needs to.
     pub fn new(settings: Settings, dir: PathBuf, cells: usize, secret: &[u8], host: Arc<dyn Host>) -> Self {
         let shared = Shared {
-            pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE)))),
+            pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE))), settings.schema),
             dir,
             host,
             search_key: blake3::derive_key("tidegate history search index 1", secret),
@@ -218,6 +228,7 @@ impl History {
             threads: Mutex::default(),
             errors: AtomicU64::new(0),
             is_foreign: AtomicBool::new(false),
+            lacks_erasures: AtomicBool::new(false),
             copies: AtomicU64::new(0),
             copying: Mutex::default(),
             noting: Mutex::default(),
@@ -268,7 +279,9 @@ impl History {
     /// Waits briefly until everything that this node has decided by now is stored, and says whether it is. Blocking.
     pub fn catch_up(&self) -> bool {
         let began = Instant::now();
+        self.shared.notice_rollback();
         self.shared.inboxes.iter().filter(|inbox| !inbox.catch_up(CATCH_UP.saturating_sub(began.elapsed()))).count() == 0
+            && !self.shared.lacks_erasures.load(Ordering::Acquire)
     }
 
     /// The entries that are not stored, and the age of the oldest at the log time `now`.

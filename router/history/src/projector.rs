@@ -19,6 +19,8 @@ use tidegate_model::{CellId, Seq, TenantId, Timestamp};
 
 /// The time between two transactions, unless somebody waits for one.
 const ROUND: Duration = Duration::from_millis(500);
+/// How often an idle projector checks that the database still has what it stored.
+const ROLLBACK_CHECK: Duration = Duration::from_secs(10);
 /// Changes in one transaction, give or take an entry.
 const BATCH: usize = 16_384;
 /// How long it waits for another node's copy, or for the cell that a tenant comes from.
@@ -53,12 +55,23 @@ pub(crate) struct Projector {
     cursor: Option<Cursor>,
     /// How often the database had been replaced when the cursor was read.
     copies: u64,
+    checked: Instant,
     tenants: HashMap<TenantId, Open>,
 }
 
 impl Projector {
     pub fn new(shared: Arc<Shared>, cell: CellId, handle: CellHandle, inbox: Arc<Inbox>) -> Self {
-        Self { shared, cell, handle, inbox, backlog: Queue::default(), cursor: None, copies: 0, tenants: HashMap::new() }
+        Self {
+            shared,
+            cell,
+            handle,
+            inbox,
+            backlog: Queue::default(),
+            cursor: None,
+            copies: 0,
+            checked: Instant::now(),
+            tenants: HashMap::new(),
+        }
     }
 
     pub fn run(mut self) {
@@ -95,7 +108,11 @@ impl Projector {
 
     fn round(&mut self) -> Result<(), Error> {
         self.inbox.take_into(&mut self.backlog);
-        if self.shared.copies.load(Ordering::Acquire) != self.copies {
+        if self.checked.elapsed() > ROLLBACK_CHECK {
+            self.shared.notice_rollback();
+            self.checked = Instant::now();
+        }
+        if self.shared.copies.load(Ordering::Acquire) != self.copies || self.inbox.cursor().is_none() {
             self.cursor = None;
         }
         if self.cursor.is_some_and(|stored| self.backlog.last == stored.seq && self.backlog.last_at <= stored.at) {
@@ -127,7 +144,7 @@ impl Projector {
     fn load(&mut self) -> Result<Cursor, Error> {
         self.tenants.clear();
         self.copies = self.shared.copies.load(Ordering::Acquire);
-        let cursor = self.shared.pool.with_writer(|db| {
+        let cursor = self.shared.pool.write(|db| {
             db.run("INSERT INTO log_cursor VALUES (?1, 0, 0, 0) ON CONFLICT DO NOTHING", params![self.cell.0])?;
             let read = |row: &dyn crate::sql::Row| Cursor {
                 seq: Seq(row.int(0)),

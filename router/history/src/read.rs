@@ -1,5 +1,6 @@
 //! Reads transcripts, files, names and the wall's counts.
 
+use crate::people::FormerAgents;
 use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversation_text, exit_of};
 use crate::sql::{Db, Row, params};
 use crate::{Error, History, Shared};
@@ -30,8 +31,9 @@ pub struct Labels {
     pub accounts: BTreeMap<AccountId, String>,
     /// The kind of channel of each configured account, such as `email`.
     pub channels: BTreeMap<AccountId, String>,
-    /// Agents' names, and whether they are AI agents.
+    /// The name of each seat's present agent, and whether it is an AI agent. A vacant seat has an empty name.
     pub agents: BTreeMap<SeatId, (String, bool)>,
+    pub(crate) former: FormerAgents,
 }
 
 impl Labels {
@@ -192,7 +194,7 @@ impl History {
     /// The database cannot be read.
     pub fn labels(&self, tenant: TenantId) -> Result<Labels, Error> {
         self.read(|db| {
-            let mut labels = Labels::default();
+            let mut labels = Labels { former: FormerAgents::read(db, tenant)?, ..Labels::default() };
             db.scan("SELECT kind, id, name FROM label WHERE tenant = ?1", params![tenant.0], |row| {
                 let (id, name) = (row.int(1), row.text(2).to_owned());
                 match row.text(0) {

@@ -1,11 +1,13 @@
 //! Reports by queue, channel account or agent. Contacts are counted by the code that counts them in the simulator.
 
 use crate::fold::STATES;
+use crate::people::FormerAgents;
 use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, exit_of};
-use crate::search::{Conditions, ids_within};
+use crate::search::{Conditions, ids_within, within};
 use crate::sql::{Db, Row};
 use crate::{Error, History};
 use std::collections::{BTreeMap, HashMap};
+use std::ops::Range;
 use tidegate_model::policy::Target;
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::{Counts, Judged, Known, Passage};
@@ -14,6 +16,9 @@ use tidegate_outcomes::{Counts, Judged, Known, Passage};
 const CONTACTS_MAX: u64 = 10_000_000;
 /// Rows of one report.
 const ROWS_MAX: usize = 100_000;
+/// When a contact's last agent accepted it.
+const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
+                                  WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
 
 /// What a report has a row for, in each interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +45,9 @@ pub struct ReportQuery {
     pub accounts: Option<Vec<AccountId>>,
     /// Only this agent; a contact counts for the last agent who had it.
     pub agent: Option<SeatId>,
+    /// When that agent had their seat.
+    #[doc(hidden)]
+    pub tenure: Option<Range<Timestamp>>,
     /// The acceptable wait of each queue that has its own.
     pub targets: HashMap<QueueName, Millis>,
     /// That of the others.
@@ -55,6 +63,7 @@ impl ReportQuery {
             queue: None,
             accounts: None,
             agent: None,
+            tenure: None,
             targets: HashMap::new(),
             within: Target::default().within,
         }
@@ -113,6 +122,8 @@ impl Metrics {
 pub struct Report {
     /// By the place of the interval, and the queue's symbol, the account or the agent.
     pub rows: BTreeMap<(usize, u64), Metrics>,
+    /// The rows of agents who have been removed, by the same and the time of their removal.
+    pub former: BTreeMap<(usize, u64, Timestamp), Metrics>,
     /// All rows together.
     pub total: Metrics,
 }
@@ -121,6 +132,7 @@ struct Builder<'a> {
     query: &'a ReportQuery,
     tenant: TenantId,
     now: Timestamp,
+    former: FormerAgents,
     report: Report,
 }
 
@@ -133,7 +145,7 @@ impl History {
         let (Some(from), Some(to)) = (query.boundaries.first(), query.boundaries.last()) else { return Ok(Report::default()) };
         let too_large = |what| Error::Invalid { field: "to", what: format!("a report covers at most {what}; split the range") };
         let report = self.read(|db| {
-            let mut builder = Builder { query, tenant, now, report: Report::default() };
+            let mut builder = Builder { query, tenant, now, former: FormerAgents::read(db, tenant)?, report: Report::default() };
             let ids = ids_within(db, tenant, Some(*from), Some(*to))?;
             if ids.end.saturating_sub(ids.start) > CONTACTS_MAX {
                 return Err(too_large(format!("{CONTACTS_MAX} contacts")));
@@ -145,7 +157,7 @@ impl History {
             }
             Ok(builder.report)
         })?;
-        if report.rows.len() > ROWS_MAX { Err(too_large(format!("{ROWS_MAX} rows"))) } else { Ok(report) }
+        if report.rows.len() + report.former.len() > ROWS_MAX { Err(too_large(format!("{ROWS_MAX} rows"))) } else { Ok(report) }
     }
 }
 
@@ -155,32 +167,50 @@ impl Builder<'_> {
     }
 
     fn add(&mut self, at: Timestamp, subject: u64, add: impl Fn(&mut Metrics)) {
-        if self.report.rows.len() <= ROWS_MAX {
+        self.add_of(at, (subject, at), add);
+    }
+
+    /// An agent's row is that of whoever had the seat at `seated_at`.
+    fn add_of(&mut self, at: Timestamp, (subject, seated_at): (u64, Timestamp), add: impl Fn(&mut Metrics)) {
+        if self.report.rows.len() + self.report.former.len() <= ROWS_MAX {
             let interval = self.interval(at);
-            add(self.report.rows.entry((interval, subject)).or_default());
+            match self.former.at(SeatId(subject), seated_at).filter(|_| self.query.subject == Subject::Agents) {
+                Some(former) => add(self.report.former.entry((interval, subject, former.removed_at)).or_default()),
+                None => add(self.report.rows.entry((interval, subject)).or_default()),
+            }
             add(&mut self.report.total);
         }
     }
 
-    fn filtered(&self) -> Conditions {
+    /// The tenant's rows, of the agent's time on their seat if one is named. `time` is when a row's agent had the seat.
+    fn of_agent(&self, time: &str) -> Conditions {
         let mut wanted = Conditions::new(self.tenant);
+        if let Some(tenure) = &self.query.tenure {
+            wanted.sql += &format!(" AND {}", within(time, Some(tenure)));
+        }
+        wanted
+    }
+
+    fn filtered(&self, time: &str) -> Conditions {
+        let mut wanted = self.of_agent(time);
         wanted
             .queue_and_accounts(self.query.queue, self.query.accounts.as_deref())
             .and("agent = {}", self.query.agent.map(|agent| agent.0));
         wanted
     }
 
-    fn contacts(&mut self, db: &mut Db, ids: std::ops::Range<u64>) -> Result<(), Error> {
-        let mut wanted = self.filtered();
+    fn contacts(&mut self, db: &mut Db, ids: Range<u64>) -> Result<(), Error> {
+        let mut wanted = self.filtered(ACCEPTED);
         wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
         let subject = match self.query.subject {
             Subject::Queues => "queue",
             Subject::Channels => "account",
             Subject::Agents => {
-                let sql = format!("SELECT agent, began_ms, solved, satisfied, recommends FROM contact WHERE {}", wanted.sql);
+                let sql =
+                    format!("SELECT agent, began_ms, solved, satisfied, recommends, {ACCEPTED} FROM contact WHERE {}", wanted.sql);
                 return db.scan(&format!("{sql} AND agent <> 0 AND satisfied IS NOT NULL"), wanted.params, |row| {
                     let answers = answers_of(row, 2);
-                    self.add(Timestamp(row.int(1)), row.int(0), |metrics| {
+                    self.add_of(Timestamp(row.int(1)), (row.int(0), Timestamp(row.int(5))), |metrics| {
                         _ = metrics.judged.surveys.score(answers.into_iter().flatten())
                     });
                 });
@@ -222,7 +252,7 @@ impl Builder<'_> {
     }
 
     fn segments(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
-        let mut wanted = self.filtered();
+        let mut wanted = self.filtered("offered_ms");
         wanted.and("offered_ms >= {}", Some(from)).and("offered_ms < {}", Some(to));
         db.scan(&format!("SELECT {SEGMENT} FROM segment WHERE {} AND role = ''", wanted.sql), wanted.params, |row| {
             let segment = Segment::read(row);
@@ -245,7 +275,7 @@ impl Builder<'_> {
         let finished =
             ("SELECT agent, state, reason, since_ms, until_ms FROM agent_state", "agent = {}", from.0 / HOUR_MS * HOUR_MS);
         for (select, agent, first) in [finished, ("SELECT id, state, reason, since_ms FROM agent", "id = {}", 0)] {
-            let mut wanted = Conditions::new(self.tenant);
+            let mut wanted = self.of_agent("since_ms");
             wanted
                 .and(agent, self.query.agent.map(|agent| agent.0))
                 .and("since_ms >= {}", Some(first))

@@ -125,7 +125,11 @@ const CONTACT_COLUMNS: &str = "id, conversation, customer, account, queue, class
 /// What [`Contact::read`] reads. Answers and returns come after the end, and are written by statements of their own.
 pub(crate) static CONTACT: LazyLock<String> =
     LazyLock::new(|| format!("{CONTACT_COLUMNS}, solved, satisfied, recommends, returned_ms"));
-pub(crate) static WRITE_CONTACT: LazyLock<String> = LazyLock::new(|| upsert("contact", "id", CONTACT_COLUMNS));
+/// A wrap-up writes an ended contact again, and must not bring back a customer who has been erased.
+pub(crate) static WRITE_CONTACT: LazyLock<String> = LazyLock::new(|| {
+    let customer = "customer = CASE WHEN contact.ended_ms IS NULL THEN excluded.customer ELSE contact.customer END";
+    upsert("contact", "id", CONTACT_COLUMNS).replace("customer = excluded.customer", customer)
+});
 
 /// The answers in three columns from `first` on.
 pub(crate) fn answers_of(row: &dyn Row, first: usize) -> [Option<Word>; 3] {

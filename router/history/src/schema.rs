@@ -1,13 +1,15 @@
 //! Brings a database to the newest schema. A released migration is never edited: add the next one.
 
 use crate::Error;
-use crate::sql::{Db, Dialect, params};
+use crate::sql::{Access, Db, Dialect, params};
 
 /// In order; the version of a schema is the number of those that it has.
-const MIGRATIONS: [&str; 1] = [include_str!("migrations/001.sql")];
+const MIGRATIONS: [&str; 2] = [include_str!("migrations/001.sql"), include_str!("migrations/002.sql")];
 
 /// Each mark in a migration, with its text for SQLite and for PostgreSQL.
-const MARKS: [(&str, &str, &str); 5] = [
+const MARKS: [(&str, &str, &str); 7] = [
+    ("@sqlite@", "", "-- "),
+    ("@replace@", "", "OR REPLACE"),
     ("@clustered@", "WITHOUT ROWID", ""),
     ("@bytes@", "BLOB", "BYTEA"),
     ("@time(", "datetime(0.001 * ", "to_timestamp(0.001 * "),
@@ -27,15 +29,31 @@ const STATISTICS: &str = "ANALYZE sqlite_schema; DELETE FROM sqlite_stat1;
     WHERE t.type = 'table' AND c.seqno = 0 AND c.name = 'tenant';
     ANALYZE sqlite_schema";
 
-pub(crate) fn migrate(db: &mut Db) -> Result<(), Error> {
+pub(crate) fn migrate(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
+    db.begin(Access::Write)?;
+    upgrade(db, schema)?;
+    db.commit()
+}
+
+/// The same within a transaction. It creates only what is missing, so a user without the right to create works on current tables.
+pub(crate) fn upgrade(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     let is_sqlite = db.dialect() == Dialect::Sqlite;
-    // Nodes that share a server start together. The number spells "tidegate".
-    db.script(if is_sqlite { "BEGIN IMMEDIATE" } else { "BEGIN; SELECT pg_advisory_xact_lock(8388346167593890917)" })?;
-    db.script("CREATE TABLE IF NOT EXISTS schema_version (version BIGINT PRIMARY KEY)")?;
+    if !is_sqlite {
+        // Nodes that share a server start together. The number spells "tidegate".
+        db.script("SELECT pg_advisory_xact_lock(8388346167593890917)")?;
+        if let Some(schema) = schema
+            && db.int("SELECT count(*) FROM pg_namespace WHERE nspname = ?1", params![schema])? == Some(0)
+        {
+            db.script(&format!("CREATE SCHEMA {}", crate::sql::quoted(schema)))?;
+        }
+    }
+    if is_sqlite || db.int("SELECT count(to_regclass('schema_version'))", params![])? == Some(0) {
+        db.script("CREATE TABLE IF NOT EXISTS schema_version (version BIGINT PRIMARY KEY)")?;
+    }
     let found = db.int("SELECT max(version) FROM schema_version", params![])?.unwrap_or(0);
     if found > MIGRATIONS.len() as u64 {
         let known = MIGRATIONS.len();
-        return Err(Error::Unavailable(format!(
+        return Err(Error::Misconfigured(format!(
             "its schema has version {found}, but this release knows only {known}: upgrade the node"
         )));
     }
@@ -46,8 +64,5 @@ pub(crate) fn migrate(db: &mut Db) -> Result<(), Error> {
         db.script(&MARKS.into_iter().fold(sql.to_owned(), fill))?;
         db.run("INSERT INTO schema_version VALUES (?1)", params![version])?;
     }
-    if is_sqlite {
-        db.script(STATISTICS)?;
-    }
-    db.script("COMMIT")
+    if is_sqlite { db.script(STATISTICS) } else { Ok(()) }
 }

@@ -37,6 +37,9 @@ pub struct Search {
     pub reference: Option<String>,
     /// An agent who accepted it.
     pub agent: Option<SeatId>,
+    /// When that agent had their seat.
+    #[doc(hidden)]
+    pub tenure: Option<Range<Timestamp>>,
     /// Its last queue.
     pub queue: Option<QueueName>,
     /// One of these accounts.
@@ -122,6 +125,11 @@ pub(crate) fn ids_within(
     Ok(from.map_or(Ok(0), &mut first_from)?..to.map_or(Ok(end), &mut first_from)?)
 }
 
+/// The condition that `time` is not null, and within a range if one is given.
+pub(crate) fn within(time: &str, range: Option<&Range<Timestamp>>) -> String {
+    range.map_or_else(|| format!("{time} IS NOT NULL"), |range| format!("{time} BETWEEN {} AND {}", range.start.0, range.end.0 - 1))
+}
+
 /// Conditions with their parameters. `?1` is the tenant.
 pub(crate) struct Conditions {
     pub sql: String,
@@ -156,10 +164,13 @@ impl Shared {
         *blake3::keyed_hash(&self.search_key, &tenant.0.to_le_bytes()).as_bytes()
     }
 
-    /// Indexes what can be read of these contacts now, in place of what was indexed before.
-    pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[(ContactId, ConversationId)]) -> Result<(), Error> {
+    /// Indexes what can be read of these contacts now, in place of what was indexed before. Returns those whose bodies are all
+    /// erased or expired.
+    pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[(ContactId, ConversationId)]) -> Result<Vec<ContactId>, Error> {
+        let mut erased = Vec::new();
         let (key, mut documents, mut empty) = (self.search_key(tenant), Vec::new(), Vec::new());
         for ((contact, _), items) in contacts.iter().zip(self.items_of(db, tenant, contacts, true)?) {
+            erased.extend((!items.is_empty() && items.iter().all(TranscriptItem::is_erased)).then_some(*contact));
             let mut terms: Vec<_> = items.iter().filter_map(text_of).flat_map(|text| words::terms(&text)).collect();
             terms.extend(items.iter().filter_map(reference_of).map(|reference| (0, reference_term(&reference))));
             match words::hashed(&key, terms.iter().map(|(_, term)| term), true) {
@@ -174,7 +185,7 @@ impl Shared {
                 "INSERT INTO search VALUES (?1, string_to_array(?2, ' ')::integer[]) ON CONFLICT (rowid) DO UPDATE SET tokens = excluded.tokens"
             }
         };
-        db.run_all(sql, &documents)
+        db.run_all(sql, &documents).map(|()| erased)
     }
 
     /// The newest contacts within `ids` that meet the conditions and may hold the terms.
@@ -186,14 +197,16 @@ impl Shared {
         terms: &[Term],
         ids: &Range<u64>,
     ) -> Result<Vec<Contact>, Error> {
-        let mut wanted = Conditions::new(tenant);
+        let (mut wanted, accepted) = (Conditions::new(tenant), within("s.accepted_ms", search.tenure.as_ref()));
         wanted
             .and("customer = {} AND customer <> ''", search.customer.map(customer_text))
             .and("conversation = {}", search.conversation.map(conversation_text))
             .and("outcome = {}", search.outcome.map(Exit::slug))
             .queue_and_accounts(search.queue, search.accounts.as_deref())
             .and(
-                "EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = {} AND s.accepted_ms IS NOT NULL)",
+                &format!(
+                    "EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = {{}} AND {accepted})"
+                ),
                 search.agent.map(|agent| agent.0),
             );
         let (from, order, range) = if terms.is_empty() {

@@ -74,6 +74,11 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
         Some(params![tenant.0, seat.0, storable(&agent.name), agent.is_ai, json(&agent.presence), state, reason.0, agent.since])
     });
     db.run_all(&upsert("agent", "id", "id, name, is_ai, presence, state, reason, since_ms"), &agents.collect::<Vec<_>>())?;
+    let removed = changed
+        .removed
+        .iter()
+        .map(|(seat, removals, agent)| params![tenant.0, seat.0, *removals, storable(&agent.name), agent.is_ai, agent.removed_at]);
+    db.run_all("INSERT INTO former_agent VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &removed.collect::<Vec<_>>())?;
     let periods =
         changed.periods.iter().map(|(since, seat, until, (state, why))| params![tenant.0, *since, seat.0, *until, *state, why.0]);
     db.run_all("INSERT INTO agent_state VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &periods.collect::<Vec<_>>())?;
@@ -88,12 +93,19 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     let ended: Vec<&Contact> = changed.ended.iter().filter_map(contact).collect();
     let mut searchable = write_items(db, tenant, changed)?;
     searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
-    shared.index(db, tenant, &searchable.into_iter().collect::<Vec<_>>())?;
+    let erased = shared.index(db, tenant, &searchable.into_iter().collect::<Vec<_>>())?;
+    forget_customers(db, tenant, erased.into_iter().filter(|id| changed.ended.contains(id)))?;
     // A contact counts as a return when it begins, and again at its end, by when its customer may have become known.
     let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
     let returns: Vec<ContactId> = began.filter(|id| !changed.ended.contains(id)).collect();
     mark_returns(db, tenant, returns.iter().filter_map(contact).chain(ended).filter(|contact| contact.ticket.is_none()).collect())?;
     if changed.has_left { set_progress(db, tenant, WRITER, (Timestamp(0), 0)) } else { Ok(()) }
+}
+
+/// Removes the customer from ended contacts. It is an unkeyed hash, so it would confirm a guessed id after an erasure.
+pub(crate) fn forget_customers(db: &mut Db, tenant: TenantId, contacts: impl Iterator<Item = ContactId>) -> Result<(), Error> {
+    let sets: Vec<_> = contacts.map(|contact| params![tenant.0, contact.0]).collect();
+    db.run_all("UPDATE contact SET customer = '' WHERE tenant = ?1 AND id = ?2 AND ended_ms IS NOT NULL", &sets)
 }
 
 /// An item outside a contact, such as a survey's answer or a recording, goes with its conversation's last contact.

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tidegate_model::Timestamp;
 
-pub(crate) use postgres::parse_url;
+pub(crate) use postgres::{parse_url, quoted};
 pub(crate) use sqlite::copy;
 
 /// Connections that read at once.
@@ -74,8 +74,23 @@ pub(crate) enum Dialect {
     Postgres,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// One consistent view.
+    Read,
+    Write,
+}
+
 pub(crate) trait Connection: Send {
     fn dialect(&self) -> Dialect;
+
+    fn begin(&mut self, access: Access) -> Result<(), Error> {
+        self.script(if access == Access::Write { "BEGIN IMMEDIATE" } else { "BEGIN" })
+    }
+
+    fn commit(&mut self) -> Result<(), Error> {
+        self.script("COMMIT")
+    }
 
     /// Runs statements without parameters.
     fn script(&mut self, sql: &str) -> Result<(), Error>;
@@ -114,6 +129,7 @@ impl Db {
 /// One connection that writes, and some that read. One that fails is dropped, and the next use connects again.
 pub(crate) struct Pool {
     database: Database,
+    schema: Option<String>,
     writer: Mutex<Option<Box<Db>>>,
     /// Idle readers, and how many are in use.
     readers: Mutex<(Vec<Box<Db>>, usize)>,
@@ -124,20 +140,20 @@ pub(crate) struct Pool {
 }
 
 impl Pool {
-    pub fn new(database: Database) -> Self {
+    pub fn new(database: Database, schema: Option<String>) -> Self {
         let (writer, readers, returned, file, is_migrated) = Default::default();
-        Self { database, writer, readers, returned, file, is_migrated }
+        Self { database, schema, writer, readers, returned, file, is_migrated }
     }
 
     pub fn database(&self) -> &Database {
         &self.database
     }
 
-    fn connect(&self) -> Result<Box<Db>, Error> {
+    pub fn connect(&self) -> Result<Box<Db>, Error> {
         Ok(match &self.database {
             Database::Sqlite(path) => Box::new(sqlite::Sqlite::open(path)?),
             Database::Postgres { url, password, ca_file } => {
-                Box::new(postgres::Postgres::connect(url, password.as_deref(), ca_file.as_deref())?)
+                Box::new(postgres::Postgres::connect(url, password.as_deref(), ca_file.as_deref(), self.schema.as_deref())?)
             }
         })
     }
@@ -145,20 +161,20 @@ impl Pool {
     /// Runs `work` in a transaction. Writers of this process take turns.
     pub fn write<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
         self.with_writer(|db| {
-            db.script(if db.dialect() == Dialect::Sqlite { "BEGIN IMMEDIATE" } else { "BEGIN" })?;
+            db.begin(Access::Write)?;
             let done = work(db)?;
-            db.script("COMMIT").map(|()| done)
+            db.commit().map(|()| done)
         })
     }
 
-    /// Runs `work` on the writing connection, outside any transaction.
+    /// Runs `work` on the writing connection, outside any transaction. With PostgreSQL it must begin one itself.
     pub fn with_writer<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
         let mut writer = self.writer.lock();
         let mut db = match writer.take() {
             Some(db) => db,
             None => {
                 let mut db = self.connect()?;
-                schema::migrate(&mut *db)?;
+                schema::migrate(&mut *db, self.schema.as_deref())?;
                 self.is_migrated.store(true, Ordering::Release);
                 db
             }
@@ -182,14 +198,12 @@ impl Pool {
             readers.1 += 1;
             readers.0.pop()
         };
-        let begin = |mut db: Box<Db>| {
-            db.script(if db.dialect() == Dialect::Sqlite { "BEGIN" } else { "BEGIN ISOLATION LEVEL REPEATABLE READ" }).map(|()| db)
-        };
+        let begin = |mut db: Box<Db>| db.begin(Access::Read).map(|()| db);
         // The server may have closed an idle connection.
         let begun = idle.and_then(|db| begin(db).ok()).map_or_else(|| begin(self.connect()?), Ok);
         let done = begun.and_then(|mut db| {
             let done = work(&mut *db)?;
-            db.script("COMMIT").map(|()| (db, done))
+            db.commit().map(|()| (db, done))
         });
         let mut readers = self.readers.lock();
         readers.1 -= 1;

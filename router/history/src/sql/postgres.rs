@@ -1,6 +1,8 @@
 //! A PostgreSQL server. Each connection has a small runtime of its own, so that the executions of a statement are pipelined.
+//!
+//! Nothing outlasts a transaction, neither a setting nor a prepared statement. So a pooler may give the session to others in between.
 
-use super::{Connection, Dialect, Row, Value};
+use super::{Access, Connection, Dialect, Row, Value};
 use crate::Error;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::HashMap;
@@ -9,6 +11,7 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::timeout;
 use tokio_postgres::config::SslMode;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Config, NoTls, Statement};
 use tokio_postgres_rustls::MakeRustlsConnect;
@@ -18,13 +21,16 @@ const CONNECT_TIME_MAX: Duration = Duration::from_secs(5);
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Executions that are on their way at once.
 const PIPELINE: usize = 256;
-/// Every statement here has an index, but a plan made while a table was tiny would scan it for as long as the plan is cached.
+/// Every statement here has an index, but the statistics of a young table would have it scanned.
 /// The time limits free the locks of a node that has vanished.
-const SETTINGS: &str = "SET enable_seqscan = off; SET jit = off; SET synchronous_commit = on; SET client_min_messages = warning;
-                        SET idle_in_transaction_session_timeout = '20s'; SET statement_timeout = '30s'";
+const SETTINGS: &str = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL synchronous_commit = on;
+                        SET LOCAL client_min_messages = warning; SET LOCAL idle_in_transaction_session_timeout = '20s';
+                        SET LOCAL statement_timeout = '30s'";
 
 pub(super) struct Postgres {
     client: Client,
+    /// Made at the start of each transaction.
+    settings: String,
     statements: HashMap<String, Statement>,
     runtime: Background,
 }
@@ -46,7 +52,31 @@ impl Drop for Background {
 
 impl From<tokio_postgres::Error> for Error {
     fn from(error: tokio_postgres::Error) -> Self {
-        Self::Unavailable(tidegate_cell::cell::chain(&error))
+        let text = tidegate_cell::cell::chain(&error);
+        let remedy = match error.code().map(SqlState::code) {
+            Some("42501") => "let the user own the tables' schema, or set history.schema to one that it owns",
+            Some("42P07" | "42703" | "42804" | "42809") => "the schema has other tables of these names; set history.schema",
+            Some("3F000") => "set history.schema",
+            Some("25006") => "the server is read-only; use the primary",
+            Some("28000" | "28P01" | "3D000") => "check the user, the password and the database's name",
+            // PgBouncer has one code for all its refusals.
+            Some("08P01")
+                if ["authentication failed", "no such user", "no such database", "bouncer config"]
+                    .iter()
+                    .any(|why| text.contains(why)) =>
+            {
+                "check the user, the password and the database's name"
+            }
+            Some("08P01") if text.contains("statement pooling") => "set the pooler to transaction or session mode",
+            Some("08P01") if text.contains("startup parameter") => "take it out of the URL",
+            None if text.contains("certificate") => {
+                "set history.ca_file, and use the host name that is in the server's certificate"
+            }
+            None if text.contains("password missing") => "set history.password_file",
+            None if text.contains("does not support TLS") => "enable TLS on the server",
+            _ => return Self::Unavailable(text),
+        };
+        Self::Misconfigured(format!("{text}; {remedy}"))
     }
 }
 
@@ -66,15 +96,20 @@ pub(crate) fn parse_url(url: &str) -> Result<Config, Error> {
     if config.get_hosts().is_empty() && config.get_hostaddrs().is_empty() { Err(expected()) } else { Ok(config) }
 }
 
+/// A name as SQL takes it, whatever it holds.
+pub(crate) fn quoted(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
+}
+
 impl Postgres {
-    pub fn connect(url: &str, password: Option<&str>, ca_file: Option<&Path>) -> Result<Self, Error> {
+    pub fn connect(url: &str, password: Option<&str>, ca_file: Option<&Path>, schema: Option<&str>) -> Result<Self, Error> {
         let mut config = parse_url(url)?;
         config.application_name("tidegate");
         password.into_iter().for_each(|password| _ = config.password(password));
         let runtime = Background(Some(Builder::new_current_thread().enable_all().build()?));
         let client = runtime.run(async {
             let client = if config.get_ssl_mode() == SslMode::Require || ca_file.is_some() {
-                let tls = MakeRustlsConnect::new((*tidegate_http::tls::client(ca_file).map_err(Error::Unavailable)?).clone());
+                let tls = MakeRustlsConnect::new((*tidegate_http::tls::client(ca_file).map_err(Error::Misconfigured)?).clone());
                 let (client, connection) = within(CONNECT_TIME_MAX, config.ssl_mode(SslMode::Require).connect(tls)).await?;
                 tokio::spawn(connection);
                 client
@@ -83,9 +118,11 @@ impl Postgres {
                 tokio::spawn(connection);
                 client
             };
-            within(SILENCE_MAX, client.batch_execute(SETTINGS)).await.map(|()| client)
+            Ok(client)
         })?;
-        Ok(Self { client, statements: HashMap::new(), runtime })
+        let settings =
+            schema.map_or_else(|| SETTINGS.to_owned(), |schema| format!("{SETTINGS}; SET LOCAL search_path = {}", quoted(schema)));
+        Ok(Self { client, settings, statements: HashMap::new(), runtime })
     }
 }
 
@@ -102,13 +139,24 @@ impl Connection for Postgres {
         Dialect::Postgres
     }
 
+    fn begin(&mut self, access: Access) -> Result<(), Error> {
+        let isolation = if access == Access::Read { "REPEATABLE READ" } else { "READ COMMITTED" };
+        self.script(&format!("BEGIN ISOLATION LEVEL {isolation}; {}", self.settings))
+    }
+
+    fn commit(&mut self) -> Result<(), Error> {
+        // Dropping a statement closes it on the server.
+        self.statements.clear();
+        self.script("COMMIT")
+    }
+
     fn script(&mut self, sql: &str) -> Result<(), Error> {
         self.runtime.run(within(SILENCE_MAX, self.client.batch_execute(sql)))
     }
 
     fn each(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error> {
         let Some(first) = sets.first() else { return Ok(()) };
-        let Self { client, statements, runtime } = self;
+        let Self { client, statements, runtime, .. } = self;
         runtime.run(async {
             if !statements.contains_key(sql) {
                 let types: Vec<Type> = first.iter().map(|value| typed(value).0).collect();
