@@ -24,9 +24,10 @@ mod standin;
 mod supervise;
 
 use std::process::ExitCode;
+use tidegate_matcher::allocator::LargeTables;
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: LargeTables<mimalloc::MiMalloc> = LargeTables(mimalloc::MiMalloc);
 
 fn main() -> ExitCode {
     panics::install();

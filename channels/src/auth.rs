@@ -19,7 +19,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, DeskTokens};
-use tidegate_model::{AccountId, ConversationId, CustomerId, SeatId, TenantId};
+use tidegate_model::{AccountId, ConversationId, CustomerId, Millis, SeatId, TenantId};
 
 /// Longest token that is looked at, in bytes.
 pub const TOKEN_BYTES_MAX: usize = 2_048;
@@ -29,6 +29,12 @@ pub const SECRET_BYTES_MIN: usize = 32;
 pub const IDENTITY_LIFE_MAX_S: u64 = 3_600;
 /// Clock difference that is forgiven, in seconds.
 pub const LEEWAY_S: u64 = 5;
+
+/// The longest time between two checks of an open connection's token, in seconds. The system clock may jump.
+const RECHECK_S_MAX: u64 = 60;
+/// The header parameter that marks a person's session, with the time until which it can be renewed. Nodes of earlier releases refuse
+/// unknown claims, and ignore unknown header parameters; the signature covers both.
+const RENEWABLE_UNTIL: &str = "renewable_until";
 
 const WEB: &str = "tidegate-web";
 const DESK: &str = "tidegate-desk";
@@ -133,8 +139,11 @@ impl KeyRing {
     }
 
     fn sign<T: Serialize>(&self, claims: &T) -> Result<String, AuthError> {
+        self.sign_with(Header::new(Algorithm::HS256), claims)
+    }
+
+    fn sign_with<T: Serialize>(&self, mut header: Header, claims: &T) -> Result<String, AuthError> {
         let key = &self.keys[0];
-        let mut header = Header::new(Algorithm::HS256);
         header.kid = Some(key.kid.clone());
         jsonwebtoken::encode(&header, claims, &key.signs).map_err(|_| AuthError::Malformed)
     }
@@ -264,6 +273,16 @@ impl TokenAuthority {
         self.desk_token_of(grant, 0, life_s)
     }
 
+    fn desk_claims(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> DeskClaims {
+        DeskClaims {
+            aud: DESK.to_owned(),
+            exp: (self.clock)().saturating_add(life_s),
+            tenant: grant.tenant.0,
+            seat: format!("{:016x}", grant.seat.0),
+            generation: (generation > 0).then_some(generation),
+        }
+    }
+
     fn in_time(&self, exp: u64) -> Result<(), AuthError> {
         if exp.saturating_add(LEEWAY_S) > (self.clock)() { Ok(()) } else { Err(AuthError::Expired) }
     }
@@ -291,6 +310,16 @@ impl Authenticator for TokenAuthority {
         let seat = SeatId(u64::try_from(hex(&claims.seat, 16)?).map_err(|_| AuthError::Malformed)?);
         Ok((AgentGrant { tenant: TenantId(claims.tenant), seat }, Some(claims.generation.unwrap_or(0))))
     }
+
+    fn recheck_after(&self, token: &str) -> Millis {
+        #[derive(Deserialize)]
+        struct Expiry {
+            exp: u64,
+        }
+        // The token has been verified, and will be again before the connection goes on.
+        let exp = jsonwebtoken::dangerous::insecure_decode::<Expiry>(token).map_or(0, |token| token.claims.exp);
+        Millis::from_secs(exp.saturating_add(LEEWAY_S).saturating_sub((self.clock)()).clamp(1, RECHECK_S_MAX))
+    }
 }
 
 impl DeskTokens for TokenAuthority {
@@ -299,13 +328,21 @@ impl DeskTokens for TokenAuthority {
     }
 
     fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign(&DeskClaims {
-            aud: DESK.to_owned(),
-            exp: (self.clock)().saturating_add(life_s),
-            tenant: grant.tenant.0,
-            seat: format!("{:016x}", grant.seat.0),
-            generation: (generation > 0).then_some(generation),
-        })
+        self.keys.sign(&self.desk_claims(grant, generation, life_s))
+    }
+
+    fn desk_session(&self, grant: &AgentGrant, generation: u32, life_s: u64, renewable_s: u64) -> Result<String, AuthError> {
+        let mut header = Header::new(Algorithm::HS256);
+        header.extras.insert(RENEWABLE_UNTIL, (self.clock)().saturating_add(renewable_s));
+        self.keys.sign_with(header, &self.desk_claims(grant, generation, life_s))
+    }
+
+    fn renew_desk_session(&self, token: &str, life_s: u64) -> Option<(String, u64)> {
+        let (grant, generation) = self.agent_with_generation(token).ok()?;
+        let header = jsonwebtoken::decode_header(token).ok()?;
+        let until: u64 = header.extras.get(RENEWABLE_UNTIL).ok()??;
+        let life_s = life_s.min(until.checked_sub((self.clock)())?);
+        Some((self.keys.sign_with(header, &self.desk_claims(&grant, generation?, life_s)).ok()?, life_s))
     }
 }
 

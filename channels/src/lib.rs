@@ -36,6 +36,7 @@ pub mod names;
 pub mod openapi;
 pub mod problem;
 pub mod provider;
+mod recheck;
 pub mod service;
 mod socket;
 pub mod web;

@@ -14,7 +14,19 @@ pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<()
         Config::Check { file, json } => {
             let checked = config::read_with(file, environment).map_err(Failure::Input)?;
             let agents: usize = checked.tenants.iter().map(|t| t.agents.len()).sum();
-            let warnings: Vec<_> = checked.warnings().iter().map(|line| crate::l10n::errors(line, lang)).collect();
+            let mut warnings: Vec<_> = checked.warnings().iter().map(|line| crate::l10n::errors(line, lang)).collect();
+            match checked.history.try_database() {
+                Ok(()) => {}
+                Err(tidegate_history::Error::Misconfigured(cause)) => {
+                    let what = lang.say("the history database cannot be used", "无法使用历史数据库");
+                    return Err(Failure::Input(anyhow::anyhow!("{}: history.url: {what}: {cause}", file.display())));
+                }
+                // A node starts without its database too.
+                Err(cause) => {
+                    let what = lang.say("the history database could not be tried", "未能试连历史数据库");
+                    warnings.push(format!("history.url: {what}: {cause}"));
+                }
+            }
             if *json {
                 return print_json(&json!({
                     "file": file, "good": true, "tenants": checked.tenants.len(), "agents": agents,

@@ -11,6 +11,7 @@ use crate::desk::sink::Sink;
 use crate::gauges::{Part, Slot, bump};
 use crate::ids;
 use crate::problem::Problem;
+use crate::recheck::Recheck;
 use crate::service::Shared;
 use crate::socket::{self, Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
 use crate::web::http::{Reply, place};
@@ -95,12 +96,17 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
         machine.on_drain(retry_after);
     }
     let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
-    let mut unwritten = 0;
+    let (mut unwritten, mut recheck) = (0, Recheck::default());
     loop {
+        // The lease runs as after any cut, so a desk that has renewed its token resumes.
+        if let Some(problem) = recheck.refusal(shared, |auth, token| auth.agent(token)) {
+            machine.on_denied(&problem);
+        }
         let mut fed = false;
         while let Some(act) = machine.poll() {
             let out = match act {
                 Act::Bind { token, resume } => {
+                    recheck = Recheck::of(shared, &token);
                     binding = Some(Box::pin(bind(Arc::clone(shared), token, resume, Arc::clone(&sink))));
                     continue;
                 }
@@ -176,7 +182,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
             pipe.flush(limits.stall).await?;
         }
         part.set(machine.pending());
-        let deadline = machine.next_deadline().unwrap_or_default();
+        let deadline = machine.next_deadline().unwrap_or_default().min(recheck.due());
         let wants_input = machine.wants_input();
         tokio::select! {
             biased;

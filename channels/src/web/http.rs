@@ -12,6 +12,7 @@ use crate::ids;
 use crate::item::{self, to_json};
 use crate::json::Object;
 use crate::problem::Problem;
+use crate::recheck::Recheck;
 use crate::service::Shared;
 use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
@@ -370,6 +371,8 @@ pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: Heade
             items = page(&shared, &grant, query.after, shared.config.web.page).await?;
         }
     }
+    // The token may have expired during the wait.
+    admit(&shared, &headers, None)?;
     let mut text = format!("{{\"conversation\":\"{}\",\"items\":[", item::conversation_text(grant.conversation));
     let mut n = query.after;
     for found in &items {
@@ -409,7 +412,8 @@ pub(crate) async fn events(State(shared): State<Arc<Shared>>, headers: HeaderMap
     let mut machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
     machine.on_admitted(admission, query.after);
     let (pipe, body) = Sse::new();
-    tokio::spawn(rim::serve(Arc::clone(&shared), pipe, machine, None, slot));
+    let recheck = Recheck::of(&shared, bearer(&headers).or(query.token.as_deref()).unwrap_or_default());
+    tokio::spawn(rim::serve(Arc::clone(&shared), pipe, machine, None, recheck, slot));
     let body = stream::unfold(body, |mut body| async { body.recv().await.map(|event| (Ok::<_, Infallible>(event), body)) });
     let keep = sse::KeepAlive::new().interval(Duration::from_secs(15)).text("");
     let mut response = sse::Sse::new(body).keep_alive(keep).into_response();
@@ -423,6 +427,6 @@ pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Reques
     let slot = place(&shared, &shared.web_connections)?;
     Ok(socket::upgrade(request, move |ws| async move {
         let machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
-        rim::serve(shared, ws, machine, origin, slot).await;
+        rim::serve(shared, ws, machine, origin, Recheck::default(), slot).await;
     }))
 }

@@ -300,11 +300,14 @@ impl Machine {
                     self.phase = Phase::Resuming { admission, after };
                 }
             }
-            Err(problem) => {
-                self.refuse(None, &problem);
-                self.close(close::POLICY, "session rejected");
-            }
+            Err(problem) => self.on_denied(&problem),
         }
+    }
+
+    /// The token is not valid, or no longer.
+    pub(crate) fn on_denied(&mut self, problem: &Problem) {
+        self.refuse(None, problem);
+        self.close(close::POLICY, "session rejected");
     }
 
     fn open(&mut self, admission: Admission, after: u32) {

@@ -5,6 +5,7 @@
 //! to the router is decided there, and the client repeats what was not acknowledged.
 
 use crate::gauges::{Part, Slot, bump};
+use crate::recheck::Recheck;
 use crate::service::Shared;
 use crate::socket::{Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
 use crate::web::machine::{Act, Machine, close};
@@ -91,8 +92,15 @@ pub(crate) fn resume_page(
 }
 
 /// Serves a connection to its end.
-pub(crate) async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, mut machine: Machine, origin: Option<String>, slot: Slot) {
-    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut machine, origin.as_deref()).await);
+pub(crate) async fn serve<P: Pipe>(
+    shared: Arc<Shared>,
+    mut pipe: P,
+    mut machine: Machine,
+    origin: Option<String>,
+    recheck: Recheck,
+    slot: Slot,
+) {
+    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut machine, origin.as_deref(), recheck).await);
     if code != 0 {
         pipe.finish(code, reason).await;
     }
@@ -100,7 +108,13 @@ pub(crate) async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, mut machine
 }
 
 /// Runs until the connection ends.
-async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine, origin: Option<&str>) -> Ending {
+async fn run<P: Pipe>(
+    shared: &Arc<Shared>,
+    pipe: &mut P,
+    machine: &mut Machine,
+    origin: Option<&str>,
+    mut recheck: Recheck,
+) -> Ending {
     let stall = shared.config.web.stall;
     let bell = Arc::new(Bell::default());
     let mut watch: Option<Box<dyn Watch>> = None;
@@ -114,10 +128,14 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
     let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
     let mut unwritten = 0;
     loop {
+        if let Some(problem) = recheck.refusal(shared, |auth, token| auth.customer(token)) {
+            machine.on_denied(&problem);
+        }
         let mut fed = false;
         while let Some(act) = machine.poll() {
             let out = match act {
                 Act::Check { token } => {
+                    recheck = Recheck::of(shared, &token);
                     machine.on_admission(shared.admit(&token, origin));
                     continue;
                 }
@@ -175,7 +193,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, machine: &mut Machine,
             pipe.flush(stall).await?;
         }
         part.set(machine.pending());
-        let deadline = machine.next_deadline().unwrap_or_default();
+        let deadline = machine.next_deadline().unwrap_or_default().min(recheck.due());
         let wants_input = machine.wants_input();
         tokio::select! {
             biased;

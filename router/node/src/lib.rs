@@ -12,6 +12,8 @@ pub mod blobs;
 mod gauges;
 pub mod node;
 pub mod queue_position;
+#[doc(hidden)]
+pub mod shares;
 pub mod statistics;
 pub mod traces;
 

@@ -70,6 +70,7 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
         })
     };
     differs("[oidc]", without_logins(&old.oidc) != without_logins(&new.oidc));
+    differs("[sign_in]", old.sign_in != new.sign_in);
     differs("[web]", old.web != new.web);
     differs("[desk]", old.desk != new.desk);
     differs("an AI agent, or a FAQ that it names,", fixed(&old.ai) != fixed(&new.ai));

@@ -51,6 +51,8 @@ pub struct Checked {
     pub admission: tidegate_router::admission::AdmissionConfig,
     /// The history's database, and retention.
     pub history: tidegate_history::Settings,
+    /// How people sign in.
+    pub sign_in: tidegate_router::http::SignInRules,
     /// The journal of events.
     pub events: EventSettings,
     /// Webhooks.
@@ -191,6 +193,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         faults.add(&Field::key("tenant"), "tenant", problem);
     }
     Checked {
+        sign_in: super::sign_in::read_sign_in(file.sign_in, faults),
         history: super::history::read_history(base, &file, faults),
         admission: super::admission::read_admission(&file, &accounts, faults),
         listen: file.listen,

@@ -74,6 +74,9 @@ pub struct File {
     /// Administration tokens.
     #[serde(default)]
     pub admin: Vec<Admin>,
+    /// Sessions, passwords and one-time codes.
+    #[serde(default)]
+    pub sign_in: super::SignInSettings,
     /// Single sign-on through an OpenID Connect provider.
     #[serde(default)]
     pub oidc: Option<Oidc>,

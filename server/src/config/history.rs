@@ -23,6 +23,8 @@ pub struct HistorySettings {
     pub password_file: Option<PathBuf>,
     /// Certificates (PEM) that the server's must come from, in place of the system's; relative to this file. It implies TLS.
     pub ca_file: Option<PathBuf>,
+    /// The PostgreSQL schema for the tables and views; it is created if it does not exist. By default, the user's own or `public`.
+    pub schema: Option<String>,
 }
 
 /// How long a tenant's data is kept, in days: 1 to 36500. By default nothing is deleted.
@@ -64,11 +66,15 @@ pub(super) fn read_history(base: &Path, file: &File, faults: &mut Faults<'_>) ->
         let problem = |error| format!("{}: {error}; create the file with the password on its first line", path.display());
         read.map_err(|error| faults.add(&at.then("password_file"), "history.password_file", problem(error))).ok()
     });
-    let is_incomplete = ca_file.is_some() || password.is_some();
+    settings.schema.clone_from(&file.history.schema);
+    if settings.schema.as_ref().is_some_and(|name| !(1..=63).contains(&name.len()) || name.contains(char::is_control)) {
+        faults.add(&at.then("schema"), "history.schema", "must have 1 to 63 bytes and no control characters");
+    }
+    let is_incomplete = settings.schema.is_some() || ca_file.is_some() || password.is_some();
     match file.history.url.clone().map(|url| Database::postgres(url, password, ca_file)) {
         Some(Ok(database)) => settings.database = Some(database),
         Some(Err(error)) => faults.add(&at.then("url"), "history.url", error),
-        None if is_incomplete => faults.add(&at, "history.url", "is missing; password_file and ca_file are for PostgreSQL"),
+        None if is_incomplete => faults.add(&at, "history.url", "is missing; password_file, ca_file and schema are for PostgreSQL"),
         None => {}
     }
     for (index, tenant) in file.tenant.iter().enumerate() {

@@ -20,6 +20,7 @@ mod http;
 mod layers;
 mod model;
 mod people;
+mod sign_in;
 mod traces;
 mod warnings;
 mod web;
@@ -35,6 +36,7 @@ pub use http::HttpSettings;
 pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
+pub use sign_in::SignInSettings;
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");

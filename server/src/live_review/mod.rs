@@ -7,11 +7,13 @@
 
 mod alerts;
 mod closed;
+mod dispatch;
 mod peak;
 mod surveys;
 
 use crate::channels::Senders;
 use alerts::Alerts;
+use dispatch::{Readers, Wake};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +26,7 @@ use tidegate_model::{ConversationId, EventId, Millis, SeatId, Seq, TenantId, Tim
 use tidegate_router::events::{Cursor, EventNo, Events, Fact, Page};
 use tidegate_router::node::NodeHandle;
 use tokio::sync::watch;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Entries of the log that are heard again after a restart.
@@ -36,7 +38,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 const TRIES: u32 = 25;
 /// How often is looked for what is overdue in conversations under review.
 const LOOK: Duration = Duration::from_secs(1);
-/// After news, before they are read: what follows within a moment costs no read of its own.
+/// The pause after a read, so that what follows within a moment costs one read in all.
 const MOMENT: Duration = Duration::from_millis(50);
 /// Events of one read.
 const PAGE_EVENTS: usize = 256;
@@ -112,45 +114,82 @@ async fn follow(
     };
     let mut over = std::pin::pin!(over);
     loop {
-        let mut listening = JoinSet::new();
-        let (rules, tenants) = (reviews.borrow_and_update().clone(), node.residents());
-        if node.cluster().is_none() || reign.is_some() {
-            for tenant in &tenants {
-                listening.spawn(ear(*tenant, rules.get(tenant).map(|rules| Arc::from(rules.as_str()))).listen());
+        let rules = reviews.borrow_and_update().clone();
+        let listening = async {
+            match node.events().filter(|_| node.cluster().is_none() || reign.is_some()) {
+                Some(events) => {
+                    listen(&node, events, |tenant| ear(tenant, rules.get(&tenant).map(|rules| Arc::from(rules.as_str())))).await
+                }
+                None => std::future::pending().await,
             }
-        }
+        };
         let next = async {
             match node.cluster() {
                 Some(cluster) => cluster.reign_after(reign).await,
                 None => std::future::pending().await,
             }
         };
-        tokio::select! {
-            next = next => reign = next,
-            Ok(()) = reviews.changed() => {}
-            _ = node.residents_after(&tenants) => {}
-            Some(ended) = listening.join_next() => {
-                tracing::error!(?ended, "the live quality review is restarting");
+        reign = tokio::select! {
+            next = next => next,
+            Ok(()) = reviews.changed() => reign,
+            () = listening => {
+                tracing::error!("the live quality review is restarting");
                 sleep(PAUSE).await;
+                reign
             }
             () = &mut over => return,
-        }
+        };
     }
 }
 
+/// Keeps a reader for each tenant of the cell; returns if one of them fails.
+async fn listen(node: &NodeHandle, events: &Events, ear: impl Fn(TenantId) -> Ear) {
+    let (mut readers, mut news, mut tenants) = (Readers::new(events.clone()), events.watch(), node.residents());
+    readers.keep(&tenants, &ear);
+    let mut has_more = true;
+    loop {
+        let residents = {
+            let mut moved = std::pin::pin!(node.residents_after(&tenants));
+            loop {
+                tokio::select! {
+                    biased;
+                    residents = &mut moved => break residents,
+                    Some(ended) = readers.tasks.join_next() => if !ended.is_err_and(|error| error.is_cancelled()) {
+                        return;
+                    },
+                    () = async {}, if has_more => {}
+                    Ok(()) = news.changed() => {}
+                }
+                // Seen before the read, so that what comes during it wakes us.
+                news.mark_unchanged();
+                has_more = readers.dispatch().await;
+            }
+        };
+        (tenants, has_more) = (residents, true);
+        readers.keep(&tenants, &ear);
+    }
+}
+
+/// Where reading begins after a restart.
+fn recent(events: &Events) -> Cursor {
+    let from = EventNo::after_entry(Seq(events.newest().seq.0.saturating_sub(AGAIN_ENTRIES)));
+    Cursor::after(from.max(events.floor()))
+}
+
 impl Ear {
-    async fn listen(self) {
-        let mut news = self.events.watch();
+    async fn listen(self, wake: Arc<Wake>, mut cursor: Cursor) {
         let newest = self.events.newest().seq.0;
-        let from = EventNo::after_entry(Seq(newest.saturating_sub(AGAIN_ENTRIES)));
-        let mut cursor = Cursor::after(from.max(self.events.floor()));
         let mut alerts = Alerts::of(&self);
         let mut notices = closed::Notices::default();
         let mut offers = peak::Offers::default();
-        let mut look_at = Instant::now() + LOOK;
+        let (mut look_at, mut has_more) = (Instant::now() + LOOK, false);
         loop {
-            // Seen before the read, so that what comes during it wakes us.
-            news.mark_unchanged();
+            if !has_more {
+                tokio::select! {
+                    next = wake.next(cursor) => cursor = next,
+                    () = sleep_until(look_at), if alerts.is_some() => {}
+                }
+            }
             let page = match self.page(cursor).await {
                 Some((next, page)) => {
                     cursor = next;
@@ -177,16 +216,7 @@ impl Ear {
                     look_at = Instant::now() + LOOK;
                 }
             }
-            if page.more {
-                continue;
-            }
-            tokio::select! {
-                changed = news.changed() => if changed.is_err() {
-                    return;
-                },
-                () = sleep_until(look_at), if alerts.is_some() => {}
-            }
-            sleep(MOMENT).await;
+            has_more = page.more;
         }
     }
 

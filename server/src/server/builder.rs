@@ -142,6 +142,7 @@ impl Builder {
             files: checked.files,
             secret,
             oidc: checked.oidc.clone(),
+            sign_in: checked.sign_in,
             admins: checked.tokens.iter().chain(&tokens).cloned().collect(),
             rates: self.rates,
             http: checked.http.clone(),

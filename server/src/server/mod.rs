@@ -88,6 +88,8 @@ pub struct Parts {
     pub secret: Vec<u8>,
     /// Sign-in of people.
     pub oidc: Option<crate::config::SingleSignOn>,
+    /// Sessions, passwords and one-time codes.
+    pub sign_in: http::SignInRules,
     /// Administration tokens.
     pub admins: Vec<(String, Role, String)>,
     /// How fast the API may be used.
@@ -173,7 +175,15 @@ impl Server {
         let (accounts, authenticator) = (parts.accounts.described(), authority.clone());
         let framing: Vec<_> =
             parts.accounts.of::<Web>().into_iter().map(|(account, inbox)| (account.name, inbox.origins)).collect();
-        let workplace = http::Workplace { documents, authenticator, blobs: blobs.clone(), accounts, no_answer: &NOT_SURE };
+        let workplace = http::Workplace {
+            documents,
+            authenticator,
+            blobs: blobs.clone(),
+            accounts,
+            no_answer: &NOT_SURE,
+            sign_in: parts.sign_in,
+            totp_key: blake3::derive_key("tidegate one-time codes 1", &secret),
+        };
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);

@@ -147,6 +147,8 @@ impl Api {
 pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Value>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let seat = SeatId(checks::id("agent", &agent)?);
+    let _editing = asked.api.editing(tenant).await;
+    super::roster::check_condition(&asked.api, tenant, seat, &asked.headers).await?;
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;
     Ok(Json(json!({ "seat": seat.0.to_string() })))

@@ -1,6 +1,7 @@
 //! Declares the routes that read and write agents and read seats, and has the [`Filter`] that both lists share.
 
 use super::checks::Query;
+use super::conditions::conditional;
 use super::conversations::PAGE_MAX;
 use super::names::skill_of;
 use super::op::{Declare, Op, delete, get, put};
@@ -121,7 +122,7 @@ pub(super) fn operations() -> Vec<Op> {
             .needs(Permission::ReadFloor)
             .answers::<roster::Agent>(200, "The agent.")
             .problems(&["unknown-agent", "unknown-parameter"]),
-        put(AGENT, roster::agent)
+        conditional(put(AGENT, roster::agent))
             .audited("agent.write")
             .named("agents", "putAgent", "Create or update an agent")
             .says(
@@ -135,7 +136,7 @@ pub(super) fn operations() -> Vec<Op> {
             .shape("AgentWritten", roster::agent_written())
             .answer(200, "The change is logged and in effect.", json("AgentWritten"))
             .problems(&["contradictory", "limit-reached", "no-policy"]),
-        delete(AGENT, access::remove)
+        conditional(delete(AGENT, access::remove))
             .audited("agent.remove")
             .named("agents", "removeAgent", "Remove an agent")
             .says(

@@ -6,7 +6,8 @@
 //! are recorded too, at a bounded rate, so that nobody fills the disk with them. An audit that cannot be written refuses the
 //! act with the problem `audit-failed` and stops nothing else: customers and agents never come here.
 //!
-//! It refuses to know what an act does. Bodies, tokens and customers' words are never recorded; paths and queries are masked.
+//! It refuses to know what an act does. Bodies, tokens and customers' words are never recorded; of a path or query, only
+//! the values of [`RECORDED`] parameters are.
 //!
 //! Drive it: [`Security`] into [`super::Api::guarded`]; [`declared`] is laid over each route.
 
@@ -31,6 +32,41 @@ use tokio::time::Instant;
 pub const REFUSED_MAX: u32 = 60;
 /// See [`REFUSED_MAX`].
 pub const REFUSED_WINDOW: Duration = Duration::from_secs(60);
+
+/// The parameters whose values are recorded. Any other may name a customer, and the audit log cannot be erased.
+const RECORDED: &[&str] = &[
+    "account",
+    "after",
+    "agent",
+    "agent_at",
+    "cell",
+    "channel",
+    "contact",
+    "conversation",
+    "customer_form",
+    "dry_run",
+    "event",
+    "file",
+    "from",
+    "hash",
+    "id",
+    "identity",
+    "item",
+    "items",
+    "limit",
+    "login",
+    "max",
+    "name",
+    "outcome",
+    "plan",
+    "queue",
+    "seat",
+    "tenant",
+    "to",
+    "zone",
+];
+/// The other parameters that routes have. Their names are recorded.
+const NAMED: &[&str] = &["customer", "q", "reference"];
 
 /// What stands behind the API's tokens and its audit.
 pub struct Security {
@@ -183,7 +219,7 @@ async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, 
     let from = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|from| from.0.ip().to_string()).unwrap_or_default();
     let actor = actor(grant.as_ref(), &from);
     let tenant = tenant_of(&act, request.uri().path());
-    let details = details_of(&request);
+    let details = details_of(&act, &request);
     // A dry run needs less and changes nothing; the route itself refuses whoever lacks even that.
     let is_permitted = grant.is_some_and(|grant| grant.role.may(act.need));
     if !is_permitted {
@@ -276,12 +312,18 @@ fn outcome_of(response: &Response) -> (&'static str, Vec<(&'static str, String)>
     (outcome, details)
 }
 
-fn details_of(request: &Request) -> Vec<(&'static str, String)> {
-    let mut details = vec![("path", mask_text(request.uri().path()))];
+fn details_of(act: &Act, request: &Request) -> Vec<(&'static str, String)> {
+    let is_hidden = |name: &str| name.starts_with('{') && !RECORDED.contains(&name.trim_matches(['{', '}']));
+    let parts = act.path.split('/').zip(request.uri().path().split('/'));
+    let path: Vec<_> = parts.map(|(name, given)| if is_hidden(name) { "…" } else { given }).collect();
+    let mut details = vec![("path", mask_text(&path.join("/")))];
     if let Some(query) = request.uri().query().filter(|query| !query.is_empty()) {
-        // What is searched for may be a customer's words, and the audit cannot be erased.
-        let pairs: Vec<_> = query.split('&').map(|pair| if pair.starts_with("q=") { "q=…" } else { pair }).collect();
-        details.push(("query", mask_text(&pairs.join("&"))));
+        let shown = |pair: &str| match pair.split('=').next().unwrap_or_default() {
+            name if RECORDED.contains(&name) => pair.to_owned(),
+            name if NAMED.contains(&name) => format!("{name}=…"),
+            _ => "…".to_owned(),
+        };
+        details.push(("query", mask_text(&query.split('&').map(shown).collect::<Vec<_>>().join("&"))));
     }
     if let Some(tag) = request.headers().get(header::IF_MATCH).and_then(|tag| tag.to_str().ok()) {
         details.push(("if_match", mask_text(tag)));

@@ -8,15 +8,17 @@
 
 use super::Api;
 use super::checks;
-use super::idempotency::{self, Answer, Key};
+use super::conditions::Etag;
+use super::idempotency::{Answer, Key};
 use super::json::Fields;
 use super::names::{Names, Warning};
 use super::request::{Asked, Ready, Sent};
 use super::tasks::{self, Shown};
+use super::{customers, references};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::{ContactView, ConversationView, OwnerRole};
@@ -110,6 +112,8 @@ pub(super) struct Contact {
     /// Why both are absent: `removed` by erasure or retention, or `unavailable` just now.
     #[serde(skip_serializing_if = "Option::is_none")]
     attributes_missing: Option<&'static str>,
+    /// For `If-Match`. It changes with the contact's routing, its data and its transcript.
+    etag: String,
 }
 
 /// An active conversation.
@@ -175,12 +179,18 @@ pub(super) fn id_text(id: ConversationId) -> String {
     format!("{:032x}", id.0)
 }
 
+/// New data is a transcript item, so the item number stands for the attributes, which the caller may not be allowed to read.
+pub(super) fn etag(view: &ConversationView, contact: &ContactView, names: &Names) -> Etag {
+    Etag::of(&(contact.contact.0, contact.queue.0, contact.class.0, names.skills(view.conversation), view.n))
+}
+
 fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names, data: Shown) -> Contact {
     let (reference, attributes, attributes_missing) = data;
     Contact {
         reference,
         attributes,
         attributes_missing,
+        etag: etag(view, contact, names).text(),
         customer: customer_text(view),
         contact: contact.contact.0.to_string(),
         conversation: id_text(view.conversation),
@@ -327,7 +337,8 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
-    let (tenant, query) = asked.read_at(tenant, &["state", "queue", "agent", "customer", "reference", "after", "max"])?;
+    let (tenant, query) =
+        asked.read_at(tenant, &["state", "queue", "agent", "customer", customers::FORM, "reference", "after", "max"])?;
     let api = &asked.api;
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
@@ -341,7 +352,8 @@ async fn listed(
         }
     };
     let (queue, reference) = (query.text("queue")?.as_deref().map(QueueName::of), query.text("reference")?);
-    let customer = query.text("customer")?.map(|id| (idempotency::customer_of(tenant, &id), super::erase::customer_of(&id).ok()));
+    let customer = customers::in_query(tenant, &query)?;
+    let is_of_customer = customer.is_some();
     let engaged = match query.value("agent") {
         Some(agent) => Some(contacts_of(api, tenant, SeatId(checks::id("agent", agent)?)).await?),
         None => None,
@@ -349,27 +361,32 @@ async fn listed(
     let wanted = move |view: &ConversationView| {
         filter.lets(view)
             && queue.is_none_or(|queue| view.contact.is_some_and(|open| open.queue == queue))
-            && customer.is_none_or(|(own, shown)| view.customer == own || Some(view.customer) == shown)
+            && customer.as_ref().is_none_or(|readings| readings.contains(&view.customer))
             && engaged.as_ref().is_none_or(|engaged| view.contact.is_some_and(|open| engaged.contains(&open.contact)))
     };
-    let (mut found, mut next) = (Vec::new(), None);
-    // References are compared outside the tenant, so a search for one takes whole parts of the table, until a part has too many.
-    let mut takes_all = reference.is_some();
+    let candidates = match &reference {
+        Some(reference) => Some(references::candidates(api, tenant, reference).await?),
+        None => None,
+    };
+    let (mut found, mut next, mut customers) = (Vec::new(), None, Vec::new());
     for _ in 0..QUESTIONS {
         let room = max - found.len();
-        let (views, at) = page(api, tenant, from, if takes_all { usize::MAX } else { room }, wanted.clone()).await?;
-        let more = rows(asked, tenant, views, reference.as_deref()).await?;
-        if more.len() > room {
-            (takes_all, next) = (false, Some(from));
-            continue;
-        }
-        found.extend(more);
-        next = at;
-        match at {
+        let views;
+        (views, next) = match &candidates {
+            Some(candidates) => {
+                let mut rest = candidates.iter().filter(|(place, view)| *place >= from && wanted(view));
+                (rest.by_ref().take(room).map(|(_, view)| *view).collect(), rest.next().map(|(place, _)| *place))
+            }
+            None => page(api, tenant, from, room, wanted.clone()).await?,
+        };
+        customers.extend(views.iter().map(|view| view.customer).filter(|_| is_of_customer));
+        found.extend(rows(asked, tenant, views, reference.as_deref()).await?);
+        match next {
             Some(at) if found.len() < max => from = at,
             _ => break,
         }
     }
+    customers::only(customers)?;
     Ok((tenant, found, next.map(|at| format!("c{at:x}"))))
 }
 
@@ -393,13 +410,10 @@ pub(super) async fn contacts(Path(tenant): Path<String>, asked: Asked) -> Result
     Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next }))
 }
 
-/// The conversation of an open contact. O(resident conversations), in short questions.
+/// The conversation of an open contact. O(1).
 pub(super) async fn find_contact(api: &Api, tenant: TenantId, id: ContactId) -> Result<Option<ConversationView>, Problem> {
-    let (mut found, mut from) = (Vec::new(), Some(0));
-    while let Some(at) = from.filter(|_| found.is_empty()) {
-        (found, from) = page(api, tenant, at, 1, move |view| view.contact.is_some_and(|open| open.contact == id)).await?;
-    }
-    Ok(found.pop())
+    let found = api.node(tenant).query(tenant, move |machine| Some(machine.find_contact(id)?.1));
+    found.await.map_err(|error| Problem::of_port(&error))
 }
 
 pub(super) fn unknown_contact() -> Problem {
@@ -407,11 +421,11 @@ pub(super) fn unknown_contact() -> Problem {
 }
 
 /// GET one open contact.
-pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<Contact>, Problem> {
+pub(super) async fn contact(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<impl IntoResponse, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let found = find_contact(&asked.api, tenant, ContactId(checks::id("contact", &contact)?)).await?;
     let row = rows(&asked, tenant, found.into_iter().collect(), None).await?.pop();
-    row.and_then(|row| row.contact).map(Json).ok_or_else(unknown_contact)
+    row.and_then(|row| row.contact).map(|row| ([("etag", row.etag.clone())], Json(row))).ok_or_else(unknown_contact)
 }
 
 /// GET one conversation.

@@ -45,7 +45,7 @@ fn admitted(api: &Api, address: Option<IpAddr>, request: &Request) -> Result<Opt
         rates.address(address)?;
     }
     let grant = checks::bearer(request.headers()).and_then(|token| api.holder(token));
-    grant.map(|grant| rates.token(&grant.name)).transpose()
+    grant.map(|grant| rates.token(grant.tenant, grant.name)).transpose()
 }
 
 /// Counts a failed authentication.

@@ -9,17 +9,19 @@
 //! is the node's matter.
 
 use super::audit::Details;
-use super::checks;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::request::Sent;
+use super::{checks, customers};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use tidegate_http::Problem;
 use tidegate_model::Millis;
-use tidegate_model::ids::{ConversationId, CustomerId};
+use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::port::Ingress as _;
+use tidegate_node::node::{Erased, NodeHandle};
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
 
@@ -43,39 +45,72 @@ pub(super) struct Erasure {
 
 /// POST the end of a customer.
 pub(super) async fn customer(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let whom = customer_of(&customer).map(Whom::Customer);
-    // One decimal id in 1,800 is short enough to pass for a hexadecimal one.
-    let decimal = checks::decimal(&customer).filter(|id| *id != 0).map(|id| Whom::Customer(CustomerId(id)));
-    erase(sent, &tenant, whom, decimal, &format!("customers/{customer}")).await
+    erase(sent, &tenant, Target::Customer(&customer), &format!("customers/{customer}")).await
 }
 
 /// POST the end of whoever speaks in a conversation.
 pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let whom = checks::conversation(&conversation).map(Whom::Conversation);
-    erase(sent, &tenant, whom, None, &format!("conversations/{conversation}")).await
+    erase(sent, &tenant, Target::Conversation(&conversation), &format!("conversations/{conversation}")).await
 }
 
-pub(super) fn customer_of(text: &str) -> Result<CustomerId, Problem> {
-    let is_hex = (1..=16).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    // The `customer` of an event is the same number in decimal.
-    let id = if is_hex { u64::from_str_radix(text, 16).ok() } else { checks::decimal(text) }.filter(|id| *id != 0);
-    id.map(CustomerId).ok_or_else(|| {
-        Problem::parameter("customer", "expected a non-zero id of 1 to 16 hexadecimal digits, or 17 to 20 decimal digits")
-    })
+/// Whom a path names.
+enum Target<'a> {
+    Customer(&'a str),
+    Conversation(&'a str),
 }
 
-async fn erase(
-    sent: Sent,
-    tenant: &str,
-    whom: Result<Whom, Problem>,
-    otherwise: Option<Whom>,
-    path: &str,
-) -> Result<Response, Problem> {
+/// Erases the one of `readings` that is stored.
+async fn erase_one_of(node: &NodeHandle, tenant: TenantId, mut readings: Vec<Whom>, with_linked: bool) -> Result<Erased, Problem> {
+    let mut stored = Vec::new();
+    if readings.len() > 1 {
+        node.catch_up(tenant).await.map_err(|error| Problem::of_port(&error))?;
+        for whom in &readings {
+            if let Whom::Customer(id) = *whom
+                && node.has_customer_key(tenant, id).await.map_err(problem)?
+            {
+                stored.push(id);
+            }
+        }
+    }
+    if let Some(only) = customers::only(stored)? {
+        readings = vec![Whom::Customer(only)];
+    }
+    // If this node has none of the keys, another may have.
+    for whom in readings {
+        match node.erase(tenant, whom, with_linked).await {
+            Err(EraseError::Unknown) => {}
+            erased => return erased.map_err(problem),
+        }
+    }
+    Err(problem(EraseError::Unknown))
+}
+
+fn problem(error: EraseError) -> Problem {
+    match error {
+        EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
+        EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
+        cause => {
+            tracing::error!(
+                cause = tidegate_cell::cell::chain(&cause),
+                "keys or files of a customer being erased cannot be removed"
+            );
+            Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
+        }
+    }
+}
+
+async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Result<Response, Problem> {
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
+    let readings = match target {
+        Target::Customer(text) => {
+            let form = fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?;
+            customers::readings(id, text, form)?.into_iter().map(Whom::Customer).collect()
+        }
+        Target::Conversation(text) => vec![Whom::Conversation(checks::conversation(text)?)],
+    };
     fields.end()?;
-    let whom = whom?;
     let node = ready.api.node(id);
     if node.keys().is_none() {
         return Err(Problem::of(
@@ -85,21 +120,7 @@ async fn erase(
     }
     let mut named = Vec::new();
     let act = async {
-        let erased = match (node.erase(id, whom, with_linked).await, otherwise) {
-            (Err(EraseError::Unknown), Some(whom)) => node.erase(id, whom, with_linked).await,
-            (erased, _) => erased,
-        };
-        let erased = erased.map_err(|error| match error {
-            EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
-            EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
-            cause => {
-                tracing::error!(
-                    cause = tidegate_cell::cell::chain(&cause),
-                    "keys or files of a customer being erased cannot be removed"
-                );
-                Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
-            }
-        })?;
+        let erased = erase_one_of(node, id, readings, with_linked).await?;
         if let Some(history) = ready.api.history().cloned() {
             // If the database is down or slow, the node goes on with it by itself.
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;

@@ -55,7 +55,7 @@ pub(super) async fn fulfil(api: &Api, wish: Wish) -> Result<Response, Problem> {
 
 async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool), Problem> {
     let claim = match wish.key {
-        Some(key) => api.answers().claim_key(key, &HeaderMap::new(), &wish.body)?,
+        Some(key) => api.answers(Some(wish.tenant)).claim_key(key, &HeaderMap::new(), &wish.body)?,
         None => Claim::Free,
     };
     request::told(claim, wish.perform(api.home(wish.tenant), hooks)).await

@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::identity::Evidence;
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 /// Longest key, in bytes.
 pub const KEY_BYTES_MAX: usize = 128;
-/// Answers kept at once.
+/// Answers kept at once for one tenant's tokens, and for node-wide ones.
 pub const KEYS_MAX: usize = 4_096;
 /// How long an answer is kept.
 pub const KEPT_FOR: Duration = Duration::from_secs(24 * 3_600);
@@ -212,24 +212,17 @@ impl Answers {
         }
     }
 
-    /// A view of the number of keys that does not keep the table alive.
-    pub(super) fn downgrade(&self) -> Length {
-        Length(Arc::downgrade(&self.0))
+    /// The number of keys, once the old ones are forgotten.
+    pub(super) fn len(&self) -> u64 {
+        let mut table = self.0.lock();
+        table.forget(Instant::now());
+        table.rows.len() as u64
     }
 }
 
 /// The key was used with another body.
 pub(super) fn conflict() -> Problem {
     Problem::of("idempotency-conflict", "repeat the first request unchanged, or use a new key").at("Idempotency-Key")
-}
-
-/// See [`Answers::downgrade`].
-pub(super) struct Length(Weak<Mutex<Table>>);
-
-impl Length {
-    pub(super) fn len(&self) -> Option<u64> {
-        self.0.upgrade().map(|table| table.lock().rows.len() as u64)
-    }
 }
 
 impl Table {

@@ -11,12 +11,15 @@ mod access;
 mod agents;
 mod audit;
 mod checks;
+mod conditions;
 mod conversations;
+mod customers;
 mod document;
 mod edge;
 mod erase;
 mod explain;
 mod forward;
+mod held_grant;
 mod history;
 mod idempotency;
 mod identities;
@@ -27,6 +30,7 @@ mod pages;
 mod peak_plans;
 mod policy;
 mod rates;
+mod references;
 mod request;
 mod roster;
 mod seats;
@@ -63,11 +67,13 @@ pub use webhooks::WEBHOOK_BYTES_MAX;
 #[doc(hidden)]
 pub use what_if::{Forecaster, WhatIf, WhatIfError};
 #[doc(hidden)]
-pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
+pub use workplace::{ConfiguredAccount, FaqEntry, SignInRules, TotpRule, Workplace};
 
 use arc_swap::ArcSwap;
 use axum::Router;
 use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_http::fields as json;
@@ -81,9 +87,6 @@ use utoipa::openapi::OpenApi;
 /// Longest time that a request may take, body included.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Tenants share so many locks for their edits.
-const EDIT_LOCKS: usize = 32;
-
 /// What the API stands on. Cheap to clone.
 #[derive(Clone)]
 pub struct Api {
@@ -93,9 +96,10 @@ pub struct Api {
 struct Inner {
     cells: Cells,
     admins: ArcSwap<Admins>,
-    answers: idempotency::Answers,
+    /// By the tenant of the token; none for node-wide ones.
+    answers: Mutex<HashMap<Option<TenantId>, idempotency::Answers>>,
     drain: Arc<Notify>,
-    wall: Arc<wall::Wall>,
+    wall: wall::Wall,
     rates: rates::Rates,
     others: Option<OpenApi>,
     texts: OnceLock<(String, String)>,
@@ -105,7 +109,8 @@ struct Inner {
     history: OnceLock<history::Attached>,
     workplace: OnceLock<workplace::Attached>,
     configured_logins: ArcSwap<Vec<(workplace::AgentKey, String)>>,
-    edits: [tokio::sync::Mutex<()>; EDIT_LOCKS],
+    edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
+    references: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<references::References>>>>,
 }
 
 impl Api {
@@ -120,17 +125,12 @@ impl Api {
     pub fn beside(cells: impl Into<Cells>, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: Option<OpenApi>) -> Self {
         let cells: Cells = cells.into();
         let node = cells.first().clone();
-        let answers = idempotency::Answers::default();
-        let kept = answers.downgrade();
-        node.gauges().register("idempotency_keys", KEYS_MAX as u64, move || kept.len());
-        let wall = Arc::new(wall::Wall::new());
-        let viewers = Arc::downgrade(&wall);
-        node.gauges().register("wall_viewers", WALL_VIEWERS_MAX as u64, move || Some(viewers.upgrade()?.viewers()));
+        let wall = wall::Wall::new(node.gauges());
         let rates = rates::Rates::new(rates);
         let inner = Arc::new(Inner {
             cells,
             admins: ArcSwap::from_pointee(admins),
-            answers,
+            answers: Mutex::default(),
             drain,
             wall,
             rates,
@@ -142,7 +142,12 @@ impl Api {
             history: OnceLock::new(),
             workplace: OnceLock::new(),
             configured_logins: ArcSwap::default(),
-            edits: Default::default(),
+            edits: Mutex::default(),
+            references: Mutex::default(),
+        });
+        let kept = Arc::downgrade(&inner);
+        node.gauges().register("idempotency_keys", KEYS_MAX as u64, move || {
+            Some(kept.upgrade()?.answers.lock().values().map(idempotency::Answers::len).max().unwrap_or(0))
         });
         let rated = Arc::downgrade(&inner);
         node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
@@ -216,12 +221,13 @@ impl Api {
     }
 
     /// Makes this node's edits of one tenant that take several steps wait for each other.
-    async fn editing(&self, tenant: TenantId) -> tokio::sync::MutexGuard<'_, ()> {
-        self.inner.edits[tenant.0 as usize % EDIT_LOCKS].lock().await
+    async fn editing(&self, tenant: TenantId) -> tokio::sync::OwnedMutexGuard<()> {
+        let lock = Arc::clone(self.inner.edits.lock().entry(tenant).or_default());
+        lock.lock_owned().await
     }
 
-    fn answers(&self) -> &idempotency::Answers {
-        &self.inner.answers
+    fn answers(&self, tenant: Option<TenantId>) -> idempotency::Answers {
+        self.inner.answers.lock().entry(tenant).or_default().clone()
     }
 
     fn wall(&self) -> &wall::Wall {

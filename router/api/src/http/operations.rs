@@ -375,7 +375,14 @@ fn contacts() -> Vec<Op> {
             ),
         erasing(post("/v1/tenants/{tenant}/customers/{customer}/erase", erase::customer).audited("customer.erase"))
             .named("messages", "eraseCustomer", "Permanently erase a customer's messages")
-            .reads("EraseCustomer", shape::object(&[("linked", false, shape::switch())]))
+            .reads(
+                "EraseCustomer",
+                shape::object(&[
+                    ("linked", false, shape::switch()),
+                    (super::customers::FORM, false, shape::words(&super::customers::FORMS.map(|(word, _)| word))),
+                ]),
+            )
+            .problems(&["ambiguous-customer"])
             .says(
                 "Destroys the encryption keys of the customer's conversations and removes their files, so the content is \
                  unreadable in every copy of the log. Transcript items remain, marked `erased` and without text. This cannot \
@@ -489,6 +496,13 @@ fn people() -> Vec<Op> {
             .reads("PutAccount", shape::object(&account))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
+        delete("/v1/tenants/{tenant}/accounts/{account}", roster::remove_account)
+            .audited("account.remove")
+            .named("accounts", "removeAccount", "Remove a channel account")
+            .says("This frees its place. Its past contacts stay in the history.")
+            .needs(Permission::WriteAccounts)
+            .answers::<roster::Account>(200, "The account that was removed.")
+            .problems(&["unknown-account", "unknown-parameter", "account-in-use", "contradictory", "busy", "closed"]),
         post("/v1/tenants/{tenant}/seats/{seat}/commands", seats::command)
             .audited("seat.command")
             .named("seats", "commandSeat", "Send an agent command")

@@ -9,6 +9,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
 use tidegate_http::Problem;
+use tidegate_model::TenantId;
 use tidegate_model::bucket::Bucket;
 use tidegate_model::time::{Millis, Timestamp};
 use tokio::time::Instant;
@@ -78,7 +79,7 @@ impl<K: Hash + Eq> Keyed<K> {
 pub(super) struct Rates {
     pub(super) limits: RateLimits,
     started: Instant,
-    tokens: Keyed<String>,
+    tokens: Keyed<(Option<TenantId>, String)>,
     addresses: Keyed<IpAddr>,
     failures: Keyed<IpAddr>,
     /// Passwords that were tried: from one address, for one login from one address, and for one login from anywhere.
@@ -116,8 +117,8 @@ impl Rates {
     }
 
     /// A request of a token's holder.
-    pub(super) fn token(&self, holder: &str) -> Result<u64, Problem> {
-        self.tokens.take(holder.to_owned(), self.now()).map_err(|span| limited("requests with this token", span))
+    pub(super) fn token(&self, tenant: Option<TenantId>, holder: String) -> Result<u64, Problem> {
+        self.tokens.take((tenant, holder), self.now()).map_err(|span| limited("requests with this token", span))
     }
 
     /// A failed authentication from an address.
@@ -138,6 +139,12 @@ impl Rates {
     pub(super) fn signed_in(&self, login: &str, address: Option<IpAddr>) {
         self.sign_ins.1.buckets.lock().remove(&(login.to_owned(), address.map(counted)));
         self.sign_ins.2.buckets.lock().remove(login);
+    }
+
+    /// The password was right, but the sign-in needs another step. This attempt does not count, and earlier ones still do.
+    pub(super) fn refund(&self, login: &str, address: Option<IpAddr>) {
+        self.sign_ins.1.buckets.lock().entry((login.to_owned(), address.map(counted))).and_modify(Bucket::refund);
+        self.sign_ins.2.buckets.lock().entry(login.to_owned()).and_modify(Bucket::refund);
     }
 
     /// Keys held in the largest of the tables.

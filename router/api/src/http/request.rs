@@ -127,7 +127,7 @@ impl Ready {
     where
         F: Future<Output = Result<Answer, Problem>>,
     {
-        once(self.api.answers().claim(&self.headers, &self.grant.name, path, &self.body)?, act).await
+        once(self.api.answers(self.grant.tenant).claim(&self.headers, &self.grant.name, path, &self.body)?, act).await
     }
 
     /// As [`Self::once`], by a key that was read.
@@ -135,7 +135,7 @@ impl Ready {
     where
         F: Future<Output = Result<Answer, Problem>>,
     {
-        once(self.api.answers().claim_key(key, &self.headers, &self.body)?, act).await
+        once(self.api.answers(self.grant.tenant).claim_key(key, &self.headers, &self.body)?, act).await
     }
 }
 

@@ -6,6 +6,7 @@
 
 use super::agents::{Filter, PARAMETERS};
 use super::checks;
+use super::conditions::{Condition, Etag};
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::names::Names;
@@ -15,19 +16,19 @@ use super::workplace::AgentKey;
 use super::{Api, shape};
 use axum::Json;
 use axum::extract::Path;
-use axum::http::StatusCode;
-use axum::response::Response;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
-use tidegate_core::tenant::{AccessChange, SeatAccess};
+use tidegate_core::tenant::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE, AccessChange, SeatAccess};
 use tidegate_core::{AccountView, AgentView, payload};
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
-use tidegate_model::output::{Outcome, Presence};
+use tidegate_model::output::{Outcome, Presence, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::time::Millis;
 use utoipa::ToSchema;
@@ -60,6 +61,10 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
     let id = checks::id::<u64>("agent", &id)?;
     let act = async {
         let (profile, details) = read_agent(&ready.body)?;
+        // Plain writes, as of a whole roster, need not wait for each other.
+        let takes_turn = details.login.is_some() || details.disabled.is_some() || Condition::read(&ready.headers)?.is_given();
+        let _editing = if takes_turn { Some(ready.api.editing(tenant).await) } else { None };
+        check_condition(&ready.api, tenant, SeatId(id), &ready.headers).await?;
         write_agent(&ready.api, tenant, SeatId(id), &profile, details).await?;
         let written = json!({ "seat": id.to_string(), "name": profile.name });
         Ok(Answer::of(StatusCode::OK, &super::names::warn_of_agent(&ready.api, tenant, &profile, written).await))
@@ -81,6 +86,38 @@ pub(super) async fn account(Path((tenant, id)): Path<(String, String)>, sent: Se
     ready.once(&format!("{}/accounts/{id}", tenant.0), act).await
 }
 
+/// DELETE an account.
+pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: Asked) -> Result<Json<Account>, Problem> {
+    let (api, (tenant, _)) = (asked.api.clone(), asked.read_at(&path.0, &[])?);
+    let (row, port) = (read_one_account(Path(path), asked).await?, |error| Problem::of_port(&error));
+    let (account, node) = (AccountId(row.account), api.node(tenant));
+    if api.is_configured_account(tenant, account) {
+        return Err(Problem::of("account-in-use", "the configuration file lists this account"));
+    }
+    if node.query(tenant, |machine| machine.version()).await.map_err(port)? < ACCOUNT_REMOVAL_SINCE {
+        let detail = format!("removing accounts needs routing logic version {ACCOUNT_REMOVAL_SINCE}; upgrade every node");
+        return Err(Problem::of("contradictory", detail));
+    }
+    match node.submit(tenant, &Input::Admin(Admin::Account { account, profile: ACCOUNT_REMOVAL })).await.map_err(port)? {
+        Outcome::Refused(Refusal::Unfit) => {
+            Err(Problem::of("account-in-use", "the account has an open contact or an unsent reply"))
+        }
+        // A cluster repeats an input whose answer was lost.
+        Outcome::Refused(Refusal::UnknownAccount) => Ok(row),
+        outcome => Problem::of_outcome(outcome).map_or(Ok(row), Err),
+    }
+}
+
+/// Holds a request's `If-Match` or `If-None-Match` against the agent on a seat.
+pub(super) async fn check_condition(api: &Api, tenant: TenantId, seat: SeatId, headers: &HeaderMap) -> Result<(), Problem> {
+    let condition = Condition::read(headers)?;
+    if !condition.is_given() {
+        return Ok(());
+    }
+    tidegate_model::port::Ingress::catch_up(api.cells(), tenant).await.map_err(|error| Problem::of_port(&error))?;
+    condition.check(find_agent(api, tenant, seat).await?.map(|agent| agent.etag))
+}
+
 async fn write_agent(
     api: &Api,
     tenant: TenantId,
@@ -92,7 +129,6 @@ async fn write_agent(
         // Both are stored with the seat's count of removals, so that must be current.
         tidegate_model::port::Ingress::catch_up(api.cells(), tenant).await.map_err(|error| Problem::of_port(&error))?;
     }
-    let _editing = if login.is_some() { Some(api.editing(tenant).await) } else { None };
     let (access, exists) = api.seat_access(tenant, seat).await?;
     let agent = AgentKey { tenant, seat, removals: access.removals };
     let login = match login {
@@ -200,6 +236,9 @@ pub(super) struct Agent {
     /// Your own data. Routing does not read it.
     #[schema(value_type = HashMap<String, Value>)]
     attributes: Map<String, Value>,
+    /// For `If-Match`. It changes with anything here but `presence`.
+    #[schema(value_type = String)]
+    etag: Etag,
 }
 
 /// A page of agents, by id.
@@ -211,7 +250,7 @@ pub(super) struct AgentPage {
     agents: Vec<Agent>,
     /// Pass as `after` to get the next page; null at the end.
     next: Option<String>,
-    /// The lowest seat that no agent has or had, as a decimal string. Reports would count a reused seat's agents as one.
+    /// The lowest seat that no agent has or had, as a decimal string.
     unused_seat: String,
 }
 
@@ -293,17 +332,12 @@ async fn describe(api: &Api, tenant: TenantId, views: Vec<(Presence, SeatAccess,
     let (names, logins) = (Names::read(api, tenant).await?, api.logins());
     let agent = |(presence, access, view): (Presence, SeatAccess, AgentView)| {
         let key = AgentKey { tenant, seat: view.seat, removals: access.removals };
-        Agent {
-            seat: view.seat.0.to_string(),
-            skills: view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0))).collect(),
-            name: view.name,
-            units: view.units,
-            cost_ms: view.cost_ms,
-            disabled: access.disabled,
-            presence: presence.into(),
-            login: logins.get(&key).and_then(|logins| logins.first().cloned()),
-            attributes: api.agent_attributes(key),
-        }
+        let AgentView { seat, name, units, cost_ms, .. } = view;
+        let skills = view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0))).collect();
+        let (login, attributes) = (logins.get(&key).and_then(|logins| logins.first().cloned()), api.agent_attributes(key));
+        let etag = Etag::of(&(access.removals, access.disabled, &name, &skills, units, cost_ms, &login, &attributes));
+        let (seat, disabled, presence) = (seat.0.to_string(), access.disabled, presence.into());
+        Agent { seat, name, skills, units, cost_ms, disabled, presence, login, attributes, etag }
     };
     Ok(views.into_iter().map(agent).collect())
 }
@@ -328,15 +362,22 @@ pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Age
 }
 
 /// GET one agent.
-pub(super) async fn read_one_agent(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Agent>, Problem> {
+pub(super) async fn read_one_agent(
+    Path((tenant, agent)): Path<(String, String)>,
+    asked: Asked,
+) -> Result<impl IntoResponse, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
-    let (api, id) = (&asked.api, SeatId(checks::id("agent", &agent)?));
+    let agent = find_agent(&asked.api, tenant, SeatId(checks::id("agent", &agent)?)).await?;
+    let agent = agent.ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))?;
+    Ok(([("etag", agent.etag.text())], Json(agent)))
+}
+
+async fn find_agent(api: &Api, tenant: TenantId, id: SeatId) -> Result<Option<Agent>, Problem> {
     let view = api
         .node(tenant)
         .query(tenant, move |machine| Some((machine.seat_snapshot(id)?.presence, machine.seat_access(id), machine.agent(id)?)));
     let view = view.await.map_err(|error| Problem::of_port(&error))?;
-    let agent = describe(api, tenant, view.into_iter().collect()).await?.pop();
-    agent.map(Json).ok_or_else(|| Problem::not_found("unknown-agent", "the roster has no agent with this id"))
+    Ok(describe(api, tenant, view.into_iter().collect()).await?.pop())
 }
 
 fn account_of(view: &AccountView, names: &Names) -> Account {

@@ -70,11 +70,7 @@ pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
         "tenant" => (pattern(decimal(u64::from(u32::MAX))), "The tenant."),
         "conversation" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The conversation id: 1 to 32 hexadecimal digits, not 0."),
         "identity" => (pattern("^(?!0+$)[0-9a-fA-F]{1,32}$"), "The identity id: 1 to 32 hexadecimal digits, not 0."),
-        "customer" => {
-            let says =
-                "The customer id shown in conversations: 1 to 16 hexadecimal digits, not 0. The decimal form in events works too.";
-            (pattern(format!("^(?!0+$)[0-9a-fA-F]{{1,16}}$|{}", decimal(u64::MAX))), says)
-        }
+        "customer" => (any_text(), "Your own id of the customer, or the one in responses or events."),
         "contact" => (pattern(decimal(u64::MAX)), "The contact id, as a decimal string."),
         "agent" | "seat" => (pattern(decimal(u64::MAX)), "The agent id, which is also the seat id, as a decimal string."),
         "account" => (pattern(decimal(u64::from(u32::MAX))), "The channel account."),

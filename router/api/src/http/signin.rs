@@ -14,9 +14,10 @@
 //!
 //! Drive it: [`SignIn::new`] into [`super::Security::oidc`].
 
-use super::Api;
 use super::audit::Security;
 use super::checks::Query;
+use super::workplace::renewable_s;
+use super::{Api, TotpRule};
 use crate::oidc::{OidcError, Person, Provider};
 use axum::Json;
 use axum::extract::{ConnectInfo, Extension, RawQuery, State};
@@ -36,7 +37,7 @@ use tidegate_store::auth::{NewToken, Role};
 
 /// Name of the cookie that binds a browser to the sign-in that it began.
 pub const COOKIE: &str = "tidegate_signin";
-/// Life of what a sign-in gives, in seconds: a shift.
+/// The default life of what a sign-in gives, in seconds: a shift.
 pub const SIGN_IN_LIFE_S: u64 = 8 * 3_600;
 /// Longest path to return to, in bytes.
 const RETURN_BYTES_MAX: usize = 256;
@@ -105,9 +106,13 @@ pub(super) async fn methods(State(api): State<Api>, RawQuery(query): RawQuery) -
     Query::read(query.as_deref(), &[])?;
     let has_oidc = api.security().is_some_and(|security| security.oidc.is_some());
     let has_passwords = api.inner.workplace.get().is_some();
-    Ok(Json(
-        json!({ "token": true, "password": has_passwords, "oidc": has_oidc.then(|| json!({ "start": "/v1/auth/oidc/start" })) }),
-    ))
+    let oidc = has_oidc.then(|| json!({ "start": "/v1/auth/oidc/start" }));
+    let totp = match api.sign_in_rules().totp {
+        TotpRule::Off => "off",
+        TotpRule::Optional => "optional",
+        TotpRule::Required => "required",
+    };
+    Ok(Json(json!({ "token": true, "password": has_passwords, "oidc": oidc, "totp": totp })))
 }
 
 /// GET the way to the provider.
@@ -192,7 +197,7 @@ pub(super) async fn session(
     generation: u32,
     actor: Actor,
 ) -> Result<String, Problem> {
-    let security = security.clone();
+    let (security, life_s) = (security.clone(), api.sign_in_rules().session_s);
     let done = tokio::task::spawn_blocking(move || {
         let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
         let details: Vec<_> = seat.into_iter().collect();
@@ -200,14 +205,14 @@ pub(super) async fn session(
         let asked = asked.map_err(|_| super::audit::unrecorded("person.sign_in"))?;
         let made = match (person.role, person.tenant, person.seat) {
             (Role::Agent, Some(tenant), Some(seat)) => {
-                let token = security.desk.desk_token_of(&AgentGrant { tenant, seat }, generation, SIGN_IN_LIFE_S);
+                let token = security.desk.desk_session(&AgentGrant { tenant, seat }, generation, life_s, renewable_s(&person.name));
                 token.map(|token| (String::new(), token)).ok()
             }
             (Role::Agent, ..) => None,
             (role, tenant, _) => {
                 let mut name = person.name;
                 name.truncate((0..=64.min(name.len())).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0));
-                let new = NewToken { name, role, tenant, seat: None, life_s: SIGN_IN_LIFE_S };
+                let new = NewToken { name, role, tenant, seat: None, life_s };
                 security.tokens.create(&new).map(|minted| (minted.view.id, minted.text)).ok()
             }
         };
@@ -216,7 +221,7 @@ pub(super) async fn session(
         if asked.outcome(outcome, &id.into_iter().collect::<Vec<_>>()).is_err() {
             tracing::error!("the outcome of a sign-in could not be recorded");
         }
-        made.ok_or_else(|| Problem::internal("the token could not be created; check the number of tokens at /v1/tokens"))
+        made.ok_or_else(|| Problem::internal("the token could not be created; check the node's disk"))
     });
     let (id, token) = done.await.map_err(|_| Problem::internal("the sign-in handler panicked"))??;
     if !id.is_empty() {

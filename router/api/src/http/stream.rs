@@ -9,6 +9,7 @@
 //! It refuses to know how events are kept. Bodies of messages never stand here.
 
 use super::checks;
+use super::held_grant::HeldGrant;
 use super::request::Asked;
 use axum::extract::Path;
 use axum::response::sse::{self, Sse};
@@ -20,7 +21,7 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
-use tidegate_node::node::{News, NodeHandle};
+use tidegate_node::node::{EVENT_STREAMS_MAX, News, NodeHandle};
 use tidegate_store::events::{Body, Cursor, Event, EventNo, Fact, Filter, Gap, Names};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -61,8 +62,8 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
         return Err(Problem::of("events-gone", format!("reload the current state, then resume with after={floor}"))
             .with("oldest", json!(floor.to_string())));
     }
-    let Some(permit) = node.stream_place() else {
-        return Err(Problem::of_port(&tidegate_model::port::PortError::Busy { retry_after: RETRY }));
+    let Some(permit) = node.stream_place(tenant) else {
+        return Err(Problem::of("busy", format!("a tenant may have {EVENT_STREAMS_MAX} streams at a node; close one")).after(RETRY));
     };
     // Whoever asks for the oldest has no place to have lost anything from.
     let after = if after == EventNo::START { floor } else { after };
@@ -80,6 +81,7 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
         beat: Instant::now() + HEARTBEAT,
         is_over: false,
         node,
+        grant: HeldGrant::of(asked)?,
         _permit: permit,
     };
     let body = futures_util::stream::unfold(stream, |mut stream| async move {
@@ -107,12 +109,17 @@ struct Stream {
     ready: VecDeque<sse::Event>,
     beat: Instant,
     is_over: bool,
+    grant: HeldGrant,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Stream {
     async fn next(&mut self) -> Option<sse::Event> {
         loop {
+            if let (false, Err(problem)) = (self.is_over, self.grant.check()) {
+                self.ready.clear();
+                self.end("error", problem.body());
+            }
             if let Some(event) = self.ready.pop_front() {
                 self.beat = Instant::now() + HEARTBEAT;
                 return Some(event);
@@ -145,12 +152,20 @@ impl Stream {
                     continue;
                 }
             }
+            self.wait().await;
+        }
+    }
+
+    /// Returns when there is news, a heartbeat is due or the grant has ended.
+    async fn wait(&mut self) {
+        while self.grant.check().is_ok() {
             tokio::select! {
                 // The sender lives as long as the node's handle, which we hold.
-                _changed = self.news.changed() => {}
+                _changed = self.news.changed() => return,
                 () = tokio::time::sleep_until(self.beat) => {
-                    self.ready.push_back(sse::Event::default().id(self.cursor.position().to_string()).comment("here"));
+                    return self.ready.push_back(sse::Event::default().id(self.cursor.position().to_string()).comment("here"));
                 }
+                () = tokio::time::sleep_until(self.grant.due) => {}
             }
         }
     }

@@ -32,7 +32,7 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
 use tidegate_store::auth::{
-    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
+    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError, is_session,
 };
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
@@ -179,6 +179,9 @@ fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Pro
     let seat = fields.opt_id("seat")?.map(SeatId);
     let life_s = fields.integer("life_s", LIFE_S_MIN as i64..=LIFE_S_MAX as i64, Some(LIFE_S_DEFAULT as i64))? as u64;
     fields.end()?;
+    if is_session(&name) {
+        return Err(Problem::field("/name", "names that begin with user: or oidc: are reserved for people's sessions"));
+    }
     let tenant = u32::try_from(tenant).ok().filter(|id| *id != 0).map(TenantId);
     if grant.tenant.is_some() && tenant != grant.tenant {
         return Err(Problem::field("/tenant", "this token can create tokens only for its own tenant"));

@@ -7,7 +7,7 @@
 //!
 //! Drive it: `GET /v1/wall/events?token=…`, scope viewer; `EventSource` cannot set headers, hence the parameter.
 
-use super::Api;
+use super::held_grant::HeldGrant;
 use super::request::Asked;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
@@ -18,6 +18,7 @@ use std::collections::{HashMap, VecDeque};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_cell::gauge::Gauges;
 use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::{QueueView, SeatView};
 use tidegate_http::Problem;
@@ -28,12 +29,12 @@ use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
 use tidegate_node::node::Cells;
+use tidegate_node::shares::Shares;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
-use tidegate_store::auth::AdminGrant;
-use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-/// Viewers at once.
+/// Viewers at once with one tenant's tokens, and with node-wide ones.
 pub const VIEWERS_MAX: usize = 64;
 /// How often a view is pushed: twice a second, so that a change is on the screen within one.
 pub const PUSH: Duration = Duration::from_millis(500);
@@ -48,7 +49,7 @@ const FINDINGS_SHOWN: usize = 8;
 
 /// The view that all viewers share.
 pub(super) struct Wall {
-    seats: Arc<Semaphore>,
+    seats: Arc<Shares>,
     views: Mutex<Views>,
 }
 
@@ -66,13 +67,8 @@ struct Kept {
 }
 
 impl Wall {
-    pub(super) fn new() -> Self {
-        Self { seats: Arc::new(Semaphore::new(VIEWERS_MAX)), views: Mutex::new(Views::default()) }
-    }
-
-    /// Viewers at the moment.
-    pub(super) fn viewers(&self) -> u64 {
-        (VIEWERS_MAX - self.seats.available_permits()) as u64
+    pub(super) fn new(gauges: &Gauges) -> Self {
+        Self { seats: Shares::new(gauges, "wall_viewers", VIEWERS_MAX), views: Mutex::new(Views::default()) }
     }
 
     /// The view as it stands, at most [`FRESH`] old.
@@ -267,19 +263,22 @@ pub(super) async fn events(mut asked: Asked) -> Result<Response, Problem> {
     if let Some(value) = bearer {
         asked.headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
     }
-    let AdminGrant { tenant, .. } = asked.api.grant(&asked.headers, asked.need)?;
+    let grant = HeldGrant::of(asked)?;
+    let tenant = grant.tenant();
     let full = || Problem::of("busy", format!("at most {VIEWERS_MAX} viewers at once")).after(tidegate_model::time::Millis(1_000));
-    let place = asked.api.wall().seats.clone().try_acquire_owned().map_err(|_| full())?;
+    let place = grant.api.wall().seats.of(tenant).try_acquire_owned().map_err(|_| full())?;
     let mut tick = interval(PUSH);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let body = stream::unfold((asked.api, tick, place), move |(api, mut tick, place): (Api, _, OwnedSemaphorePermit)| async move {
+    let body = stream::unfold((grant, tick, place), move |(mut grant, mut tick, place)| async move {
         tick.tick().await;
+        grant.check().ok()?;
+        let api = &grant.api;
         // A node that goes down closes its streams; the page comes back by itself.
         if api.cells().first().is_draining() {
             return None;
         }
         let frame = api.wall().frame(api.cells(), tenant).await;
-        Some((Ok::<_, Infallible>(frame), (api, tick, place)))
+        Some((Ok::<_, Infallible>(frame), (grant, tick, place)))
     });
     let kind = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
     Ok((kind, Body::from_stream(body)).into_response())

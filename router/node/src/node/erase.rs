@@ -5,7 +5,7 @@
 
 use super::{ForgetFiles, NodeHandle};
 use std::collections::BTreeSet;
-use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::PortError;
 use tidegate_store::keys::{EraseError, Keys, Whom};
 use tidegate_store::replicated::AT_ONCE;
@@ -38,6 +38,17 @@ impl NodeHandle {
     /// [`EraseError`]; [`EraseError::Unknown`] on a node without keys, too.
     pub async fn erase(&self, tenant: TenantId, whom: Whom, with_linked: bool) -> Result<Erased, EraseError> {
         self.beside(self.atlas().and_then(|atlas| atlas.home(tenant))).erase_at_home(tenant, whom, with_linked).await
+    }
+
+    /// Whether this node has a key of the customer, and so something to erase.
+    ///
+    /// # Errors
+    /// [`EraseError::Disk`].
+    #[doc(hidden)]
+    pub async fn has_customer_key(&self, tenant: TenantId, customer: CustomerId) -> Result<bool, EraseError> {
+        let home = self.beside(self.atlas().and_then(|atlas| atlas.home(tenant)));
+        let Some(keys) = home.keys() else { return Ok(false) };
+        Ok(!home.threads_of(tenant, vec![Whom::Customer(customer)], keys).await?.is_empty())
     }
 
     /// Destroys the keys of exactly these conversations, on every node, and removes their files. Skips a conversation that the tenant's

@@ -18,7 +18,7 @@ use tidegate_store::events::{Body, Cursor, Event, EventNo, Events, Fact, Gap, Na
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 
-/// Streams of events at once.
+/// Event streams that one tenant may have open at a node.
 pub const EVENT_STREAMS_MAX: usize = 256;
 /// Events and bytes of records that one read gives.
 const PAGE_EVENTS: usize = 256;
@@ -139,9 +139,9 @@ impl NodeHandle {
 // For the router's other crates only.
 #[doc(hidden)]
 impl NodeHandle {
-    /// A place among the streams; `None` while all are taken.
-    pub fn stream_place(&self) -> Option<OwnedSemaphorePermit> {
-        Arc::clone(&self.inner.streams).try_acquire_owned().ok()
+    /// A place among a tenant's streams; `None` while all are taken.
+    pub fn stream_place(&self, tenant: TenantId) -> Option<OwnedSemaphorePermit> {
+        self.inner.streams.of(Some(tenant)).try_acquire_owned().ok()
     }
 
     /// A tenant's next page behind a cursor, and the cursor behind it: from one of its cells after the other.

@@ -176,7 +176,7 @@ struct Inner {
     catalogues: catalogue::Catalogues,
     files: std::sync::OnceLock<std::sync::Weak<tidegate_store::blobs::FileCounts>>,
     events: Option<Events>,
-    streams: Arc<tokio::sync::Semaphore>,
+    streams: Arc<crate::shares::Shares>,
     webhooks: ArcSwapOption<Webhooks>,
     has_webhooks: bool,
     traces: Option<Traces>,
@@ -305,7 +305,7 @@ fn start_with(
             live.join(cluster.clone());
         }
         let reads = crate::gauges::semaphore(&gauges, "transcript_reads", READS_MAX);
-        let streams = crate::gauges::semaphore(&gauges, "event_streams", EVENT_STREAMS_MAX);
+        let streams = crate::shares::Shares::new(&gauges, "event_streams", EVENT_STREAMS_MAX);
         let inner = Inner {
             name,
             cell,

@@ -108,6 +108,20 @@ impl NodeHandle {
         }
     }
 
+    /// The [hash](TaskData::hash) of a contact's reference, if it has one.
+    ///
+    /// # Errors
+    /// The transcript cannot be read now.
+    pub async fn reference_hash(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        contact: ContactId,
+    ) -> Result<Option<u32>, PortError> {
+        let found = self.locate_task(tenant, conversation, Which::Contact(contact), Timestamp::NEVER).await?;
+        Ok(found.and_then(|(_, data)| data).map(|(_, hash)| hash).filter(|hash| *hash != 0))
+    }
+
     /// An event as streams and webhooks send it: with the text of its reason, and with its contact's data as of the event's time.
     pub async fn render_event(&self, event: &Event, names: &Names, body: &Body, with_attributes: bool) -> Value {
         let mut rendered = cloud_event(event, names, body);

@@ -9,6 +9,7 @@ use tidegate_cell::cell::TENANTS_MAX;
 use tidegate_cluster::{Condition, PlacementError};
 use tidegate_core::{SEM_VERSION, Tenant};
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::limits::Limits;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
 
@@ -23,6 +24,11 @@ pub enum CreateTenantError {
     /// There is no room.
     #[error("cell 1 has {TENANTS_MAX} tenants, which is the limit")]
     TooMany,
+    /// The process cannot reserve the tenant's tables.
+    #[error(
+        "this node cannot reserve memory for another tenant of this size; choose a smaller size, or raise its address space limit"
+    )]
+    NoMemory,
     /// The id has another home.
     #[error("this id belongs to a tenant that is or was configured for another cell; choose another id")]
     Taken,
@@ -86,11 +92,41 @@ impl Cells {
     }
 }
 
+/// Whether the process could reserve a new tenant's tables. A logged entry that cannot be applied would stop every later start.
+///
+/// Snapshots and the history each hold a copy of all tenants at times, so there must be room for those too.
+fn can_reserve(limits: &Limits) -> bool {
+    const BYTES_PER_CONVERSATION: usize = 1_024;
+    const COPIES: usize = 3;
+    const TABLES: usize = 64;
+    let needed = limits.conversations as usize * BYTES_PER_CONVERSATION;
+    if address_space().is_some_and(|(used, limit)| (used + needed) * COPIES > limit) {
+        return false;
+    }
+    let mut tables = vec![Vec::<u8>::new(); COPIES * TABLES];
+    let fits = tables.iter_mut().all(|table| table.try_reserve_exact(needed / TABLES).is_ok());
+    // The compiler may drop allocations that nobody uses.
+    std::hint::black_box(tables);
+    fits
+}
+
+/// The bytes of address space that the process uses and may use, where Linux limits them.
+fn address_space() -> Option<(usize, usize)> {
+    let number = |file: &str, label: &str| -> Option<usize> {
+        std::fs::read_to_string(file).ok()?.split_once(label)?.1.split_whitespace().next()?.parse().ok()
+    };
+    let limit = number("/proc/self/limits", "Max address space")?;
+    Some((number("/proc/self/status", "VmSize:")? * 1_024, limit))
+}
+
 impl NodeHandle {
     /// Logs a tenant's first entry; false if another node was quicker.
     async fn log_new_tenant(&self, config: &TenantConfig) -> Result<bool, CreateTenantError> {
         if self.cell().known_tenants().len() >= TENANTS_MAX {
             return Err(CreateTenantError::TooMany);
+        }
+        if !can_reserve(&config.limits) {
+            return Err(CreateTenantError::NoMemory);
         }
         let Some(cluster) = self.cluster() else {
             return self.cell().create_tenant(config.id, config.limits).await.map(|_| true).map_err(Port);

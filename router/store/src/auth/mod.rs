@@ -19,7 +19,7 @@ pub use tokens::{
 };
 
 #[doc(hidden)]
-pub use tokens::common::name_of as token_name;
+pub use tokens::{common::name_of as token_name, is_session};
 
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 use tidegate_model::ids::{SeatId, TenantId};

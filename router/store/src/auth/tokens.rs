@@ -12,7 +12,11 @@
 //! (blocking), [`Tokens::list`].
 
 pub(crate) mod common;
+mod shares;
 
+pub use shares::is_session;
+
+use self::shares::Share;
 use super::{AdminGrant, Role};
 use crate::files::{self, Directory};
 use arc_swap::ArcSwap;
@@ -28,7 +32,7 @@ use subtle::ConstantTimeEq;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 
-/// Most tokens that a node keeps, the revoked and expired of the last while included.
+/// Most tokens of one tenant, and most node-wide ones, the revoked and expired of the last while included. Sessions do not count.
 pub const TOKENS_MAX: usize = 1_024;
 /// Length of a token, in bytes.
 pub const TOKEN_BYTES: usize = 3 + ID_DIGITS + 1 + SECRET_DIGITS;
@@ -45,8 +49,8 @@ const SECRET_DIGITS: usize = 64;
 const LAST_USED_STEP_MS: u64 = 3_600_000;
 /// How long a dead token stays in the list, for whoever asks what it was.
 const DEAD_KEPT_MS: u64 = 90 * 86_400_000;
-/// Largest file that is read: far above what [`TOKENS_MAX`] rows need.
-const FILE_BYTES_MAX: u64 = 4 << 20;
+/// Largest file that is read: above what [`TOKENS_MAX`] rows of every tenant need.
+const FILE_BYTES_MAX: u64 = 4 << 30;
 
 /// The two parts of a token's text.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -129,7 +133,7 @@ pub enum TokensError {
         what: String,
     },
     /// Too many.
-    #[error("the node keeps at most {TOKENS_MAX} API tokens; revoke some")]
+    #[error("a tenant may have {TOKENS_MAX} API tokens, and so may the node as a whole; revoke some")]
     TooMany,
     /// A name out of its range.
     #[error("a token name must have 1 to {NAME_BYTES_MAX} bytes and no control characters")]
@@ -175,7 +179,7 @@ struct Row {
     revoked_ms: Option<u64>,
     /// 0 for never.
     last_used_ms: AtomicU64,
-    /// When its secret was drawn; 0 in files of before.
+    /// When its secret or its expiry last changed; 0 in files of before.
     #[serde(default)]
     changed_ms: u64,
     hash: String,
@@ -296,7 +300,8 @@ impl Tokens {
         if new.name.is_empty() || new.name.len() > NAME_BYTES_MAX || new.name.chars().any(char::is_control) {
             return Err(TokensError::Name);
         }
-        if !(LIFE_S_MIN..=LIFE_S_MAX).contains(&new.life_s) {
+        let life_s_min = if is_session(&new.name) { 1 } else { LIFE_S_MIN };
+        if !(life_s_min..=LIFE_S_MAX).contains(&new.life_s) {
             return Err(TokensError::Life);
         }
         let is_agent = new.role == Role::Agent;
@@ -305,12 +310,7 @@ impl Tokens {
         }
         self.change(|rows, now| {
             rows.retain(|_, row| now < row.ended_ms().saturating_add(DEAD_KEPT_MS));
-            if rows.len() >= TOKENS_MAX {
-                // The dead make room, the longest dead first: sign-ins of people make many short tokens.
-                let dead =
-                    rows.values().filter(|row| !row.is_alive(now)).min_by_key(|row| row.ended_ms()).map(|row| row.id.clone());
-                rows.remove(&dead.ok_or(TokensError::TooMany)?);
-            }
+            Share::of(&new.name, new.tenant.map(|tenant| tenant.0)).make_room(rows, now)?;
             let id = loop {
                 let id = digits::<6>()?;
                 if !rows.contains_key(&id) {
@@ -355,6 +355,27 @@ impl Tokens {
             let minted = Minted { view: next.view(now), text };
             rows.insert(id.to_owned(), Arc::new(next));
             Ok(minted)
+        })
+    }
+
+    /// Makes a live token last for `life_s` from now, but no longer than `renewable_s` from its creation. It never shortens a
+    /// life. Returns the seconds that are left. Blocking: one synced file, unless little would change.
+    ///
+    /// # Errors
+    /// [`TokensError`]; nothing has changed then.
+    #[doc(hidden)]
+    pub fn renew(&self, id: &str, life_s: u64, renewable_s: u64) -> Result<u64, TokensError> {
+        let (now, row) = ((self.now)(), self.rows.load().get(id).cloned().ok_or(TokensError::Unknown)?);
+        let expires_ms = (now + life_s * 1_000).min(row.created_ms + renewable_s * 1_000);
+        // A client that asks all the time must not have the file written all the time.
+        if expires_ms < row.expires_ms + life_s * 100 {
+            return Ok(row.expires_ms.saturating_sub(now) / 1_000);
+        }
+        self.change(|rows, now| {
+            let row = rows.get(id).filter(|row| row.is_alive(now)).ok_or(TokensError::Unknown)?;
+            let next = Row { expires_ms, changed_ms: now.max(row.changed_ms + 1), ..row.copy() };
+            rows.insert(id.to_owned(), Arc::new(next));
+            Ok(expires_ms.saturating_sub(now) / 1_000)
         })
     }
 

@@ -80,7 +80,7 @@ pub(super) fn page<D: Disk>(
     journal: &Journal<D>,
     index: &Index,
     cursor: &mut Cursor,
-    tenant: TenantId,
+    wanted: &mut dyn FnMut(TenantId) -> bool,
     (events_max, bytes_max): (usize, usize),
     durable: Seq,
 ) -> Result<Page, ReadEventsError> {
@@ -96,7 +96,7 @@ pub(super) fn page<D: Disk>(
             return Ok(page);
         }
         let place = cursor.place.unwrap_or_else(|| index.find(cursor.after.seq));
-        match fill(journal, place, cursor, tenant, (events_max, bytes_max), durable, &mut page) {
+        match fill(journal, place, cursor, wanted, (events_max, bytes_max), durable, &mut page) {
             Err(ReadEventsError::Scan(ScanError::Purged { .. })) if page.events.is_empty() => cursor.place = None,
             Err(ReadEventsError::Scan(ScanError::Purged { .. })) => {
                 cursor.place = None;
@@ -113,7 +113,7 @@ fn fill<D: Disk>(
     journal: &Journal<D>,
     place: Position,
     cursor: &mut Cursor,
-    tenant: TenantId,
+    wanted: &mut dyn FnMut(TenantId) -> bool,
     (events_max, bytes_max): (usize, usize),
     durable: Seq,
     page: &mut Page,
@@ -148,10 +148,10 @@ fn fill<D: Disk>(
         }
         bytes += entry.payload.len();
         if let Record::Events { events, .. } = record
-            && entry.group == tenant.0
             && seq >= cursor.after.seq
+            && wanted(TenantId(entry.group))
         {
-            for event in record::events(events, tenant, seq) {
+            for event in record::events(events, TenantId(entry.group), seq) {
                 let event = event.map_err(|source| ReadEventsError::Record { seq, source })?;
                 if event.no > cursor.after {
                     page.events.push(event);

@@ -10,6 +10,7 @@ use super::read::{Cursor, Page, ReadEventsError};
 use super::record;
 use super::writer::{self, Shelf, Shelved};
 use parking_lot::{Condvar, Mutex};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -395,7 +396,22 @@ impl Events {
         bytes_max: usize,
     ) -> Result<Page, ReadEventsError> {
         let durable = Seq(self.inner.shared.durable.load(Ordering::Acquire));
-        self.inner.shelf.read(cursor, tenant, events_max, bytes_max, durable)
+        self.inner.shelf.read(cursor, &mut |of| of == tenant, events_max, bytes_max, durable)
+    }
+
+    /// As [`Self::read`], but finds only which tenants have events, and whether there is more to read.
+    ///
+    /// # Errors
+    /// [`ReadEventsError`].
+    #[doc(hidden)]
+    pub fn read_tenants(&self, cursor: &mut Cursor, bytes_max: usize) -> Result<(BTreeSet<TenantId>, bool), ReadEventsError> {
+        let (durable, mut tenants) = (Seq(self.inner.shared.durable.load(Ordering::Acquire)), BTreeSet::new());
+        let mut note = |tenant| {
+            tenants.insert(tenant);
+            false
+        };
+        let page = self.inner.shelf.read(cursor, &mut note, usize::MAX, bytes_max, durable)?;
+        Ok((tenants, page.more))
     }
 
     /// How events stand.

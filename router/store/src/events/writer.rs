@@ -29,7 +29,7 @@ pub(super) trait Shelf: Send + Sync {
     fn read(
         &self,
         cursor: &mut Cursor,
-        tenant: TenantId,
+        wanted: &mut dyn FnMut(TenantId) -> bool,
         events_max: usize,
         bytes_max: usize,
         durable: Seq,
@@ -199,12 +199,12 @@ impl<D: Disk> Shelf for Shelved<D> {
     fn read(
         &self,
         cursor: &mut Cursor,
-        tenant: TenantId,
+        wanted: &mut dyn FnMut(TenantId) -> bool,
         events_max: usize,
         bytes_max: usize,
         durable: Seq,
     ) -> Result<Page, ReadEventsError> {
-        page(&self.journal, &self.index, cursor, tenant, (events_max, bytes_max), durable)
+        page(&self.journal, &self.index, cursor, wanted, (events_max, bytes_max), durable)
     }
 
     fn begins_behind(&self, seq: Seq) {

@@ -46,7 +46,13 @@ pub fn audit() -> Content {
 }
 
 pub fn sign_in_methods() -> Content {
-    json(record().with("token password", switch()).with("oidc?", record().texts("start").inline()).named("SignInMethods"))
+    json(
+        record()
+            .texts("totp")
+            .with("token password", switch())
+            .with("oidc?", record().texts("start").inline())
+            .named("SignInMethods"),
+    )
 }
 
 pub fn health() -> Content {

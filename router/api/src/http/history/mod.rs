@@ -3,38 +3,48 @@
 mod reports;
 pub(super) mod search;
 mod table;
+mod tenures;
 
 use super::checks::{self, Query};
 use super::names::Names;
 use super::op::Op;
 use super::{Api, shape};
 use jiff::tz::TimeZone;
+use std::ops::Range;
 use std::sync::Arc;
 use tidegate_history::{Error, History, Labels};
 use tidegate_http::Problem;
 use tidegate_model::name::written_symbol;
 use tidegate_model::{AccountId, Millis, QueueName, SeatId, TenantId, Timestamp};
+use tidegate_node::shares::Shares;
 use tokio::sync::Semaphore;
 
 /// Requests that read at once; the others wait. The remaining connections are left to transcripts.
-const READS_MAX: usize = 4;
+const READS_MAX: usize = 6;
+/// Those of one tenant, so that its long reports do not hold up the others.
+const TENANT_READS_MAX: usize = 4;
 /// When to ask again while the database is down.
 const AGAIN: Millis = Millis(5_000);
 
 pub(super) struct Attached {
     history: History,
     reads: Arc<Semaphore>,
+    shares: Arc<Shares>,
 }
 
 pub(super) fn operations() -> Vec<Op> {
-    reports::operations().into_iter().chain(search::operations()).collect()
+    reports::operations().into_iter().chain(search::operations()).chain(tenures::operations()).collect()
 }
 
 impl Api {
     /// Serves reports and search from this history. Only the first call counts.
     #[doc(hidden)]
     pub fn attach_history(&self, history: History) {
-        self.inner.history.get_or_init(|| Attached { history, reads: Arc::new(Semaphore::new(READS_MAX)) });
+        self.inner.history.get_or_init(|| Attached {
+            history,
+            reads: Arc::new(Semaphore::new(READS_MAX)),
+            shares: Shares::new(self.cells().first().gauges(), "history_reads", TENANT_READS_MAX),
+        });
     }
 
     pub(super) fn history(&self) -> Option<&History> {
@@ -44,14 +54,16 @@ impl Api {
     /// Runs `read` where it may block.
     pub(super) async fn read_history<T: Send + 'static>(
         &self,
+        tenant: TenantId,
         read: impl FnOnce(&History) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Problem> {
-        let Some(Attached { history, reads }) = self.inner.history.get() else {
+        let Some(Attached { history, reads, shares }) = self.inner.history.get() else {
             return Err(Problem::of("history-unavailable", "this node keeps no history"));
         };
+        let share = shares.of(Some(tenant)).acquire_owned().await;
         let (history, permit) = (history.clone(), Arc::clone(reads).acquire_owned().await);
         let done = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
+            let _permits = (share, permit);
             read(&history)
         });
         done.await.map_err(|_| Problem::internal("the history could not be read"))?.map_err(problem)
@@ -80,7 +92,8 @@ struct Context {
 
 impl Context {
     async fn read(api: &Api, tenant: TenantId) -> Result<Self, Problem> {
-        let (is_current, mut labels) = api.read_history(move |history| Ok((history.catch_up(), history.labels(tenant)?))).await?;
+        let (is_current, mut labels) =
+            api.read_history(tenant, move |history| Ok((history.catch_up(), history.labels(tenant)?))).await?;
         let (mut names, desk) = (Names::read(api, tenant).await?, api.node(tenant).desk(tenant).await.unwrap_or_default());
         names.extend(std::mem::take(&mut labels.symbols));
         names.extend(Labels::of_desk(&desk).symbols);
@@ -91,8 +104,15 @@ impl Context {
         self.labels.accounts.get(&account).cloned()
     }
 
-    fn agent(&self, seat: SeatId) -> Option<String> {
-        self.labels.agents.get(&seat).map(|(name, _)| name.clone())
+    /// The name of the agent who had a seat at some time.
+    fn agent(&self, seat: SeatId, at: Timestamp) -> Option<String> {
+        self.labels.agent_at(seat, at).map(|(name, _)| name.to_owned())
+    }
+
+    /// When the agent had their seat whom `agent` and `agent_at` mean.
+    fn tenure(&self, query: &Query<'_>, zone: &TimeZone) -> Result<Option<Range<Timestamp>>, Problem> {
+        let at = time(query, "agent_at", zone)?;
+        Ok(agent(query)?.map(|seat| self.labels.tenure(seat, at)))
     }
 
     /// The accounts that the `channel` parameter means.
@@ -117,7 +137,7 @@ impl Context {
 }
 
 /// The parameters that reports and search share.
-const FILTERS: [&str; 6] = ["from", "to", "zone", "queue", "channel", "agent"];
+const FILTERS: [&str; 7] = ["from", "to", "zone", "queue", "channel", "agent", "agent_at"];
 
 fn with_filters(op: Op) -> Op {
     op.query("from", shape::any_text(), "The start: an RFC 3339 time, or a date in `zone`.")
@@ -125,7 +145,8 @@ fn with_filters(op: Op) -> Op {
         .query("zone", shape::any_text(), "An IANA time zone, such as `Asia/Shanghai`. The default is `UTC`.")
         .query("queue", shape::any_text(), "Only this queue.")
         .query("channel", shape::any_text(), "Only the account of this name or number, or those of this kind, such as `email`.")
-        .query("agent", shape::pattern(shape::decimal(u64::MAX)), "Only this agent.")
+        .query("agent", shape::pattern(shape::decimal(u64::MAX)), "Only the latest agent of this seat.")
+        .query("agent_at", shape::any_text(), "With `agent`: the one who had the seat at this time or date instead.")
         .problems(&["unknown-parameter", "bad-parameter", "history-unavailable", "busy", "closed"])
 }
 

@@ -140,7 +140,11 @@ fn schema(subject: Subject) -> RefOr<Schema> {
         }
     };
     let metrics: Vec<_> = columns(subject).into_iter().map(field).collect();
-    let keys = heading(subject).1.iter().map(|name| (*name, shape::or_null(shape::any_text())));
+    let keys = heading(subject)
+        .1
+        .iter()
+        .chain((subject == Subject::Agents).then_some(&"removed"))
+        .map(|name| (*name, shape::or_null(shape::any_text())));
     let row = shape::open_object(&keys.chain(metrics.clone()).collect::<Vec<_>>());
     let texts = ["from", "to", "zone"].map(|name| (name, shape::any_text()));
     let rest = [("current", shape::switch()), ("rows", shape::list(row, 100_000)), ("total", shape::open_object(&metrics))];
@@ -191,6 +195,7 @@ async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> R
     wanted.agent = agent(&query)?;
     let context = Context::read(api, tenant).await?;
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
+    wanted.tenure = context.tenure(&query, &zone)?;
     match within {
         Some(seconds) => wanted.within = Millis::from_secs(seconds),
         None => {
@@ -201,13 +206,18 @@ async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> R
         let report = history.report(tenant, &wanted, now)?;
         let text = |at: Timestamp| zoned(at, &zone).strftime("%Y-%m-%dT%H:%M:%S%.f%:z").to_string();
         let ((name, keys), columns) = (heading(subject), columns(subject));
-        let row = |((interval, id), metrics): (&(usize, u64), _)| {
+        let row = |(interval, id, removed_at, metrics): (&usize, &u64, Option<Timestamp>, _)| {
             let mut row = cells(&columns, metrics, &context);
-            let values = [Some(text(starts[*interval]))].into_iter().chain(subject_of(subject, *id, &context));
+            let values = [Some(text(starts[*interval]))].into_iter().chain(subject_of(subject, *id, removed_at, &context));
             row.extend(keys.iter().map(|key| (*key).to_owned()).zip(values.map(Value::from)));
+            if subject == Subject::Agents {
+                row.insert("removed".into(), removed_at.map(text).into());
+            }
             (*interval, row)
         };
-        let mut rows: Vec<_> = report.rows.iter().map(row).collect();
+        let former = report.former.iter().map(|((interval, id, removed_at), metrics)| (interval, id, Some(*removed_at), metrics));
+        let present = report.rows.iter().map(|((interval, id), metrics)| (interval, id, None, metrics));
+        let mut rows: Vec<_> = former.chain(present).map(row).collect();
         let by = if subject == Subject::Queues { keys[1] } else { keys[2] };
         rows.sort_by(|(one, a), (other, b)| (one, a[by].as_str()).cmp(&(other, b[by].as_str())));
         let rows: Vec<_> = rows.into_iter().map(|(_, row)| row).collect();
@@ -223,18 +233,18 @@ async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> R
             }
         })
     };
-    api.read_history(answer).await?
+    api.read_history(tenant, answer).await?
 }
 
 /// The values of [`heading`] after `start`.
-fn subject_of(subject: Subject, id: u64, context: &Context) -> Vec<Option<String>> {
+fn subject_of(subject: Subject, id: u64, removed_at: Option<Timestamp>, context: &Context) -> Vec<Option<String>> {
     let (account, labels) = (AccountId(id as u32), &context.labels);
     match subject {
         Subject::Queues => vec![context.names.text(id)],
         Subject::Channels => vec![Some(id.to_string()), context.account(account), labels.channels.get(&account).cloned()],
         Subject::Agents => {
-            let kind = labels.agents.get(&SeatId(id)).map(|(_, is_ai)| if *is_ai { "ai" } else { "human" }.to_owned());
-            vec![Some(id.to_string()), context.agent(SeatId(id)), kind]
+            let (name, is_ai) = labels.agent_at(SeatId(id), removed_at.unwrap_or(Timestamp::NEVER)).unzip();
+            vec![Some(id.to_string()), name.map(str::to_owned), is_ai.map(|is_ai| if is_ai { "ai" } else { "human" }.to_owned())]
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::http::conversations::id_text;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::transcripts::{TranscriptRow, transcript_rows};
-use crate::http::{Api, checks, erase, shape, tasks};
+use crate::http::{Api, checks, customers, shape, tasks};
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use tidegate_history::{Found, OUTCOMES, Search, Segment};
 use tidegate_http::Problem;
 use tidegate_model::record::Exit;
-use tidegate_model::{TenantId, Timestamp};
+use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
@@ -139,7 +139,6 @@ pub(super) fn operations() -> Vec<Op> {
         .says("`from` and `to` apply to a contact's beginning. `q` and `items` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("q", shape::any_text(), "Words in English or Chinese that all occur in an ended contact's messages or file names.")
-        .query("customer", shape::path_parameter("customer").0, "Only this customer.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
         .query("reference", shape::any_text(), "Only ended contacts with this reference.")
         .query("outcome", shape::words(&OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
@@ -154,11 +153,13 @@ pub(super) fn operations() -> Vec<Op> {
         .needs(Permission::ReadFloor)
         .answers::<PastContact>(200, "The contact.")
         .problems(&["unknown-parameter", "not-in-history", "history-unavailable", "busy", "closed"]);
-    vec![with_filters(search), one]
+    vec![customers::with_filter(with_filters(search)), one]
 }
 
 async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<HistoryPage>, Problem> {
-    let known = [&FILTERS[..], &["q", "customer", "conversation", "reference", "outcome", "items", "after", "max"]].concat();
+    let known =
+        [&FILTERS[..], &["q", "customer", customers::FORM, "conversation", "reference", "outcome", "items", "after", "max"]]
+            .concat();
     let (tenant, query) = asked.read_at(&tenant, &known)?;
     let (mut wanted, zone) = (Search::default(), zone(&query)?);
     (wanted.text, wanted.with_items) = (query.text("q")?.filter(|text| !text.trim().is_empty()), query.switch("items")?);
@@ -166,7 +167,7 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
         asked.api.grant(&asked.headers, Permission::ReadTranscripts)?;
     }
     (wanted.from, wanted.to, wanted.agent) = (time(&query, "from", &zone)?, time(&query, "to", &zone)?, agent(&query)?);
-    wanted.customer = query.value("customer").map(erase::customer_of).transpose()?;
+    let readings = customers::in_query(tenant, &query)?;
     wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
     wanted.reference = query.text("reference")?;
     wanted.outcome = query.choice("outcome", &OUTCOMES.map(|exit| (exit.slug(), exit)))?;
@@ -174,7 +175,25 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
     let context = Context::read(&asked.api, tenant).await?;
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
+    wanted.tenure = context.tenure(&query, &zone)?;
+    if let Some(readings) = readings {
+        wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
+    }
     page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers)).await.map(Json)
+}
+
+/// The reading of a customer's id that the history knows; any of them if it knows none.
+async fn customer_among(api: &Api, tenant: TenantId, readings: Vec<CustomerId>) -> Result<CustomerId, Problem> {
+    let any = readings[0];
+    let known = api.read_history(tenant, move |history| {
+        let (mut wanted, mut known) = (Search::default(), Vec::new());
+        for customer in readings {
+            (wanted.customer, wanted.max) = (Some(customer), 1);
+            known.extend(history.search(tenant, &wanted)?.0.iter().map(|_| customer));
+        }
+        Ok(known)
+    });
+    Ok(customers::only(known.await?)?.unwrap_or(any))
 }
 
 async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> Result<Json<PastContact>, Problem> {
@@ -199,7 +218,7 @@ async fn page(
     context: Context,
     with_attributes: bool,
 ) -> Result<HistoryPage, Problem> {
-    api.read_history(move |history| {
+    api.read_history(tenant, move |history| {
         let (found, next) = history.search(tenant, &wanted)?;
         let row = |found: Found| {
             let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
@@ -215,10 +234,12 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
     let (reference, attributes, attributes_missing) =
         tasks::shown(data.as_ref().map(TaskData::of).unwrap_or_default(), with_attributes);
     let (ms, name) = (|at: Option<Timestamp>| at.map(|at| at.0), |symbol| context.names.text(symbol));
+    let accepted_at =
+        segments.iter().filter(|segment| segment.agent == contact.agent).filter_map(|segment| segment.accepted_at).max();
     let segment = |segment: Segment| PastSegment {
         agent: segment.agent.0.to_string(),
-        agent_name: context.agent(segment.agent),
-        ai: context.labels.agents.get(&segment.agent).is_some_and(|(_, is_ai)| *is_ai),
+        agent_name: context.agent(segment.agent, segment.offered_at),
+        ai: context.labels.agent_at(segment.agent, segment.offered_at).is_some_and(|(_, is_ai)| is_ai),
         queue: name(segment.queue.0),
         offered_ms: segment.offered_at.0,
         accepted_ms: ms(segment.accepted_at),
@@ -243,7 +264,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         outcome: contact.exit.map(Exit::slug),
         reason: contact.exit.and_then(|exit| name(exit.reason().0)),
         agent: (!contact.agent.is_none()).then(|| contact.agent.0.to_string()),
-        agent_name: context.agent(contact.agent),
+        agent_name: context.agent(contact.agent, accepted_at.unwrap_or(contact.began_at)),
         talk_ms: contact.talk.0,
         wrap_up_ms: contact.wrap_up.0,
         transfers: contact.transfers,

@@ -6,6 +6,7 @@ mod rules;
 pub(super) use operations::{creation_fields, operations, with_filters};
 pub(super) use rules::Routing;
 
+use super::conditions::Condition;
 use super::conversations::{self, ACT_BYTES_MAX, Begun, CUSTOMER_BYTES_MAX, id_text};
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
@@ -162,7 +163,13 @@ async fn update(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         let fields = Fields::read(&ready.body)?;
         let (mut routing, attributes) = (Routing::read(&fields)?, attributes(&fields)?);
         fields.end()?;
+        let condition = Condition::read(&ready.headers)?;
+        let _editing = if condition.is_given() { Some(api.editing(tenant).await) } else { None };
         let view = open_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
+        if condition.is_given() {
+            let names = names::Names::read_with_skills(api, tenant, vec![view.conversation]).await?;
+            condition.check(view.contact.map(|open| conversations::etag(&view, &open, &names)))?;
+        }
         let (mut data, mut warning) = (TaskData::None, None);
         if let Some(new) = attributes {
             let (reference, old, _) = match api.node(tenant).task_data(tenant, view.conversation, contact, None).await {
@@ -214,7 +221,7 @@ async fn open_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Result
 async fn past_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Option<(AccountId, ConversationId)> {
     let mut wanted = tidegate_history::Search::default();
     (wanted.ids, wanted.max) = (Some(contact.0..contact.0.saturating_add(1)), 1);
-    let found = api.read_history(move |history| history.search(tenant, &wanted)).await.ok()?.0.pop()?;
+    let found = api.read_history(tenant, move |history| history.search(tenant, &wanted)).await.ok()?.0.pop()?;
     Some((found.contact.account, found.contact.conversation))
 }
 

@@ -3,7 +3,7 @@
 use super::{ATTRIBUTES_BYTES_MAX, ContactChanged, REFERENCE_BYTES_MAX};
 use crate::http::conversations::{Begun, CUSTOMER_BYTES_MAX};
 use crate::http::op::{Declare, Op, patch, post};
-use crate::http::shape;
+use crate::http::{conditions, customers, shape};
 use tidegate_model::limits::{NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX};
 use tidegate_store::auth::Permission;
@@ -46,9 +46,9 @@ pub(in crate::http) fn creation_fields(needs_customer: bool) -> Vec<Field> {
 
 /// The filters of the lists of contacts and conversations.
 pub(in crate::http) fn with_filters(op: Op) -> Op {
-    op.query("queue", shape::any_text(), "Only contacts of this queue.")
+    customers::with_filter(op)
+        .query("queue", shape::any_text(), "Only contacts of this queue.")
         .query("agent", id(), "Only contacts that this agent is offered or is serving.")
-        .query("customer", shape::any_text(), "Only this customer: your own id, or the one in responses and events.")
         .query("reference", shape::any_text(), "Only contacts with this reference.")
 }
 
@@ -63,7 +63,7 @@ pub(in crate::http) fn operations() -> Vec<Op> {
         .reads("CreateContact", shape::object(&creation_fields(false)))
         .answers::<Begun>(201, "The contact has started and is durable.")
         .problems(&["unknown-account", "already-open", "unknown-queue", "unknown-class", "refused-by-rule"]);
-    let update = patch("/v1/tenants/{tenant}/contacts/{contact}", super::update)
+    let update = conditions::conditional(patch("/v1/tenants/{tenant}/contacts/{contact}", super::update))
         .named("contacts", "updateContact", "Change a contact's queue, class, skills or attributes")
         .says(
             "The contact keeps the time that it has waited. `skills` and `attributes` replace the old ones whole. A change of routing \

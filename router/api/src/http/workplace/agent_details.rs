@@ -120,10 +120,11 @@ impl Api {
             return Err(taken());
         }
         let (role, tenant, seat) = (Role::Agent.word().to_owned(), Some(agent.tenant.0), Some(agent.seat.0));
-        Ok(LoginChange {
-            add: Some((User { login, role, tenant, seat, removals: agent.removals, ..User::default() }, before)),
-            remove,
-        })
+        let user = User { login, role, tenant, seat, removals: agent.removals, ..User::default() };
+        if before.is_none() && remove.is_empty() {
+            self.check_room_for(&user)?;
+        }
+        Ok(LoginChange { add: Some((user, before)), remove })
     }
 
     /// Removes first, so that a change that fails half-way can be repeated.

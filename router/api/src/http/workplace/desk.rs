@@ -43,6 +43,17 @@ struct DeskDirectory {
     /// Each has `name`, `waiting`, and the `ready` and `free` agents who could serve it.
     #[schema(value_type = Vec<Object>)]
     queues: Vec<serde_json::Value>,
+    /// The agents who were removed from the `seats` asked for, the earliest first.
+    former: Vec<FormerColleague>,
+}
+
+/// An agent who was removed. What their seat did up to `until_ms` is theirs.
+#[derive(Serialize, ToSchema)]
+struct FormerColleague {
+    /// Hexadecimal, as in frames.
+    seat: String,
+    name: String,
+    until_ms: u64,
 }
 
 /// Another agent.
@@ -164,7 +175,15 @@ async fn directory(desk: Desk) -> Result<Json<DeskDirectory>, Problem> {
     let brief =
         |row: &serde_json::Value| ["name", "waiting", "ready", "free"].map(|key| (key, row[key].clone())).into_iter().collect();
     let (more, queues) = (people.len() > AGENTS_MAX, live::queues(&desk.api, desk.tenant).await?.iter().map(brief).collect());
-    Ok(Json(DeskDirectory { agents: people.into_iter().take(AGENTS_MAX).map(colleague).collect(), more, queues }))
+    let former = desk.api.former_agents(desk.tenant, seats.into_iter().flatten().map(SeatId).collect()).await?.into_iter();
+    let former = former
+        .filter_map(|(seat, one)| Some(FormerColleague { seat: format!("{:x}", seat.0), until_ms: one.until_ms?, name: one.name }));
+    Ok(Json(DeskDirectory {
+        agents: people.into_iter().take(AGENTS_MAX).map(colleague).collect(),
+        more,
+        queues,
+        former: former.collect(),
+    }))
 }
 
 async fn replies(desk: Desk) -> Result<Json<CannedReplyList>, Problem> {
@@ -218,7 +237,12 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     match query.value("conversation") {
         Some(text) => wanted.conversation = Some(desk.served(text).await?.0),
-        None => wanted.agent = Some(desk.seat),
+        None => {
+            let Desk { tenant, seat, .. } = desk;
+            let (access, _) = desk.api.seat_access(tenant, seat).await?;
+            let tenure = desk.api.read_history(tenant, move |history| history.own_tenure(tenant, seat, access.removals)).await?;
+            (wanted.agent, wanted.tenure) = (Some(seat), Some(tenure));
+        }
     }
     let (log, actor) = (desk.api.secured()?.audit.clone(), signin::actor(&format!("seat:{}", desk.seat.0), "agent", ""));
     let tenant = desk.tenant;

@@ -1,6 +1,7 @@
 //! Texts that a tenant keeps for its agents: canned replies for people, and FAQ entries for AI agents.
 
 use super::{BODY_BYTES_MAX, is_name};
+use crate::http::conditions::{Condition, Etag, conditional};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, delete, get, put};
 use crate::http::request::{Asked, Sent};
@@ -8,6 +9,7 @@ use crate::http::{Api, shape};
 use axum::Json;
 use axum::extract::Path;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::limits::{BODY_BYTES_MAX as TEXT_BYTES_MAX, NAME_BYTES_MAX};
@@ -40,6 +42,8 @@ impl Document for CannedReply {
 #[derive(Serialize, ToSchema)]
 pub(super) struct CannedReplyList {
     replies: Vec<CannedReply>,
+    /// For `If-Match`, by id.
+    etags: BTreeMap<String, String>,
 }
 
 /// An answer that the tenant's AI agents give beside those of their FAQ files.
@@ -63,6 +67,8 @@ impl Document for FaqEntry {
 #[derive(Serialize, ToSchema)]
 struct FaqEntryList {
     entries: Vec<FaqEntry>,
+    /// For `If-Match`, by id.
+    etags: BTreeMap<String, String>,
 }
 
 pub(super) fn operations() -> Vec<Op> {
@@ -74,14 +80,14 @@ pub(super) fn operations() -> Vec<Op> {
             .named("library", "listReplies", "List canned replies")
             .needs(Permission::ReadFloor)
             .answers::<CannedReplyList>(200, "The replies."),
-        put("/v1/tenants/{tenant}/replies/{item}", put_reply)
+        conditional(put("/v1/tenants/{tenant}/replies/{item}", put_reply))
             .audited("reply.write")
             .named("library", "putReply", "Create or replace a canned reply")
             .needs(Permission::WriteRoster)
             .reads("PutReply", shape::object(&reply))
             .answers::<CannedReply>(200, "The reply.")
             .problems(&["limit-reached"]),
-        delete("/v1/tenants/{tenant}/replies/{item}", remove::<CannedReply>)
+        conditional(delete("/v1/tenants/{tenant}/replies/{item}", remove::<CannedReply>))
             .audited("reply.remove")
             .named("library", "removeReply", "Remove a canned reply")
             .needs(Permission::WriteRoster)
@@ -91,7 +97,7 @@ pub(super) fn operations() -> Vec<Op> {
             .named("library", "listFaqEntries", "List the FAQ entries that were added over the API")
             .needs(Permission::ReadPolicy)
             .answers::<FaqEntryList>(200, "The entries."),
-        put("/v1/tenants/{tenant}/faq/{item}", put_entry)
+        conditional(put("/v1/tenants/{tenant}/faq/{item}", put_entry))
             .audited("faq.write")
             .named("library", "putFaqEntry", "Create or replace a FAQ entry")
             .says("It needs at least one question. The tenant's AI agents use it within seconds, before an entry of a file.")
@@ -99,7 +105,7 @@ pub(super) fn operations() -> Vec<Op> {
             .reads("PutFaqEntry", shape::object(&entry))
             .answers::<FaqEntry>(200, "The entry.")
             .problems(&["limit-reached"]),
-        delete("/v1/tenants/{tenant}/faq/{item}", remove::<FaqEntry>)
+        conditional(delete("/v1/tenants/{tenant}/faq/{item}", remove::<FaqEntry>))
             .audited("faq.remove")
             .named("library", "removeFaqEntry", "Remove a FAQ entry")
             .needs(Permission::WritePolicy)
@@ -116,7 +122,8 @@ fn id_of(text: String) -> Result<String, Problem> {
 pub(super) fn replies_of(api: &Api, tenant: TenantId) -> Result<CannedReplyList, Problem> {
     let mut replies = api.workplace()?.documents.list::<CannedReply>(tenant);
     replies.sort_by(|a, b| a.id.cmp(&b.id));
-    Ok(CannedReplyList { replies })
+    let etags = replies.iter().map(|reply| (reply.id.clone(), Etag::of(reply).text())).collect();
+    Ok(CannedReplyList { replies, etags })
 }
 
 async fn replies(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CannedReplyList>, Problem> {
@@ -127,7 +134,8 @@ async fn entries(Path(tenant): Path<String>, asked: Asked) -> Result<Json<FaqEnt
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let mut entries = asked.api.workplace()?.documents.list::<FaqEntry>(tenant);
     entries.sort_by(|a, b| a.id.cmp(&b.id));
-    Ok(Json(FaqEntryList { entries }))
+    let etags = entries.iter().map(|entry| (entry.id.clone(), Etag::of(entry).text())).collect();
+    Ok(Json(FaqEntryList { entries, etags }))
 }
 
 async fn put_reply(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<CannedReply>, Problem> {
@@ -160,15 +168,18 @@ async fn write<D: Document + Clone>(
     let ((tenant, ready), id) = (sent.json_at(&tenant, BODY_BYTES_MAX).await?, id_of(id)?);
     let document =
         Fields::read(&ready.body).and_then(|fields| read(id.clone(), &fields).and_then(|read| fields.end().map(|()| read)))?;
-    let written = document.clone();
-    ready.api.write_document(tenant, &id, |_| Ok(Some(written))).await.map(|()| Json(document))
+    let (written, condition) = (document.clone(), Condition::read(&ready.headers)?);
+    let change = move |now: Option<D>| condition.check(now.as_ref().map(Etag::of)).map(|()| Some(written));
+    ready.api.write_document(tenant, &id, change).await.map(|()| Json(document))
 }
 
 async fn remove<D: Document>(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Json<D>, Problem> {
     let (tenant, id) = (asked.read_at(&tenant, &[])?.0, id_of(id)?);
     let found = asked.api.workplace()?.documents.get::<D>(tenant, &id);
     let found = found.ok_or_else(|| Problem::not_found("unknown-item", "the tenant has nothing of this id").at("item"))?;
-    asked.api.write_document::<D>(tenant, &id, |_| Ok(None)).await.map(|()| Json(found))
+    let condition = Condition::read(&asked.headers)?;
+    let change = move |now: Option<D>| condition.check(now.as_ref().map(Etag::of)).map(|()| None);
+    asked.api.write_document(tenant, &id, change).await.map(|()| Json(found))
 }
 
 #[cfg(test)]

@@ -11,7 +11,9 @@ mod live;
 mod passwords;
 mod policy_edit;
 mod queues;
+mod sessions;
 mod tenants;
+mod totp;
 mod unanswered;
 mod users;
 mod versions;
@@ -19,6 +21,8 @@ mod versions;
 pub(super) use agent_details::AgentKey;
 pub use library::FaqEntry;
 pub(super) use queues::unknown_queue;
+pub(super) use sessions::renewable_s;
+pub use sessions::{SignInRules, TotpRule};
 pub(super) use users::LOGIN_PATTERN;
 pub(super) use versions::record_activation;
 
@@ -48,6 +52,10 @@ pub struct Workplace {
     pub accounts: Vec<ConfiguredAccount>,
     /// What an AI agent says when it has no answer, in each language.
     pub no_answer: &'static [&'static str],
+    /// How people sign in.
+    pub sign_in: SignInRules,
+    /// The secrets of users' authenticator apps depend on it.
+    pub totp_key: [u8; 32],
 }
 
 /// A channel account of the configuration.
@@ -80,7 +88,7 @@ pub(super) fn operations() -> Vec<Op> {
         versions::operations(),
         queues::operations(),
         tenants::operations(),
-        vec![files::operation(), policy_edit::operation(), unanswered::operation()],
+        vec![sessions::operation(), files::operation(), policy_edit::operation(), unanswered::operation()],
     ];
     all.into_iter().flatten().map(|op| op.problems(&["no-such-route", "unknown-parameter", "busy", "closed", "internal"])).collect()
 }
@@ -123,6 +131,10 @@ impl Api {
 
     fn workplace(&self) -> Result<&Workplace, Problem> {
         self.attached().map(|attached| &attached.parts)
+    }
+
+    pub(super) fn is_configured_account(&self, tenant: TenantId, account: AccountId) -> bool {
+        self.workplace().is_ok_and(|workplace| workplace.accounts.iter().any(|one| (one.tenant, one.account) == (tenant, account)))
     }
 
     /// Changes a document here, and on a majority of a cluster's nodes.

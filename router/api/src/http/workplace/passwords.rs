@@ -3,13 +3,14 @@
 //! Passwords are hashed with Argon2id, one at a time, so that sign-ins take one core at most. A wrong login costs as much as a wrong
 //! password and is answered alike. A session is what single sign-on gives: a desk token for an agent, an API token for anybody else.
 
+use super::totp::Totp;
 use super::users::{self, INVITATION_LIFE_MS, LOGIN_PATTERN, LOGIN_RULE, NODE, User, hash_of, login_of};
-use super::{BODY_BYTES_MAX, port};
+use super::{BODY_BYTES_MAX, TotpRule, port};
 use crate::http::audit::{self, Security};
 use crate::http::checks::{self, Query};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, TOKEN_SCHEME, get, post};
-use crate::http::signin::{self, SIGN_IN_LIFE_S};
+use crate::http::signin;
 use crate::http::{Api, shape};
 use crate::oidc::Person;
 use argon2::Argon2;
@@ -27,13 +28,15 @@ use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::audit::Actor;
-use tidegate_store::auth::{Role, TABLE};
+use tidegate_store::auth::{Role, TABLE, is_session};
 use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 
 const PASSWORD_BYTES: RangeInclusive<usize> = 10..=128;
 /// Longest login, password or code that is looked at.
 const GIVEN_BYTES_MAX: usize = 256;
+/// Common parts of passwords that zxcvbn's English lists lack.
+const COMMON_WORDS: [&str; 9] = ["tidegate", "chaozha", "woaini", "aini", "wodemima", "mima", "kefu", "1314520", "5201314"];
 const AUDITED_ITSELF: &str = "the handler records it, because the person is known only then";
 
 pub(super) struct Passwords {
@@ -65,6 +68,16 @@ impl Passwords {
             argon2.hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
         });
         hash.await.ok_or_else(|| Problem::internal("the password could not be hashed"))
+    }
+
+    /// Refuses a password that is found within a hundred million guesses, by zxcvbn's estimate.
+    async fn check_strength(&self, password: &str, login: &str, field: &'static str) -> Result<(), Problem> {
+        let (password, login) = (password.to_owned(), login.to_owned());
+        let is_strong = self.in_turn(move |_| {
+            let known: Vec<_> = login.split(['@', '.']).chain([&*login]).chain(COMMON_WORDS).collect();
+            (zxcvbn::zxcvbn(&password, &known).score() >= zxcvbn::Score::Three).then_some(())
+        });
+        is_strong.await.ok_or_else(|| Problem::of("weak-password", "choose another, such as three unrelated words").at(field))
     }
 
     async fn matches(&self, password: String, hash: Option<String>) -> bool {
@@ -103,6 +116,8 @@ struct Me {
     tenants: Vec<u32>,
     /// The holder's own seat, as a decimal string.
     seat: Option<String>,
+    /// For a desk token: an opaque id that stays the same for this agent, and differs for the seat's next one.
+    person: Option<String>,
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
 }
@@ -117,15 +132,29 @@ struct SignedOut {
 pub(super) fn operations() -> Vec<Op> {
     let (given, new) = (|| shape::prose(1, GIVEN_BYTES_MAX), || shape::prose(*PASSWORD_BYTES.start(), *PASSWORD_BYTES.end()));
     let signing_in = |op: Op| {
-        op.unaudited(AUDITED_ITSELF).answers::<UserSession>(200, "The session.").problems(&["sign-in-refused", "audit-failed"])
+        op.unaudited(AUDITED_ITSELF).answers::<UserSession>(200, "The session.").problems(&[
+            "sign-in-refused",
+            "audit-failed",
+            "code-required",
+            "weak-password",
+        ])
     };
     let any_token = |op: Op| op.secured(TOKEN_SCHEME, "Takes any API token or desk token.".into()).problems(&["unauthorised"]);
-    let password = [("login", true, given()), ("password", true, given()), ("new_password", false, new())];
+    let password = [
+        ("login", true, given()),
+        ("password", true, given()),
+        ("new_password", false, new()),
+        ("code", false, given()),
+        ("set_up_totp", false, shape::switch()),
+    ];
     let invitation = [("invitation", true, given()), ("password", true, new()), ("login", false, shape::pattern(LOGIN_PATTERN))];
     vec![
         signing_in(post("/v1/auth/password", sign_in))
             .named("access", "signIn", "Sign in with a password")
-            .says("With `new_password`, the password is changed and the user's other sessions end.")
+            .says(
+                "With `new_password`, the password is changed and the user's other sessions end. `code` is the one-time code of an \
+                 authenticator app. `set_up_totp` asks for an app's secret where codes are optional.",
+            )
             .reads("SignIn", shape::object(&password)),
         signing_in(post("/v1/auth/invitation", accept))
             .named("access", "acceptInvitation", "Choose a password with an invitation, and sign in")
@@ -184,6 +213,50 @@ impl Attempt {
         }
     }
 
+    /// Hashes a password that a user has chosen.
+    async fn new_password(&self, password: String, login: &str, field: &'static str) -> Result<Option<String>, Problem> {
+        let attached = self.api.attached()?;
+        if attached.parts.sign_in.rejects_common_passwords {
+            attached.passwords.check_strength(&password, login, field).await?;
+        }
+        attached.passwords.hash(password).await.map(Some)
+    }
+
+    /// Checks the one-time code of a user whose password is right, if they need one. Returns the user as stored now.
+    async fn check_code(&self, user: User, code: Option<&str>, wants_totp: bool) -> Result<User, Problem> {
+        let (workplace, has_totp) = (self.api.workplace()?, user.totp.as_ref().is_some_and(|totp| totp.used.is_some()));
+        match workplace.sign_in.totp {
+            TotpRule::Off => return Ok(user),
+            TotpRule::Optional if !has_totp && !wants_totp => return Ok(user),
+            TotpRule::Optional | TotpRule::Required => {}
+        }
+        // Each set-up has a secret of its own, shown once: whoever knew the password earlier must not know the secret.
+        let stored = user.totp.clone().filter(|_| has_totp || code.is_some());
+        let (is_new, totp, key) = (stored.is_none(), stored.map_or_else(Totp::new, Ok)?, &workplace.totp_key);
+        let accepted = code.and_then(|code| totp.accept(key, &user.login, code, workplace.documents.now_ms()));
+        let (before, user) = (user.clone(), User { totp: Some(accepted.clone().unwrap_or_else(|| totp.clone())), ..user });
+        if user != before {
+            let (after, raced) = (user.clone(), Problem::of("code-required", "the user has just changed; try again"));
+            let change = move |now: Option<User>| if now == Some(before) { Ok(Some(after)) } else { Err(raced) };
+            self.api.write_document(NODE, &user.login, change).await?;
+        }
+        let detail = match (accepted, code) {
+            (Some(_), _) if has_totp => return Ok(user),
+            (Some(_), _) => {
+                self.note("user.set_up_totp", self.actor(&user.session_name(), &user.role), user.tenant).await;
+                return Ok(user);
+            }
+            (None, None) => "send the six digits of the authenticator app as `code`",
+            (None, Some(_)) => {
+                const WRONG: &str = "the one-time code is wrong or has been used";
+                self.refuse(Some(&user), WRONG).await;
+                WRONG
+            }
+        };
+        let problem = Problem::of("code-required", detail).at("/code").with("login", user.login.as_str().into());
+        Err(if is_new { problem.with("totp", totp.set_up(key, &user.login)) } else { problem })
+    }
+
     async fn session(&self, user: &User) -> Result<Json<UserSession>, Problem> {
         let (role, tenant) = (user.role(), user.tenant.map(TenantId));
         let (seat, mut generation) = (user.seat.map(SeatId).filter(|_| role == Role::Agent), 0);
@@ -201,17 +274,24 @@ impl Attempt {
             (Person { name: user.session_name(), role, tenant, seat }, self.actor(&user.session_name(), role.word()));
         let token = signin::session(&self.api, &self.security, person, generation, actor).await?;
         let seat = user.seat.map(|seat| seat.to_string());
-        Ok(Json(UserSession { token, role: role.word(), tenant: user.tenant, seat, expires_in_s: SIGN_IN_LIFE_S }))
+        Ok(Json(UserSession {
+            token,
+            role: role.word(),
+            tenant: user.tenant,
+            seat,
+            expires_in_s: self.api.sign_in_rules().session_s,
+        }))
     }
 }
 
 async fn sign_in(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
     const WRONG: &str = "the login or the password is wrong";
-    let (login, password, new_password) = {
+    let (login, password, new_password, code, wants_totp) = {
         let fields = Fields::read(&attempt.body)?;
         let (login, password) = (fields.prose("login", 1..=GIVEN_BYTES_MAX)?, fields.prose("password", 1..=GIVEN_BYTES_MAX)?);
         let new_password = fields.optional_prose("new_password", PASSWORD_BYTES)?;
-        fields.end().map(|()| (login_of(login.trim()).unwrap_or_default(), password, new_password))?
+        let (code, wants_totp) = (fields.optional_prose("code", 1..=GIVEN_BYTES_MAX)?, fields.flag("set_up_totp")? == Some(true));
+        fields.end().map(|()| (login_of(login.trim()).unwrap_or_default(), password, new_password, code, wants_totp))?
     };
     let (api, attached) = (&attempt.api, attempt.api.attached()?);
     api.rates().sign_in(&login, attempt.address)?;
@@ -221,9 +301,21 @@ async fn sign_in(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
     let Some(user) = user.clone().filter(|_| is_right && attached.parts.documents.get(NODE, &login) == user) else {
         return Err(attempt.refuse(user.as_ref(), WRONG).await);
     };
+    // Before the code is checked, because that uses it up.
+    let password = match new_password {
+        Some(new) => {
+            attempt.new_password(new, &login, "/new_password").await.inspect_err(|_| api.rates().refund(&login, attempt.address))?
+        }
+        None => None,
+    };
+    let user = attempt.check_code(user, code.as_deref(), wants_totp).await.inspect_err(|_| {
+        if code.is_none() {
+            api.rates().refund(&login, attempt.address);
+        }
+    })?;
     api.rates().signed_in(&login, attempt.address);
-    if let Some(new_password) = new_password {
-        let (password, before) = (Some(attached.passwords.hash(new_password).await?), user.clone());
+    if password.is_some() {
+        let before = user.clone();
         let change = move |now: Option<User>| match now {
             Some(now) if now == before => Ok(Some(User { password, ..now })),
             _ => Err(Problem::of("sign-in-refused", WRONG)),
@@ -258,7 +350,7 @@ async fn accept(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
         }
         None => return Err(attempt.refuse(None, ENDED).await),
     };
-    let (password, before) = (Some(attached.passwords.hash(password).await?), user.clone());
+    let (password, before) = (attempt.new_password(password, &user.login, "/password").await?, user.clone());
     let first = if is_first { attached.passwords.first.lock().take() } else { None };
     let is_taken = first.is_some();
     let change = move |now: Option<User>| match now {
@@ -274,14 +366,18 @@ async fn accept(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
         return Err(problem);
     }
     attempt.note("user.accept_invitation", attempt.actor(&user.session_name(), &user.role), user.tenant).await;
-    attempt.session(&user).await
+    let user = attached.parts.documents.get(NODE, &user.login).ok_or_else(|| Problem::of("sign-in-refused", ENDED))?;
+    attempt.session(&attempt.check_code(user, None, false).await?).await
 }
 
 async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Me>, Problem> {
+    let mut person = None;
     let (name, user, role, tenant, seat) = match api.who(&headers) {
         Ok(grant) => (grant.name.clone(), api.user_of(&grant), grant.role, grant.tenant, grant.seat),
         Err(_) => {
             let agent = api.desk_agent(&headers).await?;
+            let (access, _) = api.seat_access(agent.tenant, agent.seat).await?;
+            person = Some(format!("{}-{}-{}", agent.tenant.0, agent.seat.0, access.removals));
             let name = api.node(agent.tenant).query(agent.tenant, move |machine| machine.agent_name(agent.seat).map(str::to_owned));
             (name.await.map_err(port)?.unwrap_or_default(), None, Role::Agent, Some(agent.tenant), Some(agent.seat))
         }
@@ -308,6 +404,7 @@ async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMa
         tenant: tenant.map(|tenant| tenant.0),
         tenants,
         seat: seat.map(|seat| seat.to_string()),
+        person,
         at_ms: tenant.map_or(api.cells().first(), |tenant| api.node(tenant)).cell().log_time().0,
     }))
 }
@@ -320,7 +417,7 @@ async fn sign_out(attempt: Attempt) -> Result<Json<SignedOut>, Problem> {
     };
     Fields::read(&attempt.body)?.end()?;
     let (actor, tenant) = match holder {
-        Ok(grant) if grant.token.is_empty() || !["user:", "oidc:"].iter().any(|start| grant.name.starts_with(start)) => {
+        Ok(grant) if grant.token.is_empty() || !is_session(&grant.name) => {
             return Ok(Json(SignedOut { ended: false }));
         }
         Ok(grant) => {

@@ -245,7 +245,7 @@ async fn remove(Path((tenant, name)): Path<(String, String)>, asked: Asked) -> R
         changes.extend(find(&policy["desk"], &name).map(|(at, _)| (format!("/desk/queue/{at}"), Value::Null)));
         Ok((changes, Answer::of(StatusCode::OK, queue)))
     };
-    let claim = asked.api.answers().claim(&asked.headers, &grant.name, &format!("{}/queues/{name}", tenant.0), &[])?;
+    let claim = asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &format!("{}/queues/{name}", tenant.0), &[])?;
     once(claim, edit(&asked.api, tenant, &grant.name, "the policy needs this queue; without it, ", plan)).await
 }
 

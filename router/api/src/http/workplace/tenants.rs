@@ -148,7 +148,7 @@ async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Probl
 fn problem(error: CreateTenantError) -> Problem {
     match error {
         CreateTenantError::Port(error) => port(error),
-        CreateTenantError::TooMany => Problem::of("limit-reached", error.to_string()),
+        CreateTenantError::TooMany | CreateTenantError::NoMemory => Problem::of("limit-reached", error.to_string()),
         CreateTenantError::Taken | CreateTenantError::OldLeader => Problem::of("contradictory", error.to_string()),
         error => {
             tracing::error!(%error, "a tenant could not be created");

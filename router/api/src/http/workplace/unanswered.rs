@@ -65,7 +65,7 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Unanswere
     let answered: BTreeSet<_> =
         workplace.documents.list::<FaqEntry>(tenant).into_iter().flat_map(|entry| entry.questions).collect();
     let replies = workplace.no_answer;
-    let read = asked.api.read_history(move |history| {
+    let read = asked.api.read_history(tenant, move |history| {
         history.catch_up();
         let mut questions = Questions::new();
         for reply in replies {

@@ -1,7 +1,9 @@
 //! People who sign in with a password: their roles, and the invitations by which they choose or reset it.
 
+use super::totp::Totp;
 use super::{BODY_BYTES_MAX, is_name};
 use crate::http::audit::Details;
+use crate::http::conditions::{Condition, Etag, conditional};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, delete, get, post, put};
 use crate::http::request::{Asked, Sent};
@@ -9,6 +11,7 @@ use crate::http::{AccessError, Api, checks, shape};
 use axum::extract::Path;
 use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, SeatId, TenantId};
@@ -22,6 +25,8 @@ pub(super) const NODE: TenantId = TenantId(0);
 const SESSION: &str = "user:";
 const LOGIN_BYTES_MAX: usize = 58;
 pub(in crate::http) const LOGIN_PATTERN: &str = "^[A-Za-z0-9][A-Za-z0-9._@+-]{0,57}$";
+/// Users of one tenant, and node-wide ones.
+const USERS_MAX: usize = 20_000;
 pub(super) const INVITATION_LIFE_MS: u64 = 7 * 86_400_000;
 
 /// A user as stored.
@@ -39,11 +44,14 @@ pub(super) struct User {
     pub password: Option<String>,
     /// The hash of an open invitation, and its expiry.
     pub invitation: Option<(String, u64)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub totp: Option<Totp>,
 }
 
 impl Document for User {
     const KIND: u8 = 1;
-    const COUNT_MAX: usize = 20_000;
+    /// All tenants' users are kept together; see [`Api::check_room_for`].
+    const COUNT_MAX: usize = usize::MAX;
 }
 
 /// A person who signs in with a password.
@@ -53,11 +61,15 @@ struct UserRow {
     role: String,
     /// Null for a user of all tenants.
     tenant: Option<u32>,
-    /// Decimal string.
+    /// Decimal string. Null once their agent has been removed.
     seat: Option<String>,
     has_password: bool,
     /// When the open invitation expires, in milliseconds since the Unix epoch.
     invited_until_ms: Option<u64>,
+    /// Whether they have set up an authenticator app.
+    has_totp: bool,
+    /// For `If-Match`. It changes with the role, the tenant, the seat and `has_password`.
+    etag: String,
 }
 
 /// The users whom the caller may manage, by login.
@@ -84,8 +96,14 @@ impl User {
         format!("{SESSION}{}", self.login)
     }
 
+    fn etag(&self) -> Etag {
+        Etag::of(&(&self.login, &self.role, self.tenant, self.seat, self.removals, self.password.is_some()))
+    }
+
     fn row(self) -> UserRow {
         UserRow {
+            etag: self.etag().text(),
+            has_totp: self.totp.is_some_and(|totp| totp.used.is_some()),
             login: self.login,
             role: self.role,
             tenant: self.tenant,
@@ -135,7 +153,7 @@ pub(super) fn operations() -> Vec<Op> {
             .named("access", "listUsers", "List the people who sign in with a password")
             .needs(Permission::ManageTokens)
             .answers::<UserList>(200, "The users."),
-        put("/v1/users/{login}", write)
+        conditional(put("/v1/users/{login}", write))
             .audited("user.write")
             .named("access", "putUser", "Create a user, or change their role")
             .says("An agent needs a tenant and a seat. Other roles may have them. A change ends the user's sessions.")
@@ -143,16 +161,17 @@ pub(super) fn operations() -> Vec<Op> {
             .reads("PutUser", user)
             .answers::<UserRow>(200, "The user.")
             .problems(&["bad-parameter", "unknown-tenant", "unknown-seat", "limit-reached"]),
-        delete("/v1/users/{login}", remove)
+        conditional(delete("/v1/users/{login}", remove))
             .audited("user.remove")
             .named("access", "removeUser", "Remove a user, and end their sessions")
             .needs(Permission::ManageTokens)
             .answers::<UserRow>(200, "The user who was removed.")
             .problems(&["bad-parameter", "unknown-item"]),
-        post("/v1/users/{login}/invitation", invite)
+        conditional(post("/v1/users/{login}/invitation", invite))
             .audited("user.invite")
             .named("access", "inviteUser", "Invite a user to choose a password")
-            .says("This is also the reset: the password, earlier invitations and the user's sessions end. It is valid for seven days.")
+            .says("This is also the reset: the password, the authenticator app, earlier invitations and the user's sessions end. It is \
+                 valid for seven days.")
             .needs(Permission::ManageTokens)
             .reads("InviteUser", shape::object(&[]))
             .answers::<Invitation>(201, "The invitation.")
@@ -166,7 +185,31 @@ async fn list(asked: Asked) -> Result<Json<UserList>, Problem> {
     let mut users = asked.api.workplace()?.documents.list::<User>(NODE);
     users.retain(|user| user.is_within(&grant));
     users.sort_by(|a, b| a.login.cmp(&b.login));
-    Ok(Json(UserList { users: users.into_iter().map(User::row).collect() }))
+    let unseated = unseated(&asked.api, &users).await;
+    let row = |(at, user): (usize, User)| {
+        let row = user.row();
+        if unseated.contains(&at) { UserRow { seat: None, ..row } } else { row }
+    };
+    Ok(Json(UserList { users: users.into_iter().enumerate().map(row).collect() }))
+}
+
+/// The places of the users whose agent has been removed. A tenant that cannot be asked has none.
+async fn unseated(api: &Api, users: &[User]) -> BTreeSet<usize> {
+    let mut seated = BTreeMap::<_, Vec<_>>::new();
+    for (at, user) in users.iter().enumerate() {
+        if let Some((tenant, seat)) = user.tenant.zip(user.seat) {
+            seated.entry(TenantId(tenant)).or_default().push((at, SeatId(seat), user.removals));
+        }
+    }
+    let mut found = BTreeSet::new();
+    for (tenant, mut seats) in seated {
+        let removed = api.node(tenant).query(tenant, move |machine| {
+            seats.retain(|(_, seat, removals)| machine.seat_access(*seat).removals != *removals);
+            seats
+        });
+        found.extend(removed.await.into_iter().flatten().map(|(at, ..)| at));
+    }
+    found
 }
 
 /// The login of a path. Nobody changes their own user, so that the last administrator cannot lock everybody out.
@@ -207,11 +250,16 @@ async fn write(Path(login): Path<String>, sent: Sent) -> Result<(Extension<Detai
         }
     }
     let with_secrets = |user: User, of: Option<User>| {
-        let User { has_joined, password, invitation, .. } = of.unwrap_or_default();
-        User { has_joined, password, invitation, ..user }
+        let User { has_joined, password, invitation, totp, .. } = of.unwrap_or_default();
+        User { has_joined, password, invitation, totp, ..user }
     };
     let written = with_secrets(user.clone(), before.clone());
-    api.write_document(NODE, &written.login, move |now| Ok(Some(with_secrets(user, now)))).await?;
+    if before.as_ref().is_none_or(|before| before.tenant != user.tenant) {
+        api.check_room_for(&user)?;
+    }
+    let condition = Condition::read(&ready.headers)?;
+    let change = move |now: Option<User>| condition.check(now.as_ref().map(User::etag)).map(|()| Some(with_secrets(user, now)));
+    api.write_document(NODE, &written.login, change).await?;
     if let Some(before) = before.filter(|before| *before != written) {
         api.end_sessions(&before).await?;
     }
@@ -234,6 +282,7 @@ async fn remove(Path(login): Path<String>, asked: Asked) -> Result<Json<UserRow>
     let grant = asked.api.grant(&asked.headers, asked.need)?;
     asked.query(&[])?;
     let user = known(&asked.api, &grant, &login)?;
+    Condition::read(&asked.headers)?.check(Some(user.etag()))?;
     asked.api.remove_user(&user).await?;
     Ok(Json(user.row()))
 }
@@ -245,12 +294,25 @@ async fn invite(Path(login): Path<String>, sent: Sent) -> Result<(axum::http::St
     let (api, user) = (&ready.api, known(&ready.api, &grant, &login)?);
     let (code, expires_ms) = (new_code(&user.login)?, api.workplace()?.documents.now_ms() + INVITATION_LIFE_MS);
     let invitation = Some((hash_of(&code), expires_ms));
-    api.write_document(NODE, &user.login, |now| Ok(Some(User { password: None, invitation, ..now.ok_or_else(unknown)? }))).await?;
+    let condition = Condition::read(&ready.headers)?;
+    api.write_document(NODE, &user.login, move |now: Option<User>| {
+        condition.check(now.as_ref().map(User::etag))?;
+        Ok(Some(User { password: None, invitation, totp: None, ..now.ok_or_else(unknown)? }))
+    })
+    .await?;
     api.end_sessions(&user).await?;
     Ok((axum::http::StatusCode::CREATED, Json(Invitation { invitation: code, expires_ms })))
 }
 
 impl Api {
+    /// Refuses a new user of a tenant that has [`USERS_MAX`]. O(users).
+    pub(super) fn check_room_for(&self, user: &User) -> Result<(), Problem> {
+        if self.workplace()?.documents.list::<User>(NODE).iter().filter(|other| other.tenant == user.tenant).count() < USERS_MAX {
+            return Ok(());
+        }
+        Err(Problem::of("limit-reached", format!("a tenant may have {USERS_MAX} users; remove one first")))
+    }
+
     pub(super) async fn remove_user(&self, user: &User) -> Result<(), Problem> {
         // First, so that a removal that fails half-way can be repeated.
         self.write_document(NODE, &user.login, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now }))).await?;

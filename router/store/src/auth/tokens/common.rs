@@ -4,9 +4,9 @@
 //! come in, every node ends with the same one. A revoked token stays revoked, of two secrets the later counts, and the last use is the last
 //! one anywhere. A version here is a digest of the row: it tells that two differ, not which is newer.
 
-use super::{DEAD_KEPT_MS, Row, TOKENS_MAX, Tokens};
+use super::{DEAD_KEPT_MS, Row, Share, Tokens};
 use crate::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,13 +53,15 @@ impl Tokens {
         self.rows.load().values().filter(|row| !row.is_forgotten(now)).filter_map(|row| row.object()).collect()
     }
 
-    /// The rows that others' rows change here, or add. A table that is full takes no more of the dead.
+    /// The rows that others' rows change here, or add. A share that is full takes no more of the dead.
     fn news(&self, rows: &BTreeMap<String, Arc<Row>>, theirs: &[Row], now: u64) -> Vec<Row> {
-        let mut news = Vec::new();
+        let (mut news, mut used) = (Vec::new(), HashMap::<_, usize>::new());
+        rows.values().for_each(|row| *used.entry(Share::of(&row.name, row.tenant)).or_default() += 1);
+        let is_full = |share| used.get(&share).is_some_and(|used| *used >= Share::rows_max(share));
         for row in theirs {
             let next = match rows.get(&row.id) {
                 Some(own) => own.joined(row),
-                None if row.is_forgotten(now) || rows.len() >= TOKENS_MAX && !row.is_alive(now) => continue,
+                None if row.is_forgotten(now) || is_full(Share::of(&row.name, row.tenant)) && !row.is_alive(now) => continue,
                 None => row.copy(),
             };
             if rows.get(&row.id).is_none_or(|own| own.object() != next.object()) {
@@ -72,7 +74,10 @@ impl Tokens {
 
 impl Shelf for Tokens {
     fn read(&self, names: &[Name]) -> Vec<Object> {
-        self.objects().into_iter().filter(|object| names.contains(&object.name)).collect()
+        let (rows, now) = (self.rows.load(), (self.now)());
+        let named =
+            rows.values().filter(|row| !row.is_forgotten(now) && name_of(&row.id).is_some_and(|name| names.contains(&name)));
+        named.filter_map(|row| row.object()).collect()
     }
 
     fn owned(&self, _: TenantId, _: u64) -> Vec<Object> {
