@@ -1,5 +1,6 @@
 // The console's requests to the public API, and who is signed in.
 
+import { keepSession } from "./session.js";
 import { freshId } from "./text.js";
 
 /**
@@ -11,6 +12,7 @@ import { freshId } from "./text.js";
 
 const TOKEN = "tidegate.console.token";
 const TENANT = "tidegate.console.tenant";
+const RECHECK_MS = 4_000;
 
 /** The node's address, with a proxy's prefix, ending in a slash. */
 export const base = new URL("../", location.href).href;
@@ -91,6 +93,13 @@ export async function api(method, path, body, headers) {
 }
 
 /**
+ * The header that lets a write succeed only on what the page has read, or with no `etag` only where there is nothing yet.
+ * @param {string} [etag]
+ * @returns {Record<string, string>}
+ */
+export const unchanged = (etag) => (etag ? { "If-Match": etag } : { "If-None-Match": "*" });
+
+/**
  * A query string without the empty values.
  * @param {Record<string, unknown>} values
  */
@@ -110,6 +119,9 @@ export async function signIn() {
   }
   const me = (session.me = await api("GET", "v1/auth/me"));
   signedInAt = performance.now();
+  // What is on screen must go when the grant ends, even if the page asks for nothing.
+  setInterval(() => document.hidden || api("GET", "v1/auth/me").catch(() => {}), RECHECK_MS);
+  keepSession(token, (next) => (token = kept(TOKEN, next) ?? next));
   session.tenant = session.me.tenants.find((id) => String(id) === kept(TENANT)) ?? me.tenant ?? me.tenants[0] ?? null;
   return true;
 }

@@ -1,6 +1,6 @@
 // Questions that the AI agent could not answer, and the answers that were added to its FAQ.
 
-import { api, may, now, query } from "./console-api.js";
+import { api, may, now, query, unchanged } from "./console-api.js";
 import { dateTime, isoDay, zone } from "./console-format.js";
 import { DateFields } from "./console-names.js";
 import { Problem, submitted, useAction, useFields, useLoad } from "./console-ui.js";
@@ -11,7 +11,7 @@ import { t } from "./words.js";
 
 /**
  * @typedef {{count: number, questions: string[], contact: string, last_ms: number}} Group
- * @typedef {{id: string, questions: string[], answer: string}} Entry
+ * @typedef {{id: string, questions: string[], answer: string, etag?: string}} Entry
  */
 
 const QUESTION_BYTES_MAX = 512;
@@ -27,7 +27,7 @@ function EntryForm({ entry, saved, close }) {
   useEffect(() => field.current?.focus(), []);
   const save = () => action.run(async () => {
     const lines = new Set(questions.split("\n").map(asQuestion).filter(Boolean));
-    await api("PUT", `~/faq/${entry.id}`, { questions: [...lines], answer });
+    await api("PUT", `~/faq/${entry.id}`, { questions: [...lines], answer }, unchanged(entry.etag));
     await saved();
     close();
   });
@@ -72,10 +72,12 @@ export function Unanswered() {
   };
   /** @param {Entry} entry */
   const entryRow = (entry) => {
-    const remove = () => confirm(t("faq-delete-sure")) && removing.run(() => api("DELETE", `~/faq/${entry.id}`).then(faq.reload));
+    const etag = faq.data.etags[entry.id];
+    const remove = () =>
+      confirm(t("faq-delete-sure")) && removing.run(() => api("DELETE", `~/faq/${entry.id}`, undefined, unchanged(etag)).then(faq.reload));
     return html`<li key=${entry.id} data-entry=${entry.id}>${editing?.of === entry ? form : html`${listed(entry.questions)}
       <blockquote dir="auto">${richText(entry.answer)}</blockquote>
-      ${mayWrite && html`<div class="row"><button data-edit onClick=${() => edit({ of: entry, entry })}>${t("edit")}</button>
+      ${mayWrite && html`<div class="row"><button data-edit onClick=${() => edit({ of: entry, entry: { ...entry, etag } })}>${t("edit")}</button>
         <button class="danger" onClick=${remove}>${t("delete")}</button></div>`}`}</li>`;
   };
   return html`<div class="columns">

@@ -61,6 +61,19 @@ export async function agentNames(seats) {
 }
 
 /**
+ * Names the agent of each transcript item: the one who had the seat at that time.
+ * @param {{item: string, seat?: string, at_ms: number}[]} items
+ * @returns {(seat: string, at_ms: number) => string|undefined}
+ */
+export function useAuthors(items) {
+  const seats = [...new Set(items.flatMap(({ seat }) => seat ?? []))];
+  const arrivals = items.filter(({ item }) => item === "assigned" || item === "joined").length;
+  const read = async (/** @type {string} */ seat) => [seat, (await api("GET", `~/agents/${seat}/tenures`)).tenures];
+  const { data } = useLoad(async () => Object.fromEntries(await Promise.all(seats.map(read))), [seats.join(), arrivals]);
+  return (seat, at_ms) => data?.[seat]?.find((/** @type {{until_ms: number|null}} */ one) => at_ms <= (one.until_ms ?? Infinity))?.name;
+}
+
+/**
  * Chooses one agent. A large roster gets a search field.
  * @param {{field: {value?: string}, empty: string, usable?: (agent: Agent) => boolean}} props `usable` makes it show states.
  */

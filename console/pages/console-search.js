@@ -4,7 +4,7 @@ import { api, query } from "./console-api.js";
 import { Explanation } from "./console-explain.js";
 import { Unanswered } from "./console-faq.js";
 import { dateTime, duration, word, zone } from "./console-format.js";
-import { agentName, agentNames, channelName, DateFields, Filters, queueName, useView } from "./console-names.js";
+import { agentName, channelName, DateFields, Filters, queueName, useView } from "./console-names.js";
 import { Customer, Findings, Transcript } from "./console-transcript.js";
 import { Pager, Problem, submitted, useFields, useLoad } from "./console-ui.js";
 import { html, useEffect, useRef, useState } from "./htm-preact.js";
@@ -48,11 +48,7 @@ function Detail({ view, id, match, turn }) {
   const { data, error } = useLoad(async () => {
     /** @type {Past} */
     const past = await api("GET", `~/history/${id}`);
-    // The history still knows the names of agents who were removed.
-    const names = Object.fromEntries(past.segments.map((segment) => [segment.agent, segment.agent_name]));
-    const items = past.items ?? [];
-    const others = await agentNames(items.map(({ seat }) => (seat && names[seat] ? null : seat)));
-    return { past, items, names: { ...names, ...others } };
+    return { past, items: past.items ?? [] };
   }, [id, turn]);
   /** @param {Past} past */
   const facts = (past) => {
@@ -72,7 +68,7 @@ function Detail({ view, id, match, turn }) {
     ${data && html`<dl class="facts">
         ${facts(data.past).map(([name, value]) => html`<div><dt>${name}</dt><dd><bdi>${value}</bdi></dd></div>`)}</dl>
       <${Customer} items=${data.items} />
-      <${Transcript} view=${view} conversation=${data.past.conversation} items=${data.items} names=${data.names} match=${match} />
+      <${Transcript} view=${view} conversation=${data.past.conversation} items=${data.items} match=${match} />
       <${Findings} items=${data.items} />
       <${Explanation} view=${view} contact=${id} />`}
   </section>`;
@@ -81,7 +77,7 @@ function Detail({ view, id, match, turn }) {
 /** @param {{chosen?: string}} props */
 function Search({ chosen }) {
   const view = useView();
-  const [fields, bind] = useFields({ q: "", from: "", to: "", queue: "", channel: "", agent: "", outcome: "" });
+  const [fields, bind] = useFields({ q: "", customer: "", from: "", to: "", queue: "", channel: "", agent: "", outcome: "" });
   // Searches are audited, so one is sent on Enter and not on every key.
   const [{ filter, cursors }, ask] = useState({ filter: fields, cursors: [""] });
   const { data, error } = useLoad(() => search(filter, cursors[cursors.length - 1]), [cursors]);
@@ -98,6 +94,7 @@ function Search({ chosen }) {
   const match = data?.contacts.find((past) => past.contact === chosen)?.snippet?.n;
   return html`<form class="card" role="search" onSubmit=${submitted(() => ask({ filter: fields, cursors: [""] }))}>
       <div class="row"><label class="grow">${t("search-words")}<input id="search" type="search" ...${bind("q")} /></label>
+        <label>${t("search-customer")}<input type="search" ...${bind("customer")} /></label>
         <button class="primary">${t("search")}</button></div>
       <div class="row"><${DateFields} bind=${bind} /><${Filters} view=${view} bind=${bind} />
         <label>${t("outcome")}<select ...${bind("outcome")}><option value="">${t("all")}</option>

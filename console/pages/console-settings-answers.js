@@ -2,7 +2,7 @@
 
 /// <reference path="../types.d.ts" />
 import { html, useState } from "./htm-preact.js";
-import { api } from "./console-api.js";
+import { api, unchanged } from "./console-api.js";
 import { Problem, Table, useAction, useLoad } from "./console-ui.js";
 import { Confirm, EditButton, Editor, Failure, Field, Refusal } from "./console-settings-forms.js";
 import { actionColumn, binder, column, usePages } from "./console-settings-forms.js";
@@ -62,7 +62,7 @@ function Answers({ kind, writable }) {
   const pages = usePages(kind.id, sorted, (row) => kind.cells(row).join(" "));
   if (!data) return html`<${Problem} error=${error} />`;
   if (draft) {
-    const save = async () => api("PUT", `~/${kind.id}/${draft.id}`, kind.bodyOf(draft)).then(reload);
+    const save = async () => api("PUT", `~/${kind.id}/${draft.id}`, kind.bodyOf(draft), unchanged(data.etags[draft.id])).then(reload);
     const title = all.some((row) => row.id === draft.id) ? t("edit") : t(`add-${kind.id}`);
     return html`<${Editor} title=${title} save=${save} close=${() => setDraft(null)}>${kind.fields(binder(draft, setDraft))}<//>`;
   }
@@ -71,7 +71,7 @@ function Answers({ kind, writable }) {
   );
   const buttons = actionColumn((row) => html`<${EditButton} id=${row.id} writable open=${() => setDraft(kind.draftOf(row))} />
     <${Confirm} data-remove=${row.id} label=${t("remove")} question=${t("ask-remove-entry")}
-      act=${() => action.run(() => api("DELETE", `~/${kind.id}/${row.id}`).then(reload))} />`);
+      act=${() => action.run(() => api("DELETE", `~/${kind.id}/${row.id}`, undefined, unchanged(data.etags[row.id])).then(reload))} />`);
   return html`<p class="hint">${t(`about-${kind.id}`)}</p>
     <div class="bar">
       ${pages.search}

@@ -113,7 +113,7 @@ export function Hours({ writable }) {
     column(t("tab-queues"), (row) => users(row.name).join(", ")),
     actionColumn(({ name }) => html`<${EditButton} id=${name} writable=${writable} open=${() => setOpen(name)} />
       ${writable && html`<${Confirm} data-remove=${name} label=${t("remove")} question=${t("ask-remove", { name })}
-        act=${() => action.run(() => changePolicy((now) => removeEntry("/hours", now.hours, name)).then(reload))} />`}`),
+        act=${() => action.run(() => changePolicy((now) => removeEntry("/hours", now.hours, policy.hours, name)).then(reload))} />`}`),
   ];
   return html`<p class="hint">${t("hours-lead")}</p>
     ${writable && html`<div class="bar"><button class="primary" id="add"

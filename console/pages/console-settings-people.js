@@ -2,7 +2,7 @@
 
 /// <reference path="../types.d.ts" />
 import { html, useState } from "./htm-preact.js";
-import { api, base, may, query, session } from "./console-api.js";
+import { api, base, may, query, session, unchanged } from "./console-api.js";
 import { Problem, Table, useAction, useLoad } from "./console-ui.js";
 import { Check, Confirm, Copy, EditButton, Editor, Failure, Field, Levels, Refusal } from "./console-settings-forms.js";
 import { actionColumn, binder, column, usePages } from "./console-settings-forms.js";
@@ -46,9 +46,9 @@ async function assertFree(login) {
   if ((await readUsers()).some((user) => user.login === login)) throw new Refusal("login-taken", { login });
 }
 
-/** Also clears the user's password. @param {string} login @returns {Promise<Invitation>} */
-async function invite(login) {
-  const { invitation, expires_ms } = await api("POST", `${userPath(login)}/invitation`, {});
+/** Also clears the user's password. @param {string} login @param {string} [etag] @returns {Promise<Invitation>} */
+async function invite(login, etag) {
+  const { invitation, expires_ms } = await api("POST", `${userPath(login)}/invitation`, {}, etag ? unchanged(etag) : {});
   return { login, expires_ms, link: `${base}sign-in/#invitation=${invitation}` };
 }
 
@@ -56,18 +56,23 @@ async function invite(login) {
 function AgentEditor({ agent, user, skills, saved, close }) {
   const [draft, setDraft] = useState(/** @type {Json} */ ({ ...agent, login: "" }));
   // What a failed save has already created, so that the next one does not create it twice.
-  const [made] = useState({ seat: agent.seat, login: "" });
+  const [made] = useState({ seat: agent.seat, etag: agent.etag, login: "" });
   const bind = binder(draft, setDraft);
   async function save() {
     const login = draft.login?.toLowerCase();
     if (login && login !== made.login) await assertFree(login);
     const seat = made.seat ?? (await freeSeat());
     const { name, units, cost_ms, disabled } = draft;
-    await api("PUT", `~/agents/${seat}`, { name: name.trim(), skills: draft.skills, units: Number(units), cost_ms, disabled });
+    const profile = { name: name.trim(), skills: draft.skills, units: Number(units), cost_ms, disabled };
+    await api("PUT", `~/agents/${seat}`, profile, unchanged(made.etag));
     made.seat = seat;
     if (!login) return saved();
-    await api("PUT", userPath(login), { role: "agent", tenant: Number(session.tenant), seat });
-    made.login = login;
+    try {
+      if (login !== made.login) await api("PUT", userPath(login), { role: "agent", tenant: Number(session.tenant), seat }, unchanged());
+      made.login = login;
+    } finally {
+      made.etag = (await api("GET", `~/agents/${seat}`)).etag;
+    }
     return saved(await invite(login));
   }
   return html`<${Editor} title=${agent.seat ? t("agent-title", { name: agent.name }) : t("add-agent")} save=${save} close=${close}>
@@ -85,20 +90,24 @@ function AgentEditor({ agent, user, skills, saved, close }) {
 /** @param {{user: Json, saved: Saved, close: () => void}} props */
 function StaffEditor({ user, saved, close }) {
   const [draft, setDraft] = useState(user);
-  const [made] = useState({ seat: user.seat, login: user.login });
+  const [made] = useState({ seat: user.seat, login: user.login, etag: user.etag });
   const bind = binder(draft, setDraft);
   const needsSeat = draft.role === "supervisor" && !user.seat;
   async function save() {
     const login = draft.login.toLowerCase();
     if (login !== made.login) await assertFree(login);
-    if (needsSeat) {
-      const seat = made.seat ?? (await freeSeat());
-      await api("PUT", `~/agents/${seat}`, { name: draft.name?.trim() || login, skills: {}, units: DEFAULT_UNITS });
+    if (needsSeat && !made.seat) {
+      // A save that is going to be refused must not leave an agent behind.
+      const now = made.etag && (await readUsers()).find((one) => one.login === login);
+      if (made.etag && now?.etag !== made.etag) throw new Refusal("changed");
+      const seat = await freeSeat();
+      await api("PUT", `~/agents/${seat}`, { name: draft.name?.trim() || login, skills: {}, units: DEFAULT_UNITS }, unchanged());
       made.seat = seat;
     }
     // An administrator reaches as far as the one who appoints them. A seat belongs to a tenant.
     const tenant = draft.role === "admin" ? (session.me.tenant ?? undefined) : Number(session.tenant);
-    await api("PUT", userPath(login), { role: draft.role, tenant, seat: (tenant && made.seat) ?? undefined });
+    const body = { role: draft.role, tenant, seat: (tenant && made.seat) ?? undefined };
+    made.etag = (await api("PUT", userPath(login), body, unchanged(made.etag))).etag;
     made.login = login;
     return saved(user.login ? undefined : await invite(login));
   }
@@ -115,7 +124,7 @@ function StaffEditor({ user, saved, close }) {
 
 /** @param {Json} user */
 function signInText(user) {
-  if (user.has_password) return t("has-password");
+  if (user.has_password) return user.has_totp ? t("has-totp") : t("has-password");
   return user.invited_until_ms ? t("invited", { until: timeText(user.invited_until_ms) }) : t("not-invited");
 }
 
@@ -133,11 +142,14 @@ async function readPeople() {
   };
 }
 
+/** @param {Json} user */
+const removeUser = (user) => api("DELETE", userPath(user.login), undefined, unchanged(user.etag));
+
 /** Removes an agent with their login. A member of staff keeps the login and loses the seat. @param {Json} agent */
-async function removeAgent({ seat, user }) {
-  await api("DELETE", `~/agents/${seat}`);
-  if (user?.role === "agent") await api("DELETE", userPath(user.login));
-  else if (user) await api("PUT", userPath(user.login), { role: user.role, tenant: user.tenant });
+async function removeAgent({ seat, etag, user }) {
+  await api("DELETE", `~/agents/${seat}`, undefined, unchanged(etag));
+  if (user?.role === "agent") await removeUser(user);
+  else if (user) await api("PUT", userPath(user.login), { role: user.role, tenant: user.tenant }, unchanged(user.etag));
 }
 
 /** @param {{writable: boolean}} props */
@@ -161,9 +173,9 @@ export function People({ writable }) {
   /** @param {Json} user */
   const isOther = (user) => user && user.login !== session.me.login;
   /** @param {Json} user */
-  const reset = ({ login, has_password }) => html`<${Confirm} data-reset=${login}
+  const reset = ({ login, has_password, etag }) => html`<${Confirm} data-reset=${login}
     label=${has_password ? t("reset") : t("invite-again")} question=${has_password ? t("ask-reset", { login }) : t("ask-invite")}
-    act=${() => action.run(() => invite(login).then(saved))} />`;
+    act=${() => action.run(() => invite(login, etag).then(saved))} />`;
   /** @param {string} id @param {string} question @param {() => Promise<unknown>} act */
   const remove = (id, question, act) => html`<${Confirm} data-remove=${id} label=${t("remove")} question=${question}
     act=${() => action.run(() => act().finally(() => saved()))} />`;
@@ -186,7 +198,7 @@ export function People({ writable }) {
     column(t("sign-in"), signInText),
     actionColumn((user) => isOther(user) && html`
       ${user.role !== "agent" && html`<${EditButton} id=${user.login} writable open=${() => setOpen({ user })} />`} ${reset(user)}
-      ${remove(user.login, t("ask-remove", { name: user.login }), () => api("DELETE", userPath(user.login)))}`),
+      ${remove(user.login, t("ask-remove", { name: user.login }), () => removeUser(user))}`),
   ];
   const newAgent = () => setOpen({ agent: { skills: {}, units: DEFAULT_UNITS } });
   const newUser = () => setOpen({ user: { role: "supervisor" } });

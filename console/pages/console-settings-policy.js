@@ -86,8 +86,15 @@ export function mergeEntry(path, list, before, after, warned) {
   return difference(`${path}/${list?.indexOf(now)}`, now, merged);
 }
 
-/** @param {string} path @param {Json[] | undefined} list @param {string} name @returns {Change[]} */
-export function removeEntry(path, list, name) {
+/**
+ * @param {string} path
+ * @param {Json[] | undefined} list The list as it is now.
+ * @param {Json[] | undefined} shown The list as the page found it.
+ * @param {string} name
+ * @returns {Change[]}
+ */
+export function removeEntry(path, list, shown, name) {
   const at = list?.findIndex((entry) => entry.name === name) ?? -1;
+  if (at >= 0 && !same(list?.[at], named(shown, name))) throw new Refusal("changed");
   return at < 0 ? [] : [{ path: `${path}/${at}`, value: null }];
 }

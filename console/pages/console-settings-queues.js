@@ -159,7 +159,10 @@ export function Queues({ writable }) {
   }
   /** @param {string} name */
   async function remove(name) {
-    await changePolicy((now) => [...removeEntry("/queue", now.queue, name), ...removeEntry("/desk/queue", now.desk?.queue, name)]);
+    await changePolicy((now) => [
+      ...removeEntry("/queue", now.queue, policy.queue, name),
+      ...removeEntry("/desk/queue", now.desk?.queue, policy.desk?.queue, name),
+    ]);
     await reload();
   }
   const columns = [

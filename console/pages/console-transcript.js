@@ -2,7 +2,7 @@
 
 import { request } from "./console-api.js";
 import { clock, dateTime, download, word } from "./console-format.js";
-import { agentName, queueName } from "./console-names.js";
+import { agentName, queueName, useAuthors } from "./console-names.js";
 import { Problem, useAction } from "./console-ui.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./htm-preact.js";
 import { richText } from "./rich-text.js";
@@ -77,10 +77,11 @@ function eventText(item, name, view) {
 }
 
 /**
- * @param {{view?: View, conversation: string, items: Item[], names: Record<string, string|undefined>, follows?: boolean,
- *   match?: number}} props `follows` keeps the newest item in sight; `match` is the message that a search found.
+ * @param {{view?: View, conversation: string, items: Item[], follows?: boolean, match?: number}} props
+ *   `follows` keeps the newest item in sight; `match` is the message that a search found.
  */
-export function Transcript({ view, conversation, items, names, follows, match }) {
+export function Transcript({ view, conversation, items, follows, match }) {
+  const author = useAuthors(items);
   const box = useRef(/** @type {HTMLElement|null} */ (null));
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
@@ -94,7 +95,7 @@ export function Transcript({ view, conversation, items, names, follows, match })
   const evidence = new Set(items.flatMap((item) => item.messages ?? []));
   /** @param {Item} item */
   const row = (item) => {
-    const name = item.seat ? agentName(names[item.seat], item.seat) : customer;
+    const name = item.seat ? agentName(author(item.seat, item.at_ms), item.seat) : customer;
     const time = html`<time title=${dateTime(item.at_ms)}>${(item.item === "began" ? dateTime : clock)(item.at_ms)}</time>`;
     const marks = { key: item.n, "data-n": item.n, "data-item": item.item };
     if (!MESSAGES.includes(item.item)) {

@@ -150,7 +150,7 @@ export function Watch({ view, watched, close }) {
       read.current = [...read.current, ...items.filter((item) => item.n > newest())];
     }
     const items = read.current;
-    return { contact, items, names: await agentNames([contact?.seat, ...items.map((item) => item.seat)]) };
+    return { contact, items, names: await agentNames([contact?.seat]) };
   }, [], POLL_MS);
   useEffect(() => {
     panel.current?.focus();
@@ -180,7 +180,7 @@ export function Watch({ view, watched, close }) {
     <p class="hint" id="status">${status.filter(Boolean).map((part, at) => html`${at > 0 && " · "}<bdi>${part}</bdi>`)}</p>
     <${Problem} error=${error} />
     ${data && html`<${Customer} items=${data.items} />
-      <${Transcript} view=${view} conversation=${watched.conversation} items=${data.items} names=${data.names} follows />`}
+      <${Transcript} view=${view} conversation=${watched.conversation} items=${data.items} follows />`}
     ${mayAct && contact?.state === "in_service" && speak}
     ${mayAct && isMovable && html`<${Reassign} view=${view} contact=${contact} reload=${reload} />`}
     <${Explanation} key=${id} view=${view} contact=${id} />

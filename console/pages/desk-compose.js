@@ -29,17 +29,17 @@ const KEPT = "tidegate.desk.mail";
 const NEW = "new";
 const POLL_MS = 1_000;
 
-/** @returns {{ token?: string, mailboxes: { name: string, address: string, signature: string }[], bytes_max: number, drafts: Record<string, Draft>, sent: Sent[], busy: Set<string>, isOpen: boolean }} */
+/** @returns {{ seat?: string, mailboxes: { name: string, address: string, signature: string }[], bytes_max: number, drafts: Record<string, Draft>, sent: Sent[], busy: Set<string>, isOpen: boolean }} */
 const blank = () => ({ mailboxes: [], bytes_max: 0, drafts: {}, sent: [], busy: new Set(), isOpen: false });
 let state = blank();
 
 /** Loads this agent's mailboxes and drafts, once the desk has signed in. */
 function own() {
-  if (!session().seat || state.token === session().token) return state;
+  if (!session().seat || state.seat === session().seat) return state;
   const kept = JSON.parse(sessionStorage.getItem(KEPT) ?? "null");
-  const fresh = (state = { ...blank(), ...(kept?.seat === session().seat && kept.state), token: session().token });
+  const fresh = (state = { ...blank(), ...(kept?.seat === session().seat && kept.state), seat: session().seat });
   forgetMails();
-  const again = () => setTimeout(() => (fresh.token = undefined), 10_000);
+  const again = () => setTimeout(() => (fresh.seat = undefined), 10_000);
   request("mailboxes").then(async (response) => Object.assign(fresh, await response.json())).catch(again).finally(update);
   state.sent.forEach(watch);
   return state;

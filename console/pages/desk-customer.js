@@ -6,6 +6,7 @@ import { close, toast, update } from "./desk.js";
 import { desk } from "./desk-context.js";
 import { request } from "./desk-mail.js";
 import { agentName, isOwn } from "./desk-people.js";
+import { ownKey } from "./desk-session.js";
 import { richText } from "./rich-text.js";
 import { composing, fitting, visibleName } from "./text.js";
 import { store, stored, t, whyText } from "./words.js";
@@ -70,7 +71,7 @@ export function Handover({ chat }) {
   if (arrival < 0 || hasWritten) return null;
   const note = items.slice(0, arrival).findLast((item) => ["whisper", "agent", "began"].includes(item.kind));
   if (note?.kind !== "whisper" || note.ai || !note.seat || !note.text) return null;
-  return html`<div id="handover" role="note" tabindex="0"><b>${t("note-from", { name: agentName(note.seat) })}</b>
+  return html`<div id="handover" role="note" tabindex="0"><b>${t("note-from", { name: agentName(note.seat, note.at) })}</b>
     <p><bdi>${richText(note.text)}</bdi></p></div>`;
 }
 
@@ -100,7 +101,7 @@ function setTags(chat, tags) {
 }
 
 /** @returns {string[]} Tags that were used in this browser, newest first. */
-const recentTags = () => JSON.parse(stored("desk.tags") ?? "[]");
+const recentTags = () => JSON.parse(stored(ownKey("tags")) ?? "[]");
 
 /** @param {Chat} chat @param {HTMLInputElement} input Its tags, separated by commas, are added. */
 function addTags(chat, input) {
@@ -110,7 +111,7 @@ function addTags(chat, input) {
   if (added.some((tag) => !fitting(tag, TAG_BYTES_MAX).whole)) return toast(t("failure-too-long"));
   input.value = "";
   if (tags.length === tagsOf(chat).length) return;
-  store("desk.tags", JSON.stringify([...new Set([...added, ...recentTags()])].slice(0, SUGGESTIONS_MAX)));
+  store(ownKey("tags"), JSON.stringify([...new Set([...added, ...recentTags()])].slice(0, SUGGESTIONS_MAX)));
   setTags(chat, tags);
 }
 

@@ -5,7 +5,7 @@
 /// <reference path="../types.d.ts" />
 import { html, useEffect } from "./htm-preact.js";
 import { act, queueName, update } from "./desk.js";
-import { saveDesk, screen, served } from "./desk-context.js";
+import { desk, saveDesk, screen, served } from "./desk-context.js";
 import { request, session } from "./desk-mail.js";
 import { composing, fitting, visibleName } from "./text.js";
 import { t } from "./words.js";
@@ -23,10 +23,15 @@ const RETRY_MS = 10_000;
 const SEATS_MAX = 64;
 const ROWS_MAX = 50;
 
-/** @type {Map<string, string>} Empty while a name is being fetched, or if there is none. */
+/** @type {Map<string, string>} The present agents, by seat. */
 const names = new Map();
 /** @type {string[]} */
 const wanted = [];
+/** @typedef {{ seat: string, name: string, until_ms: number }} Former An agent who was removed. */
+/** @type {Map<string, Former[]>} */
+const former = new Map();
+/** @type {Map<string, number>} The log time at which each seat's agents were asked for. */
+const askedAt = new Map();
 
 const blank = () => ({
   agents: /** @type {Map<string, Agent>} */ (new Map()),
@@ -39,28 +44,42 @@ let picker = blank();
 
 export const resetPicker = () => void (picker = blank());
 
-/** @param {Record<string, string>} query @returns {Promise<{ agents: Agent[], queues: Queue[], more: boolean }>} */
+/** @param {Record<string, string>} query @returns {Promise<{ agents: Agent[], queues: Queue[], more: boolean, former: Former[] }>} */
 async function directory(query) {
   const page = await (await request(`directory?${new URLSearchParams(query)}`)).json();
   for (const agent of page.agents) names.set(agent.seat, agent.name);
+  for (const seat of query.seats?.split(",") ?? []) former.set(seat, page.former.filter((agent) => agent.seat === seat));
   return page;
 }
 
 function fetchNames() {
   while (wanted.length) {
     const seats = wanted.splice(0, SEATS_MAX);
-    const retry = () => setTimeout(() => seats.forEach((seat) => names.get(seat) || names.delete(seat)), RETRY_MS);
+    const retry = () => setTimeout(() => seats.forEach((seat) => askedAt.delete(seat)), RETRY_MS);
     directory({ seats: seats.join(",") }).then(update, retry);
   }
 }
 
-/** @param {string} seat Hexadecimal. @returns {string} The agent's name, or their number until the name is known. */
-export function agentName(seat) {
-  if (!names.has(seat)) {
-    names.set(seat, "");
-    if (wanted.push(seat) === 1) queueMicrotask(fetchNames);
-  }
-  return visibleName(names.get(seat)) || t("agent-n", { seat: BigInt(`0x${seat}`).toString() });
+/** Fetches who has and had a seat, unless that was done after `at`. @param {string} seat @param {number} [at] */
+export function lookUp(seat, at = 0) {
+  if ((askedAt.get(seat) ?? -1) >= at) return;
+  askedAt.set(seat, Math.max(at, desk().now()));
+  if (!wanted.includes(seat) && wanted.push(seat) === 1) queueMicrotask(fetchNames);
+}
+
+/** @param {string} seat @param {number} [at] @returns {Former | undefined} Who had the seat then, unless they still have it. */
+export function formerAgent(seat, at = Infinity) {
+  lookUp(seat);
+  return former.get(seat)?.find((agent) => at <= agent.until_ms);
+}
+
+/**
+ * @param {string} seat Hexadecimal.
+ * @param {number} [at] Log time; by default the present.
+ * @returns {string} The agent's name, or their number until the name is known.
+ */
+export function agentName(seat, at) {
+  return visibleName(formerAgent(seat, at)?.name ?? names.get(seat) ?? "") || t("agent-n", { seat: BigInt(`0x${seat}`).toString() });
 }
 
 /** @param {string} [seat] */
@@ -95,7 +114,7 @@ const pill = (state, text) => html`<small class="pill end" data-state=${state}>$
 function agentChoice(agent) {
   const state = agent.presence === "ready" && agent.free === 0 ? "busy" : agent.presence;
   return {
-    text: agent.ai ? `${agentName(agent.seat)} · ${t("ai")}` : agentName(agent.seat),
+    text: agent.ai ? `${visibleName(agent.name)} · ${t("ai")}` : visibleName(agent.name),
     group: t("colleagues"),
     detail: pill(state, t(`presence-${state}`)),
     data: { "data-to-seat": agent.seat },

@@ -8,6 +8,7 @@ import { act, update } from "./desk.js";
 import { desk, served } from "./desk-context.js";
 import { profileOf } from "./desk-customer.js";
 import { request } from "./desk-mail.js";
+import { ownKey } from "./desk-session.js";
 import { visible, visibleName } from "./text.js";
 import { store, stored, t } from "./words.js";
 
@@ -27,10 +28,10 @@ export async function loadReplies() {
 }
 
 /** @returns {string[]} */
-const ownReplies = () => JSON.parse(stored("desk.canned") ?? "[]");
+const ownReplies = () => JSON.parse(stored(ownKey("canned")) ?? "[]");
 
 /** @param {string} text Becomes one of the agent's own replies, in this browser. */
-export const keepReply = (text) => store("desk.canned", JSON.stringify([...new Set([...ownReplies(), text])].slice(-OWN_MAX)));
+export const keepReply = (text) => store(ownKey("canned"), JSON.stringify([...new Set([...ownReplies(), text])].slice(-OWN_MAX)));
 
 /** @param {string} text @returns {string} The text with the values of the chat on screen. Values are not expanded again. */
 function filled(text) {

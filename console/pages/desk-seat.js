@@ -4,6 +4,7 @@
 // node takes it once. Time is the node's: log time is carried on by the browser's monotonic clock, never by its date.
 
 import { advises, leftovers, saveDrafts, savedDrafts } from "./desk-drafts.js";
+import { identify } from "./desk-session.js";
 import { Link } from "./link.js";
 import { freshId } from "./text.js";
 
@@ -40,7 +41,6 @@ export class Seat {
   constructor(token, hooks) {
     this.token = token;
     this.hooks = hooks;
-    this.outbox = JSON.parse(sessionStorage.getItem(`${KEPT}.out`) ?? "[]");
     this.link = new Link(
       "../v1/desk/ws",
       {
@@ -56,7 +56,10 @@ export class Seat {
     );
   }
 
-  hello() {
+  async hello() {
+    await identify(this.token);
+    if (!this.hasOutbox) this.outbox = JSON.parse(sessionStorage.getItem(`${KEPT}.out`) ?? "[]");
+    this.hasOutbox = true;
     this.unwelcome = true;
     for (const entry of this.outbox) entry.sent = false;
     const hello = { type: "sign_in", token: this.token };
@@ -102,7 +105,7 @@ export class Seat {
   }
 
   keep() {
-    sessionStorage.setItem(`${KEPT}.out`, JSON.stringify(this.outbox.filter((entry) => !entry.done)));
+    if (this.hasOutbox) sessionStorage.setItem(`${KEPT}.out`, JSON.stringify(this.outbox.filter((entry) => !entry.done)));
   }
 
   settle(id, problem, n) {

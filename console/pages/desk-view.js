@@ -14,7 +14,7 @@ import { History, searchHistory } from "./desk-history.js";
 import { MailItem, withMails } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
-import { Picker, agentName, isOwn } from "./desk-people.js";
+import { Picker, agentName, formerAgent, isOwn, lookUp } from "./desk-people.js";
 import { replies } from "./desk-replies.js";
 import { signInAddress } from "./desk-session.js";
 import { richText } from "./rich-text.js";
@@ -223,7 +223,8 @@ export function Item({ item, customer = t("customer") }) {
     // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.
     const note = item.kind === "whisper" && item.ai ? item.text?.replace(/^.+?: [a-z]+(\n|$)/, "") : undefined;
     if (note === "") return null;
-    const author = item.kind === "customer" ? customer : item.kind === "ai" || item.ai ? t("ai") : isOwn(item.seat) || !item.seat ? t("me") : agentName(item.seat);
+    const isMine = !item.seat || (isOwn(item.seat) && !formerAgent(item.seat, item.at));
+    const author = item.kind === "customer" ? customer : item.kind === "ai" || item.ai ? t("ai") : isMine ? t("me") : agentName(item.seat, item.at);
     const who = item.kind !== "whisper" ? author : item.ai ? t("summary") : t("whispered", { name: author });
     return html`<li class=${item.kind === "customer" ? "theirs" : "mine"} data-n=${item.n} data-kind=${item.kind}>
       <span class="who"><bdi>${who}</bdi> <time>${clockText(item.at)}</time></span>
@@ -235,9 +236,11 @@ export function Item({ item, customer = t("customer") }) {
   }
   if (["other", "profile", "task"].includes(item.kind) || (item.kind === "tags" && !item.tags)) return null;
   if (["assigned", "joined", "gone", "tags"].includes(item.kind)) {
+    // Whoever arrives may be new on their seat.
+    if (item.seat && !item.ai && !isOwn(item.seat)) lookUp(item.seat, item.at);
     const words = item.tags
       ? t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("kept-none") })
-      : t(item.kind === "joined" && advises(item.role) ? "item-advises" : `item-${item.kind}`, { name: item.ai ? t("ai") : agentName(item.seat) });
+      : t(item.kind === "joined" && advises(item.role) ? "item-advises" : `item-${item.kind}`, { name: item.ai ? t("ai") : agentName(item.seat, item.at) });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
   if (item.kind === "answer") {
@@ -265,14 +268,14 @@ function WrapUp({ chat }) {
 
 /**
  * Who transferred the current contact, if anybody did.
- * @param {{ kind: string, seat?: string, ai?: boolean }[]} items The transcript.
+ * @param {{ kind: string, seat?: string, ai?: boolean, at: number }[]} items The transcript.
  * @returns {string | undefined}
  */
 function transferredFrom(items) {
   const at = items.findLastIndex((item) => item.kind === "transferred" || item.kind === "began");
   const from = items[at]?.kind === "transferred" && items.slice(0, at).findLast((item) => item.kind === "assigned");
   if (!from) return undefined;
-  return from.ai ? t("context-from-ai") : t("context-from", { name: agentName(from.seat) });
+  return from.ai ? t("context-from-ai") : t("context-from", { name: agentName(from.seat, from.at) });
 }
 
 function Context({ chat }) {

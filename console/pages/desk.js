@@ -17,7 +17,7 @@ import { leaveTranscript, pastContacts, resetHistory } from "./desk-history.js";
 import { resetPicker, targets } from "./desk-people.js";
 import { keepReply, loadReplies, replies, selectUnfilled } from "./desk-replies.js";
 import { Seat } from "./desk-seat.js";
-import { endSession, firstToken, toSignIn } from "./desk-session.js";
+import { endSession, firstToken, renewToken, toSignIn } from "./desk-session.js";
 import { Desk } from "./desk-view.js";
 import { bytesText, composing, fitting, NAME_BYTES_MAX, visibleName } from "./text.js";
 import { chosen, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
@@ -649,4 +649,6 @@ if (token) {
   addEventListener("keydown", onKey);
   setInterval(() => seat && update(), 500);
   signIn(token, isLink);
+  // The socket keeps its token until that expires, and then resumes with the newest.
+  renewToken(token, (next) => seat && (seat.token = next));
 } else toSignIn();

@@ -6,7 +6,8 @@
 import { html, render } from "./htm-preact.js";
 import { chosen, firstLanguage, language, speak, t } from "./words.js";
 
-/** @typedef {"password" | "change" | "invitation" | "first"} Mode */
+/** @typedef {"password" | "change" | "invitation" | "first" | "enrol" | "code"} Mode */
+/** @typedef {{ secret: string, qr: { size: number, path: string } }} Totp What an authenticator app needs. */
 /** @typedef {{ id: string, args?: object, field?: string }} Failure A message's key, and the field to correct. */
 
 const PASSWORD_BYTES_MIN = 10;
@@ -18,11 +19,17 @@ const FIELDS = {
   change: ["login", "password", "new", "repeat"],
   invitation: ["new", "repeat"],
   first: ["login", "new", "repeat"],
+  enrol: ["login", "password"],
+  code: ["code"],
 };
 /** @type {Record<string, string>} */
-const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password" };
+const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password", code: "one-time-code" };
 
-/** @type {{ mode: Mode, invitation?: string, failure?: Failure, isBusy?: boolean, singleSignOn?: string }} */
+/**
+ * `pending` is the sign-in that waits for its one-time code.
+ * @type {{ mode: Mode, invitation?: string, failure?: Failure, isBusy?: boolean, singleSignOn?: string, offersTotp?: boolean,
+ *   pending?: object, totp?: Totp }}
+ */
 const state = { mode: "password" };
 
 /** @param {string} path */
@@ -40,7 +47,7 @@ function readAddress() {
 /** @param {{ mode: Mode, invitation?: string }} step */
 function remember(step) {
   history.replaceState(step, "", location.pathname + location.search);
-  Object.assign(state, { invitation: undefined, failure: undefined }, step);
+  Object.assign(state, { invitation: undefined, failure: undefined, pending: undefined, totp: undefined }, step);
 }
 
 /** Single sign-on comes back here, because only the token's role says which page is the right one. @param {string} token */
@@ -77,15 +84,17 @@ function check(values) {
   const empty = FIELDS[state.mode].find((field) => !values[field]);
   if (empty) return { id: "error-empty", field: empty };
   if (state.mode === "first" && !LOGIN.test(values.login)) return { id: "error-login", field: "login" };
-  if (state.mode === "password") return undefined;
+  if (!FIELDS[state.mode].includes("new")) return undefined;
   const bytes = new TextEncoder().encode(values.new).length;
   if (bytes < PASSWORD_BYTES_MIN) return { id: "error-short", field: "new" };
   if (bytes > PASSWORD_BYTES_MAX) return { id: "error-long", field: "new" };
   return values.new === values.repeat ? undefined : { id: "error-differs", field: "repeat" };
 }
 
-/** @param {number} status @param {{ field?: string, retry_after_ms?: number }} problem @returns {Failure} */
-function explain(status, { field, retry_after_ms = 60_000 }) {
+/** @param {number} status @param {{ type?: string, field?: string, retry_after_ms?: number }} problem @returns {Failure} */
+function explain(status, { type, field, retry_after_ms = 60_000 }) {
+  if (type?.endsWith("weak-password")) return { id: "error-weak", field: "new" };
+  if (type?.endsWith("code-required")) return { id: "error-code", field: "code" };
   if (status === 429) return { id: "error-rate", args: { seconds: Math.max(1, Math.ceil(retry_after_ms / 1_000)) } };
   if (status >= 500) return { id: "error-server" };
   if (status === 403) return { id: "error-forbidden" };
@@ -104,14 +113,21 @@ async function submit(event) {
   if (mistake) return fail(mistake);
   const { invitation } = state;
   const { login, password } = values;
-  const body = invitation ? { invitation, login, password: values.new } : { login, password, new_password: values.new };
+  const signIn = state.pending ?? { login, password, new_password: values.new, set_up_totp: state.mode === "enrol" || undefined };
+  const body = invitation ? { invitation, login, password: values.new } : { ...signIn, code: values.code };
   Object.assign(state, { failure: undefined, isBusy: true });
   draw();
   try {
     const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
     const answer = await fetch(api(invitation ? "invitation" : "password"), request);
-    if (answer.ok) enter(await answer.json());
-    else fail(explain(answer.status, await answer.json().catch(() => ({}))));
+    if (answer.ok) return enter(await answer.json());
+    const problem = await answer.json().catch(() => ({}));
+    if (state.pending || !problem.type?.endsWith("code-required")) return fail(explain(answer.status, problem));
+    // An invitation is used up by now, and its password is set. A reload starts again from the password.
+    remember({ mode: "password" });
+    const pending = invitation ? { login: problem.login, password: values.new } : signIn;
+    Object.assign(state, { mode: "code", pending, totp: problem.totp, isBusy: false });
+    begin();
   } catch {
     fail({ id: "error-network" });
   }
@@ -123,16 +139,26 @@ function Field({ field }) {
   const isWrong = state.failure?.field === field;
   const described = [isWrong && "failure", hasHint && `${field}-hint`].filter(Boolean).join(" ");
   return html`<label for=${field}>${t(`field-${field}`)}</label>
-    <input id=${field} name=${field} type=${field === "login" ? "text" : "password"} autocomplete=${AUTOCOMPLETE[field]} required
+    <input id=${field} name=${field} type=${["login", "code"].includes(field) ? "text" : "password"}
+      autocomplete=${AUTOCOMPLETE[field]} inputmode=${field === "code" ? "numeric" : undefined} required
       autocapitalize="none" spellcheck=${false} aria-invalid=${isWrong} aria-describedby=${described || undefined} />
     ${hasHint && html`<small id=${`${field}-hint`}>${t(`hint-${field}`)}</small>`}`;
+}
+
+/** @param {{ totp: Totp }} props */
+function SetUp({ totp: { secret, qr } }) {
+  const side = qr.size + 8;
+  return html`<p>${t("lead-set-up")}</p>
+    <svg id="qr" role="img" aria-label=${t("qr")} viewBox=${`-4 -4 ${side} ${side}`} shape-rendering="crispEdges"><path d=${qr.path} /></svg>
+    <p>${t("secret")} <code id="secret">${secret.replace(/.{4}(?=.)/g, "$& ")}</code></p>`;
 }
 
 function Page() {
   const { mode, failure, isBusy, singleSignOn } = state;
   const isPlain = mode === "password";
-  const other = () => {
-    remember({ mode: isPlain ? "change" : "password" });
+  /** @param {Mode} to */
+  const go = (to) => () => {
+    remember({ mode: to });
     begin();
   };
   return html`<main data-mode=${mode}>
@@ -141,15 +167,16 @@ function Page() {
       <button class="plain" id="language" onClick=${() => use(language() === "zh" ? "en" : "zh")}>${t("language")}</button>
     </header>
     <h1>${t(`title-${mode}`)}</h1>
-    ${!isPlain && html`<p>${t(`lead-${mode}`)}</p>`}
+    ${state.totp ? html`<${SetUp} totp=${state.totp} />` : !isPlain && html`<p>${t(`lead-${mode}`)}</p>`}
     ${isPlain && singleSignOn && html`<a id="single-sign-on" href=${singleSignOn}>${t("single-sign-on")}</a>`}
     <form key=${mode} novalidate aria-busy=${Boolean(isBusy)} onSubmit=${submit}>
       ${FIELDS[mode].map((field) => html`<${Field} key=${field} field=${field} />`)}
       <div id="failure" role="alert">${failure && t(failure.id, failure.args)}</div>
       <button id="submit">${isBusy ? t("busy") : t(`submit-${mode}`)}</button>
     </form>
-    <button class="plain" id="other" onClick=${other}>${isPlain ? t("title-change") : t("back")}</button>
-    ${!state.invitation && html`<p id="forgotten">${t("forgotten")}</p>`}
+    <button class="plain" id="other" onClick=${go(isPlain ? "change" : "password")}>${isPlain ? t("title-change") : t("back")}</button>
+    ${isPlain && state.offersTotp && html`<button class="plain" id="enrol" onClick=${go("enrol")}>${t("title-enrol")}</button>`}
+    ${!state.invitation && html`<p id="forgotten">${mode === "code" ? t("lost-app") : t("forgotten")}</p>`}
   </main>`;
 }
 
@@ -170,13 +197,14 @@ async function use(to) {
   await speak("sign-in", to);
   chosen(to);
   // Choosing a language may rewrite the history entry.
-  history.replaceState({ mode: state.mode, invitation: state.invitation }, "");
+  history.replaceState({ mode: state.pending ? "password" : state.mode, invitation: state.invitation }, "");
   hasWords = true;
   draw();
 }
 
 async function offerSingleSignOn() {
   const methods = await fetch(api("methods")).then((answer) => answer.json()).catch(() => ({}));
+  state.offersTotp = methods.totp === "optional";
   if (methods.oidc) state.singleSignOn = `..${methods.oidc.start}?${new URLSearchParams({ return: location.pathname })}`;
 }
 

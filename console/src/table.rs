@@ -121,6 +121,7 @@ pub const FILES: &[File] = files! {
     Module "desk-session.js" "pages/desk-session.js";
     Module "desk-view.js" "pages/desk-view.js";
     Module "desk.js" "pages/desk.js";
+    Module "session.js" "pages/session.js";
     Module "link.js" "pages/link.js";
     Module "rich-text.js" "pages/rich-text.js";
     Module "sign-in.js" "pages/sign-in.js";

@@ -356,6 +356,7 @@ report-agents-note = This table counts offers to agents. Queue and channel filte
 
 # Conversations
 search = Search
+search-customer = Customer ID
 search-words = Words in messages, names or tags
 results = Results
 no-results = No contact matches. Words find only contacts that have ended.

@@ -46,6 +46,7 @@ name-taken = The name { $name } is already in use. Choose another.
 invalid = The policy would have these errors, so nothing was changed:
 queue-in-use = Contacts still wait in a queue that this would remove ({ $count }). Serve or transfer them first.
 conflict = Someone else changed the same fields meanwhile: { $fields }. Save again to overwrite them, or cancel to keep their change.
+changed = Somebody else changed this first. Reload and try again.
 conflict-removed = Someone else removed this entry meanwhile. Save again to restore it.
 
 ## People
@@ -81,11 +82,12 @@ may-admin = Changes everything, including users and the policy.
 supervisor-seat = A supervisor gets a seat under this name, to whisper and barge.
 sign-in = Sign-in
 has-password = Password set
+has-totp = Password and authenticator app
 invited = Invited until { $until }
 not-invited = No valid invitation
 reset = Reset password
 invite-again = New invitation
-ask-reset = This signs { $login } out and clears their password.
+ask-reset = This signs { $login } out and clears their password and authenticator app.
 ask-invite = The earlier link will stop working.
 ask-remove-agent = Remove { $name }? Their contacts return to the queue.
 invitation = Invitation link for { $login }

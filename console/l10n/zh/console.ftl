@@ -356,6 +356,7 @@ report-agents-note = 此表按分配给坐席的次数统计。技能组和渠�
 
 # Conversations
 search = 搜索
+search-customer = 客户 ID
 search-words = 消息、姓名或标签中的关键词
 results = 搜索结果
 no-results = 没有符合条件的会话。关键词只能搜到已结束的会话。

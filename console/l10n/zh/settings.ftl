@@ -46,6 +46,7 @@ name-taken = 名称 { $name } 已被使用，请换一个。
 invalid = 路由策略存在以下错误，未做任何修改：
 queue-in-use = 要删除的技能组中还有 { $count } 个会话在排队，请先接待或转接。
 conflict = 其他人刚刚修改了相同的字段：{ $fields }。再次保存将覆盖对方的修改，取消则保留对方的修改。
+changed = 其他人已先修改了这一项。请刷新后重试。
 conflict-removed = 其他人刚刚删除了这一项。再次保存将恢复它。
 
 ## People
@@ -81,11 +82,12 @@ may-admin = 可修改所有内容，包括用户和路由策略。
 supervisor-seat = 主管会以此姓名获得一个坐席号，用于密语和强插。
 sign-in = 登录状态
 has-password = 已设置密码
+has-totp = 已设置密码和验证器
 invited = 邀请有效期至 { $until }
 not-invited = 没有有效的邀请
 reset = 重置密码
 invite-again = 重新邀请
-ask-reset = 这会让 { $login } 退出登录并清除其密码。
+ask-reset = 这会让 { $login } 退出登录并清除其密码和验证器。
 ask-invite = 之前的链接将失效。
 ask-remove-agent = 删除 { $name }？其会话将重新排队。
 invitation = 发给 { $login } 的邀请链接
