@@ -33,7 +33,7 @@ impl Site {
         self.serve().start()
     }
 
-    fn serve(&self) -> Serve {
+    pub fn serve(&self) -> Serve {
         Serve::on(&self.path("data")).arg("--config").arg(self.path("tidegate.toml"))
     }
 

@@ -32,6 +32,7 @@
 //! | `connections.rs` | a small open-file limit: surplus connections are refused and the log goes on; idle clients are closed |
 //! | `overload/` | a late node refuses new customers on every channel, fairly, and keeps serving the others |
 //! | `history/` | reports, search, erasure and retention on SQLite and PostgreSQL, through kills, outages and an expired log |
+//! | `tenancy/` | grants end and sessions renew; one-time codes; conditional writes; customers' own ids; each tenant's limits |
 //! | `lifetime.rs` | memory and restart time after five million customers (long tier) |
 //! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
@@ -74,6 +75,7 @@ mod reload;
 mod resources;
 pub mod talk;
 mod tasks;
+mod tenancy;
 mod traces;
 mod trust;
 mod tuned;

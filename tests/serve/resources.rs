@@ -15,13 +15,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 const ADMIN: &str = Site::ADMIN;
 
 /// A request with one more header line. `~` in the path is tenant 1.
-fn with_header(node: &Node, token: &str, (method, path): (&str, &str), header: &str, body: Value) -> Answer {
+pub fn with_header(node: &Node, token: &str, (method, path): (&str, &str), header: &str, body: Value) -> Answer {
     let (path, kind) = (format!("/v1/{}", path.replace('~', "tenants/1")), format!("application/json\r\n{header}"));
     node.admin_request(method, &path, token, &kind, &if body.is_null() { String::new() } else { body.to_string() })
 }
 
 /// A POST with a fresh idempotency key.
-fn post(node: &Node, token: &str, path: &str, body: Value) -> Answer {
+pub fn post(node: &Node, token: &str, path: &str, body: Value) -> Answer {
     static KEYS: AtomicU64 = AtomicU64::new(0);
     with_header(node, token, ("POST", path), &format!("idempotency-key: {}", KEYS.fetch_add(1, Ordering::Relaxed)), body)
 }
@@ -40,7 +40,7 @@ fn begin(node: &Node, token: &str, tenant: &str, queue: &str) -> String {
 }
 
 /// Signs a seat in, and serves one contact to its end.
-fn serve(node: &Node, token: &str, seat: &str) {
+pub fn serve(node: &Node, token: &str, seat: &str) {
     command(node, token, seat, json!({ "act": "sign_in" }));
     command(node, token, seat, json!({ "act": "ready" }));
     let offer = until("an offer", || get(node, token, seat)["offers"][0].get("offer").cloned());
@@ -50,7 +50,7 @@ fn serve(node: &Node, token: &str, seat: &str) {
 }
 
 /// One key of every row.
-fn column(rows: &Value, key: &str) -> Value {
+pub fn column(rows: &Value, key: &str) -> Value {
     rows.as_array().expect("rows").iter().map(|row| row[key].clone()).collect()
 }
 

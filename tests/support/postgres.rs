@@ -1,7 +1,7 @@
 //! A real PostgreSQL server of a test's own, on loopback.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command};
 use tidegate_harness::{is_root, lease_ports, skip};
 
 /// Stopped when dropped.
@@ -77,7 +77,47 @@ impl Postgres {
 
     /// A line for each row, with `|` between its columns.
     pub fn query(&self, sql: &str) -> String {
-        run(self.program("psql").args(["-AtX", "-c", sql, &self.url()])).trim_end().to_owned()
+        self.query_at(&self.url(), sql)
+    }
+
+    /// The same at another address.
+    pub fn query_at(&self, url: &str, sql: &str) -> String {
+        run(self.program("psql").args(["-AtX", "-c", sql, url])).trim_end().to_owned()
+    }
+}
+
+/// A real PgBouncer in transaction mode, which hands its two sessions round. Stopped when dropped.
+pub struct PgBouncer {
+    child: Child,
+    port: u16,
+}
+
+impl PgBouncer {
+    pub fn before(server: &Postgres) -> Self {
+        const PROGRAM: &str = "/usr/sbin/pgbouncer";
+        if !Path::new(PROGRAM).exists() {
+            skip("PgBouncer is not installed");
+        }
+        let port = lease_ports(1);
+        let settings = format!(
+            "[databases]\npostgres = host=127.0.0.1 port={} user=tidegate\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
+             unix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\n",
+            server.port
+        );
+        std::fs::write(server.path("pgbouncer.ini"), settings).expect("written");
+        let child = server.program(PROGRAM).args(["--quiet", "pgbouncer.ini"]).spawn().expect("it runs");
+        super::sip::until("PgBouncer", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
+        Self { child, port }
+    }
+
+    pub fn url(&self) -> String {
+        format!("postgres://tidegate@127.0.0.1:{}/postgres", self.port)
+    }
+}
+
+impl Drop for PgBouncer {
+    fn drop(&mut self) {
+        let _ended = self.child.kill().and_then(|()| self.child.wait());
     }
 }
 

@@ -14,7 +14,7 @@ use crate::process::{Run, cargo, command, is_set, lock, on_path, target};
 pub const MAY_INSTALL: &str = "TIDEGATE_INSTALL";
 
 /// The Debian packages of the parts that run on every commit.
-pub const PACKAGES: &str = "git curl jq openssl strace iproute2 nftables python3-venv nodejs npm shellcheck nginx postgresql \
+pub const PACKAGES: &str = "git curl jq openssl strace iproute2 nftables python3-venv nodejs npm shellcheck nginx postgresql pgbouncer \
                             postfix dovecot-imapd dovecot-lmtpd swaks libnet-ssleay-perl python3-dkim sip-tester baresip-core \
                             kamailio chromium chromium-headless-shell chromium-driver fonts-noto-cjk";
 

@@ -401,6 +401,8 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         assert_eq!(browser.ask(refused).await, json!([]), "the page asked for what {role} may not have");
     }
 
+    // Her first desk answers no pings, so it may have been signed out by now.
+    let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     // A token without a seat may hand out a waiting contact, but not join it.
     open(&browser, &node, node.admin()).await;
     click(&browser, "[data-watch]").await;

@@ -23,6 +23,7 @@ mod proxy;
 mod settings;
 mod sign_in;
 mod strangers;
+mod successor;
 mod support;
 mod talk;
 mod voice;

@@ -13,13 +13,13 @@ fn there(selector: &str) -> String {
     format!("Boolean(document.querySelector({selector:?}))")
 }
 
-async fn console(browser: &Browser, node: &Node, token: &str) {
+pub async fn console(browser: &Browser, node: &Node, token: &str) {
     browser.go("about:blank").await;
     browser.go(&format!("{}/console/?lang=en#token={token}", node.base())).await;
     browser.press("[data-section=settings]").await;
 }
 
-async fn tab(browser: &Browser, name: &str) {
+pub async fn tab(browser: &Browser, name: &str) {
     browser.press(&format!("[data-tab={name}]")).await;
     browser.until(&there(&format!("[data-settings={name}] :is(table, .card)"))).await;
 }
@@ -33,7 +33,7 @@ async fn set(browser: &Browser, selector: &str, value: &str) {
     browser.run(body, vec![json!(selector), json!(value)]).await;
 }
 
-async fn fill(browser: &Browser, fields: &[(&str, &str)]) {
+pub async fn fill(browser: &Browser, fields: &[(&str, &str)]) {
     for (name, value) in fields {
         set(browser, &format!(".settings [name={name}]"), value).await;
     }
@@ -49,12 +49,12 @@ async fn save(browser: &Browser) {
     browser.until("!document.querySelector('#editor')").await;
 }
 
-async fn save_is_refused(browser: &Browser, why: &str) {
+pub async fn save_is_refused(browser: &Browser, why: &str) {
     browser.press("#save").await;
     browser.until(&says("#editor [role=alert]", why)).await;
 }
 
-async fn confirm(browser: &Browser, button: &str) {
+pub async fn confirm(browser: &Browser, button: &str) {
     browser.press(button).await;
     browser.press("[data-confirm]").await;
 }
@@ -71,7 +71,7 @@ async fn policy(node: &Node) -> Value {
 }
 
 /// Changes the policy as another administrator would, behind the page's back.
-async fn change_elsewhere(browser: &Browser, node: &Node, path: &str, value: &str) {
+pub async fn change_elsewhere(browser: &Browser, node: &Node, path: &str, value: &str) {
     let changes = json!({ "changes": [{ "path": path, "value": value }] });
     let edited = node.say("POST", "/v1/tenants/1/policy/edit", &changes.to_string()).await;
     let put = "return import('./console-api.js').then(({ api }) => api('PUT', '~/policy', arguments[0]))";
@@ -86,6 +86,41 @@ async fn invite(browser: &Browser, button: &str, login: &str, fields: &[(&str, &
     save(browser).await;
     browser.until(&there(&format!("[data-invited={login}]"))).await;
     value(browser, "#invitation").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_that_was_opened_earlier_does_not_undo_another_administrators_change() {
+    let node = Node::start().await;
+    node.say("PUT", "/v1/users/sam", r#"{"role":"admin"}"#).await;
+    node.say("PUT", "/v1/tenants/1/replies/hi", r#"{"title":"Hi","text":"Hello"}"#).await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    for (name, id, field, (path, other), (read, kept)) in [
+        (
+            "people",
+            "1",
+            ("units", "5"),
+            ("tenants/1/agents/1", r#"{"name":"Lin","disabled":true}"#),
+            ("tenants/1/agents/1", "\"disabled\":true"),
+        ),
+        ("people", "sam", ("role", "operator"), ("users/sam", r#"{"role":"viewer"}"#), ("users", "viewer")),
+        (
+            "replies",
+            "hi",
+            ("title", "Hey"),
+            ("tenants/1/replies/hi", r#"{"title":"Hi","text":"Welcome"}"#),
+            ("tenants/1/replies", "Welcome"),
+        ),
+    ] {
+        tab(&browser, name).await;
+        browser.press(&format!("[data-edit='{id}']")).await;
+        node.say("PUT", &format!("/v1/{path}"), other).await;
+        fill(&browser, &[field]).await;
+        save_is_refused(&browser, "Somebody else changed this first").await;
+        browser.press("#cancel").await;
+        assert!(node.ask(&format!("/v1/{read}")).await.to_string().contains(kept));
+    }
+    browser.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -218,7 +253,7 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     browser.assert_accessible().await;
     save(&browser).await;
     let agent = json!({ "seat": seat, "login": "ann", "attributes": {}, "presence": "signed_out",
-        "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true });
+        "name": SCRIPT, "skills": { "sales": 1 }, "units": 2, "cost_ms": 0, "disabled": true, "etag": node.ask(&path).await["etag"] });
     assert_eq!(node.ask(&path).await, agent);
     confirm(&browser, "[data-reset=ann]").await;
     assert_ne!(value(&browser, "#invitation").await, link);

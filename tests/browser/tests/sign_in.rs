@@ -109,3 +109,72 @@ async fn an_invited_agent_reaches_the_desk_and_guessing_is_slowed() {
     look(&browser, "sign-in-limited").await;
     browser.end().await;
 }
+
+/// A node with one more setting of `sign_in`, and the invitation link of a new user.
+async fn invited(settings: &str, user: &str) -> (Node, String) {
+    let node =
+        Node::with("127.0.0.1:0", &CONFIG.replace("# sign_in.totp", &format!("sign_in.{settings}\n#")), &patient(), &[]).await;
+    node.say("PUT", "/v1/users/lin", user).await;
+    let invited = node.say("POST", "/v1/users/lin/invitation", "{}").await;
+    let link = format!("{}/sign-in/#invitation={}", node.base(), invited["invitation"].as_str().expect("a code"));
+    (node, link)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_open_desk_and_an_open_console_outlast_their_sessions_first_life() {
+    let (node, link) = invited("session_s = 5", r#"{"role":"agent","tenant":1,"seat":"1"}"#).await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    node.say("PUT", "/v1/users/ada", r#"{"role":"admin"}"#).await;
+    let code = node.say("POST", "/v1/users/ada/invitation", "{}").await["invitation"].clone();
+    visit(&browser, &format!("{}/sign-in/#invitation={}", node.base(), code.as_str().expect("a code")), "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(AT_CONSOLE).await;
+    let console = browser.window().await;
+
+    browser.another(false).await;
+    visit(&browser, &link, "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&format!("location.pathname === '/desk/' && {LIVE}")).await;
+    let status = |token: &str| {
+        format!("fetch('../v1/auth/me', {{ headers: {{ authorization: `Bearer ${{{token}}}` }} }}).then((got) => got.status)")
+    };
+    browser.ask("window.first = sessionStorage.getItem('tidegate.desk.token')").await;
+    let poll = format!("setInterval(async () => (window.firstStatus = await {}), 1_000)", status("window.first"));
+    browser.ask(&poll).await;
+    browser.until("window.firstStatus === 401").await;
+    browser.until(LIVE).await;
+    assert_eq!(browser.ask(&status("sessionStorage.getItem('tidegate.desk.token')")).await, 200);
+    assert_ne!(node.ask("/v1/tenants/1/agents/1").await["presence"], "signed_out");
+
+    browser.switch(&console).await;
+    browser.press("[data-section=settings]").await;
+    browser.press("[data-tab=people]").await;
+    browser.until(&says("main", "Chen")).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_weak_password_is_refused_and_an_authenticator_app_is_set_up() {
+    let (_node, link) = invited("totp = 'required'", r#"{"role":"admin"}"#).await;
+    let browser = Browser::start(375, 800, AWAKE).await;
+    visit(&browser, &link, "invitation").await;
+    submit(&browser, &[("new", "1234567890"), ("repeat", "1234567890")]).await;
+    browser.until(&says("#failure", "too easy to guess")).await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until("document.querySelector('#qr')").await;
+    look(&browser, "sign-in-totp").await;
+    submit(&browser, &[("code", "12345")]).await;
+    browser.until(&says("#failure", "This code is wrong")).await;
+    let app = "const digits = [...document.querySelector('#secret').textContent.replaceAll(' ', '')];
+        const bits = digits.map((digit) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(digit).toString(2).padStart(5, '0')).join('');
+        const secret = Uint8Array.from(bits.match(/.{8}/g), (byte) => parseInt(byte, 2));
+        const step = new DataView(new ArrayBuffer(8));
+        step.setUint32(4, Date.now() / 30_000);
+        return crypto.subtle.importKey('raw', secret, { name: 'HMAC', hash: 'SHA-1' }, false, ['sign'])
+            .then((key) => crypto.subtle.sign('HMAC', key, step)).then((hash) => new DataView(hash))
+            .then((hash) => String((hash.getUint32(hash.getUint8(19) & 15) & 0x7fffffff) % 1e6).padStart(6, '0'));";
+    let code = browser.run(app, vec![]).await;
+    submit(&browser, &[("code", code.as_str().expect("a code"))]).await;
+    browser.until(AT_CONSOLE).await;
+    browser.end().await;
+}

@@ -22,6 +22,7 @@ mod rolling;
 mod stale;
 pub mod stand;
 mod tasks;
+mod tenancy;
 mod tokens;
 mod traces;
 mod users;

@@ -104,6 +104,9 @@ impl Stand {
             {
                 text.replace_range(from..to, "");
             }
+            if program.is_some() {
+                text = text.replace("sign_in.reject_common_passwords = true\n", "");
+            }
             // A node fills each new segment with zeroes. At the default size, three starting nodes saturate a disk for seconds.
             std::fs::write(file, format!("segment_mib = 4\n{text}{more}")).expect("written");
         }

@@ -22,9 +22,11 @@ mod commands;
 mod golden;
 mod golden_postgres;
 mod nightly;
+mod people;
 mod reports;
 mod retention;
 mod search;
+mod server;
 mod survival;
 
 use super::configured::Site;

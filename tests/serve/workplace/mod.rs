@@ -46,7 +46,7 @@ pub fn invite(node: &Node, admin: &str, login: &str) -> String {
 }
 
 /// Creates a user, and returns their session's token.
-fn join(node: &Node, login: &str, user: Value) -> String {
+pub fn join(node: &Node, login: &str, user: Value) -> String {
     ok(node, Site::ADMIN, "PUT", &format!("users/{login}"), user);
     text(&accept(node, &invite(node, Site::ADMIN, login)).json()["token"])
 }

@@ -1,0 +1,68 @@
+//! What holds as time passes, and between tenants: grants end, people are not seats, erasure finds its customer, limits are separate.
+
+mod changes;
+mod customers;
+mod golden;
+mod grants;
+mod limits;
+mod sign_in;
+
+use super::configured::Site;
+use super::workplace::{ok, text};
+use crate::support::node::{Node, PATIENCE};
+use serde_json::{Value, json};
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+
+const ADMIN: &str = Site::ADMIN;
+
+/// An open stream of server-sent events.
+pub struct Stream {
+    pub status: u16,
+    lines: BufReader<TcpStream>,
+}
+
+impl Stream {
+    pub fn open(node: &Node, token: &str, path: &str) -> Self {
+        let mut socket = TcpStream::connect(node.address()).expect("it listens");
+        socket.set_read_timeout(Some(PATIENCE)).expect("a time limit");
+        write!(socket, "GET /v1/{path} HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n").expect("sent");
+        let (mut lines, mut first) = (BufReader::new(socket), String::new());
+        lines.read_line(&mut first).expect("a status line");
+        Self { status: first.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status"), lines }
+    }
+
+    /// Everything that it sends until the node ends it.
+    #[track_caller]
+    pub fn rest(self) -> String {
+        assert_eq!(self.status, 200);
+        let began = std::time::Instant::now();
+        let line = |line: std::io::Result<String>| {
+            assert!(began.elapsed() < PATIENCE / 3, "the stream goes on");
+            line.expect("the stream ends")
+        };
+        self.lines.lines().map(line).collect::<Vec<_>>().join("\n")
+    }
+}
+
+/// Creates a small tenant, and returns a token of its administrator. All such tokens have the same name.
+fn tenant(node: &Node, id: u32) -> String {
+    ok(node, ADMIN, "PUT", &format!("tenants/{id}"), json!({ "size": "small" }));
+    text(&ok(node, ADMIN, "POST", "tokens", json!({ "name": "owner", "role": "admin", "tenant": id }))["token"])
+}
+
+/// The example shop with one more setting of `sign_in`.
+fn site_with(sign_in: &str) -> Site {
+    let site = Site::new();
+    site.edit("tidegate.toml", "# sign_in.totp", &format!("sign_in.{sign_in}\n#"));
+    site
+}
+
+/// Creates a task in tenant 1 with these further fields.
+#[track_caller]
+fn task(node: &Node, mut fields: Value) -> Value {
+    fields["account"] = json!(1);
+    let answer = super::resources::post(node, ADMIN, "~/contacts", fields);
+    assert_eq!(answer.status, 201, "{}", answer.text);
+    answer.json()
+}
