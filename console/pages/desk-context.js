@@ -34,6 +34,7 @@ const KEPT = "tidegate.desk.context";
  * @property {Record<string, string>} [data] Attributes of its button.
  * @property {boolean} [isUnnumbered] No number key chooses it.
  * @typedef {object} Seat
+ * @property {() => number} now Log time.
  * @property {string} seat
  * @property {{ agent: string }} catalogue
  * @property {Map<string, object>} told What offers said, by contact.

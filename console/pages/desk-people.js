@@ -48,7 +48,9 @@ export const resetPicker = () => void (picker = blank());
 async function directory(query) {
   const page = await (await request(`directory?${new URLSearchParams(query)}`)).json();
   for (const agent of page.agents) names.set(agent.seat, agent.name);
-  for (const seat of query.seats?.split(",") ?? []) former.set(seat, page.former.filter((agent) => agent.seat === seat));
+  /** @type {Former[]} */
+  const removed = page.former;
+  for (const seat of query.seats?.split(",") ?? []) former.set(seat, removed.filter((agent) => agent.seat === seat));
   return page;
 }
 
