@@ -35,8 +35,8 @@ const TABS = [
 
 /** @param {{route?: string}} props */
 export function Settings({ route = "" }) {
-  // The audit log covers every tenant, so a user who is bound to one cannot read it.
-  const tabs = TABS.filter((tab) => may(tab.read) && (tab.id !== "audit" || session.me.tenant === null));
+  // The status and the audit log cover every tenant, so a user who is bound to one cannot read them.
+  const tabs = TABS.filter((tab) => may(tab.read) && (!["status", "audit"].includes(tab.id) || session.me.tenant === null));
   const tab = tabs.find((one) => one.id === route.split("/").find(Boolean)) ?? tabs[0];
   if (!tab) return html`<p>${t("nothing-allowed")}</p>`;
   const writable = Boolean(tab.write && may(tab.write));

@@ -9,6 +9,7 @@ pub mod client;
 pub mod fields;
 pub mod json;
 pub mod operation;
+pub mod pages;
 mod problem;
 pub mod schema;
 pub mod tls;

@@ -114,7 +114,7 @@ fn every_slug_of_the_sources_has_its_row() {
         for start in ["Problem::new(", "Problem::of(", "Self::of(", "Problem::not_found("] {
             for rest in text.split(start).skip(1) {
                 let Some(slug) = rest.trim_start().strip_prefix('"').and_then(|rest| rest.split('"').next()) else { continue };
-                assert!(known(slug), "{}: the problem {slug:?} has no row in router/model/src/problem.rs", file.display());
+                assert!(known(slug), "{}: the problem {slug:?} has no row in router/model/src/problem/table.rs", file.display());
                 found.insert(slug.to_owned());
             }
         }
@@ -124,7 +124,9 @@ fn every_slug_of_the_sources_has_its_row() {
 
 fn sources() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut dirs = ["router/api/src", "router/store/src", "http/src", "channels/src"].map(|dir| root().join(dir)).to_vec();
+    let mut dirs = ["router/api/src", "router/access/src", "router/store/src", "http/src", "channels/src"]
+        .map(|dir| root().join(dir))
+        .to_vec();
     while let Some(dir) = dirs.pop() {
         for entry in std::fs::read_dir(&dir).expect("a directory").map(|entry| entry.expect("an entry").path()) {
             if entry.is_dir() {

@@ -8,6 +8,6 @@
 #[path = "../../cluster/src/golden_check_tests.rs"]
 mod golden_check_tests;
 pub mod http;
-pub mod oidc;
 
+pub use tidegate_access::oidc;
 pub use tidegate_diagnostics::{explain, metrics};

@@ -368,7 +368,7 @@ impl Cluster {
             }
             _ => false,
         };
-        led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell)
+        led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell) && self.knows_grants()
     }
 
     fn is_leaving(&self) -> bool {

@@ -170,7 +170,11 @@ impl Contact {
     pub(crate) fn end(&mut self, record: &ContactRecord) {
         (self.id, self.conversation, self.account, self.customer) =
             (record.contact, record.conversation, record.account, record.customer);
-        (self.queue, self.class, self.agent) = (record.queue, record.class, record.seat);
+        (self.queue, self.class) = (record.queue, record.class);
+        // The record names whoever was offered the contact last, even if they did not accept it.
+        if self.agent.is_none() && record.segments > 0 {
+            self.agent = record.seat;
+        }
         (self.began_at, self.requested_at, self.offered_at) = (record.began_at, record.requested_at, record.offered_at);
         (self.assigned_at, self.ended_at, self.exit) = (record.assigned_at, Some(record.ended_at), Some(record.exit));
         (self.offers, self.segments) = (record.offers, record.segments);

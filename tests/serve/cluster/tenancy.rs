@@ -4,7 +4,7 @@ use super::cells::{stand, tenant};
 use super::stand::Stand;
 use crate::serve::resources::post;
 use crate::serve::tenancy::Stream;
-use crate::serve::workplace::text;
+use crate::serve::workplace::{PASSWORD, ask, sign_in, text};
 use crate::support::sip::until;
 use serde_json::json;
 
@@ -42,4 +42,22 @@ fn a_tenant_that_is_left_out_of_the_configuration_stays_in_its_cell_and_can_eras
     }
     let erased = stand.ask(1, "POST", "/v1/tenants/2/customers/wei/erase", &json!({}));
     assert_eq!(erased.json()["conversations"], json!([made["conversation"]]), "{}", erased.text);
+}
+
+#[test]
+fn a_node_that_was_down_accepts_no_token_until_it_has_caught_up() {
+    let mut stand = Stand::new();
+    let leader = stand.leader();
+    let made = stand.ask(leader, "POST", "/v1/tokens", &json!({ "name": "leaver", "role": "admin" })).json();
+    let (late, other) = ((leader + 1) % 3, (leader + 2) % 3);
+    let status = |stand: &Stand| ask(stand.node(late), &text(&made["token"]), "GET", "tokens", json!(null)).status;
+    until("the token", || (status(&stand) == 200).then_some(()));
+    stand.kill(late);
+    assert_eq!(stand.ask(leader, "DELETE", &format!("/v1/tokens/{}", text(&made["id"])), &json!({})).status, 200);
+    stand.kill(leader);
+    stand.kill(other);
+    stand.restart(late);
+    assert_eq!([status(&stand), sign_in(stand.node(late), "leaver", PASSWORD).status], [503, 503]);
+    stand.restart(other);
+    assert_eq!(until("an answer", || Some(status(&stand)).filter(|status| *status != 503)), 401);
 }

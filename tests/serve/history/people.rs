@@ -2,14 +2,26 @@
 
 use super::{ALWAYS, Centre, found, get, serve_new};
 use crate::serve::configured::Site;
-use crate::serve::resources::column;
+use crate::serve::resources::{column, post};
 use crate::serve::talk::soon;
 use crate::serve::workplace::{self, ok, text};
 use crate::support::node::Node;
 use serde_json::{Value, json};
-use tidegate_channels::client::DeskClient;
+use tidegate_channels::client::{DeskClient, DeskEvent};
 
-on_both!(the_past_keeps_its_names);
+on_both!(the_past_keeps_its_names, an_offer_does_not_make_a_contact_the_agents);
+
+async fn an_offer_does_not_make_a_contact_the_agents(centre: Centre) {
+    let node = centre.site.start();
+    let token = text(&ok(&node, Site::ADMIN, "POST", "~/seats/1/token", json!({}))["token"]);
+    let mut desk = soon("sign in", DeskClient::sign_in(&node.base(), &token)).await;
+    soon("ready", desk.ready()).await;
+    assert_eq!(post(&node, Site::ADMIN, "~/contacts", json!({ "account": 1 })).status, 201);
+    while !matches!(soon("an offer", desk.next_event()).await, DeskEvent::Offered(_)) {}
+    assert_eq!(post(&node, Site::ADMIN, "~/contacts/1/cancel", json!({ "reason": "duplicate" })).status, 200);
+    assert_eq!(get(&node.base(), &format!("reports/queues?{ALWAYS}&agent=1"))["rows"], json!([]));
+    assert_eq!(centre.query("SELECT count(*) FROM contacts WHERE ended_ms IS NOT NULL AND agent IS NULL"), "1");
+}
 
 /// Serves one customer at seat 1, and returns the desk's token.
 async fn work(node: &Node, says: &str) -> String {

@@ -84,3 +84,18 @@ fn an_optional_code_is_needed_once_it_has_been_confirmed() {
     assert_eq!(set_up(Some(code(&secret, 0))).status, 200);
     sign_in(&node, "ada", PASSWORD).problem(403, "code-required");
 }
+
+#[test]
+fn a_leavers_password_does_not_open_the_next_user_of_the_login() {
+    let site = Site::new();
+    let node = site.start();
+    for seat in [40, 41] {
+        ok(&node, ADMIN, "PUT", &format!("~/agents/{seat}"), json!({ "name": "Wei" }));
+    }
+    let at = |seat: &str| json!({ "role": "agent", "tenant": 1, "seat": seat });
+    join(&node, "wei", at("41"));
+    assert_eq!(ok(&node, ADMIN, "PUT", "users/wei", at("40"))["has_password"], true, "the same person changes seats");
+    ok(&node, ADMIN, "DELETE", "~/agents/40", Value::Null);
+    assert_eq!(ok(&node, ADMIN, "PUT", "users/wei", at("41"))["has_password"], false);
+    assert_ne!(sign_in(&node, "wei", PASSWORD).status, 200);
+}

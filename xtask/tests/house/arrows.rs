@@ -65,9 +65,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-store",
         ],
     ),
+    ("tidegate-access", &["tidegate-http", "tidegate-model", "tidegate-store"]),
     (
         "tidegate-api",
         &[
+            "tidegate-access",
             "tidegate-diagnostics",
             "tidegate-cell",
             "tidegate-cluster",

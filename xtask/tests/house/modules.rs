@@ -4,13 +4,14 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CRATES: [&str; 9] = [
+const CRATES: [&str; 10] = [
     "router/cell",
     "router/store",
     "router/cluster",
     "router/webhook",
     "router/node",
     "router/diagnostics",
+    "router/access",
     "router/api",
     "http",
     "server",

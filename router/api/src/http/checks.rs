@@ -63,7 +63,18 @@ impl Api {
         let Some(token) = bearer(headers) else {
             return Err(unauthorised("send exactly one header Authorization: Bearer <token>"));
         };
+        if self.admins().check(token).is_none() {
+            self.check_knows_grants()?;
+        }
         self.holder(token).ok_or_else(|| unauthorised("unknown token"))
+    }
+
+    /// Fails while a node that has just started may still have tokens and users that the cluster has ended.
+    pub(super) fn check_knows_grants(&self) -> Result<(), Problem> {
+        if self.cells().first().cluster().is_none_or(|cluster| cluster.knows_grants()) {
+            return Ok(());
+        }
+        Err(Problem::of("busy", "this node is catching up with the cluster; try again").after(tidegate_model::Millis(250)))
     }
 
     /// The holder of a token: one that the API made, or a configured one.

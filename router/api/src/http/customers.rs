@@ -20,9 +20,13 @@ pub(super) enum Form {
 pub(super) const FORM: &str = "customer_form";
 pub(super) const FORMS: [(&str, Form); 3] = [("own", Form::Own), ("hex", Form::Hex), ("decimal", Form::Decimal)];
 
+fn is_id(text: &str) -> bool {
+    (1..=2 * CUSTOMER_BYTES_MAX).contains(&text.len())
+}
+
 /// The customers that an id could mean.
 pub(super) fn readings(tenant: TenantId, text: &str, form: Option<Form>) -> Result<Vec<CustomerId>, Problem> {
-    if !(1..=2 * CUSTOMER_BYTES_MAX).contains(&text.len()) {
+    if !is_id(text) {
         return Err(Problem::parameter("customer", format!("expected 1 to {} bytes", 2 * CUSTOMER_BYTES_MAX)));
     }
     let read = |form| match form {
@@ -39,7 +43,10 @@ pub(super) fn readings(tenant: TenantId, text: &str, form: Option<Form>) -> Resu
 /// The readings of the parameter `customer`, if it is given.
 pub(super) fn in_query(tenant: TenantId, query: &Query<'_>) -> Result<Option<Vec<CustomerId>>, Problem> {
     let form = query.choice(FORM, &FORMS)?;
-    query.text("customer")?.map(|text| readings(tenant, &text, form)).transpose()
+    // A filter for an id that nobody can have finds nothing.
+    let read =
+        |text: &str| if is_id(text) { readings(tenant, text, form) } else { Ok(vec![idempotency::customer_of(tenant, text)]) };
+    query.text("customer")?.map(|text| read(&text)).transpose()
 }
 
 /// The one customer among those that were found.

@@ -162,3 +162,13 @@ fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         .property("retry_after_ms", shape::integer(0, u64::MAX));
     ["type", "title", "status", "detail"].into_iter().fold(builder, |builder, name| builder.required(name)).build().into()
 }
+
+/// GET /v1/openapi.json.
+pub(super) async fn serve(axum::extract::State(api): axum::extract::State<super::Api>) -> impl axum::response::IntoResponse {
+    ([(axum::http::header::CONTENT_TYPE, "application/json")], api.document().to_owned())
+}
+
+/// GET /docs/api.
+pub(super) async fn serve_page(axum::extract::State(api): axum::extract::State<super::Api>) -> axum::response::Response {
+    tidegate_http::pages::html(api.reference().to_owned())
+}

@@ -26,10 +26,8 @@ mod identities;
 mod names;
 mod op;
 mod operations;
-mod pages;
 mod peak_plans;
 mod policy;
-mod rates;
 mod references;
 mod request;
 mod roster;
@@ -54,13 +52,13 @@ pub use conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX};
 pub use document::{openapi, openapi_text};
 pub use idempotency::{KEPT_FOR, KEY_BYTES_MAX, KEYS_MAX, customer_of};
 pub use json::{DEPTH_MAX, Fields, VALUES_MAX};
-pub use pages::problem_markdown;
 pub use policy::POLICY_BYTES_MAX;
-pub use rates::{RATED_MAX, Rate, RateLimits};
 pub use roster::{PROFILE_BYTES_MAX, SKILLS_MAX, UNITS_MAX};
 pub use signin::{COOKIE, SIGN_IN_LIFE_S, SignIn};
 pub use stream::HEARTBEAT;
+pub use tidegate_access::rates::{RATED_MAX, Rate, RateLimits};
 pub use tidegate_http::Problem;
+pub use tidegate_http::pages::problem_markdown;
 pub use tokens::DESK_LIFE_S_MAX;
 pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
@@ -100,7 +98,7 @@ struct Inner {
     answers: Mutex<HashMap<Option<TenantId>, idempotency::Answers>>,
     drain: Arc<Notify>,
     wall: wall::Wall,
-    rates: rates::Rates,
+    rates: tidegate_access::rates::Rates,
     others: Option<OpenApi>,
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
@@ -126,7 +124,7 @@ impl Api {
         let cells: Cells = cells.into();
         let node = cells.first().clone();
         let wall = wall::Wall::new(node.gauges());
-        let rates = rates::Rates::new(rates);
+        let rates = tidegate_access::rates::Rates::new(rates);
         let inner = Arc::new(Inner {
             cells,
             admins: ArcSwap::from_pointee(admins),
@@ -150,12 +148,12 @@ impl Api {
             Some(kept.upgrade()?.answers.lock().values().map(idempotency::Answers::len).max().unwrap_or(0))
         });
         let rated = Arc::downgrade(&inner);
-        node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.len()));
+        node.gauges().register("api_rates", RATED_MAX as u64, move || rated.upgrade().map(|inner| inner.rates.tracked()));
         forward::answer_others(&inner);
         Self { inner }
     }
 
-    fn rates(&self) -> &rates::Rates {
+    fn rates(&self) -> &tidegate_access::rates::Rates {
         &self.inner.rates
     }
 
@@ -163,7 +161,7 @@ impl Api {
     fn texts(&self) -> &(String, String) {
         self.inner.texts.get_or_init(|| {
             let text = openapi_text(self.inner.others.clone());
-            let page = serde_json::from_str(&text).map(|value| pages::reference_page(&value)).unwrap_or_default();
+            let page = serde_json::from_str(&text).map(|value| tidegate_http::pages::reference_page(&value)).unwrap_or_default();
             (text, page)
         })
     }

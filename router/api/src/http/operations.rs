@@ -9,10 +9,11 @@ use super::op::{Declare, Op, delete, get, patch, post, put};
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
 use super::{
-    conversations, erase, explain, identities, pages, policy, roster, seats, signin, status, stream, tickets, tokens, transcripts,
-    wall, webhooks,
+    conversations, erase, explain, identities, policy, roster, seats, signin, status, stream, tickets, tokens, transcripts, wall,
+    webhooks,
 };
 use crate::explain::ContactExplanation;
+use tidegate_http::pages;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::survey::Question;
 use tidegate_node::webhook::URL_BYTES_MAX;
@@ -211,12 +212,12 @@ fn node() -> Vec<Op> {
             .query("token", any_text(), "The token, for clients that cannot set headers.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
             .problems(&["busy"]),
-        get("/v1/openapi.json", pages::document).named("reference", "openapi", "Get this OpenAPI document").answer(
+        get("/v1/openapi.json", super::document::serve).named("reference", "openapi", "Get this OpenAPI document").answer(
             200,
             "OpenAPI 3.1.",
             Some(("application/json", anything())),
         ),
-        get("/docs/api", pages::reference)
+        get("/docs/api", super::document::serve_page)
             .named("reference", "apiReference", "Show the API reference as a self-contained page")
             .answer(200, "The page.", Some(("text/html; charset=utf-8", any_text()))),
         get("/docs/api.css", pages::style)

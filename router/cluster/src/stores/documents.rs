@@ -9,7 +9,9 @@ use tidegate_store::replicated::{Object, Shelf};
 impl Cluster {
     /// Replicates this node's documents from now on; once.
     pub fn keep_documents(&self, documents: Arc<dyn Shelf>) {
-        let _first = self.inner.depot.documents.set(documents).is_ok();
+        if self.inner.depot.documents.set(documents).is_ok() {
+            self.catch_up_on_grants(Kind::Documents);
+        }
     }
 
     /// Whether a majority would get a document that is written now.

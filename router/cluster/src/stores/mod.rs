@@ -135,6 +135,8 @@ pub(crate) struct Depot {
     /// Whether its shelves were compared with a majority's, and how often with all.
     current: AtomicBool,
     compared: AtomicU64,
+    /// How many of the shelves of tokens and documents have not been compared with a majority's since the start.
+    stale_grants: AtomicU32,
     /// Held while a term is looked at and what it allows is done.
     gate: Mutex<()>,
     /// Counts notes and parts of webhooks, so that the last one stays.
@@ -154,6 +156,7 @@ impl Default for Depot {
             fetching: Semaphore::new(files::FETCHING_MAX),
             current: AtomicBool::new(false),
             compared: AtomicU64::new(0),
+            stale_grants: AtomicU32::new(0),
             gate: Mutex::default(),
             noted: AtomicU32::new(0),
             settling: Settling::default(),

@@ -3,16 +3,58 @@
 //! Whoever changed one tells the others before he answers; who was away learns it when shelves are compared. How rows are joined is the
 //! table's matter (`tidegate_store::auth`).
 
-use super::{Asked, Kind};
+use super::{Asked, COMPARE_FIRST, Kind};
 use crate::Cluster;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tidegate_store::auth::{Tokens, token_name};
 
 #[doc(hidden)]
 impl Cluster {
     /// This node's table is one with the others' from now on; once.
     pub fn keep_tokens(&self, tokens: Arc<Tokens>) {
-        let _first = self.inner.depot.tokens.set(tokens).is_ok();
+        if self.inner.depot.tokens.set(tokens).is_ok() {
+            self.catch_up_on_grants(Kind::Tokens);
+        }
+    }
+
+    /// Whether this node has learnt which tokens and users ended while it was down. Until then, it must accept none.
+    pub fn knows_grants(&self) -> bool {
+        self.inner.depot.stale_grants.load(Ordering::Acquire) == 0
+    }
+
+    /// Copies one shelf from a majority, in the background.
+    pub(super) fn catch_up_on_grants(&self, kind: Kind) {
+        self.inner.depot.stale_grants.fetch_add(1, Ordering::AcqRel);
+        let cluster = self.clone();
+        self.inner.runtime.spawn(async move {
+            while !cluster.copy_from_majority(kind).await {
+                if cluster.has_ended() {
+                    return;
+                }
+                cluster.inner.site.beat(COMPARE_FIRST).await;
+            }
+            cluster.inner.depot.stale_grants.fetch_sub(1, Ordering::AcqRel);
+        });
+    }
+
+    async fn copy_from_majority(&self, kind: Kind) -> bool {
+        let (voters, majority) = self.voters();
+        let copy = move |peer, kind| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
+        // A node of the first release has tokens, but no documents.
+        let copy_all = move |peer| async move {
+            copy(peer, kind).await.is_some() || (kind == Kind::Documents && copy(peer, Kind::Tokens).await.is_some())
+        };
+        let peers = self.other_voting().into_iter().filter(|peer| voters.contains(peer));
+        let mut copies: FuturesUnordered<_> = peers.map(copy_all).collect();
+        let mut copied = usize::from(voters.contains(&self.inner.me));
+        while copied < majority {
+            let Some(is_copied) = copies.next().await else { return false };
+            copied += usize::from(is_copied);
+        }
+        true
     }
 
     /// Whether a majority would know of a token that is made now.

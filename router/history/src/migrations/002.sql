@@ -8,6 +8,9 @@ CREATE TABLE former_agent (
 -- Removals before this time are not in that table.
 INSERT INTO progress SELECT 0, 'former_agent', COALESCE(max(at_ms), 0), 0 FROM log_cursor;
 
+-- An agent who was only offered a contact is not its agent.
+UPDATE contact SET agent = 0 WHERE segments = 0 AND agent <> 0 AND ended_ms IS NOT NULL;
+
 -- Who had each seat after `from_ms` and up to `until_ms`.
 CREATE VIEW tenure AS
 SELECT a.tenant, a.seat, a.name, a.is_ai, a.until_ms,

@@ -88,6 +88,22 @@ impl Api {
         Ok(false)
     }
 
+    /// Whether the user belongs to an agent who has been removed.
+    pub(super) async fn has_left(&self, user: &User) -> Result<bool, Problem> {
+        match agent_of(user).filter(|_| user.role() == Role::Agent) {
+            Some(agent) => Ok(!self.is_on_roster(agent).await?),
+            None => Ok(false),
+        }
+    }
+
+    /// Refuses a tenant's user whose login the configuration gives to an agent of another tenant.
+    pub(super) fn check_login_is_free(&self, user: &User) -> Result<(), Problem> {
+        let clashes = |(agent, login): &(AgentKey, String)| {
+            login.eq_ignore_ascii_case(&user.login) && user.tenant.is_some_and(|tenant| tenant != agent.tenant.0)
+        };
+        if self.inner.configured_logins.load().iter().any(clashes) { Err(taken().at("login")) } else { Ok(()) }
+    }
+
     /// The agent whose user has exactly this login, unless the configuration gives it to somebody.
     pub(crate) async fn agent_with_login(&self, login: &str) -> Option<AgentKey> {
         let user = self.workplace().ok()?.documents.get::<User>(NODE, login).filter(|user| user.role() == Role::Agent)?;

@@ -13,7 +13,6 @@ mod policy_edit;
 mod queues;
 mod sessions;
 mod tenants;
-mod totp;
 mod unanswered;
 mod users;
 mod versions;

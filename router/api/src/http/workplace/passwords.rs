@@ -3,7 +3,6 @@
 //! Passwords are hashed with Argon2id, one at a time, so that sign-ins take one core at most. A wrong login costs as much as a wrong
 //! password and is answered alike. A session is what single sign-on gives: a desk token for an agent, an API token for anybody else.
 
-use super::totp::Totp;
 use super::users::{self, INVITATION_LIFE_MS, LOGIN_PATTERN, LOGIN_RULE, NODE, User, hash_of, login_of};
 use super::{BODY_BYTES_MAX, TotpRule, port};
 use crate::http::audit::{self, Security};
@@ -13,9 +12,6 @@ use crate::http::op::{Declare, Op, TOKEN_SCHEME, get, post};
 use crate::http::signin;
 use crate::http::{Api, shape};
 use crate::oidc::Person;
-use argon2::Argon2;
-use argon2::password_hash::phc::PasswordHash;
-use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use axum::Json;
 use axum::extract::{ConnectInfo, FromRequest, RawQuery, Request, State};
 use axum::http::HeaderMap;
@@ -24,70 +20,25 @@ use serde::Serialize;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
+use tidegate_access::passwords::Hasher;
+use tidegate_access::totp::Totp;
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::audit::Actor;
 use tidegate_store::auth::{Role, TABLE, is_session};
-use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 
 const PASSWORD_BYTES: RangeInclusive<usize> = 10..=128;
 /// Longest login, password or code that is looked at.
 const GIVEN_BYTES_MAX: usize = 256;
-/// Common parts of passwords that zxcvbn's English lists lack.
-const COMMON_WORDS: [&str; 9] = ["tidegate", "chaozha", "woaini", "aini", "wodemima", "mima", "kefu", "1314520", "5201314"];
 const AUDITED_ITSELF: &str = "the handler records it, because the person is known only then";
 
+#[derive(Default)]
 pub(super) struct Passwords {
-    hashing: Arc<Semaphore>,
+    hasher: Hasher,
     /// The hash and expiry of the first administrator's invitation.
     first: Mutex<Option<(String, u64)>>,
-}
-
-impl Default for Passwords {
-    fn default() -> Self {
-        Self { hashing: Arc::new(Semaphore::new(1)), first: Mutex::default() }
-    }
-}
-
-impl Passwords {
-    async fn in_turn<T: Send + 'static>(&self, work: impl FnOnce(Argon2<'_>) -> Option<T> + Send + 'static) -> Option<T> {
-        let permit = Arc::clone(&self.hashing).acquire_owned().await;
-        let done = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            work(Argon2::default())
-        });
-        done.await.ok()?
-    }
-
-    async fn hash(&self, password: String) -> Result<String, Problem> {
-        let hash = self.in_turn(move |argon2| {
-            let mut salt = [0; 16];
-            getrandom::fill(&mut salt).ok()?;
-            argon2.hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
-        });
-        hash.await.ok_or_else(|| Problem::internal("the password could not be hashed"))
-    }
-
-    /// Refuses a password that is found within a hundred million guesses, by zxcvbn's estimate.
-    async fn check_strength(&self, password: &str, login: &str, field: &'static str) -> Result<(), Problem> {
-        let (password, login) = (password.to_owned(), login.to_owned());
-        let is_strong = self.in_turn(move |_| {
-            let known: Vec<_> = login.split(['@', '.']).chain([&*login]).chain(COMMON_WORDS).collect();
-            (zxcvbn::zxcvbn(&password, &known).score() >= zxcvbn::Score::Three).then_some(())
-        });
-        is_strong.await.ok_or_else(|| Problem::of("weak-password", "choose another, such as three unrelated words").at(field))
-    }
-
-    async fn matches(&self, password: String, hash: Option<String>) -> bool {
-        let Some(hash) = hash else {
-            let _as_slow = self.hash(password).await;
-            return false;
-        };
-        let check = move |argon2: Argon2<'_>| argon2.verify_password(password.as_bytes(), &PasswordHash::new(&hash).ok()?).ok();
-        self.in_turn(check).await.is_some()
-    }
 }
 
 /// What a sign-in gives.
@@ -185,6 +136,7 @@ impl FromRequest<Api> for Attempt {
     type Rejection = Problem;
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        api.check_knows_grants()?;
         let (parts, body) = request.into_parts();
         Query::read(parts.uri.query(), &[])?;
         checks::content_type(&parts.headers, &["application/json"])?;
@@ -217,9 +169,9 @@ impl Attempt {
     async fn new_password(&self, password: String, login: &str, field: &'static str) -> Result<Option<String>, Problem> {
         let attached = self.api.attached()?;
         if attached.parts.sign_in.rejects_common_passwords {
-            attached.passwords.check_strength(&password, login, field).await?;
+            attached.passwords.hasher.check_strength(&password, login, field).await?;
         }
-        attached.passwords.hash(password).await.map(Some)
+        attached.passwords.hasher.hash(password).await.map(Some)
     }
 
     /// Checks the one-time code of a user whose password is right, if they need one. Returns the user as stored now.
@@ -296,7 +248,7 @@ async fn sign_in(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
     let (api, attached) = (&attempt.api, attempt.api.attached()?);
     api.rates().sign_in(&login, attempt.address)?;
     let user = attached.parts.documents.get::<User>(NODE, &login);
-    let is_right = attached.passwords.matches(password, user.as_ref().and_then(|user| user.password.clone())).await;
+    let is_right = attached.passwords.hasher.matches(password, user.as_ref().and_then(|user| user.password.clone())).await;
     // The user may have been reset or removed while the password waited for its turn.
     let Some(user) = user.clone().filter(|_| is_right && attached.parts.documents.get(NODE, &login) == user) else {
         return Err(attempt.refuse(user.as_ref(), WRONG).await);

@@ -1,6 +1,5 @@
 //! People who sign in with a password: their roles, and the invitations by which they choose or reset it.
 
-use super::totp::Totp;
 use super::{BODY_BYTES_MAX, is_name};
 use crate::http::audit::Details;
 use crate::http::conditions::{Condition, Etag, conditional};
@@ -12,6 +11,7 @@ use axum::extract::Path;
 use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_access::totp::Totp;
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, SeatId, TenantId};
@@ -156,7 +156,8 @@ pub(super) fn operations() -> Vec<Op> {
         conditional(put("/v1/users/{login}", write))
             .audited("user.write")
             .named("access", "putUser", "Create a user, or change their role")
-            .says("An agent needs a tenant and a seat. Other roles may have them. A change ends the user's sessions.")
+            .says("An agent needs a tenant and a seat. Other roles may have them. A change ends the user's sessions. The user of a removed agent \
+                 loses their password and authenticator app, and needs a new invitation.")
             .needs(Permission::ManageTokens)
             .reads("PutUser", user)
             .answers::<UserRow>(200, "The user.")
@@ -249,8 +250,13 @@ async fn write(Path(login): Path<String>, sent: Sent) -> Result<(Extension<Detai
             user.removals = access.removals;
         }
     }
-    let with_secrets = |user: User, of: Option<User>| {
-        let User { has_joined, password, invitation, totp, .. } = of.unwrap_or_default();
+    // The login of a removed agent goes to a new person.
+    let keeps_secrets = match &before {
+        Some(before) => !api.has_left(before).await?,
+        None => api.check_login_is_free(&user).map(|()| true)?,
+    };
+    let with_secrets = move |user: User, of: Option<User>| {
+        let User { has_joined, password, invitation, totp, .. } = of.filter(|_| keeps_secrets).unwrap_or_default();
         User { has_joined, password, invitation, totp, ..user }
     };
     let written = with_secrets(user.clone(), before.clone());

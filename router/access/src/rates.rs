@@ -76,8 +76,9 @@ impl<K: Hash + Eq> Keyed<K> {
 }
 
 /// The buckets of an API.
-pub(super) struct Rates {
-    pub(super) limits: RateLimits,
+#[doc(hidden)]
+pub struct Rates {
+    pub limits: RateLimits,
     started: Instant,
     tokens: Keyed<(Option<TenantId>, String)>,
     addresses: Keyed<IpAddr>,
@@ -92,7 +93,7 @@ type Guesser = (String, Option<IpAddr>);
 const SLOWER: u64 = 30;
 
 impl Rates {
-    pub(super) fn new(limits: RateLimits) -> Self {
+    pub fn new(limits: RateLimits) -> Self {
         Self {
             limits,
             started: Instant::now(),
@@ -112,22 +113,22 @@ impl Rates {
     }
 
     /// A request from an address.
-    pub(super) fn address(&self, address: IpAddr) -> Result<u64, Problem> {
+    pub fn address(&self, address: IpAddr) -> Result<u64, Problem> {
         self.addresses.take(counted(address), self.now()).map_err(|span| limited("requests from this address", span))
     }
 
     /// A request of a token's holder.
-    pub(super) fn token(&self, tenant: Option<TenantId>, holder: String) -> Result<u64, Problem> {
+    pub fn token(&self, tenant: Option<TenantId>, holder: String) -> Result<u64, Problem> {
         self.tokens.take((tenant, holder), self.now()).map_err(|span| limited("requests with this token", span))
     }
 
     /// A failed authentication from an address.
-    pub(super) fn failure(&self, address: IpAddr) -> Result<u64, Problem> {
+    pub fn failure(&self, address: IpAddr) -> Result<u64, Problem> {
         self.failures.take(counted(address), self.now()).map_err(|span| limited("failed authentications from this address", span))
     }
 
     /// A password is about to be checked. One address cannot use up a login's attempts, so it locks nobody else out.
-    pub(super) fn sign_in(&self, login: &str, address: Option<IpAddr>) -> Result<(), Problem> {
+    pub fn sign_in(&self, login: &str, address: Option<IpAddr>) -> Result<(), Problem> {
         let ((addresses, guessers, logins), address, now) = (&self.sign_ins, address.map(counted), self.now());
         addresses.take(address, now).map_err(|span| limited("sign-ins from this address", span))?;
         let slow = Timestamp(now.0 / SLOWER);
@@ -136,19 +137,19 @@ impl Rates {
     }
 
     /// The password was right, so earlier attempts no longer count.
-    pub(super) fn signed_in(&self, login: &str, address: Option<IpAddr>) {
+    pub fn signed_in(&self, login: &str, address: Option<IpAddr>) {
         self.sign_ins.1.buckets.lock().remove(&(login.to_owned(), address.map(counted)));
         self.sign_ins.2.buckets.lock().remove(login);
     }
 
     /// The password was right, but the sign-in needs another step. This attempt does not count, and earlier ones still do.
-    pub(super) fn refund(&self, login: &str, address: Option<IpAddr>) {
+    pub fn refund(&self, login: &str, address: Option<IpAddr>) {
         self.sign_ins.1.buckets.lock().entry((login.to_owned(), address.map(counted))).and_modify(Bucket::refund);
         self.sign_ins.2.buckets.lock().entry(login.to_owned()).and_modify(Bucket::refund);
     }
 
     /// Keys held in the largest of the tables.
-    pub(super) fn len(&self) -> u64 {
+    pub fn tracked(&self) -> u64 {
         self.tokens.len().max(self.addresses.len()).max(self.failures.len()).max(self.sign_ins.1.len())
     }
 }

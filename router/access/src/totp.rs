@@ -12,14 +12,14 @@ const STEP_MS: u64 = 30_000;
 
 /// A user's authenticator as stored. Its secret also depends on the node's, so the stored form does not reveal it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Totp {
+pub struct Totp {
     salt: u64,
     /// The time step of the last code that was accepted; none while the user is setting the app up.
     pub used: Option<u64>,
 }
 
 impl Totp {
-    pub(super) fn new() -> Result<Self, Problem> {
+    pub fn new() -> Result<Self, Problem> {
         let salt = getrandom::u64().map_err(|_| Problem::internal("the system's random number generator failed"))?;
         Ok(Self { salt, used: None })
     }
@@ -31,7 +31,7 @@ impl Totp {
     }
 
     /// What is stored once `given` has been used; `None` if it is wrong or used. The phone's clock may be one step off.
-    pub(super) fn accept(&self, key: &[u8; 32], login: &str, given: &str, now_ms: u64) -> Option<Self> {
+    pub fn accept(&self, key: &[u8; 32], login: &str, given: &str, now_ms: u64) -> Option<Self> {
         let (secret, given, now) = (self.secret(key, login), given.replace(' ', ""), now_ms / STEP_MS);
         let is_right = |step: &u64| code(&secret, *step).is_some_and(|code| code.as_bytes().ct_eq(given.as_bytes()).into());
         let step = (now.saturating_sub(1)..=now + 1).filter(|step| Some(*step) > self.used).find(is_right)?;
@@ -39,7 +39,7 @@ impl Totp {
     }
 
     /// What an app needs: the secret, its URI, and that as a QR code of `size` modules, drawn by an SVG `path`.
-    pub(super) fn set_up(&self, key: &[u8; 32], login: &str) -> Value {
+    pub fn set_up(&self, key: &[u8; 32], login: &str) -> Value {
         let secret = data_encoding::BASE32_NOPAD.encode(&self.secret(key, login));
         let uri =
             format!("otpauth://totp/Tidegate:{}?secret={secret}&issuer=Tidegate", utf8_percent_encode(login, NON_ALPHANUMERIC));

@@ -179,7 +179,8 @@ impl fmt::Debug for Provider {
 }
 
 /// Logins that were given to agents while the node ran.
-pub(crate) trait AgentLogins: Sync {
+#[doc(hidden)]
+pub trait AgentLogins: Sync {
     /// The agent's tenant and seat, and how many agents were removed from that seat before.
     fn find(&self, login: String) -> BoxFuture<'_, Option<(TenantId, SeatId, u32)>>;
 }
@@ -262,7 +263,8 @@ impl Provider {
 
     /// As [`Self::finish`], also for the logins of an API's users. Such an agent comes with the count of removals that their seat
     /// must have.
-    pub(crate) async fn finish_with(
+    #[doc(hidden)]
+    pub async fn finish_with(
         &self,
         state: &str,
         code: &str,
@@ -398,12 +400,14 @@ impl Provider {
         tenant.is_none_or(|only| only == *home).then_some((*home, *seat))
     }
 
-    pub(crate) fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
+    #[doc(hidden)]
+    pub fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
         self.logins.store(Arc::new(logins));
     }
 
     /// Whether the login of the person's seat was given to an agent who has been removed since: the seat has had `removals` by now.
-    pub(crate) fn has_left(&self, person: &Person, removals: u32) -> bool {
+    #[doc(hidden)]
+    pub fn has_left(&self, person: &Person, removals: u32) -> bool {
         let logins = self.logins.load();
         logins
             .iter()

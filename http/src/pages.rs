@@ -3,13 +3,12 @@
 //! Plain HTML written here from the OpenAPI document and the table of problems: no script, one style sheet, no request to
 //! anybody. Everything that comes out of data is escaped. It refuses to know what the operations do.
 
-use super::Api;
-use axum::extract::{Path, State};
+use crate::Problem;
+use axum::extract::Path;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde_json::Value;
 use std::fmt::Write as _;
-use tidegate_http::Problem;
 use tidegate_model::problem::{self as table, PROBLEMS, ProblemType};
 
 const STYLE: &str = "\
@@ -19,23 +18,13 @@ h2{margin-top:2.5rem;border-bottom:1px solid #8886}h3{margin:2rem 0 .25rem}table
 th,td{text-align:left;vertical-align:top;padding:.25rem .5rem;border-bottom:1px solid #8883}th{font-weight:600}\
 .m{font-weight:700;margin-right:.5rem}nav ul{columns:2;padding-left:1rem}a{color:inherit}";
 
-/// GET /v1/openapi.json.
-pub(super) async fn document(State(api): State<Api>) -> Response {
-    ([(header::CONTENT_TYPE, "application/json")], api.document().to_owned()).into_response()
-}
-
 /// GET /docs/api.css.
-pub(super) async fn style() -> Response {
+pub async fn style() -> Response {
     ([(header::CONTENT_TYPE, "text/css; charset=utf-8"), (header::CACHE_CONTROL, "max-age=3600")], STYLE).into_response()
 }
 
-/// GET /docs/api.
-pub(super) async fn reference(State(api): State<Api>) -> Response {
-    html(api.reference().to_owned())
-}
-
 /// GET /problems.
-pub(super) async fn problems() -> Response {
+pub async fn problems() -> Response {
     let mut body =
         String::from("<h1>Problems · 错误类型</h1><table><tr><th>type</th><th>status</th><th>English</th><th>中文</th></tr>");
     for row in PROBLEMS {
@@ -54,7 +43,7 @@ pub(super) async fn problems() -> Response {
 }
 
 /// GET /problems/{slug}.
-pub(super) async fn problem(Path(slug): Path<String>) -> Response {
+pub async fn problem(Path(slug): Path<String>) -> Response {
     match table::find(&slug) {
         Some(row) => html(page("../", row.slug, &problem_body(row))),
         None => Problem::of("no-such-route", "unknown error type; see /problems").into_response(),
@@ -93,7 +82,8 @@ pub fn problem_markdown(row: &ProblemType) -> String {
     )
 }
 
-fn html(text: String) -> Response {
+/// A page as a response.
+pub fn html(text: String) -> Response {
     ([(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")], text).into_response()
 }
 
@@ -130,7 +120,7 @@ fn prose(text: &str) -> String {
 }
 
 /// The reference as a page.
-pub(super) fn reference_page(document: &Value) -> String {
+pub fn reference_page(document: &Value) -> String {
     let info = &document["info"];
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let mut body = format!("<h1>Tidegate API {}</h1>{}", escaped(&text(&info["version"])), prose(&text(&info["description"])));
