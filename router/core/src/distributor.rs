@@ -11,16 +11,17 @@
 //! [`Distributor::holds_back`] before each offer, and work off [`Distributor::next_look`] after each act.
 //! When a contact finds no seat, ask [`Distributor::skips_step`].
 
+mod callbacks;
 mod routing;
 
-use crate::liveness::{self, Agents, Holds};
+use crate::liveness::{self, Agents, Holds, Request};
 use crate::policy::capacity::{Capacity, Doing, Held};
-use crate::policy::peak::Peak;
+use crate::policy::peak::{Peak, Queues};
 use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
 use crate::policy::{Options, PeakAction, PeakOffer, PeakPlan, PolicyFault};
 use crate::routing::{Rounds, Watches, steps};
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use thiserror::Error;
 use tidegate_matcher::market::{
@@ -124,6 +125,10 @@ pub struct Distributor {
     peak: Peak,
     watches: Watches,
     rounds: Rounds,
+    /// The callback that each seat is busy with.
+    calls: BTreeMap<u32, ContactId>,
+    /// Queues whose agents the driver models by itself.
+    staffed_elsewhere: BTreeSet<u16>,
 }
 
 impl Agents for Distributor {
@@ -175,6 +180,8 @@ impl Distributor {
             peak,
             watches,
             rounds,
+            calls: BTreeMap::new(),
+            staffed_elsewhere: BTreeSet::new(),
         })
     }
 
@@ -195,12 +202,30 @@ impl Distributor {
         }
     }
 
+    /// Lets peak plans divert to a queue whose agents do not sign in here, such as a pool of AI agents that the driver models.
+    pub fn set_staffed_elsewhere(&mut self, queue: QueueName) {
+        self.staffed_elsewhere.extend(self.plan.queue(queue));
+    }
+
+    fn with_queues<T>(&self, kind: Kind, decide: impl FnOnce(&Queues<'_>) -> T) -> T {
+        let own = &self.kinds[kind.0 as usize];
+        let request = Request { class: own.class, weight: own.weight, skills: &own.extra };
+        let least_wait = |queue| {
+            if self.staffed_elsewhere.contains(&queue) {
+                Some(Millis(0))
+            } else {
+                liveness::least_wait(self, &self.plan, queue, request)
+            }
+        };
+        decide(&Queues { plan: &self.plan, lengths: &self.queue_lengths, least_wait: &least_wait })
+    }
+
     /// The kind to [`enqueue`](Self::enqueue) a new contact as, if a peak plan diverts it. Transfers are not diverted.
     pub fn divert(&mut self, kind: Kind, now: Timestamp) -> Option<(Kind, PeakAction)> {
         let queue = self.entered(kind, now)?;
         let own = &self.kinds[kind.0 as usize];
         let needs_skills = own.extra.iter().any(|(skill, _)| !skill.is_none());
-        let (to, action) = self.peak.divert(&self.plan, (queue, own.class), needs_skills, &self.queue_lengths, now)?;
+        let (to, action) = self.with_queues(kind, |queues| self.peak.divert(queues, (queue, own.class), needs_skills, now))?;
         if let Some(known) = own.diverted.iter().find(|other| self.kinds[other.0 as usize].queue == to) {
             return Some((*known, action));
         }
@@ -216,8 +241,8 @@ impl Distributor {
         if self.peak.is_empty() {
             return None;
         }
-        let queue = usize::from(self.entered(kind, now)?);
-        self.peak.offer(self.plan.queues[queue].name, self.queue_lengths[queue], now)
+        let queue = self.entered(kind, now)?;
+        self.with_queues(kind, |queues| self.peak.offer(queues, queue, now))
     }
 
     /// The queue that a request enters now: its own, or an overflow.
@@ -323,7 +348,7 @@ impl Distributor {
         change(desk);
         let (free, marks) = capacity.room(desk.units, &desk.held);
         let profile: Vec<Skill> = desk.skills.iter().copied().chain(marks).collect();
-        let units = self.market.seat_used_units(seat) + free;
+        let units = self.market.seat_used_units(seat) + if self.calls.contains_key(&seat.0) { 0 } else { free };
         self.market.seat_update(seat, &profile, units, desk.cost_ms, now);
         self.settle_hold(seat);
     }
@@ -344,6 +369,9 @@ impl Distributor {
     /// Hides the free units of a seat that holds capacity, and shows them again when its hold is over.
     #[inline]
     fn settle_hold(&mut self, seat: SeatSlot) {
+        if self.calls.contains_key(&seat.0) {
+            self.resize(seat);
+        }
         if !self.holds.is_holding(seat) {
             return;
         }
@@ -356,10 +384,19 @@ impl Distributor {
 
     fn end_hold(&mut self, seat: SeatSlot) {
         self.holds.end(seat);
-        let (used, all) = (self.market.seat_used_units(seat), self.units_of(seat));
-        let units = self.capacity().map_or(all, |capacity| used + capacity.room(all, &self.claims_of(seat)).0);
-        self.market.seat_resize(seat, units);
+        self.resize(seat);
         self.looks.extend(self.market.seat_id(seat).map(Look::ForContact));
+    }
+
+    /// Shows the market a seat's free units, or hides them during a hold or a call.
+    fn resize(&mut self, seat: SeatSlot) {
+        let (used, all) = (self.market.seat_used_units(seat), self.units_of(seat));
+        let units = match self.capacity() {
+            _ if self.holds.is_holding(seat) || self.calls.contains_key(&seat.0) => used,
+            Some(capacity) => used + capacity.room(all, &self.claims_of(seat)).0,
+            None => all,
+        };
+        self.market.seat_resize(seat, units);
     }
 
     /// The ticket was offered, or moved to another lane.
@@ -375,7 +412,7 @@ impl Distributor {
             return false;
         }
         let (alternative, _) = liveness::Exclusions::alternative(self, ticket);
-        self.exclusions.review(&mut self.market, ticket, alternative, now)
+        self.exclusions.review(&mut self.market, ticket, alternative, true, now)
     }
 
     /// The next search that the acts so far have left to do.
@@ -532,7 +569,8 @@ impl Distributor {
         Some(ticket)
     }
 
-    /// The customer is called back instead of waiting in line: no patience of the policy ends it. Ask for its new deadline.
+    /// The customer is called back instead of waiting in line: no patience of the policy ends it, and it takes the whole agent.
+    /// Ask for its new deadline.
     pub fn call_back(&mut self, ticket: TicketSlot) {
         self.standing[ticket.0 as usize].wait.is_called_back = true;
     }
@@ -603,6 +641,7 @@ impl Distributor {
         self.join_round(choice, now);
         self.market.seat_take(choice.seat, units, now);
         self.begins(choice, Doing::Offered, units, now);
+        self.begin_call(choice);
         self.recheck_holds(choice.ticket);
     }
 
@@ -615,8 +654,11 @@ impl Distributor {
         self.leave(ticket);
     }
 
-    /// A segment has ended: its wrap-up gives way to nobody. Needed only where the policy parks contacts.
+    /// A segment has ended: its wrap-up gives way to nobody. Needed only for callbacks, and where the policy parks contacts.
     pub fn wrap_up(&mut self, seat: SeatSlot, contact: ContactId, now: Timestamp) {
+        if self.end_call(seat, contact) {
+            self.looks.extend(self.market.seat_id(seat).map(Look::ForContact));
+        }
         self.turns(seat, contact, Doing::WrapUp, now);
         self.resume(seat);
     }
@@ -629,10 +671,12 @@ impl Distributor {
         if self.parks() {
             self.market.seat_take(choice.seat, units, now);
             self.begins(choice, Doing::Served, units, now);
+            self.begin_call(choice);
             return self.leave(choice.ticket);
         }
         self.leave(choice.ticket);
         self.market.seat_take(choice.seat, units, now);
+        self.begin_call(choice);
     }
 
     /// The customer left while an offer was out: the seat keeps its place among the idle. Look for a contact for it next.
@@ -640,7 +684,8 @@ impl Distributor {
         let (units, contact) = (self.units(ticket), self.market.ticket_contact(ticket));
         self.leave(ticket);
         self.market.seat_give(seat, units, Place::Kept);
-        if let (true, Some(contact)) = (self.parks(), contact) {
+        if let Some(contact) = contact {
+            self.end_call(seat, contact);
             self.lets_go(seat, contact, now);
         }
         self.settle_hold(seat);
@@ -663,6 +708,7 @@ impl Distributor {
     #[inline]
     pub fn release(&mut self, seat: SeatSlot, contact: ContactId, units: u16, now: Timestamp) {
         self.market.seat_give(seat, units, Place::Tail(now));
+        self.end_call(seat, contact);
         if self.parks() {
             self.lets_go(seat, contact, now);
         }

@@ -108,7 +108,7 @@ impl Floor<'_> {
             return;
         }
         if offer.is_some() {
-            self.hears_offer(slot, ticket, now);
+            self.hears_offer(slot, now);
         }
         let contact = &mut self.contacts[slot as usize];
         contact.waits_in_area = true;
@@ -167,7 +167,7 @@ impl Floor<'_> {
         let contact = &mut self.contacts[slot as usize];
         contact.due = match self.distributor.deadline(TicketSlot(contact.ticket)) {
             Timestamp::NEVER => EntryId::NONE,
-            deadline => self.agenda.schedule_later(Timestamp(now), deadline, kind::DUE, slot),
+            deadline => self.agenda.schedule_deadline(Timestamp(now), deadline, kind::DUE, slot),
         };
     }
 
@@ -196,6 +196,7 @@ impl Floor<'_> {
             return;
         }
         contact.called_back = true;
+        self.distributor.call_back(TicketSlot(contact.ticket));
         contact.entry = EntryId::NONE;
         self.frees_trunk(slot);
         if self.is_counted(self.contacts[slot as usize].arrived) {
@@ -396,11 +397,11 @@ impl Floor<'_> {
         let Contact { number, agent, demand, fate, called_back, wrap_up, .. } = self.contacts[slot as usize];
         let demand = &self.setup.demands[usize::from(demand)];
         self.tell(Happened::Ends { at_ms: now, contact: number, agent });
+        if let (true, Some(seat)) = (self.parks || called_back, self.agents[agent as usize].seat) {
+            self.distributor.wrap_up(seat, ContactId(number), Timestamp(now));
+        }
         if !demand.slow_down.is_empty() || self.parks {
             self.agents[agent as usize].beside.retain(|other| *other != slot);
-            if let (true, Some(seat)) = (self.parks, self.agents[agent as usize].seat) {
-                self.distributor.wrap_up(seat, ContactId(number), Timestamp(now));
-            }
             self.share(agent, now);
         }
         let unreached = called_back && fate.not_reached;

@@ -9,8 +9,7 @@ use super::setup::{Setup, SetupError};
 use crate::kernel::sample::Uniform as _;
 use crate::scenario::PeakPeriod;
 use tidegate_core::policy::{PeakAction, PeakPlan};
-use tidegate_matcher::market::TicketSlot;
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::{Millis, QueueName, Timestamp};
 
 /// The entity whose stream of fates decides who accepts an offer. No demand has this number.
 pub(super) const OFFERS: usize = 1 << 21;
@@ -51,6 +50,17 @@ impl Setup {
         Self { peak_plans: plans, peak_periods: periods, ..self }
     }
 
+    /// The targets of `ai-first` rules that stand for a demand's AI pool.
+    pub(super) fn queues_of_pools(&self) -> impl Iterator<Item = QueueName> {
+        let has_pool = |queue: &str| {
+            self.scenario.demand.iter().zip(&self.demands).any(|(d, setup)| setup.pool_at_peak && d.queue_name() == queue)
+        };
+        let rules = self.peak_plans.iter().flat_map(|plan| &plan.rules);
+        rules
+            .filter(move |rule| rule.action == PeakAction::AiFirst && has_pool(&rule.queue))
+            .filter_map(|rule| rule.to.as_deref().map(QueueName::of))
+    }
+
     /// The peak plans of the policy that decides.
     pub fn peak_plans(&self) -> &[PeakPlan] {
         &self.peak_plans
@@ -85,9 +95,8 @@ impl Floor<'_> {
     }
 
     /// A waiting customer has been offered a callback, or to leave a message.
-    pub(super) fn hears_offer(&mut self, slot: u32, ticket: TicketSlot, now: u64) {
+    pub(super) fn hears_offer(&mut self, slot: u32, now: u64) {
         if !self.contacts[slot as usize].called_back && self.offers.next_u01() < self.accepts_offer {
-            self.distributor.call_back(ticket);
             self.is_offered_callback(slot, now);
             self.tell(Happened::AcceptsOffer { at_ms: now, contact: self.contacts[slot as usize].number });
         }

@@ -1,4 +1,5 @@
 //! The loop: three sources of time (the clock's changes, the agenda, arrivals), the earliest first; at one moment in that order.
+//! The policy's deadlines go before all three, as they do in a tenant.
 //!
 //! So a seat that is freed at the moment of an arrival is free for it, and a shift that begins then answers it. After each act
 //! whoever may now be matched is looked for, before the next act; the distributor decides.
@@ -216,6 +217,7 @@ impl<'s> Floor<'s> {
             .expect("the policy was checked when it was read");
         distributor.set_options(setup.options);
         distributor.set_peak_plans(setup.peak_plans.clone(), Timestamp(0));
+        setup.queues_of_pools().for_each(|queue| distributor.set_staffed_elsewhere(queue));
         let coming: Vec<Coming> = setup
             .demands
             .iter()
@@ -326,7 +328,8 @@ impl<'s> Floor<'s> {
             let contacts = &self.contacts;
             self.agenda.settle(Timestamp(at_change.min(at_coming)), |entry| contacts[entry.place as usize].awaits(entry.id));
             let at_entry = self.agenda.next_time().map_or(u64::MAX, |at| at.0);
-            if at_change <= at_entry && at_change <= at_coming {
+            let deadline_first = at_change == at_entry && at_entry < stop && self.agenda.is_deadline_next();
+            if at_change <= at_entry && at_change <= at_coming && !deadline_first {
                 // Ticks alone do not keep a day going.
                 if at_change == u64::MAX || at_change > stop {
                     break;

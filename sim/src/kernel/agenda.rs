@@ -4,7 +4,7 @@
 //! number of the entry that counts, and an entry that comes up with another one is left over and discarded. So a patience timer
 //! of somebody who was answered costs nothing until it surfaces, and next to nothing then if it came by [`Agenda::schedule_later`];
 //! [`Agenda::retain`] sheds such entries when they outnumber the live ones. Two entries at one time come out in the order in which
-//! they were scheduled.
+//! they were scheduled, except that deadlines of the policy come before all others.
 //!
 //! It knows neither what a kind means nor how many entries are live. [`super::Calendar`] owns its events and cancels by handle;
 //! this one is for the tight loop (`--bench kernel` has both, beside a calendar queue).
@@ -42,6 +42,8 @@ const AT_SHIFT: u32 = PLACE_BITS + KIND_BITS + SEQUENCE_BITS;
 /// Times reach this far: 2⁴⁸ ms, some 8,900 years.
 const AT_MAX: u64 = 1 << 48;
 const SEQUENCE_MAX: u64 = 1 << SEQUENCE_BITS;
+/// The highest bit of a sequence number is set for every entry that is not a deadline.
+const ORDINARY: u64 = SEQUENCE_MAX / 2;
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -81,10 +83,10 @@ impl Agenda {
     /// Schedules. O(log₄ n), amortised O(1) for times that grow.
     ///
     /// # Panics
-    /// Past 2⁴⁰ entries in the agenda's life, or a time of 2⁴⁸ ms.
+    /// Past 2³⁹ entries in the agenda's life, or a time of 2⁴⁸ ms.
     #[inline]
     pub fn schedule(&mut self, at: Timestamp, kind: u8, place: u32) -> EntryId {
-        let (id, key) = self.key(at, kind, place);
+        let (id, key) = self.key(at, ORDINARY, kind, place);
         self.heap.push(key);
         id
     }
@@ -96,7 +98,25 @@ impl Agenda {
     /// As [`Self::schedule`].
     #[inline(always)]
     pub fn schedule_later(&mut self, now: Timestamp, at: Timestamp, kind: u8, place: u32) -> EntryId {
-        let (id, key) = self.key(at, kind, place);
+        let entry = self.key(at, ORDINARY, kind, place);
+        self.put_later(entry, now, at)
+    }
+
+    /// As [`Self::schedule_later`], but before all other entries of its millisecond.
+    #[inline(always)]
+    pub(crate) fn schedule_deadline(&mut self, now: Timestamp, at: Timestamp, kind: u8, place: u32) -> EntryId {
+        let entry = self.key(at, 0, kind, place);
+        self.put_later(entry, now, at)
+    }
+
+    /// Whether the next entry is a deadline.
+    #[inline]
+    pub(crate) fn is_deadline_next(&self) -> bool {
+        self.heap.top().is_some_and(|key| entry(key).id.0 < ORDINARY)
+    }
+
+    #[inline(always)]
+    fn put_later(&mut self, (id, key): (EntryId, Key), now: Timestamp, at: Timestamp) -> EntryId {
         if let Some(key) = self.later.put(key, at.0, now.0) {
             self.heap.push(key);
         }
@@ -112,9 +132,9 @@ impl Agenda {
     }
 
     #[inline]
-    fn key(&mut self, at: Timestamp, kind: u8, place: u32) -> (EntryId, Key) {
-        assert!(self.next < SEQUENCE_MAX && at.0 < AT_MAX, "the agenda is out of numbers");
-        let id = EntryId(self.next);
+    fn key(&mut self, at: Timestamp, rank: u64, kind: u8, place: u32) -> (EntryId, Key) {
+        assert!(self.next < ORDINARY && at.0 < AT_MAX, "the agenda is out of numbers");
+        let id = EntryId(rank | self.next);
         self.next += 1;
         let low = u128::from(id.0) << (PLACE_BITS + KIND_BITS) | u128::from(kind) << PLACE_BITS | u128::from(place);
         (id, Key(u128::from(at.0) << AT_SHIFT | low))

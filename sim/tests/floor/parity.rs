@@ -460,6 +460,21 @@ rule = [
     }
 }
 
+/// Customers come every 5 s and take multiples of it, so that steps end just as agents become free or begin their shifts.
+#[test]
+fn a_deadline_and_a_freed_agent_in_one_millisecond_are_ordered_alike() {
+    let times = (0..400).filter(|i| i % 7 != 3).map(|i| format!("'{}s'", i * 5)).collect::<Vec<_>>().join(", ");
+    let scenario = format!(
+        "name = 'ties'\nlength = '40min'\nat_end = 'stop'\n\
+         [[demand]]\nname = 'sales'\narrivals = {{ recorded = [{times}] }}\nhandle = {{ kind = 'constant', value = '30s' }}\n\
+         [[group]]\nname = 'seniors'\nskills = {{ sales = 8 }}\nstaffing = {{ grid = '5min', by_interval = [2, 3, 2, 4, 2, 3, 2, 4] }}\n\
+         [[group]]\nname = 'juniors'\nskills = {{ sales = 2 }}\nstaffing = {{ agents = 5 }}\n"
+    );
+    let (setup, policy) = setup_of(POLICY, &scenario);
+    let (differences, decisions) = compare(&setup, &policy);
+    assert!(decisions > 300 && differences == 0, "{differences} of {decisions} decisions differ");
+}
+
 #[test]
 fn another_rule_would_be_seen() {
     let (setup, policy) = setup();
@@ -516,12 +531,11 @@ wrap_up = "10h"
 const ROUTING_SETTINGS: [&str; 7] =
     ["selection", "offer_to", "overflow_wait_over", "preferred_score", "skip_if = \"no-free", "skip_if = \"no-ready", "relax"];
 
-/// At this rate no step ends in the very millisecond in which its agent becomes free. The two sides may order such a tie differently.
 fn routing_scenario() -> String {
     let preferred = "[{ group = 'seniors', score = 90 }, { group = 'seniors', score = 60 }, { group = 'juniors', score = 20 }]";
     format!("{SCENARIO}[[channel]]\nname = 'accounts'\npreferred_agents = {preferred}\n")
         .replace("class = \"gold\"", "class = 'gold'\nchannel = 'accounts'")
-        .replace("12/min", "7/min")
+        .replace("12/min", "8/min")
         .replace("{ agents = 3 }", "{ grid = '30min', by_interval = [3, 0, 4, 0, 0, 2] }")
         .replace("[[group]]", "[[group]]\naccept = { kind = 'exponential', mean = '4s' }")
 }

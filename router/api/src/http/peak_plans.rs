@@ -56,6 +56,8 @@ struct PeakRuleState {
     wait_over_ms: u64,
     /// The queue's expected wait now, also while the plan is off.
     expected_wait_ms: u64,
+    /// Whether a Ready agent serves the queue. While none does, the rule applies whatever `expected_wait_ms` says.
+    staffed: bool,
 }
 
 pub(super) fn operations() -> Vec<Op> {
@@ -142,6 +144,7 @@ fn state(machine: &Tenant, plan: &PeakPlan, now: Timestamp) -> PeakPlanState {
         to: rule.to.clone(),
         wait_over_ms: rule.wait_over.0,
         expected_wait_ms: machine.expected_wait(QueueName::of(&rule.queue), now).map_or(0, |wait| wait.0),
+        staffed: machine.is_staffed(QueueName::of(&rule.queue)),
     };
     PeakPlanState { name: plan.name.clone(), on: until_ms.is_some(), until_ms, rules: plan.rules.iter().map(rule).collect() }
 }

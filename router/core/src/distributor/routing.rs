@@ -15,7 +15,7 @@ impl Distributor {
 
     /// The kind to [`enqueue`](Self::enqueue) a new contact as, given `overflow_wait_over`. [`Self::divert`] includes this.
     pub fn overflow_by_wait(&self, kind: Kind, now: Timestamp) -> Kind {
-        let to = self.entered(kind, now).and_then(|queue| self.peak.overflow(&self.plan, queue, &self.queue_lengths, now));
+        let to = self.entered(kind, now).and_then(|queue| self.with_queues(kind, |queues| self.peak.overflow(queues, queue, now)));
         let mut chain = core::iter::successors(Some(kind.0), |kind| self.kinds[*kind as usize].overflow);
         chain.find(|kind| Some(self.kinds[*kind as usize].queue) == to).map_or(kind, Kind)
     }
@@ -102,6 +102,7 @@ impl Distributor {
         let Some((id, contact)) = self.market.seat_id(seat).zip(self.market.ticket_contact(ticket)) else { return };
         self.rounds.withdrawn(&mut self.market, ticket, id);
         self.market.seat_give(seat, self.units(ticket), Place::Kept);
+        self.end_call(seat, contact);
         self.lets_go(seat, contact, now);
         self.settle_hold(seat);
     }

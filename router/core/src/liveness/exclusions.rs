@@ -2,6 +2,7 @@
 //!
 //! An exclusion lasts for the policy's `exclude_for` while another ready agent could serve the contact, and lapses at once when
 //! there is none. An agent who declines the same contact repeatedly always gets a pause, so that offers cannot loop.
+//! From version 9, a declined contact returns early only as the agent's last resort: when nothing else waits for them.
 
 use super::Agents;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -35,12 +36,21 @@ struct OfTicket {
     alternative: Option<u32>,
 }
 
+impl OfTicket {
+    fn is_last_resort(&self, e: &Exclusion, now: Timestamp) -> bool {
+        e.in_force && e.declines > 0 && self.alternative.is_none() && e.earliest <= now
+    }
+}
+
 /// The deadlines of the market's exclusions.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Exclusions {
     by_ticket: BTreeMap<u32, OfTicket>,
     /// (alternative, ticket).
     by_alternative: BTreeSet<(u32, u32)>,
+    /// (agent, ticket) of the exclusions in force that follow a decline.
+    #[serde(skip)]
+    by_decliner: BTreeSet<(SeatId, u32)>,
 }
 
 impl Exclusions {
@@ -63,6 +73,49 @@ impl Exclusions {
         };
         let declines = before.saturating_add(u8::from(declined));
         exclusions.push(Exclusion { seat, in_force: true, earliest: now + pause, latest: now + pause.max(lasts), declines });
+        if declines > 0 {
+            self.by_decliner.insert((seat, ticket.0));
+        }
+    }
+
+    /// Builds the look-up table, which a snapshot leaves out.
+    pub(crate) fn index(&mut self) {
+        for (ticket, of) in &self.by_ticket {
+            self.by_decliner.extend(of.exclusions.iter().filter(|e| e.in_force && e.declines > 0).map(|e| (e.seat, *ticket)));
+        }
+    }
+
+    /// Agents who may have this contact as their last resort.
+    pub(crate) fn decliners(&self, ticket: TicketSlot, now: Timestamp) -> impl Iterator<Item = SeatId> {
+        let of = self.by_ticket.get(&ticket.0).into_iter();
+        of.flat_map(move |of| of.exclusions.iter().filter(move |e| of.is_last_resort(e, now))).map(|e| e.seat)
+    }
+
+    /// Of the contacts that nobody else could serve, the one that this agent declined first. O(contacts that they declined).
+    pub(crate) fn last_resort(&self, market: &Market, seat: SeatId, now: Timestamp) -> Option<TicketSlot> {
+        let declined = self.by_decliner.range((seat, 0)..=(seat, u32::MAX)).map(|(_, ticket)| TicketSlot(*ticket));
+        let open = declined.filter(|ticket| !market.ticket_is_held(*ticket)).filter_map(|ticket| {
+            let of = self.by_ticket.get(&ticket.0)?;
+            let exclusion = of.exclusions.iter().find(|e| e.seat == seat && of.is_last_resort(e, now))?;
+            Some(((exclusion.latest, market.ticket_contact(ticket)), ticket))
+        });
+        open.min_by_key(|(order, _)| *order).map(|(_, ticket)| ticket)
+    }
+
+    /// Lifts the exclusion that [`Self::last_resort`] has found.
+    pub(crate) fn lift(&mut self, market: &mut Market, ticket: TicketSlot, seat: SeatId) {
+        market.ticket_readmit(ticket, seat);
+        self.by_decliner.remove(&(seat, ticket.0));
+        let exclusions = self.by_ticket.get_mut(&ticket.0).into_iter().flat_map(|of| &mut of.exclusions);
+        exclusions.filter(|e| e.seat == seat).for_each(|e| e.in_force = false);
+    }
+
+    /// As [`Self::deadline`], but a last resort needs no review before its exclusion ends.
+    #[inline]
+    pub(crate) fn deadline_after(&self, ticket: TicketSlot, now: Timestamp) -> Timestamp {
+        let Some(of) = self.by_ticket.get(&ticket.0) else { return Timestamp::NEVER };
+        let end = |e: &Exclusion| if of.alternative.is_some() || of.is_last_resort(e, now) { e.latest } else { e.earliest };
+        of.exclusions.iter().filter(|e| e.in_force).map(end).min().unwrap_or(Timestamp::NEVER)
     }
 
     /// When the ticket is due for a review; [`Timestamp::NEVER`] if it excludes nobody.
@@ -86,18 +139,22 @@ impl Exclusions {
     }
 
     /// Lifts the exclusions that are over, given the result of [`Self::alternative`]. Returns whether there were any.
+    /// With `keeps_declines`, a declined contact that nobody else could serve is left to [`Self::last_resort`].
     pub(crate) fn review(
         &mut self,
         market: &mut Market,
         ticket: TicketSlot,
         alternative: Option<SeatSlot>,
+        keeps_declines: bool,
         now: Timestamp,
     ) -> bool {
         let Some(of) = self.by_ticket.get_mut(&ticket.0) else { return false };
         let mut lifted = false;
         for e in &mut of.exclusions {
-            if e.in_force && now >= if alternative.is_some() { e.latest } else { e.earliest } {
+            let runs_its_course = alternative.is_some() || (keeps_declines && e.declines > 0);
+            if e.in_force && now >= if runs_its_course { e.latest } else { e.earliest } {
                 market.ticket_readmit(ticket, e.seat);
+                self.by_decliner.remove(&(e.seat, ticket.0));
                 (e.in_force, lifted) = (false, true);
             }
         }
@@ -118,8 +175,12 @@ impl Exclusions {
     /// The ticket leaves the market.
     #[inline]
     pub(crate) fn forget(&mut self, ticket: TicketSlot) {
-        if let Some(seat) = self.by_ticket.remove(&ticket.0).and_then(|of| of.alternative) {
+        let Some(of) = self.by_ticket.remove(&ticket.0) else { return };
+        if let Some(seat) = of.alternative {
             self.by_alternative.remove(&(seat, ticket.0));
+        }
+        for e in of.exclusions {
+            self.by_decliner.remove(&(e.seat, ticket.0));
         }
     }
 

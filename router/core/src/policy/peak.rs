@@ -117,6 +117,23 @@ pub(crate) fn check(plans: &[PeakPlan], policy: &Policy) -> Result<(), PolicyFau
     Ok(())
 }
 
+/// The queues as one new contact finds them.
+pub(crate) struct Queues<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) lengths: &'a [u32],
+    /// The contact's wait in a queue that is empty; `None` if no ready agent would serve it there.
+    pub(crate) least_wait: &'a dyn Fn(u16) -> Option<Millis>,
+}
+
+impl Queues<'_> {
+    fn length(&self, queue: u16) -> u32 {
+        self.lengths.get(usize::from(queue)).copied().unwrap_or(0)
+    }
+}
+
+/// The wait in a queue that nobody serves.
+const ENDLESS: Millis = Millis(u64::MAX);
+
 /// How fast a queue has moved since it was last empty: so many offers since this time.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct Pace {
@@ -221,52 +238,59 @@ impl Peak {
         Some(Millis(turns.saturating_mul(now.since(pace.since).0) / (u64::from(pace.offers) + 1)))
     }
 
+    /// The wait that the queue's length, pace and staff let a newcomer expect.
+    fn wait(&self, queues: &Queues<'_>, queue: u16, now: Timestamp) -> Option<Millis> {
+        let by_pace = self.expected_wait(queues.plan.queues[usize::from(queue)].name, queues.length(queue), now)?;
+        Some(by_pace.max((queues.least_wait)(queue).unwrap_or(ENDLESS)))
+    }
+
     /// The rules that apply to a newcomer in this queue, in the order of the file, each with the expected wait.
-    fn applying(&self, queue: QueueName, length: u32, now: Timestamp) -> impl Iterator<Item = (&Rule, Millis)> {
-        let wait = self.expected_wait(queue, length, now).unwrap_or(Millis(0));
-        let rules = self.rules.get(&queue).into_iter().flatten();
-        rules.filter(move |rule| now < self.until[rule.plan] && wait > rule.wait_over).map(move |rule| (rule, wait))
+    fn applying(&self, queues: &Queues<'_>, queue: u16, now: Timestamp) -> impl Iterator<Item = (&Rule, Millis)> + Clone + use<'_> {
+        let rules = self.rules.get(&queues.plan.queues[usize::from(queue)].name).map_or(&[][..], Vec::as_slice);
+        let active = rules.iter().filter(move |rule| now < self.until[rule.plan]);
+        let wait = active.clone().next().and_then(|_| self.wait(queues, queue, now)).unwrap_or(Millis(0));
+        active.filter(move |rule| wait > rule.wait_over).map(move |rule| (rule, wait))
     }
 
     /// The queue that takes a new contact instead of `queue`: by the first rule whose target is open, has room and a shorter wait.
     pub(crate) fn divert(
         &self,
-        plan: &Plan,
+        queues: &Queues<'_>,
         (queue, class): (u16, u16),
         needs_skills: bool,
-        lengths: &[u32],
         now: Timestamp,
     ) -> Option<(u16, PeakAction)> {
-        let length = |queue: u16| lengths.get(usize::from(queue)).copied().unwrap_or(0);
-        let class = plan.classes[usize::from(class)];
+        let class = queues.plan.classes[usize::from(class)];
         let needs_person = class.people_only || class.direct || needs_skills;
-        let by_plan = self.applying(plan.queues[usize::from(queue)].name, length(queue), now).find_map(|(rule, wait)| {
-            let to = plan.queue(rule.to).filter(|_| !(needs_person && rule.action == PeakAction::AiFirst))?;
-            (self.wait_in_target(plan, to, lengths, now)? < wait).then_some((to, rule.action))
+        let by_plan = self.applying(queues, queue, now).find_map(|(rule, wait)| {
+            let to = queues.plan.queue(rule.to).filter(|_| !(needs_person && rule.action == PeakAction::AiFirst))?;
+            (self.wait_in_target(queues, to, now)? < wait).then_some((to, rule.action))
         });
-        by_plan.or_else(|| Some((self.overflow(plan, queue, lengths, now)?, PeakAction::Overflow)))
+        by_plan.or_else(|| Some((self.overflow(queues, queue, now)?, PeakAction::Overflow)))
     }
 
     /// The expected wait in a queue that is open and has room.
-    fn wait_in_target(&self, plan: &Plan, to: u16, lengths: &[u32], now: Timestamp) -> Option<Millis> {
-        let (target, length) = (&plan.queues[usize::from(to)], lengths.get(usize::from(to)).copied().unwrap_or(0));
-        self.expected_wait(target.name, length, now).filter(|_| target.is_open(&plan.policy, now) && length < target.length_max)
+    fn wait_in_target(&self, queues: &Queues<'_>, to: u16, now: Timestamp) -> Option<Millis> {
+        let target = &queues.plan.queues[usize::from(to)];
+        let admits = target.is_open(&queues.plan.policy, now) && queues.length(to) < target.length_max;
+        admits.then(|| self.wait(queues, to, now)).flatten()
     }
 
     /// Where `overflow_wait_over` sends a new contact. The chain is followed up to a queue within its limit; the shortest wait wins.
-    pub(crate) fn overflow(&self, plan: &Plan, queue: u16, lengths: &[u32], now: Timestamp) -> Option<u16> {
-        let own = self.expected_wait(plan.queues[usize::from(queue)].name, *lengths.get(usize::from(queue))?, now)?;
+    pub(crate) fn overflow(&self, queues: &Queues<'_>, queue: u16, now: Timestamp) -> Option<u16> {
+        let own = queues.plan.queues[usize::from(queue)].overflow_wait_over.and_then(|_| self.wait(queues, queue, now))?;
         let chain = core::iter::successors(Some((queue, Some(own))), |&(from, wait)| {
-            let from = &plan.queues[usize::from(from)];
+            let from = &queues.plan.queues[usize::from(from)];
             let to = from.overflow_wait_over.filter(|limit| wait.is_none_or(|wait| wait > *limit)).and(from.overflow)?;
-            Some((to, self.wait_in_target(plan, to, lengths, now)))
+            Some((to, self.wait_in_target(queues, to, now)))
         });
         chain.filter(|(_, wait)| wait.is_some()).min_by_key(|(_, wait)| *wait).map(|(to, _)| to).filter(|to| *to != queue)
     }
 
-    /// What a contact is offered that enters this queue behind `length` others.
-    pub(crate) fn offer(&self, queue: QueueName, length: u32, now: Timestamp) -> Option<PeakOffer> {
-        let offers = |action| self.applying(queue, length, now).any(|(rule, _)| rule.action == action);
+    /// What a contact is offered that enters this queue.
+    pub(crate) fn offer(&self, queues: &Queues<'_>, queue: u16, now: Timestamp) -> Option<PeakOffer> {
+        let applying = self.applying(queues, queue, now);
+        let offers = |action| applying.clone().any(|(rule, _)| rule.action == action);
         let offer = PeakOffer { callback: offers(PeakAction::Callback), message: offers(PeakAction::Message) };
         (offer.callback || offer.message).then_some(offer)
     }

@@ -51,6 +51,22 @@ impl Liveness {
     }
 }
 
+/// Call it after the entry that began a contact which asked for an open queue with room.
+///
+/// # Errors
+/// The contact was sent to another queue, in which no ready agent could serve it at any step.
+pub fn check_diversion(tenant: &Tenant, contact: ContactId, asked: QueueName) -> Result<(), String> {
+    let open = tenant.open_contacts(0, u32::MAX).0;
+    let diverted = open.iter().find(|open| open.contact == contact && open.queue != asked);
+    let Some((policy, open)) = tenant.policy().zip(diverted) else { return Ok(()) };
+    let ready = tenant.seats().into_iter().filter(|seat| seat.presence == Presence::Ready && seat.linked);
+    let serves = |agent: AgentView| (0..=u8::MAX).any(|step| could_serve(policy, &agent, open, step));
+    if ready.filter_map(|seat| tenant.agent(seat.seat)).any(serves) {
+        return Ok(());
+    }
+    Err(format!("liveness: {contact:?} was diverted to {:?}, which no ready agent serves", open.queue))
+}
+
 fn pairs(tenant: &Tenant) -> Vec<Pair> {
     let Some(policy) = tenant.policy().filter(|_| tenant.ledger().waiting > 0) else { return Vec::new() };
     let seats = tenant.seats().into_iter();

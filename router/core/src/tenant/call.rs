@@ -2,7 +2,7 @@
 
 use super::Tenant;
 use super::inbound::Asked;
-use super::state::{NOWHERE, Owner, Stage};
+use super::state::{NOWHERE, Owner, Seat, Stage};
 use crate::policy::capacity::UNITS_MAX;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -11,6 +11,9 @@ use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ConversationId, NodeId, SeatId};
+
+/// First version of the deciding code in which a call takes the whole agent.
+pub(super) const WHOLE_AGENT_SINCE: u32 = 9;
 
 /// The node of each call in progress. Such a conversation stays in memory.
 #[derive(Clone, Debug, Default)]
@@ -46,6 +49,30 @@ impl Change {
 }
 
 impl Tenant {
+    /// Whether the conversation is a call in progress or a callback.
+    pub(super) fn is_call(&self, slot: u32) -> bool {
+        self.is_called_back(slot) || self.conversations.get(slot).is_some_and(|c| self.calls.has(c.id))
+    }
+
+    /// Whether a person has a call, from its offer until its wrap-up. They are offered nothing else meanwhile. O(their claims).
+    #[inline]
+    pub(super) fn is_on_call(&self, seat: &Seat) -> bool {
+        let is_call =
+            |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.stage != Stage::WrapUp && self.is_call(e.conversation));
+        let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty();
+        has_calls && self.version >= WHOLE_AGENT_SINCE && seat.engaged.iter().any(is_call) && !seat.is_ai()
+    }
+
+    /// A conversation has become a call, or is one no longer: its agents' room has changed.
+    pub(super) fn call_changed(&mut self, slot: u32) {
+        let Some(view) = self.call_at(slot).filter(|_| self.version >= WHOLE_AGENT_SINCE) else { return };
+        for agent in view.agents {
+            if let Some(seat) = self.seat_slot(agent.seat) {
+                self.looks_on(seat);
+            }
+        }
+    }
+
     /// `request` is the account's own, whatever the opening hours.
     pub(super) fn plan_call(
         &self,
@@ -76,6 +103,8 @@ impl Tenant {
         let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).ok_or(Refusal::UnknownSeat)?;
         if !agent.signed_in() {
             Err(Refusal::NotSignedIn)
+        } else if self.is_on_call(agent) {
+            Err(Refusal::Unfit)
         } else if !self.offer_fits() || agent.engaged.len() >= usize::from(UNITS_MAX) {
             Err(Refusal::Limit(LimitKind::Engagements))
         } else if self.market.tickets_free() == 0 {
@@ -113,6 +142,9 @@ impl Tenant {
                 }
             }
             _ => {}
+        }
+        if matches!(event, CallEvent::Started | CallEvent::Ended) {
+            self.call_changed(slot);
         }
         if let Some(asked) = begins {
             self.begin_for(slot, seat, &asked);

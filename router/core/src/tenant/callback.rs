@@ -42,6 +42,7 @@ impl Tenant {
         let Some(c) = self.conversations.get(slot) else { return };
         let owner = c.owner;
         if due <= self.at && owner != Owner::Aside {
+            self.call_changed(slot);
             return self.rearm(slot);
         }
         if owner == Owner::Offer {

@@ -24,7 +24,8 @@ impl Tenant {
     fn is_ruled(&self, seat: u32) -> bool {
         let told = |seat: &Seat| {
             let market = SeatSlot(seat.market);
-            seat.market == NOWHERE || (self.market.seat_units(market) == seat.units && !self.liveness.holds.is_holding(market))
+            let is_reserved = || self.liveness.holds.is_holding(market) || self.is_on_call(seat);
+            seat.market == NOWHERE || (self.market.seat_units(market) == seat.units && !is_reserved())
         };
         self.parks() || !self.seats.get(seat).is_none_or(told)
     }
@@ -52,6 +53,7 @@ impl Tenant {
     /// Units of the seat that a contact of the queue finds free, whether or not they are held for another one.
     pub(super) fn free_for(&self, seat: &Seat, queue: QueueName) -> u16 {
         match self.capacity() {
+            _ if self.is_on_call(seat) => 0,
             Some(capacity) => capacity.free(seat.units, &self.held(seat), queue),
             None => seat.units.saturating_sub(self.units_taken(seat)),
         }
@@ -88,6 +90,7 @@ impl Tenant {
             }
             None => seat.units.saturating_sub(self.units_taken(seat)),
         };
+        let free = if self.is_on_call(seat) { 0 } else { free };
         let used = self.market.seat_used_units(market);
         let told = self.market.class_fits(&profile, cost_ms);
         if told {
@@ -122,6 +125,19 @@ impl Tenant {
         if self.is_ruled(slot) {
             self.settle_claims(slot);
             self.tell_market(slot);
+        }
+    }
+
+    /// A claim enters its wrap-up. That gives the agent more room only if it was a call.
+    pub(super) fn settle_wrap_up(&mut self, slot: u32) {
+        let free = |tenant: &Self| {
+            let market = tenant.seats.get(slot).map(|seat| seat.market).filter(|market| *market != NOWHERE);
+            market.map_or(0, |market| tenant.market.seat_free_units(SeatSlot(market)))
+        };
+        let before = free(self);
+        self.settle_room(slot);
+        if self.version >= super::call::WHOLE_AGENT_SINCE && free(self) > before {
+            self.steps.push_back(Step::FindContact { seat: slot });
         }
     }
 

@@ -679,6 +679,7 @@ impl Tenant {
         let held = self.conversations.get(slot).is_some_and(|c| self.awaits_order(c.id));
         let unanswerable = self.is_unanswerable(slot);
         let keeps_live = self.keeps_live();
+        let review = self.conversations.get(slot).map_or(Timestamp::NEVER, |c| self.next_review(TicketSlot(c.ticket)));
         let Some(plan) = &self.plan else { return };
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
@@ -691,7 +692,7 @@ impl Tenant {
                 let changes = wait::deadline(&plan.queues[usize::from(c.queue)], &c.wait(patient, answerable_for));
                 // From version 7, inactivity does not end a contact that waits.
                 let ends = if keeps_live { order.unwrap_or(Timestamp::NEVER) } else { idle };
-                changes.min(ends).min(self.liveness.exclusions.deadline(TicketSlot(c.ticket)))
+                changes.min(ends).min(review)
             }
             Owner::Aside => match callback {
                 Some(callback) => callback.due.min(order.unwrap_or(Timestamp::NEVER)),

@@ -38,6 +38,11 @@ pub(super) enum Change {
         ticket: TicketSlot,
         again: Step,
     },
+    /// Nothing else waits for the agent in this slot, so a contact that they declined may return to them.
+    LastResort {
+        seat: u32,
+        ticket: TicketSlot,
+    },
     Upgrade {
         from: u32,
     },
@@ -129,6 +134,24 @@ impl Tenant {
         (Delta::Liveness(Change::Review { conversation, alternative }), work)
     }
 
+    const fn has_last_resorts(&self) -> bool {
+        self.version >= liveness::LAST_RESORT_SINCE
+    }
+
+    /// When a waiting ticket's exclusions need their next review.
+    #[inline]
+    pub(super) fn next_review(&self, ticket: TicketSlot) -> Timestamp {
+        let exclusions = &self.liveness.exclusions;
+        if self.has_last_resorts() { exclusions.deadline_after(ticket, self.at) } else { exclusions.deadline(ticket) }
+    }
+
+    /// What an agent does who has room and has found no contact.
+    #[inline]
+    pub(super) fn plan_last_resort(&self, slot: u32, seat: &Seat) -> Option<Delta> {
+        let ticket = self.liveness.exclusions.last_resort(&self.market, seat.id, self.at).filter(|_| self.has_last_resorts())?;
+        Some(Delta::Liveness(Change::LastResort { seat: slot, ticket }))
+    }
+
     /// The agent's presence, skills or claims have changed: exclusions that counted on them and their hold may be over.
     pub(super) fn agent_changed(&mut self, seat: SeatSlot) {
         for ticket in self.liveness.exclusions.let_down_by(self, seat) {
@@ -205,9 +228,13 @@ impl Tenant {
         match change {
             Change::Review { conversation, alternative } => {
                 let Some((ticket, contact)) = self.conversations.get(conversation).map(|c| (c.ticket, c.contact)) else { return };
-                if self.liveness.exclusions.review(&mut self.market, TicketSlot(ticket), alternative, self.at) {
+                let (ticket, keeps_declines) = (TicketSlot(ticket), self.has_last_resorts());
+                if self.liveness.exclusions.review(&mut self.market, ticket, alternative, keeps_declines, self.at) {
                     self.steps.push_back(Step::FindSeat { conversation, contact });
                 }
+                let decliners: Vec<u32> =
+                    self.liveness.exclusions.decliners(ticket, self.at).filter_map(|seat| self.seat_slot(seat)).collect();
+                self.steps.extend(decliners.into_iter().map(|seat| Step::FindContact { seat }));
                 self.dirty_conversations.mark(conversation);
                 self.rearm(conversation);
             }
@@ -215,6 +242,13 @@ impl Tenant {
                 self.liveness.holds.begin(seat, ticket, self.at);
                 self.market.seat_resize(seat, self.market.seat_used_units(seat));
                 self.steps.push_front(again);
+            }
+            Change::LastResort { seat, ticket } => {
+                let Some(id) = self.seats.get(seat).map(|seat| seat.id) else { return };
+                let conversation = self.ticket_owner[ticket.0 as usize];
+                self.liveness.exclusions.lift(&mut self.market, ticket, id);
+                self.dirty_conversations.mark(conversation);
+                self.steps.push_front(Step::FindContact { seat });
             }
             Change::Upgrade { from } => self.upgrade(from),
         }

@@ -123,9 +123,11 @@ impl Tenant {
             let joined = self.routing.rounds.find_for(&self.market, SeatSlot(seat.market), self.at);
             (selected.choice, selected.work) = (joined.choice, selected.work + joined.work);
         }
-        let change =
-            selected.choice.map_or(Change::Nothing, |choice| Change::Offer { face: Face::SelectContact, choice, again: None });
-        (Delta::Matched(change), selected.work)
+        let delta = match selected.choice {
+            Some(choice) => Delta::Matched(Change::Offer { face: Face::SelectContact, choice, again: None }),
+            None => self.plan_last_resort(slot, seat).unwrap_or(Delta::Matched(Change::Nothing)),
+        };
+        (delta, selected.work)
     }
 
     /// Whether the tables have a place for an offer and its effect row.

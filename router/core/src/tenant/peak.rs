@@ -5,7 +5,9 @@
 use super::Tenant;
 use super::admin::Change;
 use super::inbound::Asked;
+use crate::liveness::{self, Request};
 use crate::policy::check::SPAN_MAX;
+use crate::policy::peak::Queues;
 use crate::policy::plan::Plan;
 use crate::policy::{PeakOffer, PeakPlan};
 use alloc::vec::Vec;
@@ -34,6 +36,21 @@ impl Tenant {
         self.peak.expected_wait(queue, *length, now)
     }
 
+    /// Whether a ready agent, busy or not, serves some step of the queue. While none does, peak plans take its wait to be endless.
+    pub fn is_staffed(&self, queue: QueueName) -> bool {
+        self.plan.as_ref().is_some_and(|plan| {
+            let request = Request { class: plan.default_class, weight: 1, skills: &[] };
+            plan.queue(queue).and_then(|queue| liveness::least_wait(self, plan, queue, request)).is_some()
+        })
+    }
+
+    fn with_queues<T>(&self, plan: &Plan, asked: &Asked, decide: impl FnOnce(&Queues<'_>) -> T) -> T {
+        let request = Request { class: asked.class, weight: asked.weight, skills: &asked.extra };
+        let knows_staff = self.version >= liveness::STAFFING_SINCE;
+        let least_wait = |queue| if knows_staff { liveness::least_wait(self, plan, queue, request) } else { Some(Millis(0)) };
+        decide(&Queues { plan, lengths: &self.queue_lengths, least_wait: &least_wait })
+    }
+
     pub(super) fn plan_peak_switch(&self, name: ReasonName, lasts: Millis) -> Result<Change, Refusal> {
         if lasts > SPAN_MAX {
             return Err(Refusal::Malformed);
@@ -48,7 +65,8 @@ impl Tenant {
             return asked.queue;
         }
         let needs_skills = asked.extra.iter().any(|(skill, _)| !skill.is_none());
-        let diverted = self.peak.divert(plan, (asked.queue, asked.class), needs_skills, &self.queue_lengths, self.at);
+        let diverted =
+            self.with_queues(plan, asked, |queues| self.peak.divert(queues, (asked.queue, asked.class), needs_skills, self.at));
         diverted
             .map(|(queue, _)| queue)
             .filter(|&queue| self.lane_set_fits(plan, &Asked { queue, ..*asked }))
@@ -58,16 +76,16 @@ impl Tenant {
     /// Queues a new or transferred contact, and makes the offer of the plans that apply.
     #[inline]
     pub(super) fn enqueue_with_offer(&mut self, slot: u32, asked: &Asked, arrived: Timestamp, excluded: Option<SeatId>) {
-        let offer = if self.peak.is_empty() { None } else { self.peak_offer(slot, usize::from(asked.queue)) };
+        let offer = if self.peak.is_empty() { None } else { self.peak_offer(slot, asked) };
         self.enqueue(slot, asked, arrived, excluded);
         if let Some(PeakOffer { callback, message }) = offer {
             self.item(slot, Item::PeakOffer { callback, message });
         }
     }
 
-    fn peak_offer(&self, slot: u32, queue: usize) -> Option<PeakOffer> {
+    fn peak_offer(&self, slot: u32, asked: &Asked) -> Option<PeakOffer> {
         let plan = self.plan.as_ref().filter(|_| !self.is_called_back(slot) && !self.is_order(slot))?;
-        self.peak.offer(plan.queues[queue].name, self.queue_lengths[queue], self.at)
+        self.with_queues(plan, asked, |queues| self.peak.offer(queues, asked.queue, self.at))
     }
 
     pub(super) fn fold_peak(&self, chain: &mut Chain) {

@@ -7,7 +7,7 @@
 use super::guests::Guest;
 use super::inbound::Asked;
 use super::order::NewOrder;
-use super::state::{Answered, Engagement, NOWHERE, Owner, Stage, Step};
+use super::state::{Answered, Engagement, NOWHERE, Owner, Seat, Stage, Step};
 use super::{Delta, Tenant};
 use crate::policy::capacity::UNITS_MAX;
 use crate::timers::Timed;
@@ -19,6 +19,9 @@ use tidegate_model::output::{
 };
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
+
+/// First version of the deciding code in which transfers obey opening hours and queue limits.
+const TRANSFER_RULES_SINCE: u32 = 9;
 
 #[derive(Debug)]
 pub(super) struct Change {
@@ -47,6 +50,7 @@ enum Act {
     End { engagement: u32 },
     WrapUp { engagement: u32, progress: Progress },
     Transfer { engagement: u32, asked: Asked, why: Option<HandOver> },
+    TurnAway { engagement: u32, reason: ReasonName, why: Option<HandOver> },
     TimeOut { engagement: u32 },
     LeavesAt(Timestamp),
     Chosen(Face, Choice),
@@ -144,14 +148,9 @@ impl Tenant {
                 let engagement = self.engagement_of(slot, claim.offer(), Stage::WrapUp).ok_or(Refusal::ClaimGone)?;
                 Act::WrapUp { engagement, progress: Progress::Disposition { seat: seat.id, claim, code } }
             }
-            SeatAct::Transfer { claim, to } => {
-                let engagement = self.own(slot, claim)?;
-                Act::Transfer { engagement, asked: self.plan_transfer(engagement, to)?, why: None }
-            }
+            SeatAct::Transfer { claim, to } => self.plan_handing_on(seat, self.own(slot, claim)?, to, None)?,
             SeatAct::HandOver { claim, queue, why } => {
-                let engagement = self.own(slot, claim)?;
-                let asked = self.plan_transfer(engagement, TransferTo::Queue(queue))?;
-                Act::Transfer { engagement, asked, why: Some(why) }
+                self.plan_handing_on(seat, self.own(slot, claim)?, TransferTo::Queue(queue), Some(why))?
             }
             SeatAct::TimeOut { claim } => Act::TimeOut { engagement: self.own(slot, claim)? },
             SeatAct::LeavesAt { at } => Act::LeavesAt(at),
@@ -191,12 +190,26 @@ impl Tenant {
         if self.guest_role(engagement).is_some() { Err(Refusal::Unfit) } else { Ok(engagement) }
     }
 
+    /// A person keeps a contact that the target queue refuses. An AI agent has given up on it, so the customer is turned away,
+    /// as if they had asked for that queue themselves.
+    fn plan_handing_on(&self, seat: &Seat, engagement: u32, to: TransferTo, why: Option<HandOver>) -> Result<Act, Refusal> {
+        match self.plan_transfer(engagement, to) {
+            Err(Refusal::Rule(reason)) if seat.is_ai() => Ok(Act::TurnAway { engagement, reason, why }),
+            planned => planned.map(|asked| Act::Transfer { engagement, asked, why }),
+        }
+    }
+
     fn plan_transfer(&self, engagement: u32, to: TransferTo) -> Result<Asked, Refusal> {
         let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
         let conversation = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation));
         let c = conversation.ok_or(Refusal::ClaimGone)?;
         let (queue, preferred) = match to {
-            TransferTo::Queue(name) => (plan.queue(name).ok_or(Refusal::UnknownQueue)?, SeatId::NONE),
+            TransferTo::Queue(name) => {
+                let named = plan.queue(name).ok_or(Refusal::UnknownQueue)?;
+                let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
+                let entered = if self.version < TRANSFER_RULES_SINCE { Ok(named) } else { plan.door(named, self.at, length) };
+                (entered.map_err(Refusal::Rule)?, SeatId::NONE)
+            }
             TransferTo::Seat(seat) => {
                 let target = self.seat_slot(seat).and_then(|s| self.seats.get(s)).ok_or(Refusal::UnknownSeat)?;
                 if !target.signed_in() {
@@ -248,6 +261,12 @@ impl Tenant {
                 self.release(engagement);
             }
             Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
+            Act::TurnAway { engagement, reason, why } => {
+                if let Some((why, conversation)) = why.zip(self.engagements.get(engagement).map(|e| e.conversation)) {
+                    self.item(conversation, Item::HandedOver { why });
+                }
+                contact = self.end(engagement, Exit::Refused(reason));
+            }
             Act::TimeOut { engagement } => contact = self.end(engagement, Exit::TimedOut),
             Act::LeavesAt(at) => self.leaves_at(slot, at),
             Act::Chosen(face, choice) => contact = self.take_choice(face, &choice),
@@ -280,6 +299,9 @@ impl Tenant {
         let c = self.conversation_slot(conversation).and_then(|c| self.conversations.get(c)).ok_or(Refusal::NotOpen)?;
         let seat = self.seats.get(slot).filter(|_| c.owner == Owner::Lane).ok_or(Refusal::Unfit)?;
         self.probe(c.id);
+        if self.is_on_call(seat) && self.conversation_slot(conversation).is_some_and(|slot| self.is_call(slot)) {
+            return Err(Refusal::Unfit);
+        }
         if !self.offer_fits() || seat.engaged.len() >= usize::from(UNITS_MAX) {
             return Err(Refusal::Limit(LimitKind::Engagements));
         }
@@ -518,7 +540,7 @@ impl Tenant {
         self.dirty_engagements.mark(slot);
         let id = self.seats.get(seat).map_or(SeatId::NONE, |s| s.id);
         self.notify(id, SeatNotice::WrapUp { claim, until });
-        self.settle_room(seat);
+        self.settle_wrap_up(seat);
     }
 
     /// The claim is over: its units are free and the seat looks for a contact in the same entry.

@@ -142,6 +142,7 @@ impl Tenant {
         if version >= VERSION_LIVENESS {
             let options;
             (options, tenant.liveness, tenant.names) = fields.next()?;
+            tenant.liveness.exclusions.index();
             if let Some(plan) = &mut tenant.plan {
                 plan.options = options;
             }

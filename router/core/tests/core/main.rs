@@ -22,6 +22,7 @@ mod guide;
 mod identity;
 mod invariants;
 mod lanes;
+mod left_waiting;
 mod limits;
 mod liveness;
 mod mail;

@@ -60,13 +60,20 @@ impl Market {
 
     /// Whether the seat has the skills that the lane asks for, or would have without the skill `apart_from`.
     pub fn seat_qualifies(&self, slot: SeatSlot, lane: LaneId, apart_from: Option<SkillName>) -> bool {
-        let class = self.live_seat(slot).class;
-        let skills = &self.classes[class as usize].skills;
+        match apart_from {
+            None => self.may_serve(self.live_seat(slot).class, u32::from(lane.0)),
+            Some(_) => self.seat_meets(slot, &self.lane_specs[usize::from(lane.0)].spec.requires, apart_from),
+        }
+    }
+
+    /// As [`Self::seat_qualifies`], for a need that may have no lane yet.
+    pub fn seat_meets(&self, slot: SeatSlot, need: &super::Need, apart_from: Option<SkillName>) -> bool {
+        let skills = &self.classes[self.live_seat(slot).class as usize].skills;
         if !apart_from.is_some_and(|name| skills.iter().any(|s| s.skill == name)) {
-            return self.may_serve(class, u32::from(lane.0));
+            return need.admits(skills);
         }
         let others: Vec<Skill> = skills.iter().copied().filter(|s| Some(s.skill) != apart_from).collect();
-        self.lane_specs[usize::from(lane.0)].spec.requires.admits(&others)
+        need.admits(&others)
     }
 
     /// Tickets that wait: all but the held ones.
