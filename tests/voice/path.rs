@@ -2,6 +2,7 @@
 
 use super::phone::Phone;
 use super::{Centre, MENU, append, carrier, dial, phones, prompt, site};
+use crate::serve::mail::{Smtp, WEI, letter};
 use crate::support::node::signal;
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, expand, frames_with, until};
 use serde_json::json;
@@ -73,9 +74,8 @@ fn a_callback_keeps_its_place_and_is_dialled_until_somebody_answers() {
     centre.ready(1);
     let offer = centre.first(1, "offers");
     assert_eq!(offer["conversation"], first);
-    centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
-    centre.act(1, &json!({ "act": "pause", "reason": "break" }));
     let ringing = agent.rings();
+    centre.act(1, &json!({ "act": "pause", "reason": "break" }));
     assert!(!customer.has("INVITE"), "the customer is not called before the agent is there");
     agent.picks_up(&ringing);
     let invite = customer.rings();
@@ -89,14 +89,13 @@ fn a_callback_keeps_its_place_and_is_dialled_until_somebody_answers() {
     agent.is_hung_up_on();
     until("the next attempt", || centre.contacts().iter().all(|contact| contact["state"] == "waiting").then_some(()));
     centre.ready(1);
-    centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
     agent.answers();
     customer.answers();
     customer.hears(&[AGENT]);
     agent.hears(&[COLLEAGUE]);
     agent.hangs_up();
     customer.is_hung_up_on();
-    let attempt = ["assigned", "started +15550123"];
+    let attempt = ["started +15550123", "assigned"];
     let rest = [
         &["callback_asked", "ended callback"][..],
         &attempt,
@@ -123,6 +122,7 @@ fn a_peak_plan_offers_a_callback_on_a_line_that_has_no_key_for_it() {
     let centre = Centre::of(site);
     let path = "/v1/tenants/1/peak-plans/rush/on";
     assert_eq!(centre.node.admin_request("POST", path, super::Site::ADMIN, "application/json", r#"{"lasts_s":600}"#).status, 200);
+    centre.ready(1);
     let first = centre.call_from(Phone { local: "<sip:+15550177@x>;tag=1".into(), ..Phone::new(SUPERVISOR) });
     first.hears_music();
     let mut second = centre.call();
@@ -168,14 +168,37 @@ fn a_voicemail_becomes_a_contact_that_its_agent_plays_and_calls_back() {
     centre.call().is_hung_up_on();
     assert_eq!(centre.told("ended voicemail")[1..], ["began", "voicemail", "queued", "ended voicemail"]);
     centre.ready(1);
+    let ringing = agent.rings();
     assert_eq!(played(&centre, 1, "voicemail"), None, "not before it is theirs");
-    centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
+    agent.picks_up(&ringing);
+    agent.is_hung_up_on();
+    assert!(frames_with(&agent.samples(), CALLER).contains(&true) && !customer.has("INVITE"), "the phone plays the message");
+    centre.told("ended agent");
+    centre.is_clean();
     let message = frames_with(&played(&centre, 1, "voicemail").expect("audio"), CALLER);
     assert!(message.len() == 100 && message.iter().filter(|has| **has).count() > 50, "{message:?}");
     centre.control(1, "dial");
     agent.answers();
     customer.answers();
     customer.hears(&[AGENT]);
+}
+
+#[test]
+fn no_message_is_taken_that_the_file_quota_has_no_room_for() {
+    let site = site("route.'*'.queue = 'office'\nvoicemail = { queue = 'billing', length_s = 600 }", "");
+    let mailbox = "[[tenant.email]]\nname = 'mail'\naccount = 25\naddress = 'support@shop.example'\nsmtp.listen = '127.0.0.1:0'\nsend.directory = 'sent'";
+    append(&site, "tidegate.toml", &format!("\n{mailbox}\n[files]\nlargest_mib = 2\ntenant_mib = 3\n"));
+    append(&site, "policy.toml", &closed("closed = 'refuse'"));
+    prompt(&site, "prompts/en/closed", 0.0, 20);
+    prompt(&site, "prompts/en/voicemail-start", 1_900.0, 1_000);
+    let centre = Centre::of(site);
+    let long = letter(WEI, "long", &[], &"a line of text\n".repeat(100_000));
+    assert!(Smtp::connect(centre.node.line["smtp"].as_str().expect("a listener")).send(WEI, &long).starts_with("250"));
+    let mut caller = centre.call();
+    caller.is_hung_up_on();
+    assert!(!frames_with(&caller.samples(), 1_900.0).contains(&true));
+    assert_eq!(centre.told("ended closed")[1..], ["began", "ended refused", "ended closed"]);
+    assert!(centre.get("/v1/status")["accounts"].to_string().contains("no room for files"));
 }
 
 #[test]

@@ -81,6 +81,20 @@ fn a_display_name_stays_text_and_a_withheld_number_is_not_kept() {
 }
 
 #[test]
+fn callers_with_a_placeholder_for_a_number_are_nobody() {
+    let centre = Centre::open("", "");
+    let private = "Remote-Party-ID: <sip:+15550142@carrier.example>;privacy=full\r\n";
+    let plain = ["Restricted", "unavailable", "unknown", "private", "0000000000", "+266696687"].map(|user| (user, ""));
+    for (count, (user, extra)) in (1..).zip(plain.into_iter().chain([("+15550142", private)])) {
+        let phone = Phone { local: format!("<sip:{user}@carrier.example>;tag=1"), ..Phone::new(0.0) };
+        let _call = dial(&centre.node, phone, extra);
+        until("its conversation", || (centre.conversations().len() == count).then_some(()));
+        assert_eq!(centre.told("queued")[0], "started", "{user}");
+    }
+    assert!(centre.contacts().iter().all(|contact| contact["customer"].is_null()));
+}
+
+#[test]
 fn an_invite_without_an_offer_gets_one_and_a_cancel_or_a_lost_ack_leaves_nothing() {
     let centre = Centre::open("", "");
     let mut caller = Phone { peer: centre.call().peer, ..Phone::new(CALLER) };

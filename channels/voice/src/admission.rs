@@ -94,13 +94,40 @@ impl Owner for Admission {
     }
 }
 
+/// What carriers write in place of a number that is withheld or unknown.
+const PLACEHOLDERS: [&str; 12] = [
+    "anonymous",
+    "restricted",
+    "unavailable",
+    "unknown",
+    "private",
+    "blocked",
+    "withheld",
+    "outofarea",
+    "nocallerid",
+    "privatenumber",
+    "unknowncaller",
+    "asterisk",
+];
+
+/// Whether many callers may come with this number: a placeholder, its spelling on a keypad, or zeros.
+fn is_placeholder(number: &str) -> bool {
+    let bare: String = number.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
+    // The first four words and "blocked" in keypad digits. Without a plus, seven digits may be a local number.
+    let spelt = ["266696687", "7378742833", "86282452253", "8656696", "2562533"];
+    bare.bytes().all(|digit| digit == b'0')
+        || PLACEHOLDERS.contains(&&*bare)
+        || (number.starts_with('+') || bare.len() > 7) && spelt.contains(&&*bare)
+}
+
 /// The caller's number and name. Both are empty for a caller who withholds them.
 fn caller(invite: &Message) -> (String, String) {
-    let is_withheld = invite.header("Privacy").to_lowercase().split(';').any(|value| matches!(value.trim(), "id" | "user"));
+    let has = |header, wishes: &[&str]| invite.header(header).to_lowercase().split(';').any(|value| wishes.contains(&value.trim()));
+    let is_withheld = has("Privacy", &["id", "user"]) || has("Remote-Party-ID", &["privacy=full", "privacy=uri"]);
     let (from, asserted) = (invite.address("From"), invite.address("P-Asserted-Identity"));
     let number = asserted.as_ref().or(from.as_ref()).map(|address| config::without_separators(&message::user(address.uri)));
     let is_plain = |number: &String| number.len() <= 32 && number.chars().all(|c| c.is_ascii_alphanumeric() || "+-_.".contains(c));
-    let number = number.filter(|number| is_plain(number) && !number.eq_ignore_ascii_case("anonymous")).unwrap_or_default();
+    let number = number.filter(|number| is_plain(number) && !is_placeholder(number)).unwrap_or_default();
     let name: String = from.iter().flat_map(|from| from.name.chars()).filter(|c| !c.is_control()).collect();
     let name = name[..name.floor_char_boundary(NAME_BYTES_MAX)].trim().to_owned();
     if is_withheld { Default::default() } else { (number, name) }

@@ -271,7 +271,7 @@ impl Config {
             if settings.weight == 1 && find(name).is_some_and(|queue| !queue.exclusive) {
                 check
                     .warnings
-                    .push((key, "an agent with free units is offered a second call; set exclusive = true for this queue".into()));
+                    .push((key, "an agent who is in a chat is offered a call as well; set exclusive = true for this queue".into()));
             }
         }
     }

@@ -9,7 +9,7 @@ use crate::{Task, admission, prompts, routes, sweep};
 use parking_lot::Mutex;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -44,6 +44,8 @@ pub struct Exchange {
     pub supervisor: ActorRef<()>,
     /// Rung when the sweep may have work.
     pub sweep: Arc<Notify>,
+    /// Conversations that were just offered, in tenants whose agents have SIP phones.
+    pub offered: Mutex<BTreeSet<Key>>,
     is_finishing: AtomicBool,
     sweeping: Mutex<Option<Task>>,
 }
@@ -66,6 +68,13 @@ pub struct Line {
     pub registrars: Mutex<BTreeMap<usize, IpAddr>>,
     counts: Mutex<BTreeMap<&'static str, u64>>,
     is_supported: AtomicBool,
+}
+
+impl Line {
+    /// Whether the agent takes this line's calls on a SIP phone.
+    pub fn has_phone(&self, seat: tidegate_model::SeatId) -> bool {
+        self.config.settings.phone.iter().any(|phone| phone.seat == seat.0)
+    }
 }
 
 /// A call's place on its node. Dropping it frees the place, however the call ends.
@@ -173,7 +182,7 @@ impl Exchange {
         let sweep = Arc::new(Notify::new());
         let (supervisor, _) = Actor::spawn(None, Supervisor(Arc::clone(&sweep)), ()).await.map_err(|error| error.to_string())?;
         let challenger = Challenger(blake3::derive_key("tidegate SIP nonces 1", &host.signing_key));
-        let (calls, is_finishing, sweeping) = Default::default();
+        let (calls, offered, is_finishing, sweeping) = Default::default();
         let exchange = Arc::new(Self {
             host: Arc::new(host),
             node,
@@ -183,6 +192,7 @@ impl Exchange {
             calls,
             supervisor,
             sweep,
+            offered,
             is_finishing,
             sweeping,
         });
@@ -198,6 +208,10 @@ impl Exchange {
         let (engaging, asked) = (Arc::downgrade(self), Arc::downgrade(self));
         self.node.on_engaged(Arc::new(move |tenant, conversation| {
             let Some(exchange) = engaging.upgrade() else { return };
+            let has_phones = |line: &Arc<Line>| line.account.tenant == tenant && !line.config.settings.phone.is_empty();
+            if exchange.lines.iter().any(has_phones) && exchange.node.leads(tenant) {
+                exchange.offered.lock().insert((tenant, conversation));
+            }
             match exchange.actor((tenant, conversation)) {
                 Some(actor) => drop(actor.cast(Msg::Look)),
                 None => exchange.sweep.notify_one(),

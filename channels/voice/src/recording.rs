@@ -4,7 +4,7 @@ use crate::log::Log;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::media::whole;
-use tidegate_media::{RATE, wav};
+use tidegate_media::{Clip, RATE, wav};
 use tidegate_model::TenantId;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::InboundAct;
@@ -47,6 +47,21 @@ pub async fn store(log: &Log, audio: &[u8], is_voicemail: bool) -> Result<(), St
     let file = written.map_err(|error| format!("a recording could not be stored: {error:?}"))?;
     let logged = log.inbound(InboundAct::Recording { file: file.as_ref(), is_voicemail }).await;
     logged.map(drop).map_err(|error| format!("a recording could not be logged: {error:?}"))
+}
+
+/// Whether the tenant's and the conversation's quotas leave room for so much audio.
+pub async fn has_room(log: &Log, seconds: u16) -> bool {
+    let owner = FileOwner { tenant: log.tenant, conversation: log.conversation, by: Uploader::Customer };
+    let bytes = file_bytes(&log.host).min(usize::from(seconds) * RATE) + wav::MU_LAW_HEAD;
+    let Some(blobs) = &log.host.ports.blobs else { return false };
+    matches!(blobs.begin(owner, Some(bytes as u64)).await, Ok(_) | Err(BlobError::Busy { .. }))
+}
+
+/// The audio of the conversation's last voicemail.
+pub async fn last_voicemail(log: &Log) -> Option<Clip> {
+    let items = log.host.transcript(log.tenant, log.conversation, 0).await.ok()?;
+    let at = items.iter().rposition(|item| item.item == Item::Recording { is_voicemail: true })?;
+    Some(wav::read(&play(&log.host, log.tenant, &items[at..]).await.ok()?).ok()?.into())
 }
 
 /// One WAV file: of the voicemail that `items` begin with, or of the recording that starts there.

@@ -1,9 +1,10 @@
-//! What no call's actor does: settles calls whose actor or node is gone, dials callbacks, and keeps the seats of outside bots.
+//! What no call's actor does: settles calls whose actor or node is gone, dials callbacks, rings phones for them and for
+//! voicemail, and keeps the seats of outside bots.
 //!
 //! It works from the log's state alone, so it picks up after any crash.
 
 use crate::call::{self, Cause, Opening, Origin};
-use crate::exchange::{Exchange, Line};
+use crate::exchange::{Exchange, Key, Line};
 use crate::log::Log;
 use futures_util::StreamExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,12 +52,41 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
     });
     let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
     let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
+    let offered: Vec<Key> = exchange.offered.lock().extract_if(.., |(of, _)| *of == tenant).collect();
+    let ringing = offered.into_iter().filter(|_| leads).map(|key| ring(Arc::clone(exchange), key)).collect::<Vec<_>>();
+    futures_util::stream::iter(ringing).buffer_unordered(AT_ONCE).collect::<()>().await;
     for line in exchange.lines.iter().filter(|line| leads && line.account.tenant == tenant) {
         for bot in &line.config.settings.bot {
             keep_seat(exchange, line, SeatId(bot.seat)).await?;
         }
     }
     settled.into_iter().collect()
+}
+
+/// Rings the SIP phones that are offered a line's contact which has no call: a callback or a voicemail.
+async fn ring(exchange: Arc<Exchange>, key @ (tenant, conversation): Key) {
+    let rings = async {
+        let Some(view) = exchange.node.call(tenant, conversation).await? else { return Ok(false) };
+        let Some(line) = exchange.line(tenant, view.account).filter(|_| view.owner().is_none()) else { return Ok(false) };
+        let Some(agent) = view.agents.iter().find(|agent| line.has_phone(agent.seat)) else { return Ok(false) };
+        if view.node.is_none() {
+            let (number, _) = last_call(&Log::new(&exchange, tenant, view.account, conversation)).await?;
+            let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback && line.config.may_dial(&number) };
+            if let Some(slot) = exchange.reserve(line, conversation) {
+                tokio::spawn(call::open(Opening::new(slot, origin, number, String::new())));
+            }
+        }
+        Ok::<_, PortError>(true)
+    };
+    // The customer's own call may still be ending, so the offer is watched for as long as it is out.
+    if rings.await.unwrap_or(true) {
+        exchange.offered.lock().insert(key);
+    }
+}
+
+/// Whether a call, given its items, was made from an agent's side.
+fn is_outgoing(items: &[TranscriptItem]) -> bool {
+    items.first().is_some_and(|start| matches!(start.item, Item::Call { seat, .. } if !seat.is_none()))
 }
 
 async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Result<(), PortError> {
@@ -96,6 +126,12 @@ pub async fn rescue(log: &Log, line: Option<&Line>, view: &CallView) -> Result<(
         Some(agent) if !agent.is_ai => return Ok(()),
         _ if has_message => InboundAct::RequestAgent { request: voicemail_request(line) },
         _ if view.is_callback => return Ok(()),
+        // No customer was on the line.
+        None if is_outgoing(&items)
+            && !items.iter().any(|item| matches!(item.item, Item::Call { event: CallEvent::Answered, .. })) =>
+        {
+            return Ok(());
+        }
         None if view.is_waiting && line.config.may_dial(&number) => InboundAct::CallBack { after: Millis(0) },
         _ => InboundAct::Leave,
     };
@@ -111,7 +147,9 @@ async fn call_back(exchange: &Arc<Exchange>, line: &Arc<Line>, log: &Log, view: 
     let Some(agent) = view.owner().filter(|agent| !agent.is_ai) else { return Ok(()) };
     let (number, items) = last_call(log).await?;
     // Once for each assignment. An agent whose call was cut decides whether to dial again.
-    if !items.iter().any(|item| item.item == Item::Assigned { seat: agent.seat }) {
+    let is_end = |item: &TranscriptItem| matches!(item.item, Item::Call { event: CallEvent::Ended, .. });
+    let since = items.iter().position(is_end).filter(|_| is_outgoing(&items)).unwrap_or(0);
+    if !items[since..].iter().any(|item| item.item == Item::Assigned { seat: agent.seat }) {
         return Ok(());
     }
     if !line.config.may_dial(&number) {

@@ -687,8 +687,8 @@ voice-tls-needs-tls-listen-certificate-file-and = TLS 需要同时设置 tls_lis
     .en = TLS needs tls_listen, certificate_file and key_file
 voice-a-message-that-waits-longer-than-this = 等待超过该队列 gives_up_after 的留言将无人收听
     .en = a message that waits longer than this queue's gives_up_after is never heard
-voice-an-agent-with-free-units-is-offered = 仍有空闲容量的坐席会被派发第二通电话
-    .en = an agent with free units is offered a second call
+voice-an-agent-in-a-chat-is-offered-a-call = 正在接待在线会话的坐席也会被派发电话
+    .en = an agent who is in a chat is offered a call as well
 voice-set-exclusive-true-for-this-queue = 请为该队列设置 exclusive = true
     .en = set exclusive = true for this queue
 voice-at-most-4-skills-with-levels-from = 最多 4 项技能，等级为 1 到 10

@@ -3,10 +3,10 @@
 use super::caller::{Dialling, Stage};
 use super::talk::Speaker;
 use super::{CUSTOMER, Call, Cause, Msg, Step};
-use crate::bot;
 use crate::config::is_number;
 use crate::log::number;
 use crate::sip::{self, Target};
+use crate::{bot, recording};
 use serde_json::json;
 use std::io;
 use std::sync::Arc;
@@ -21,6 +21,8 @@ use tokio::time::Instant;
 
 /// The mark after a bot's last audio.
 const BOT_DONE: &str = "done";
+/// The mark after a voicemail that an agent listens to.
+const PLAYED: &str = "played";
 
 pub enum Kind {
     Browser,
@@ -82,7 +84,14 @@ impl Call {
         for leg in gone {
             self.room.remove(leg).await;
         }
-        if matches!(self.stage, Stage::Dialling(_)) && self.view.owner().is_none() {
+        let has_phone = |agent: &CallAgent| self.line.has_phone(agent.seat);
+        let is_needed = match self.stage {
+            Stage::Dialling(Dialling::Playback) => self.view.agents.iter().any(has_phone),
+            Stage::Dialling(Dialling::AwaitsAgent) => self.view.owner().is_some() || self.view.agents.iter().any(has_phone),
+            Stage::Dialling(_) => self.view.owner().is_some(),
+            _ => true,
+        };
+        if !is_needed {
             return self.end(Cause::Agent).await;
         }
         self.add_agents().await?;
@@ -103,7 +112,7 @@ impl Call {
             } else if let Some(phone) = settings.phone.iter().find(|phone| phone.seat == agent.seat.0) {
                 self.reach(leg, &phone.address, if is_number(&self.number) { &self.number } else { line.config.caller_id() });
                 Kind::Phone { _dialog: None }
-            } else if !agent.has_accepted {
+            } else if !agent.has_accepted || self.stage == Stage::Dialling(Dialling::Playback) {
                 continue;
             } else if !agent.is_ai {
                 Kind::Browser
@@ -201,8 +210,15 @@ impl Call {
             self.log.command(agent.seat, SeatAct::Accept { offer: agent.offer }).await?;
             self.look(0).await?;
         }
-        if agent.role.is_none() && self.stage == Stage::Dialling(Dialling::AwaitsAgent) && !self.is_over {
+        // The offer may have ended as they picked up.
+        let has_contact =
+            !self.is_over && self.party(leg).is_some_and(|party| party.agent.has_accepted && party.agent.role.is_none());
+        if has_contact && self.stage == Stage::Dialling(Dialling::AwaitsAgent) {
             self.dial();
+        } else if has_contact && self.stage == Stage::Dialling(Dialling::Playback) {
+            let message = recording::last_voicemail(&self.log).await.map(Play::Clip);
+            let pause = self.line.config.prompts.play(self.language, ". beep .");
+            self.room.play(leg, pause.into_iter().chain(message).chain([Play::Mark(PLAYED.to_owned())]).collect()).await;
         } else if agent.role == Some(Role::Consult) && self.party(leg).is_some() && !self.audio.is_merged {
             self.hold(SeatId::NONE, true).await?;
         }
@@ -316,6 +332,7 @@ impl Call {
     /// A virtual party's audio has reached a mark.
     pub(super) async fn on_said(&mut self, leg: LegId, mark: &str) -> Step {
         match (self.party(leg), mark.strip_prefix(bot::MARK)) {
+            (Some(Party { kind: Kind::Phone { .. }, .. }), None) if mark == PLAYED => self.end(Cause::Agent).await?,
             (_, Some(name)) => self.tell_bot(leg, bot::Outgoing::Mark(name.to_owned())),
             (Some(Party { kind: Kind::Bot(_, wish), agent, .. }), None) => match (wish.take(), *agent) {
                 (Some(bot::Event::HandOver(queue)), agent) => self.hand_over(agent, queue.as_deref(), HandOver::Asked).await?,

@@ -11,8 +11,9 @@ use tidegate_media::{Play, RATE};
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{FirstOwner, InboundAct};
 use tidegate_model::output::Item;
+use tidegate_model::port::PortError;
 use tidegate_model::record::Exit;
-use tidegate_model::{Millis, SeatId};
+use tidegate_model::{Millis, ReasonName, SeatId};
 use tokio::time::Instant;
 
 /// The mark after the greeting and the consent announcement. No agent is connected before it.
@@ -46,6 +47,8 @@ pub enum Dialling {
     Ringing,
     /// The network sends its own tones or announcements.
     EarlyMedia,
+    /// Nobody is dialled: an agent's SIP phone rings, and plays them a voicemail.
+    Playback,
 }
 
 impl Call {
@@ -114,7 +117,13 @@ impl Call {
         // A moment of silence, because the first packets of a call are often lost.
         self.introduce(". greeting .").await;
         let menu = route.menu.as_deref().unwrap_or(MAIN_MENU);
-        if route.voicemail {
+        if let Some(voicemail) = self.line.config.settings.voicemail.as_ref().filter(|_| !self.is_web) {
+            self.has_room_for_message = recording::has_room(&self.log, voicemail.length_s).await;
+            if !self.has_room_for_message {
+                self.line.health.note("callers are not offered voicemail, because there is no room for files");
+            }
+        }
+        if route.voicemail && self.takes_messages() {
             return self.take_message("").await;
         } else if !self.is_web && self.line.config.settings.menu.contains_key(menu) && self.is_closed().await.is_none() {
             self.ensure_contact().await?;
@@ -176,7 +185,7 @@ impl Call {
     }
 
     fn takes_messages(&self) -> bool {
-        !self.is_web && self.line.config.settings.voicemail.is_some()
+        self.has_room_for_message
     }
 
     async fn turn_away(&mut self, why: &str, cause: Cause) -> Step {
@@ -202,27 +211,24 @@ impl Call {
         self.follow_agents().await
     }
 
-    /// Makes a contact of a voicemail.
-    pub(super) async fn deliver(&mut self, audio: &[u8]) -> Step {
-        if audio.len() >= VOICEMAIL_BYTES_LEAST {
-            self.ensure_contact().await?;
-            // Without its audio, the contact still says who called.
-            recording::store(&self.log, audio, true).await.unwrap_or_else(|error| self.line.health.note(error));
-            self.ask(InboundAct::RequestAgent { request: sweep::voicemail_request(&self.line) }).await?;
-            self.owns_contact = false;
+    /// Makes a contact of a voicemail, and returns the script that tells the caller what became of it.
+    pub(super) async fn deliver(&mut self, audio: &[u8]) -> Result<&'static str, PortError> {
+        if audio.len() < VOICEMAIL_BYTES_LEAST {
+            return Ok("goodbye");
         }
-        Ok(())
+        self.ensure_contact().await?;
+        // Without its audio, the contact still says who called.
+        let stored = recording::store(&self.log, audio, true).await.map_err(|error| self.line.health.note(error));
+        self.ask(InboundAct::RequestAgent { request: sweep::voicemail_request(&self.line) }).await?;
+        self.owns_contact = false;
+        Ok(if stored.is_ok() && !self.view.contact.is_none() { "voicemail-done . goodbye" } else { "busy . goodbye" })
     }
 
     pub(super) async fn on_recorded(&mut self, audio: Vec<u8>) -> Step {
         if self.stage == Stage::Voicemail(true) {
             drop(self.room.take_recording().await);
-            self.deliver(&audio).await?;
-            self.leave(
-                if self.owns_contact || self.view.contact.is_none() { "goodbye" } else { "voicemail-done . goodbye" },
-                Cause::Voicemail,
-            )
-            .await;
+            let farewell = self.deliver(&audio).await?;
+            self.leave(farewell, Cause::Voicemail).await;
         } else {
             recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
         }
@@ -264,7 +270,7 @@ impl Call {
     /// The keys for a callback and for voicemail, if this caller can use them.
     fn queue_keys(&self) -> [Option<char>; 2] {
         let (config, can_press) = (&self.line.config, !self.is_web && self.view.is_waiting && !self.view.is_callback);
-        let voicemail = config.settings.voicemail.as_ref();
+        let voicemail = config.settings.voicemail.as_ref().filter(|_| self.takes_messages());
         let (callback_key, voicemail_key) = (config.settings.callback_key, voicemail.and_then(|voicemail| voicemail.key));
         // What has no key of its own gets one from a peak plan's offer.
         let spare = |is_offered: bool, keys: [char; 2], taken| keys.into_iter().find(|key| is_offered && Some(*key) != taken);
@@ -310,7 +316,7 @@ impl Call {
                 self.choose(&choice);
                 match choice.menu.clone() {
                     Some(next) => self.enter_menu(next, 0, "").await,
-                    None if choice.voicemail => self.take_message("").await,
+                    None if choice.voicemail && self.takes_messages() => self.take_message("").await,
                     None => self.enter_queue().await,
                 }
             }
@@ -338,9 +344,14 @@ impl Call {
 
     pub(super) async fn on_contact_ended(&mut self, exit: Exit) -> Step {
         match (&self.stage, exit) {
-            (Stage::Queue | Stage::Menu(..), Exit::Refused(_) | Exit::Cancelled(_) | Exit::TimedOut | Exit::Failed)
-                if !self.audio.is_bridged =>
-            {
+            // An AI agent's hand-over is refused while it is still on the line.
+            (Stage::Queue | Stage::Menu(..), Exit::Refused(reason)) => {
+                self.hush().await;
+                let (why, cause) =
+                    if reason == ReasonName::of("closed") { ("closed", Cause::Closed) } else { ("busy", Cause::Busy) };
+                self.turn_away(why, cause).await
+            }
+            (Stage::Queue | Stage::Menu(..), Exit::Cancelled(_) | Exit::TimedOut | Exit::Failed) if !self.audio.is_bridged => {
                 self.hush().await;
                 self.turn_away("busy", Cause::Busy).await
             }

@@ -53,6 +53,11 @@ pub enum Origin {
         seat: SeatId,
         is_new: bool,
     },
+    /// A callback or a voicemail is offered to an agent with a SIP phone. Once they pick up, it dials or plays the message.
+    Offer {
+        seat: SeatId,
+        dials: bool,
+    },
 }
 
 pub struct Opening {
@@ -115,6 +120,8 @@ struct Call {
     is_web: bool,
     /// Whether the contact ends with the call. A chat's does not, nor does a callback that is still to be made.
     owns_contact: bool,
+    /// Whether a voicemail could be stored when the call began.
+    has_room_for_message: bool,
     stage: Stage,
     /// When the stage's next step is due.
     due: Option<Instant>,
@@ -174,6 +181,7 @@ impl Actor for CallActor {
             language: line.config.settings.language,
             dialog: None,
             owns_contact: false,
+            has_room_for_message: false,
             stage: Stage::Connecting,
             due: None,
             cue: 0,
@@ -253,6 +261,10 @@ impl Call {
             Origin::Agent { seat, is_new } => {
                 self.stage = Stage::Dialling(caller::Dialling::AwaitsAgent);
                 (if is_new { CallEvent::Dialled } else { CallEvent::Started }, seat, "dialled")
+            }
+            Origin::Offer { seat, dials } => {
+                self.stage = Stage::Dialling(if dials { caller::Dialling::AwaitsAgent } else { caller::Dialling::Playback });
+                (CallEvent::Started, seat, "dialled")
             }
         };
         if !self.line.is_supported(&self.log.host).await {
