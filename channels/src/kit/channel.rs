@@ -10,7 +10,7 @@ use super::profile::{Means, Sending};
 use super::receipts::{self, Receipts};
 use super::request::Request;
 use super::send::{ApiRequest, Judged, Outcome, Outgoing};
-use crate::provider::event::{conversation, id};
+use crate::provider::event::{conversation, id_in};
 use crate::provider::health::Operation;
 use crate::provider::http::{Answered, Caller, NoAnswer, made};
 use crate::provider::media::{self, CopyError};
@@ -142,7 +142,7 @@ impl Inner {
             }
             Said::Text(_) | Said::Leave => {}
         }
-        let event = id(account, &provider_id);
+        let event = id_in(thread, &provider_id);
         Some(provider::Event { conversation: thread, event, customer: CustomerId::NONE, at_s: 0, name, said })
     }
 

@@ -80,6 +80,8 @@ impl Found {
         let short = |templates: &[Template]| first_text(templates, scope).filter(|text| text.len() <= ID_BYTES_MAX);
         let (id, customer) = (short(&rule.id)?, short(&rule.customer)?);
         let conversation = if rule.conversation.is_empty() { customer.clone() } else { short(&rule.conversation)? };
+        let is_group = !rule.group_when.is_empty() && holds(&rule.group_when, scope);
+        let conversation = if is_group { format!("{conversation}/{customer}") } else { conversation };
         let at_s = rule.at.as_ref().and_then(|(at, in_ms)| {
             let at: u64 = at.text(scope)?.parse().ok()?;
             Some(if *in_ms { at / 1_000 } else { at })
@@ -154,6 +156,7 @@ impl Message {
     fn add_part(&mut self, part: &PartRule, scope: &Scope<'_>) {
         self.is_line_ended = true;
         match &part.each {
+            None if !part.replaces.is_empty() => self.replace(part, scope),
             None if holds(&part.when, scope) => _ = self.add(&part.content, scope),
             None => {}
             Some(PartList::Form) => {
@@ -168,6 +171,19 @@ impl Message {
         }
     }
 
+    /// Puts a part's text in the place of a marker such as `@_user_1`, which is not the beginning of `@_user_10`.
+    fn replace(&mut self, part: &PartRule, scope: &Scope<'_>) {
+        let found = first_text(&part.replaces, scope).zip(first_text(&part.content.text, scope));
+        let Some((marker, text)) = found.filter(|(marker, _)| !marker.is_empty() && holds(&part.when, scope)) else { return };
+        let whole = std::mem::take(&mut self.text);
+        let mut pieces = whole.split(marker.as_str());
+        self.text.extend(pieces.next());
+        for rest in pieces {
+            let stays = rest.starts_with(|next: char| next.is_ascii_digit()) || self.text.len() > EVENT_TEXT_BYTES_MAX;
+            self.text.extend([if stays { marker.as_str() } else { text.as_str() }, rest]);
+        }
+    }
+
     /// Adds one element of a part's list. An element that is itself a list is a paragraph: its pieces share a line.
     fn add_line(&mut self, part: &PartRule, line: &Json<'_>, scope: &Scope<'_>) {
         self.is_line_ended = true;
@@ -177,7 +193,9 @@ impl Message {
         };
         for piece in pieces {
             let scope = Scope { part: Some(piece), ..*scope };
-            if holds(&part.when, &scope) && !self.add(&part.content, &scope) {
+            if !part.replaces.is_empty() {
+                self.replace(part, &scope);
+            } else if holds(&part.when, &scope) && !self.add(&part.content, &scope) {
                 self.write(first_text(&part.content.instead, &scope));
             }
         }

@@ -183,6 +183,8 @@ pub(super) struct EventRule {
     pub id: Vec<Template>,
     pub customer: Vec<Template>,
     pub conversation: Vec<Template>,
+    /// When these hold, the conversation is a group's, and each member gets their own.
+    pub group_when: Vec<Condition>,
     /// When it was said, and whether that is in milliseconds.
     pub at: Option<(Template, bool)>,
     pub content: Content,
@@ -209,6 +211,8 @@ pub(super) struct Content {
 pub(super) struct PartRule {
     pub each: Option<PartList>,
     pub when: Vec<Condition>,
+    /// The marker in the message's text that this part's text replaces.
+    pub replaces: Vec<Template>,
     pub content: Content,
 }
 

@@ -18,6 +18,7 @@ pub(super) struct RawEvent {
     id: Vec<Text>,
     customer: Vec<Text>,
     conversation: Vec<Text>,
+    group_when: Vec<Text>,
     name: Vec<Text>,
     at_s: Option<Text>,
     at_ms: Option<Text>,
@@ -36,6 +37,7 @@ pub(super) struct RawEvent {
 struct RawPart {
     each: Option<Text>,
     when: Vec<Text>,
+    replaces: Vec<Text>,
     name: Vec<Text>,
     text: Vec<Text>,
     media: Vec<Text>,
@@ -62,6 +64,7 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
         found.take("event.each", text.span(), path.and_then(|path| Path::parse(path, true)))
     });
     let when = conditions("event.when", &raw.when, names, found);
+    let group_when = conditions("event.group_when", &raw.group_when, names, found);
     let acts = [("says", Act::Says), ("leaves", Act::Leaves), ("ignores", Act::Ignores), ("undelivered", Act::Undelivered)];
     let act = raw.act.as_ref().map_or(Some(Act::Says), |text| found.one_of("event.act", text, &acts));
     let mut field = |field: &str, texts: &[Text]| templates(&format!("event.{field}"), texts, names, found);
@@ -99,6 +102,7 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
         id: id?,
         customer: customer?,
         conversation: conversation?,
+        group_when,
         at: said_at?,
         content: content?,
         parts: parts?,
@@ -120,7 +124,8 @@ fn part(raw: &RawPart, names: &Names<'_>, found: &mut Found<'_>) -> Option<PartR
     });
     let when = conditions("event.part.when", &raw.when, names, found);
     let content = content("event.part", [&raw.name, &raw.text, &raw.media, &raw.file_name, &raw.instead], &raw.keep, names, found);
-    Some(PartRule { each: all(each)?, when, content: content? })
+    let replaces = templates("event.part.replaces", &raw.replaces, names, found);
+    Some(PartRule { each: all(each)?, when, replaces: replaces?, content: content? })
 }
 
 /// The fields that events and parts share.

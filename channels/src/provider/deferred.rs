@@ -2,8 +2,10 @@
 //!
 //! The router gives a reply 60 seconds and then marks it in doubt. When a provider asks for a longer pause, the reply moves here:
 //! the agent sees it in doubt, it is sent when the pause ends, and it becomes undelivered if that fails. Later replies of the same
-//! conversation queue behind it. The queue is in memory, so after a restart a waiting reply simply stays in doubt.
+//! conversation queue behind it. A note of the account lists them, without their text, so the next start or leader goes on with them.
+//! A reply that must not arrive twice is off that list while it is being sent.
 
+use super::Account;
 use super::event::id;
 use super::outward::Sender;
 use parking_lot::Mutex;
@@ -11,8 +13,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::port::{Delivery, PortError, PushAnswer, Undelivered};
-use tidegate_model::{ConversationId, CustomerId, Millis};
+use tidegate_model::port::{Delivery, PortError, Promise, PushAnswer, TranscriptItem, Undelivered};
+use tidegate_model::{ConversationId, CustomerId, EffectId, Millis, Timestamp};
 use tokio::time::{Instant, sleep};
 
 /// Replies of one account that may wait.
@@ -26,9 +28,22 @@ const OUTBOX_PAUSES_MAX: Millis = Millis(45_000);
 /// The outbox's own backoff reaches this attempt after 26 seconds and would then wait as long again.
 const OUTBOX_ATTEMPTS_MAX: u32 = 9;
 
-/// The waiting replies of one account, by conversation, each with the time at which it is given up.
+/// The note's first byte. Each reply follows as its conversation, effect, number and `until_s`, little-endian.
+const NOTE_FORMAT: u8 = 1;
+const RECORD_BYTES: usize = 16 + 8 + 4 + 8;
+
+#[derive(Clone)]
+struct Held {
+    delivery: Delivery,
+    /// When it is given up; the same in seconds of the wall clock, for the note.
+    until: Instant,
+    until_s: u64,
+    is_listed: bool,
+}
+
+/// The waiting replies of one account, by conversation.
 #[derive(Default)]
-pub(super) struct Deferred(Mutex<HashMap<ConversationId, VecDeque<(Delivery, Instant)>>>);
+pub(super) struct Deferred(Mutex<HashMap<ConversationId, VecDeque<Held>>>);
 
 /// Whether the outbox would drop this reply before trying it again.
 pub(super) fn outlasts_outbox(delivery: &Delivery, pause: Millis) -> bool {
@@ -40,27 +55,55 @@ impl Deferred {
         self.0.lock().contains_key(&conversation)
     }
 
-    /// Queues a reply; the first of its conversation is tried after `pause`. False when there is no room.
-    pub fn push(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration) -> bool {
+    /// Queues a reply for at most `wait`; the first of its conversation is tried after `pause`. False when there is no room.
+    pub fn push(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration, wait: Duration) -> bool {
         let mut queues = self.0.lock();
         let conversation = delivery.conversation;
         // The outbox repeats a reply in doubt when its provider recognises repeats.
-        if queues.get(&conversation).is_some_and(|queue| queue.iter().any(|(known, _)| known.effect == delivery.effect)) {
+        if queues.get(&conversation).is_some_and(|queue| queue.iter().any(|known| known.delivery.effect == delivery.effect)) {
             return true;
         }
         if queues.values().map(VecDeque::len).sum::<usize>() >= REPLIES_MAX {
             return false;
         }
         let queue = queues.entry(conversation).or_default();
-        queue.push_back((delivery, Instant::now() + WAIT_MAX));
+        queue.push_back(Held {
+            delivery,
+            until: Instant::now() + wait,
+            until_s: (sender.ports.clock)() + wait.as_secs(),
+            is_listed: true,
+        });
         if queue.len() == 1 {
             drop(tokio::spawn(drain(Arc::downgrade(sender), conversation, pause)));
         }
         true
     }
 
-    fn first(&self, conversation: ConversationId) -> Option<(Delivery, Instant)> {
-        self.0.lock().get(&conversation)?.front().cloned()
+    /// A conversation's first reply, which is put on the list or taken off it.
+    fn first(&self, conversation: ConversationId, is_listed: bool) -> Option<Held> {
+        let mut queues = self.0.lock();
+        let first = queues.get_mut(&conversation)?.front_mut()?;
+        first.is_listed = is_listed;
+        Some(first.clone())
+    }
+
+    /// Writes the list. If that fails, the replies wait in memory all the same.
+    pub async fn save(&self, sender: &Sender) {
+        let (Some(notes), account) = (sender.ports.notes.held_replies(), sender.provider.account()) else { return };
+        let kept = {
+            let (queues, mut note) = (self.0.lock(), vec![NOTE_FORMAT]);
+            for Held { delivery, until_s, .. } in queues.values().flatten().filter(|held| held.is_listed) {
+                let Delivery { conversation, effect, n, .. } = delivery;
+                note.extend(
+                    [&conversation.0.to_le_bytes()[..], &effect.0.to_le_bytes(), &n.to_le_bytes(), &until_s.to_le_bytes()].concat(),
+                );
+            }
+            // Under the lock, because the note that is asked for last stays.
+            notes.keep(account.tenant, account.account, note)
+        };
+        if let Err(error) = kept.await {
+            tracing::warn!(account = account.name, ?error, "the list of waiting replies could not be stored");
+        }
     }
 
     /// Removes a conversation's first reply; whether more are waiting.
@@ -74,20 +117,65 @@ impl Deferred {
     }
 }
 
+/// Queues the replies that an earlier start or leader has listed. Their text comes from the transcript, unless it was erased.
+pub(super) async fn restore(sender: &Arc<Sender>) {
+    let (Some(notes), Account { tenant, account, name }) = (sender.ports.notes.held_replies(), sender.provider.account()) else {
+        return;
+    };
+    let read = notes.read(*tenant, *account).await;
+    let note = read.inspect_err(|error| tracing::warn!(account = name, ?error, "the list of waiting replies could not be read"));
+    let note = note.ok().flatten().unwrap_or_default();
+    let mut found = Vec::new();
+    for record in note.strip_prefix(&[NOTE_FORMAT]).unwrap_or_default().chunks_exact(RECORD_BYTES) {
+        let number = |bytes: &[u8]| bytes.iter().rev().fold(0, |number, byte| number << 8 | u128::from(*byte));
+        let (conversation, effect) = (ConversationId(number(&record[..16])), EffectId(number(&record[16..24]) as u64));
+        let (n, until_s) = (number(&record[24..28]) as u32, number(&record[28..]) as u64);
+        let Some(TranscriptItem { item, body, .. }) = reply(sender, conversation, n).await else { continue };
+        let (tenant, account) = (*tenant, *account);
+        found.push((
+            Delivery { tenant, account, conversation, effect, n, item, body, attempt: 2, valid_until: Timestamp(0) },
+            until_s,
+        ));
+    }
+    for (delivery, until_s) in found {
+        let wait = Duration::from_secs(until_s.saturating_sub((sender.ports.clock)())).min(WAIT_MAX);
+        sender.deferred.push(sender, delivery, PAUSE_MIN, wait);
+    }
+}
+
+/// Item `n` of a conversation. A node that has just started may need a moment to have it.
+async fn reply(sender: &Sender, conversation: ConversationId, n: u32) -> Option<TranscriptItem> {
+    for _ in 0..10 {
+        match sender.ports.ingress.transcript(sender.provider.account().tenant, conversation, n.saturating_sub(1), 1).await {
+            Ok(items) => return items.into_iter().find(|item| item.n == n && !item.is_erased()),
+            Err(PortError::Unknown) => break,
+            Err(_) => sleep(Duration::from_secs(1)).await,
+        }
+    }
+    None
+}
+
 /// Sends one conversation's replies in order. Ends with the account, so that a former leader sends nothing.
 async fn drain(sender: Weak<Sender>, conversation: ConversationId, mut pause: Duration) {
     loop {
         sleep(pause).await;
         let Some(sender) = sender.upgrade() else { return };
-        let Some((delivery, until)) = sender.deferred.first(conversation) else { return };
+        let may_repeat = sender.provider.promise() == Promise::AtLeastOnce;
+        let Some(Held { delivery, until, .. }) = sender.deferred.first(conversation, may_repeat) else { return };
         let answer = match sender.admit() {
-            Ok(()) => sender.attempt(delivery.clone()).await,
+            _ if Instant::now() >= until => PushAnswer::Later { after: Millis(0) },
+            Ok(()) => {
+                sender.deferred.save(&sender).await;
+                sender.attempt(delivery.clone()).await
+            }
             Err(after) => PushAnswer::Later { after },
         };
         match answer {
             PushAnswer::Later { after } => {
                 pause = Duration::from_millis(after.0).max(PAUSE_MIN);
                 if Instant::now() + pause < until {
+                    sender.deferred.first(conversation, true);
+                    sender.deferred.save(&sender).await;
                     continue;
                 }
                 sender.count(PushAnswer::Refused(Undelivered::Refused));
@@ -96,7 +184,9 @@ async fn drain(sender: Weak<Sender>, conversation: ConversationId, mut pause: Du
             PushAnswer::Refused(why) => report(&sender, &delivery, why).await,
             PushAnswer::Sent | PushAnswer::Unknown => {}
         }
-        if !sender.deferred.pop(conversation) {
+        let has_more = sender.deferred.pop(conversation);
+        sender.deferred.save(&sender).await;
+        if !has_more {
             return;
         }
         pause = Duration::ZERO;

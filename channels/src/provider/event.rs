@@ -62,6 +62,11 @@ pub fn id(account: AccountId, provider_id: &str) -> EventId {
     EventId(ids::derive("tidegate/provider/event/1", &[&account.0.to_le_bytes(), provider_id.as_bytes()]))
 }
 
+/// As [`id`], for a message: a provider may give the messages of two customers the same id.
+pub(crate) fn id_in(conversation: ConversationId, provider_id: &str) -> EventId {
+    EventId(ids::derive("tidegate/provider/event/2", &[&conversation.0.to_le_bytes(), provider_id.as_bytes()]))
+}
+
 /// An event that follows from another one: the later parts of a long text, a file that came late.
 pub fn following(event: EventId, step: u32) -> EventId {
     if step == 0 {

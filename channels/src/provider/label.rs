@@ -2,6 +2,8 @@
 //!
 //! A transcript is stored once and read in either language, so each placeholder carries both.
 
+/// Begins the lines at the end of a message that repeat an earlier one.
+pub(crate) const QUOTE: &str = "\n[引用 quote] ";
 /// Stands for a message whose content Tidegate cannot read.
 pub(crate) const UNSUPPORTED: &str = "[不支持的消息 unsupported message]";
 /// Stands for a file of unknown kind that could not be fetched.

@@ -69,9 +69,10 @@ pub struct Outward {
 
 /// What the outbox's attempts and the deferred ones share.
 pub(super) struct Sender {
-    provider: Arc<dyn Provider>,
+    pub provider: Arc<dyn Provider>,
     pub ports: Ports,
     pub deferred: Deferred,
+    restored: tokio::sync::OnceCell<()>,
     bucket: Mutex<Bucket>,
     counts: OutwardCounts,
     started: Instant,
@@ -83,7 +84,13 @@ impl Outward {
         let Rate { per_second, burst } = provider.rate();
         let bucket = Mutex::new(Bucket::new(per_second, burst, Timestamp(0)));
         let (deferred, counts) = (Deferred::default(), OutwardCounts::default());
-        Self { sender: Arc::new(Sender { provider, ports, deferred, bucket, counts, started: Instant::now() }) }
+        let restored = tokio::sync::OnceCell::new();
+        let sender = Arc::new(Sender { provider, ports, deferred, restored, bucket, counts, started: Instant::now() });
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            let sender = Arc::clone(&sender);
+            drop(runtime.spawn(async move { sender.restore().await }));
+        }
+        Self { sender }
     }
 
     /// Counts since the start, by name.
@@ -155,9 +162,15 @@ impl Sender {
         answer
     }
 
+    /// Resolves once the replies that waited before the start are queued again, so that no later one overtakes them.
+    async fn restore(self: &Arc<Self>) {
+        self.restored.get_or_init(|| super::deferred::restore(self)).await;
+    }
+
     /// Takes over a reply that the outbox would drop. One that cannot wait was never sent, and the agent is told so.
-    fn defer(self: &Arc<Self>, delivery: Delivery, pause: Duration) -> PushAnswer {
-        if pause < WAIT_MAX && self.deferred.push(self, delivery, pause) {
+    async fn defer(self: &Arc<Self>, delivery: Delivery, pause: Duration) -> PushAnswer {
+        if pause < WAIT_MAX && self.deferred.push(self, delivery, pause, WAIT_MAX) {
+            self.deferred.save(self).await;
             return PushAnswer::Unknown;
         }
         self.count(PushAnswer::Refused(Undelivered::Refused))
@@ -171,18 +184,18 @@ impl PushChannel for Outward {
 
     fn deliver(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
         let sender = Arc::clone(&self.sender);
-        if sender.deferred.has(delivery.conversation) {
-            return Box::pin(async move { sender.defer(delivery, Duration::ZERO) });
-        }
-        let admitted = sender.admit();
         Box::pin(async move {
-            let answer = match admitted {
+            sender.restore().await;
+            if sender.deferred.has(delivery.conversation) {
+                return sender.defer(delivery, Duration::ZERO).await;
+            }
+            let answer = match sender.admit() {
                 Ok(()) => sender.attempt(delivery.clone()).await,
                 Err(after) => PushAnswer::Later { after },
             };
             match answer {
                 PushAnswer::Later { after } if outlasts_outbox(&delivery, after) => {
-                    sender.defer(delivery, Duration::from_millis(after.0))
+                    sender.defer(delivery, Duration::from_millis(after.0)).await
                 }
                 answer => answer,
             }

@@ -330,7 +330,8 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
         }
         Said::Text(text) => {
             let now_s = (shared.ports.clock)();
-            match provider.peers().survey(event.conversation, |survey| survey.read(event.event, text, now_s)).flatten() {
+            let own = text.split_once(super::label::QUOTE).map_or(text.as_str(), |(own, _)| own);
+            match provider.peers().survey(event.conversation, |survey| survey.read(event.event, own, now_s)).flatten() {
                 Some((contact, words)) => commit_answers(&shared.ports, account, &event, contact, words, until).await,
                 None => commit(&shared.ports, account, &event, text, late_s, until).await,
             }

@@ -11,7 +11,7 @@ use super::door::{Door, Knock, Mode};
 use super::errors::Meaning;
 use super::fields::Fields;
 use super::push::{Came, Push, What};
-use crate::provider::event::{conversation, following, id};
+use crate::provider::event::{conversation, following, id_in};
 use crate::provider::health::Operation;
 use crate::provider::http::NoAnswer;
 use crate::provider::media::{self, CopyError};
@@ -129,7 +129,7 @@ impl Inner {
         if allowance.messages > 0 {
             self.peers.heard(thread, &push.from, did, allowance, push.at_s);
         }
-        let first = id(account, &push.id);
+        let first = id_in(thread, &push.id);
         let at_s = push.at_s;
         let event = |event, said| Event { conversation: thread, event, customer: CustomerId::NONE, at_s, name: None, said };
         match push.what {

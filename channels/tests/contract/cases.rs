@@ -221,6 +221,64 @@ async fn every_profile_shows_a_message_of_an_unknown_type() {
 }
 
 #[tokio::test]
+async fn a_message_keeps_its_context() {
+    let text = |more: Value| {
+        let mut all = json!({"type": "text", "text": {"body": "This one"}});
+        all.as_object_mut().expect("an object").extend(more.as_object().cloned().expect("an object"));
+        all
+    };
+    let mentions = json!([{"key": "@_user_1", "name": "Li"}, {"key": "@_user_10", "name": "Bo"}]);
+    let cases = [
+        (
+            "telegram",
+            json!({"text": "This one", "reply_to_message": {"text": "Red or blue?"}}),
+            "This one\n[引用 quote] Red or blue?",
+        ),
+        (
+            "telegram",
+            json!({"text": "Yes", "quote": {"text": "blue"}, "reply_to_message": {"text": "Red or blue?"}}),
+            "Yes\n[引用 quote] blue",
+        ),
+        (
+            "telegram",
+            json!({"text": "See here", "entities": [{"type": "bold"}, {"type": "text_link", "url": "https://shop.example/7"}]}),
+            "See here\n[链接 link] https://shop.example/7",
+        ),
+        ("telegram", json!({"text": "Paid", "forward_origin": {"sender_user_name": "Bo"}}), "Paid\n[转发自 forwarded from] Bo"),
+        ("whatsapp", text(json!({"referral": {"headline": "Tea sale", "source_url": "u"}})), "This one\n[广告 ad] Tea sale u"),
+        (
+            "whatsapp",
+            text(json!({"context": {"referred_product": {"product_retailer_id": "tea-1"}}})),
+            "This one\n[商品 product] tea-1",
+        ),
+        ("whatsapp", text(json!({"context": {"forwarded": true}})), "This one\n[转发 forwarded]"),
+        (
+            "whatsapp",
+            json!({"type": "system", "system": {"body": "Changed", "wa_id": "4477"}}),
+            "[系统消息 system message] Changed\n[新号码 new number] 4477",
+        ),
+        ("feishu", json!({"content": r#"{"text":"@_user_1 ask @_user_10"}"#, "mentions": mentions}), "@Li ask @Bo"),
+        ("messenger", json!({"text": "This one", "referral": {"product": {"id": "7"}}}), "This one\n[商品 product] 7"),
+        ("dingtalk", json!({"text": {"content": "Yes", "repliedMsg": {"content": {"text": "Red?"}}}}), "Yes\n[引用 quote] Red?"),
+    ];
+    for (profile, members, expected) in cases {
+        let stand = Stand::new(profile).await;
+        assert_eq!(stand.post(&wrapped(profile, &members)).await, 200, "{members}");
+        assert_eq!(stand.texts("wang"), [expected]);
+    }
+}
+
+#[tokio::test]
+async fn members_of_a_group_have_their_own_conversations_also_if_their_messages_have_one_id() {
+    let stand = Stand::new("feishu").await;
+    for member in ["ou_a", "ou_b"] {
+        let body = wrapped("feishu", &json!({"chat_type": "group", "content": json!({"text": member}).to_string()}));
+        assert_eq!(stand.post(&body.replace("\"ou\"", &format!("\"{member}\""))).await, 200);
+        assert_eq!(stand.texts(&format!("wang/{member}")), [member]);
+    }
+}
+
+#[tokio::test]
 async fn other_known_types_are_readable() {
     let post = json!({"title": "T", "content": [
         [{"tag": "text", "text": "see "}, {"tag": "a", "text": "this", "href": "u"}, {"tag": "text", "text": ""}],

@@ -109,3 +109,22 @@ async fn a_closed_account_sends_nothing_more() {
     drop(outward);
     assert_eq!((attempts.recv().await, attempts.recv().await), (Some((1, 0)), None));
 }
+
+#[tokio::test(start_paused = true)]
+async fn held_replies_outlast_a_restart_keep_their_order_and_are_sent_once() {
+    let port = Reference::new();
+    let reply = |effect| Delivery { n: port.writes(event::conversation(ACCOUNT, "wang"), "hi"), ..delivery("wang", effect, "hi") };
+    let (first, _attempts) = outward(&port, &[later(90)]);
+    for effect in [1, 2] {
+        assert_eq!(first.deliver(reply(effect)).await, PushAnswer::Unknown);
+    }
+    drop(first);
+    let (second, mut attempts) = outward(&port, &[PushAnswer::Sent; 3]);
+    assert_eq!(second.deliver(reply(3)).await, PushAnswer::Unknown, "it waits behind them");
+    for effect in [1, 2, 3] {
+        assert_eq!(attempts.recv().await.map(|(effect, _)| effect), Some(effect));
+    }
+    drop(second);
+    let (_third, mut attempts) = outward(&port, &[]);
+    assert!(timeout(Duration::from_secs(7_200), attempts.recv()).await.is_err());
+}

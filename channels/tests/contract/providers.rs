@@ -34,9 +34,13 @@ pub fn clock() -> Clock {
 
 /// Notes in memory: they outlive a rim, as a disk does.
 #[derive(Default)]
-pub struct Kept(Mutex<HashMap<(TenantId, AccountId), Vec<u8>>>);
+pub struct Kept(Mutex<HashMap<(TenantId, AccountId), Vec<u8>>>, std::sync::OnceLock<Arc<Self>>);
 
 impl Notes for Kept {
+    fn held_replies(&self) -> Option<Arc<dyn Notes>> {
+        Some(self.1.get_or_init(Arc::default).clone())
+    }
+
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
         let note = self.0.lock().get(&(tenant, account)).cloned();
         Box::pin(async move { Ok(note) })

@@ -212,6 +212,11 @@ impl Reference {
         self.state.lock().accepted.len()
     }
 
+    /// Writes a message into a conversation, as a seat would; its number.
+    pub fn writes(&self, id: ConversationId, text: &str) -> u32 {
+        self.state.lock().item(id, Item::FromSeat { seat: SeatId(9) }, text.as_bytes())
+    }
+
     /// Writes `count` messages of `bytes` bytes into a conversation, as a seat would, and wakes.
     pub fn flood(&self, conversation: &str, count: u32, bytes: usize) {
         let id = id_of(conversation);

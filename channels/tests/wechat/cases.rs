@@ -89,6 +89,15 @@ async fn text_with_the_end_of_a_cdata_section_arrives_as_written() {
 }
 
 #[tokio::test]
+async fn two_customers_may_have_one_message_id() {
+    let stand = Stand::official(|_| {}).await;
+    for sender in ["x", "y", "x"] {
+        let push = case("wechat-cdata.xml", NOW_S).replace("<FromUserName>x<", &format!("<FromUserName>{sender}<"));
+        assert_eq!((stand.rim.push(&push).await, heard(&stand.port, sender).len()), (200, 1), "{sender}");
+    }
+}
+
+#[tokio::test]
 async fn a_wechat_message_of_an_unknown_type_is_a_placeholder() {
     let stand = Stand::official(|_| {}).await;
     assert_eq!(stand.rim.push(&case("wechat-cdata.xml", NOW_S).replace(">text<", ">hologram<")).await, 200);

@@ -141,4 +141,9 @@ pub trait Notes: Send + Sync + 'static {
 
     /// Keeps a note; durable when this resolves. Of several at once the last one asked for stays.
     fn keep(&self, tenant: TenantId, account: AccountId, note: Vec<u8>) -> BoxFuture<Result<(), NoteError>>;
+
+    /// A second note for each account, which lists the replies that it holds back. Without one they are held in memory only.
+    fn held_replies(&self) -> Option<Arc<dyn Notes>> {
+        None
+    }
 }

@@ -20,11 +20,13 @@ const HASH_BYTES: usize = 32;
 #[derive(Clone)]
 pub struct NoteFiles {
     inner: Arc<Inner>,
+    /// Of its files' names.
+    extension: &'static str,
 }
 
 struct Inner {
     dir: Arc<dyn Directory>,
-    slots: Mutex<HashMap<(TenantId, AccountId), Arc<Slot>>>,
+    slots: Mutex<HashMap<String, Arc<Slot>>>,
 }
 
 #[derive(Default)]
@@ -51,25 +53,29 @@ impl NoteFiles {
 
     /// Notes on any disk.
     pub fn in_directory(dir: Arc<dyn Directory>) -> Self {
-        Self { inner: Arc::new(Inner { dir, slots: Mutex::default() }) }
+        Self { inner: Arc::new(Inner { dir, slots: Mutex::default() }), extension: "note" }
     }
 
     fn slot(&self, tenant: TenantId, account: AccountId) -> Arc<Slot> {
-        Arc::clone(self.inner.slots.lock().entry((tenant, account)).or_default())
+        Arc::clone(self.inner.slots.lock().entry(self.name(tenant, account)).or_default())
+    }
+
+    fn name(&self, tenant: TenantId, account: AccountId) -> String {
+        format!("{}-{}.{}", tenant.0, account.0, self.extension)
     }
 }
 
 impl Notes for NoteFiles {
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
-        let dir = Arc::clone(&self.inner.dir);
-        Box::pin(blocking(move || read(&*dir, &name(tenant, account))))
+        let (dir, name) = (Arc::clone(&self.inner.dir), self.name(tenant, account));
+        Box::pin(blocking(move || read(&*dir, &name)))
     }
 
     fn keep(&self, tenant: TenantId, account: AccountId, note: Vec<u8>) -> BoxFuture<Result<(), NoteError>> {
         if note.len() > NOTE_BYTES_MAX {
             return Box::pin(std::future::ready(Err(NoteError::TooLong)));
         }
-        let (slot, dir) = (self.slot(tenant, account), Arc::clone(&self.inner.dir));
+        let (slot, dir, name) = (self.slot(tenant, account), Arc::clone(&self.inner.dir), self.name(tenant, account));
         let mine = {
             let mut wanted = slot.wanted.lock();
             wanted.number += 1;
@@ -85,10 +91,14 @@ impl Notes for NoteFiles {
                 let wanted = slot.wanted.lock();
                 (wanted.number, Arc::clone(&wanted.note))
             };
-            blocking(move || write(&*dir, &name(tenant, account), &note)).await?;
+            blocking(move || write(&*dir, &name, &note)).await?;
             *written = number;
             Ok(())
         })
+    }
+
+    fn held_replies(&self) -> Option<Arc<dyn Notes>> {
+        Some(Arc::new(Self { inner: Arc::clone(&self.inner), extension: "held" }))
     }
 }
 
@@ -96,10 +106,6 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     let done = tokio::task::spawn_blocking(work).await;
     let done = done.unwrap_or_else(|_| Err(io::Error::other("the runtime is shutting down")));
     done.map_err(|error| NoteError::Disk { what: error.to_string() })
-}
-
-fn name(tenant: TenantId, account: AccountId) -> String {
-    format!("{}-{}.note", tenant.0, account.0)
 }
 
 #[doc(hidden)]
@@ -148,7 +154,7 @@ mod tests {
             let kept = notes.keep(KEY.0, KEY.1, vec![7; bytes]).await;
             assert_eq!(kept, if taken { Ok(()) } else { Err(NoteError::TooLong) }, "{bytes} bytes");
         }
-        let path = dir.path().join(name(KEY.0, KEY.1));
+        let path = dir.path().join("1-2.note");
         let whole = fs::read(&path).expect("there");
         for damaged in [&whole[..whole.len() - 1], &whole[..10], &[]] {
             fs::write(&path, damaged).expect("written");

@@ -18,7 +18,7 @@ use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::{BAD_DOORBELL, Meaning, meaning};
 use super::official::{answer_of, copy, provider_methods, sent, texts, union_id_of, upload};
-use crate::provider::event::{conversation, id};
+use crate::provider::event::{conversation, id, id_in};
 use crate::provider::health::Operation;
 use crate::provider::label::RECALLED;
 use crate::provider::media::CopyError;
@@ -428,7 +428,7 @@ impl Puller {
         }
         let event = Event {
             conversation: thread,
-            event: id(account, &item.id),
+            event: id_in(thread, &item.id),
             customer: CustomerId::NONE,
             at_s: item.at_s,
             name: None,

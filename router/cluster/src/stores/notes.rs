@@ -40,13 +40,21 @@ impl Cluster {
     /// Notes for accounts that work while this node leads in a reign, and no longer; without one they are neither read nor kept.
     #[must_use]
     pub fn notes(&self, reign: Option<Reign>) -> Arc<dyn Notes> {
-        Arc::new(Shared { cluster: self.clone(), reign })
+        Arc::new(Shared { cluster: self.clone(), reign, series: Series::Own })
     }
 }
 
 struct Shared {
     cluster: Cluster,
     reign: Option<Reign>,
+    series: Series,
+}
+
+/// Which of an account's notes. It stands above the account's 32 bits in an object's name.
+#[derive(Clone, Copy)]
+enum Series {
+    Own = 0,
+    HeldReplies = 1,
 }
 
 fn over() -> NoteError {
@@ -78,12 +86,21 @@ impl Cluster {
     }
 }
 
+impl Shared {
+    fn name(&self, tenant: TenantId, account: AccountId) -> Name {
+        Name { tenant, of: (self.series as u128) << 32 | name(tenant, account).of }
+    }
+}
+
 impl Notes for Shared {
+    fn held_replies(&self) -> Option<Arc<dyn Notes>> {
+        Some(Arc::new(Self { cluster: self.cluster.clone(), reign: self.reign, series: Series::HeldReplies }))
+    }
+
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
-        let cluster = self.cluster.clone();
+        let (cluster, name) = (self.cluster.clone(), self.name(tenant, account));
         let Some(reign) = self.reign else { return Box::pin(std::future::ready(Err(over()))) };
         Box::pin(async move {
-            let name = name(tenant, account);
             // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
             while cluster.reign() == Some(reign) {
                 if let Some(found) = cluster.newest_note(name, reign).await {
@@ -105,7 +122,7 @@ impl Notes for Shared {
         // Counted as it is asked for: the last one stays, whichever arrives last.
         let revision = self.cluster.inner.depot.noted.fetch_add(1, Ordering::Relaxed);
         let version = Version { generation, is_grave: false, term: reign.0, revision };
-        let object = Object { name: name(tenant, account), owner: 0, version, body: note };
+        let object = Object { name: self.name(tenant, account), owner: 0, version, body: note };
         let cluster = self.cluster.clone();
         Box::pin(async move { cluster.write_all(Kind::Notes, reign.0, vec![object], false).await.ok_or_else(over) })
     }
