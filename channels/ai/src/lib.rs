@@ -17,6 +17,7 @@
 
 pub mod explain;
 pub mod gate;
+mod letter;
 pub mod machine;
 pub mod mind;
 pub mod model;

@@ -5,6 +5,7 @@
 //! stands there is finished. Only one thing is on its way at a time. It refuses to know ports and clocks.
 
 use crate::explain::{Has, asked};
+use crate::letter;
 use crate::machine::AiAgent;
 use crate::mind::{BEFORE_MAX, Fault, Line, Modes, Question, Reply, Speaker};
 use std::collections::VecDeque;
@@ -14,6 +15,9 @@ use tidegate_model::call::CallEvent;
 use tidegate_model::output::{HandOver, Item};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, SeatId, Timestamp};
+
+/// Begins the lines at the end of a provider's message that repeat an earlier one.
+const QUOTE: &str = "\n[引用 quote] ";
 
 /// Something that the seat has decided to do in a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,6 +85,8 @@ pub(crate) struct Talk {
     marked: Option<bool>,
     /// Set in an e-mail thread: whether a program sent the newest message.
     mail_is_automatic: Option<bool>,
+    /// Whether the oldest open letter has found no answer without its subject, and is asked again with it.
+    tries_subject: bool,
     /// The conversation has had a call.
     has_called: bool,
     is_on_call: bool,
@@ -118,6 +124,7 @@ impl Talk {
             handing: None,
             marked: None,
             mail_is_automatic: None,
+            tries_subject: false,
             has_called: false,
             is_on_call: false,
             awaits_call: false,
@@ -186,7 +193,7 @@ impl Talk {
             Item::FromCustomer => {
                 self.line(Speaker::Customer, text());
                 if !self.leaves_asides || asked(&text(), Has::Machine).is_none() {
-                    self.heard.push_back(text());
+                    self.heard.push_back(self.own_words(&text()));
                 }
             }
             Item::FromSeat { seat } => {
@@ -210,6 +217,17 @@ impl Talk {
             }
             _ => {}
         }
+    }
+
+    /// A message without what it quotes; a letter without its courtesies, unless those are all that a new customer has written.
+    fn own_words(&self, text: &str) -> String {
+        let text = text.split_once(QUOTE).map_or(text, |(own, _)| own);
+        let essence = self.mail_is_automatic.map(|_| letter::essence(text));
+        essence.filter(|essence| !essence.is_empty() || self.has_answered()).unwrap_or_else(|| text.to_owned())
+    }
+
+    fn has_answered(&self) -> bool {
+        self.lines.iter().any(|line| line.by == Speaker::Agent)
     }
 
     fn line(&mut self, by: Speaker, text: String) {
@@ -288,7 +306,7 @@ impl Talk {
         }
         // A wish for a person overtakes whatever was asked before it.
         if let Some(at) = self.heard.iter().position(|text| Signals::of(text).wants_person) {
-            self.asked = Asked::No;
+            (self.asked, self.tries_subject) = (Asked::No, false);
             (0..at).for_each(|_| self.recall());
         }
         if let Asked::Came(_) = &self.asked {
@@ -307,7 +325,14 @@ impl Talk {
         if let Asked::Waits(_) = self.asked {
             return Wants::Nothing;
         }
-        match self.begun(&text).listen(&text) {
+        let is_letter = self.mail_is_automatic.is_some();
+        if is_letter && text.is_empty() {
+            // Thanks for an answer.
+            self.heard.pop_front();
+            self.deeds.push_back(Deed::End);
+            return self.next();
+        }
+        match if self.tries_subject { None } else { self.begun(&text).listen(&text) } {
             Some(turn) => {
                 self.heard.pop_front();
                 self.turn(turn);
@@ -317,6 +342,7 @@ impl Talk {
                 self.questions += 1;
                 self.asked = Asked::Waits(self.questions);
                 let before = self.lines.len().saturating_sub(self.heard.len());
+                let text = letter::without_subject(&text).filter(|_| is_letter && !self.tries_subject).unwrap_or(&text).to_owned();
                 Wants::Question(self.questions, Question { text, before: self.lines.iter().take(before).cloned().collect() })
             }
         }
@@ -340,9 +366,17 @@ impl Talk {
 
     fn reply(&mut self) -> Wants {
         let Asked::Came(came) = std::mem::take(&mut self.asked) else { return Wants::Nothing };
+        let is_missed_letter = self.mail_is_automatic.is_some() && came.as_ref().is_ok_and(|reply| reply.found.is_none());
+        let has_subject = self.heard.front().is_some_and(|text| letter::without_subject(text).is_some());
+        self.tries_subject = is_missed_letter && has_subject && !self.tries_subject;
+        if self.tries_subject {
+            return self.next();
+        }
         let Some(text) = self.heard.pop_front() else { return self.next() };
         let dialogue = self.begun(&text);
         let turn = match came {
+            // Nobody rephrases a letter.
+            _ if is_missed_letter => dialogue.give_up(Reason::Misses),
             Ok(reply) => dialogue.reply(&text, reply.found),
             Err(_) => dialogue.give_up(Reason::Failure),
         };
@@ -431,7 +465,7 @@ impl Talk {
     /// The seat has the contact no more.
     pub(crate) fn lost(&mut self) {
         self.deeds.clear();
-        (self.mine, self.handing) = (false, None);
+        (self.mine, self.handing, self.tries_subject) = (false, None, false);
     }
 }
 

@@ -46,7 +46,9 @@ pub async fn sending(settings: &Settings, to: Option<&str>, now_s: u64) -> Resul
                 ("Tidegate test 测试邮件".to_owned(), "This mailbox can send mail. 此邮箱可以发送邮件。".to_owned());
             let draft = Draft { to: to.clone(), subject, text, is_automatic: true, ..Draft::default() };
             let name = format!("test{now_s}");
-            return submit::submit(settings, &login, &state, &name, &to, &compose::write(draft, settings, &name, now_s)).await;
+            let refused =
+                submit::submit(settings, &login, &state, &name, &to, &compose::write(draft, settings, &name, now_s)).await?;
+            return refused.into_iter().next().map_or(Ok(()), |(_, why)| Err(why));
         }
         let (Some(url), Ok(own)) = (&settings.send.server, settings.address.parse::<lettre::Address>()) else { return Ok(()) };
         let mut connection = submit::connect(url, settings, &login, &state).await?;

@@ -23,8 +23,26 @@ pub struct Draft<'a> {
     pub attachments: Vec<Attachment>,
     /// The message that it answers.
     pub answers: Option<&'a Message>,
+    /// What it quotes of that message.
+    pub quote: Option<Quote>,
     /// A program wrote it.
     pub is_automatic: bool,
+}
+
+/// The words of an earlier message under a reply.
+pub struct Quote {
+    /// Its author's address.
+    author: String,
+    pub text: String,
+}
+
+impl Quote {
+    /// None for a message without text.
+    pub fn of(earlier: &Message, settings: &Settings) -> Option<Self> {
+        let author = settings.customer(earlier).or(earlier.from.as_ref()).map(|who| who.address.clone()).unwrap_or_default();
+        let text = earlier.text[..earlier.text.floor_char_boundary(QUOTED_BYTES_MAX)].replace('\r', "");
+        (!text.is_empty()).then_some(Self { author, text })
+    }
 }
 
 /// Whether mail can be sent to it, and it is safe in a header and in an SMTP command.
@@ -51,7 +69,7 @@ pub fn reply_recipients(message: &Message, settings: &Settings, is_ours: bool) -
         });
         addresses
     };
-    let to = if is_ours { pick(&mut message.to.iter()) } else { pick(&mut message.customer().into_iter()) };
+    let to = if is_ours { pick(&mut message.to.iter()) } else { pick(&mut settings.customer(message).into_iter()) };
     (to, pick(&mut message.to.iter().chain(&message.cc)))
 }
 
@@ -88,11 +106,9 @@ pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> 
         text = format!("{text}\n\n-- \n{}", settings.signature.trim());
     }
     let mut html = format!("<div>{}</div>", escape(&text));
-    // An automatic reply quotes nothing, or anyone could have their text sent to a forged sender.
-    if let Some(earlier) = draft.answers.filter(|earlier| !draft.is_automatic && !earlier.text.is_empty()) {
-        let quoted = earlier.text[..earlier.text.floor_char_boundary(QUOTED_BYTES_MAX)].replace('\r', "");
+    if let Some((earlier, Quote { author: who, text: quoted })) = draft.answers.zip(draft.quote) {
         let date = mail_parser::DateTime::from_timestamp(earlier.date_s.unwrap_or(now_s as i64)).to_rfc3339();
-        let (day, who) = (date.split('T').next().unwrap_or_default(), earlier.customer().map_or("", |who| &who.address));
+        let day = date.split('T').next().unwrap_or_default();
         let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
         let attribution = if is_chinese { format!("在 {day}，{who} 写道：") } else { format!("On {day}, {who} wrote:") };
         html = format!("{html}\n<p>{}</p>\n<blockquote type=\"cite\">{}</blockquote>", escape(&attribution), escape(&quoted));
@@ -129,7 +145,8 @@ mod tests {
         let attachments = vec![Attachment { name: name.clone(), media_type: "text/plain".into(), bytes: b"a\nb".into() }];
         let (to, cc) = reply_recipients(&earlier, &settings, false);
         let subject = format!("{} {hostile}", reply_subject(&earlier));
-        let draft = Draft { to, cc, subject, text: "<b>".into(), attachments, answers: Some(&earlier), is_automatic: false };
+        let (answers, quote) = (Some(&earlier), Quote::of(&earlier, &settings));
+        let draft = Draft { to, cc, subject, text: "<b>".into(), attachments, answers, quote, is_automatic: false };
         let raw = String::from_utf8(write(draft, &settings, "tg1", 1_800_000_000)).expect("text");
         let head = raw.split("\r\n\r\n").next().expect("a header");
         let fields: Vec<_> =

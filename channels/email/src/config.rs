@@ -76,7 +76,10 @@ impl Settings {
 
     fn check_addresses(&self, check: &mut Check<'_>) {
         let aliases = self.aliases.iter().enumerate().map(|(at, alias)| (format!("aliases[{at}]"), alias));
-        for (key, address) in aliases.chain([("address".to_owned(), &self.address)]).filter(|(_, address)| !is_address(address)) {
+        let shared = self.shared_senders.iter().enumerate().map(|(at, sender)| (format!("shared_senders[{at}]"), sender));
+        for (key, address) in
+            aliases.chain(shared).chain([("address".to_owned(), &self.address)]).filter(|(_, address)| !is_address(address))
+        {
             check.error(&key, format!("expected an address such as support@shop.example, found {address:?}"));
         }
         if self.send.plus_address && self.address.len() - self.domain().len() + token::LENGTH > 64 {
@@ -116,6 +119,7 @@ impl Settings {
         let send = &self.send;
         report("send", require(send.server.is_some() != send.directory.is_some(), "needs either server or directory"));
         report("send.server", send.server.iter().try_for_each(|url| Server::parse(url, "smtp", self).map(drop)));
+        report("largest_mib", range(self.largest_mib.map_or(1, u32::from), 100));
         report("send.per_minute", range(send.per_minute.into(), u16::MAX.into()));
         report("send.per_day", range(send.per_day.unwrap_or(1), u32::MAX));
         report("send.retry_s", range(send.retry_s.into(), 3_600));

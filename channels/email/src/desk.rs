@@ -1,11 +1,11 @@
 //! The desk's HTTP routes: read a stored message and its attachments, reply, and start a thread.
 
-use crate::compose::{self, Draft, is_address};
+use crate::compose::{self, Draft, Quote, is_address};
 use crate::intake::{hash, summary};
 use crate::mailbox::Mailbox;
-use crate::message::{Attachment, one_line};
+use crate::message::{Attachment, Person, one_line};
 use crate::post::{body, busy, too_large};
-use crate::quotes;
+use crate::quotes::Quoting;
 use crate::stored::{Stamp, Stored, key_of};
 use crate::token::Token;
 use axum::extract::{Path, Request, State};
@@ -54,7 +54,7 @@ fn unknown() -> Problem {
     Problem::of("unknown", "no such mailbox or message for this agent")
 }
 
-fn files(error: BlobError) -> Problem {
+pub fn files(error: BlobError) -> Problem {
     match error {
         BlobError::Unknown => unknown(),
         BlobError::TooBig { limit } => too_large(limit as usize),
@@ -71,35 +71,35 @@ impl Desk {
         self.mailboxes.iter().find(|mailbox| mailbox.account.tenant == agent.tenant && mailbox.account.name == name)
     }
 
-    /// A message and the items after it, if the agent sent it, or serves its conversation or a linked one.
+    /// A conversation's items, and the place and content of one message, if the agent sent it, or serves its conversation or a linked one.
     async fn open(
         &self,
         headers: &HeaderMap,
         conversation: &str,
         n: &str,
-    ) -> Result<(AgentGrant, Vec<TranscriptItem>, Stored), Problem> {
+    ) -> Result<(AgentGrant, Vec<TranscriptItem>, usize, Stored), Problem> {
         let agent = self.host.agent(headers).await?;
         let (id, n) =
             u128::from_str_radix(conversation, 16).ok().map(ConversationId).zip(n.parse::<u32>().ok()).ok_or_else(unknown)?;
-        let mut items = self.host.transcript(agent.tenant, id, 0).await.map_err(port)?;
-        items.retain(|item| item.n >= n);
-        let first = items.first().filter(|item| item.n == n).ok_or_else(unknown)?;
-        let Item::Mail { seat, .. } = first.item else { return Err(unknown()) };
+        let items = self.host.transcript(agent.tenant, id, 0).await.map_err(port)?;
+        let at = items.iter().position(|item| item.n == n).ok_or_else(unknown)?;
+        let Item::Mail { seat, .. } = items[at].item else { return Err(unknown()) };
         if seat != agent.seat && !self.host.serves(&agent, id).await.map_err(port)? {
             return Err(unknown());
         }
-        let stored = Stored::read(&self.host, agent.tenant, first).await.map_err(files)?;
-        Ok((agent, items, stored))
+        let stored = Stored::read(&self.host, agent.tenant, &items[at]).await.map_err(files)?;
+        Ok((agent, items, at, stored))
     }
 }
 
 async fn list(State(desk): State<Desk>, headers: HeaderMap) -> Result<Json<Value>, Problem> {
     let agent = desk.host.agent(&headers).await?;
     let own = desk.mailboxes.iter().filter(|mailbox| mailbox.account.tenant == agent.tenant);
+    let bytes_max = own.clone().map(|one| one.bytes_max()).min().unwrap_or_default();
     let own: Vec<_> = own
         .map(|one| json!({ "name": one.account.name, "address": one.settings.address, "signature": one.settings.signature }))
         .collect();
-    Ok(Json(json!({ "mailboxes": own, "bytes_max": Stored::bytes_max(&desk.host) })))
+    Ok(Json(json!({ "mailboxes": own, "bytes_max": bytes_max })))
 }
 
 async fn view(
@@ -107,19 +107,29 @@ async fn view(
     Path((conversation, n)): Path<(String, String)>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (agent, items, stored) = desk.open(&headers, &conversation, &n).await?;
+    let (agent, items, at, stored) = desk.open(&headers, &conversation, &n).await?;
+    let (before, items) = (&items[..items.len().min(at + 1)], &items[at..]);
     let (stamp, own, is_ours) = (stored.stamp.clone(), items[0].n, items[0].item.is_for_customer());
     let message = stored.parse().await;
     let text = &message.text[..message.text.floor_char_boundary(TEXT_BYTES_MAX)];
-    let parts: Vec<_> = quotes::fold(text).into_iter().map(|(kind, text)| json!({ "kind": kind, "text": text })).collect();
+    let mailbox = desk.mailbox(&agent, &stamp.mailbox);
+    let quoting = mailbox.map_or_else(|| Quoting::new([], false), |mailbox| mailbox.quoting(&message));
+    let parts: Vec<_> = quoting.fold(text).into_iter().map(|(kind, text)| json!({ "kind": kind, "text": text })).collect();
     let attachment = |file: &Attachment| {
         let is_image = infer::get(&file.bytes).is_some_and(|kind| ["png", "jpg", "gif", "webp"].contains(&kind.extension()));
         json!({ "name": file.name, "media_type": file.media_type, "bytes": file.bytes.len(), "is_image": is_image })
     };
-    let reply = desk.mailbox(&agent, &stamp.mailbox).map(|mailbox| {
-        let (to, cc) = compose::reply_recipients(&message, &mailbox.settings, is_ours);
-        json!({ "to": to, "cc": cc, "subject": compose::reply_subject(&message) })
+    let reply = mailbox.map(|mailbox| {
+        let (to, mut cc) = compose::reply_recipients(&message, &mailbox.settings, is_ours);
+        cc.retain(|address| !mailbox.is_ours(address));
+        let quote = Quote::of(&message, &mailbox.settings).map(|quote| quote.text);
+        json!({ "to": to, "cc": cc, "subject": compose::reply_subject(&message), "quote": quote })
     });
+    let (is_third_party, unreached) = match mailbox {
+        Some(mailbox) if is_ours => (false, mailbox.unreached(items).await),
+        Some(mailbox) => (mailbox.is_third_party(before, &message).await.map_err(files)?, Vec::new()),
+        None => (false, Vec::new()),
+    };
     let result = |item: &TranscriptItem| match item.item {
         Item::Undelivered { n, why } if n == own => Some((2, why.slug())),
         Item::Sent { n } if n == own => Some((1, "sent")),
@@ -127,7 +137,15 @@ async fn view(
         _ => None,
     };
     let delivery = is_ours.then(|| items.iter().filter_map(result).max().map_or("waiting", |(_, word)| word));
+    // Where reports name the recipients who failed, the others have it.
+    let others = if unreached.is_empty() { delivery } else { Some("sent") };
+    let recipient = |who: &Person| {
+        let failure = unreached.iter().find(|(to, _)| *to == who.address.to_lowercase());
+        Some(json!({ "address": who.address, "delivery": failure.map(|(_, why)| why.slug()).or(others)? }))
+    };
+    let recipients: Vec<_> = message.to.iter().chain(&message.cc).filter_map(recipient).collect();
     let shown = json!({
+        "is_third_party": is_third_party, "recipients": recipients,
         "mailbox": stamp.mailbox, "subject": message.subject, "from": message.from, "reply_to": message.reply_to,
         "to": message.to, "cc": message.cc, "automatic": message.automatic, "checks": (!is_ours).then_some(stamp.results),
         "is_unreadable": stamp.is_unreadable, "is_cut": text.len() < message.text.len(), "parts": parts,
@@ -141,7 +159,7 @@ async fn download(
     Path((conversation, n, part)): Path<(String, String, String)>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (_, _, stored) = desk.open(&headers, &conversation, &n).await?;
+    let (.., stored) = desk.open(&headers, &conversation, &n).await?;
     let bytes = match part.parse::<usize>().map_err(|_| unknown())?.checked_sub(1) {
         None => stored.raw,
         Some(at) => stored.parse().await.attachments.into_iter().nth(at).ok_or_else(unknown)?.bytes,
@@ -162,6 +180,8 @@ struct Written {
     id: String,
     /// The conversation and the number of the message that it answers.
     answers: Option<Answers>,
+    /// Whether that message is quoted; by default it is.
+    quote: Option<bool>,
     to: Vec<String>,
     #[serde(default)]
     cc: Vec<String>,
@@ -217,11 +237,11 @@ impl Written {
 async fn send(State(desk): State<Desk>, Path(name): Path<String>, request: Request) -> Result<Json<Value>, Problem> {
     let (host, agent) = (&desk.host, desk.host.agent(request.headers()).await?);
     let (AgentGrant { tenant, seat }, mailbox) = (agent.clone(), desk.mailbox(&agent, &name).ok_or_else(unknown)?);
-    let (body, _held) = body(request, Stored::bytes_max(host) * 2).await?;
+    let (body, _held) = body(request, mailbox.bytes_max() * 2).await?;
     let mut written: Written =
         serde_json::from_slice(&body).map_err(|error| Problem::malformed(one_line(&error.to_string(), 200)))?;
     let attachments = written.check()?;
-    let Written { id, answers, to, cc, subject, text, .. } = written;
+    let Written { id, answers, quote, to, cc, subject, text, .. } = written;
     let (key, customer) = (hash([&seat.0.to_le_bytes()[..], id.as_bytes()]), to[0].to_lowercase());
     let conversation = match &answers {
         Some(answers) => ConversationId(u128::from_str_radix(&answers.conversation, 16).map_err(|_| unknown())?),
@@ -246,8 +266,12 @@ async fn send(State(desk): State<Desk>, Path(name): Path<String>, request: Reque
     let names: String = attachments.iter().map(|file| format!("\n[附件 attachment] {}", file.name)).collect();
     let shown = summary(&if earlier.is_some() { format!("{text}{names}") } else { format!("{subject}\n\n{text}{names}") });
     let token = mailbox.signer.sign(Token { conversation, message: Token::number_of(key) });
-    let draft = Draft { to, cc, subject, text, attachments, answers: earlier.as_ref(), is_automatic: false };
+    let quote = earlier.as_ref().filter(|_| quote != Some(false)).and_then(|earlier| Quote::of(earlier, &mailbox.settings));
+    let draft = Draft { to, cc, subject, text, attachments, answers: earlier.as_ref(), quote, is_automatic: false };
     let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
+    if raw.len() > mailbox.bytes_max() {
+        return Err(too_large(mailbox.bytes_max()));
+    }
     let (owner, stamp) =
         (FileOwner { tenant, conversation, by: Uploader::Seat(seat) }, Stamp { mailbox: name, ..Stamp::default() });
     let file = Stored::write(host, owner, key, &stamp, &raw).await.map_err(files)?;

@@ -7,7 +7,6 @@ use crate::message::Unreadable;
 use crate::server::{Failure, Step};
 use crate::settings::{Existing, Imap};
 use crate::state::Cursor;
-use crate::stored::Stored;
 use futures_util::future::try_join_all;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -17,10 +16,11 @@ use tidegate_channels::provider::health::Operation;
 /// Messages and bytes that are fetched at once.
 const BATCH: usize = 32;
 const BATCH_BYTES: usize = 8 << 20;
-/// How much is kept of a message that is too large.
-const BEGINNING_BYTES: usize = 64 << 10;
-/// Failed fetches of one message after which it is set aside.
+/// How much is kept of each end of a message that is too large. Its text stands before its attachments or after them.
+const END_BYTES: usize = 256 << 10;
+/// Failed fetches of one message after which it is set aside, if the server hands a later one over.
 const TRIES_MAX: u32 = 5;
+const BACKOFF_MAX: Duration = Duration::from_secs(600);
 
 pub struct Fetcher<'a> {
     leader: &'a Leader,
@@ -43,7 +43,8 @@ impl<'a> Fetcher<'a> {
             } else {
                 health.stumbled(Operation::Poll, &failure);
             }
-            tokio::time::sleep(Duration::from_secs((1 << this.failures.min(10)).min(imap.poll_s.into()))).await;
+            let pause = Duration::from_secs((1 << this.failures.min(10)).min(imap.poll_s.into()));
+            tokio::time::sleep(pause.max(backoff(&failure).unwrap_or_default())).await;
             this.failures += 1;
         }
     }
@@ -100,7 +101,7 @@ impl<'a> Fetcher<'a> {
     /// Stores the first few of `uids`, and says how many.
     async fn take(&mut self, folder: &mut Folder, uids: &[u32], old_below: u32) -> Result<usize, Failure> {
         let tries = if self.stuck.0 == uids[0] { self.stuck.1 } else { 0 };
-        let fetched = if tries >= TRIES_MAX {
+        let fetched = if tries > TRIES_MAX {
             let name = format!(
                 "Subject: {} UID {}\r\nMessage-ID: <{}.{1}@imap.invalid>\r\n\r\n",
                 self.imap.folder, uids[0], folder.uid_validity
@@ -109,12 +110,21 @@ impl<'a> Fetcher<'a> {
         } else {
             // After a failure one at a time, to find the message that causes it.
             let batch = &uids[..uids.len().min(if tries > 0 { 1 } else { BATCH })];
-            self.read(folder, batch).await.inspect_err(|_| self.stuck = (uids[0], tries + 1))?
+            // While it holds no other message up, or the server fails on others too, it is tried for ever.
+            let is_blocking = tries == TRIES_MAX && uids.len() > 1;
+            if is_blocking {
+                self.read(folder, &uids[uids.len() - 1..]).await?;
+            }
+            let counts = |failure: &Failure| backoff(failure).is_none() && (tries < TRIES_MAX || is_blocking);
+            self.read(folder, batch).await.inspect_err(|failure| self.stuck = (uids[0], tries + u32::from(counts(failure))))?
         };
         // One customer's messages in order, and different customers at once.
         let mut by_customer = BTreeMap::<_, Vec<_>>::new();
         for (uid, incoming) in fetched.iter().filter_map(|(uid, incoming)| Some((*uid, incoming.as_ref()?))) {
-            by_customer.entry(incoming.message.customer().map(|who| who.address.to_lowercase())).or_default().push((uid, incoming));
+            by_customer
+                .entry(self.leader.mailbox.settings.customer(&incoming.message).map(|who| who.address.to_lowercase()))
+                .or_default()
+                .push((uid, incoming));
         }
         let (mailbox, mut stores) = (&self.leader.mailbox, Vec::new());
         for own in by_customer.into_values() {
@@ -131,7 +141,7 @@ impl<'a> Fetcher<'a> {
 
     /// The first messages of `uids` that fit into memory together; none for one that was deleted meanwhile.
     async fn read(&self, folder: &mut Folder, uids: &[u32]) -> Result<Vec<(u32, Option<Incoming>)>, Failure> {
-        let (bytes_max, sizes) = (Stored::bytes_max(&self.leader.mailbox.host), folder.fetch(uids, "RFC822.SIZE").await?);
+        let (bytes_max, sizes) = (self.leader.mailbox.bytes_max(), folder.fetch(uids, "RFC822.SIZE").await?);
         let size = |uid: &u32| sizes.get(uid).map_or(0, |(size, _)| *size);
         let totals = uids.iter().scan(0, |total, uid| {
             *total += size(uid);
@@ -140,7 +150,7 @@ impl<'a> Fetcher<'a> {
         let uids = &uids[..totals.take_while(|total| *total <= BATCH_BYTES.min(bytes_max)).count().max(1)];
         let is_cut = size(&uids[0]) > bytes_max;
         let mut bodies =
-            folder.fetch(uids, &if is_cut { format!("BODY.PEEK[]<0.{BEGINNING_BYTES}>") } else { "BODY.PEEK[]".into() }).await?;
+            folder.fetch(uids, &if is_cut { format!("BODY.PEEK[]<0.{END_BYTES}>") } else { "BODY.PEEK[]".into() }).await?;
         let mut read = Vec::new();
         for &uid in uids {
             let Some(mut raw) = bodies.remove(&uid).and_then(|(_, raw)| raw) else {
@@ -156,10 +166,27 @@ impl<'a> Fetcher<'a> {
             };
             let is_too_large = is_cut || raw.len() > bytes_max;
             if is_too_large {
-                raw.truncate(BEGINNING_BYTES);
+                let end = if raw.len() > bytes_max {
+                    raw.split_off(raw.len().saturating_sub(END_BYTES))
+                } else {
+                    let wanted = format!("BODY.PEEK[]<{}.{END_BYTES}>", size(&uid).saturating_sub(END_BYTES));
+                    folder.fetch(&[uid], &wanted).await?.remove(&uid).and_then(|(_, end)| end).unwrap_or_default()
+                };
+                raw.truncate(END_BYTES);
+                // A server may ignore the range.
+                raw.extend(b"\r\n".iter().chain(&end[end.len().saturating_sub(END_BYTES)..]));
             }
             read.push((uid, Some(Incoming::read(raw, is_too_large.then_some(Unreadable::TooLarge)).await)));
         }
         Ok(read)
     }
+}
+
+/// How long to wait, if the server says that it is only busy.
+fn backoff(failure: &Failure) -> Option<Duration> {
+    let said = failure.cause.to_lowercase();
+    let busy = ["throttl", "backoff", "try again", "unavailable", "temporar", "bandwidth", "too many", "busy"];
+    let number = |(_, rest): (_, &str)| rest.split(|c: char| !c.is_ascii_digit()).find(|run| !run.is_empty())?.parse().ok();
+    let suggested = Duration::from_millis(said.split_once("backoff time").and_then(number).unwrap_or(0));
+    busy.iter().any(|words| said.contains(words)).then_some(suggested.min(BACKOFF_MAX))
 }

@@ -7,6 +7,7 @@ use crate::server::{Failure, PATIENCE, Security, Server, Step, Stream};
 use crate::settings::{Imap, Settings};
 use async_imap::imap_proto::{AttributeValue, MailboxDatum, RequestId, Response, Status};
 use base64::Engine;
+use futures_util::TryFutureExt;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -51,11 +52,11 @@ impl Folder {
             session.map_err(|(error, _)| match error {
                 // Its text would repeat a character of the secret.
                 async_imap::error::Error::Validate(_) => "the login holds a line break".to_owned(),
-                error => error.to_string(),
+                error => said(error),
             })
         };
         let mut session = Step::Login.run(PATIENCE, login).await?;
-        let capabilities = Step::Login.run(PATIENCE, session.capabilities()).await?;
+        let capabilities = Step::Login.run(PATIENCE, session.capabilities().map_err(said)).await?;
         let mut folder =
             Self { session, uid_validity: 0, next_uid: 0, messages: 0, has_idle: capabilities.has_str("IDLE"), has_news: false };
         if capabilities.has_str("ID") {
@@ -63,7 +64,7 @@ impl Folder {
             let id = concat!(r#"ID ("name" "Tidegate" "version" ""#, env!("CARGO_PKG_VERSION"), r#"" "vendor" "Tidegate")"#);
             drop(folder.run(id, |_| {}).await);
         }
-        let opened = Step::Folder.run(PATIENCE, folder.session.examine(folder_name(&imap.folder))).await?;
+        let opened = Step::Folder.run(PATIENCE, folder.session.examine(folder_name(&imap.folder)).map_err(said)).await?;
         folder.uid_validity = opened.uid_validity.ok_or_else(|| Step::Folder.failed("the server gave no UIDVALIDITY"))?;
         folder.messages = opened.exists;
         folder.next_uid = match opened.uid_next {
@@ -162,6 +163,13 @@ impl Folder {
     }
 }
 
+/// The server's own words. The library gives them only inside debug text.
+fn said(error: async_imap::error::Error) -> String {
+    let (async_imap::error::Error::No(text) | async_imap::error::Error::Bad(text)) = &error else { return error.to_string() };
+    let quoted = text.split_once("info: Some(\"").and_then(|(_, rest)| rest.strip_suffix("\")"));
+    quoted.unwrap_or("refused").replace("\\\"", "\"").replace("\\\\", "\\")
+}
+
 fn closed() -> Failure {
     Step::Fetch.failed("the server closed the connection")
 }
@@ -185,7 +193,7 @@ async fn connect(
     let mut client = async_imap::Client::new(if server.security == Security::Tls { secure(socket).await? } else { socket });
     client.read_response().await?.ok_or("the server closed the connection")?;
     if server.security == Security::StartTls {
-        client.run_command_and_check_ok("STARTTLS", None).await?;
+        client.run_command_and_check_ok("STARTTLS", None).await.map_err(said)?;
         client = async_imap::Client::new(secure(client.into_inner()).await?);
     }
     Ok(client)

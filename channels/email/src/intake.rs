@@ -3,13 +3,15 @@
 //! A message's key is a hash of what its sender wrote. The log drops a recent repeat by it, and an old one is found by its file's
 //! name in the thread, so a sender may retry for days.
 
+use crate::desk::TEXT_BYTES_MAX;
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message, Unreadable, one_line};
+use crate::quotes::Quoting;
+use crate::route;
+use crate::server::{of_files, of_port};
 use crate::stored::{Stamp, Stored, key_of};
 use crate::thread::Thread;
-use crate::token::Token;
 use crate::verify::Client;
-use crate::{quotes, route};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::ids;
@@ -18,7 +20,7 @@ use tidegate_model::input::{ContactRequest, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{About, Item, Outcome, Refusal};
-use tidegate_model::port::{BlobError, FileOwner, PortError, Undelivered, Uploader};
+use tidegate_model::port::{BlobError, FileOwner, PortError, Uploader};
 use tidegate_model::{ConversationId, CustomerId, EventId};
 
 /// Within this time, the same text from the same address comes from a program.
@@ -43,38 +45,52 @@ pub struct Incoming {
     pub message: Message,
     pub unreadable: Option<Unreadable>,
     key: u128,
-    /// The beginning of the text without quotes, or why there is none.
-    new_text: String,
+    /// The key that released versions gave it, so that a repeat across an upgrade is recognised.
+    released_key: u128,
 }
 
 impl Incoming {
-    /// Reads a message off the runtime's threads. `known` is why `raw` is only its beginning.
+    /// Reads a message off the runtime's threads. `known` is why `raw` is not all of it.
     pub async fn read(raw: Vec<u8>, known: Option<Unreadable>) -> Self {
         let raw = Arc::new(raw);
         let shared = Arc::clone(&raw);
         let read = tokio::task::spawn_blocking(move || Self::parse(shared, known)).await;
-        read.unwrap_or_else(|_| Self::parse(raw, Some(Unreadable::TooDeep)))
+        read.unwrap_or_else(|_| Self::new(Message::of_header(&raw), Some(Unreadable::TooDeep), raw))
     }
 
     fn parse(raw: Arc<Vec<u8>>, known: Option<Unreadable>) -> Self {
-        let (message, unreadable) = match known.map_or_else(|| Message::parse(&raw), Err) {
-            Ok(message) => (message, None),
-            Err(why) => (Message::of_header(&raw), Some(why)),
-        };
+        match known.map_or_else(|| Message::parse(&raw), Err) {
+            Ok(message) => Self::new(message, None, raw),
+            Err(why) => Self::new(Message::salvage(&raw), Some(why), raw),
+        }
+    }
+
+    fn new(message: Message, unreadable: Option<Unreadable>, raw: Arc<Vec<u8>>) -> Self {
+        let (body, date) = (crate::header::split(&raw).1, message.date_s.unwrap_or_default().to_le_bytes());
+        let [from, reply_to] = [&message.from, &message.reply_to].map(|who| who.as_ref().map_or("", |who| &who.address));
+        let head = [from, reply_to, message.id.as_deref().unwrap_or_default(), &message.subject].map(str::as_bytes);
+        // Servers change line ends, and nothing else of a body.
+        let lines = body.trim_ascii_end().split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
+        let key = hash(head.into_iter().chain([&date[..]]).chain(lines));
+
         let from = message.from.as_ref().map(|who| &who.address);
         let head = format!("{from:?} {:?} {:?} {:?} {:?}", message.reply_to, message.id, message.date_s, message.subject);
-        let attachments = message.attachments.iter().map(|file| &file.bytes[..]);
-        let body = if unreadable.is_some() { crate::header::split(&raw).1 } else { message.text.as_bytes() };
-        let key = hash([head.as_bytes(), body].into_iter().chain(attachments));
-        let mut new_text = unreadable.map_or_else(|| quotes::new_text(&message.text), Unreadable::placeholder);
-        new_text.truncate(new_text.floor_char_boundary(2 * BODY_BYTES_MAX));
-        Self { raw, message, unreadable, key, new_text }
+        let body = if unreadable.is_some() { body } else { message.text.as_bytes() };
+        let released_key = hash([head.as_bytes(), body].into_iter().chain(message.attachments.iter().map(|file| &file.bytes[..])));
+        Self { raw, message, unreadable, key, released_key }
+    }
+
+    /// The beginning of the text without quotes, after the reason why it is not all of the message.
+    fn new_text(&self, quoting: &Quoting) -> String {
+        let text = quoting.new_text(&self.message.text[..self.message.text.floor_char_boundary(TEXT_BYTES_MAX)]);
+        let text = &text[..text.floor_char_boundary(2 * BODY_BYTES_MAX)];
+        self.unreadable.map_or_else(|| text.to_owned(), |why| format!("{}\n\n{text}", why.placeholder()))
     }
 
     /// What the sender wrote now, as the text of a log entry. The subject is part of it in a thread's first message.
-    fn text(&self, is_first: bool) -> String {
+    fn text(&self, new_text: &str, is_first: bool) -> String {
         let Message { subject, attachments, .. } = &self.message;
-        let mut text = self.new_text.clone();
+        let mut text = new_text.to_owned();
         if text.is_empty() {
             text = attachments.iter().map(|file| format!("[附件 attachment] {}\n", file.name)).collect();
         }
@@ -103,11 +119,11 @@ pub fn summary(text: &str) -> String {
 /// Why a message is not stored yet. Its sender must try again.
 #[derive(Debug, thiserror::Error)]
 pub enum Deferred {
-    #[error("the log did not take it ({0:?})")]
+    #[error("{}", of_port(.0))]
     Port(PortError),
-    #[error("the file store did not take it ({0:?})")]
+    #[error("{}", of_files(.0))]
     Files(BlobError),
-    #[error("routing did not take it ({0:?})")]
+    #[error("routing refused it: {}", crate::server::of_outcome(*.0))]
     Refused(Outcome),
 }
 
@@ -137,7 +153,7 @@ impl Mailbox {
 
     /// Whether it was new.
     async fn try_store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<bool, Deferred> {
-        let Incoming { raw, message, unreadable, key, .. } = incoming;
+        let Incoming { raw, message, unreadable, key, released_key } = incoming;
         // One of our own replies has come back, as a copy to this mailbox.
         if message.id.as_ref().is_some_and(|id| self.signer.find(id).is_some())
             && message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address))
@@ -150,15 +166,17 @@ impl Mailbox {
         } else {
             self.verifier.check(raw, message, envelope.client.as_ref()).await
         };
-        let address = message.customer().map(|who| who.address.to_lowercase());
-        // A forged sender must not join the real one's threads.
-        let customer = format!("{}{}", if results.is_forged() { "forged " } else { "" }, address.as_deref().unwrap_or_default());
+        let author = self.settings.customer(message);
+        let address = author.map(|who| who.address.to_lowercase());
+        // A forged sender must not join the real one's threads, and nor must one unknown customer join another's.
+        let customer = address.clone().unwrap_or_else(|| format!("unknown {key:x}"));
+        let customer = if results.is_forged() { format!("forged {customer}") } else { customer };
         let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
         let recipients: Vec<_> =
             named.chain(&envelope.recipients).chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
         let own = message.id.clone().unwrap_or_else(|| format!("{key:x}"));
         let mut thread = self.thread(message, &own, &customer, &recipients).await?;
-        if thread.items.iter().any(|item| key_of(item) == Some(*key)) {
+        if thread.items.iter().any(|item| key_of(item).is_some_and(|own| [*key, *released_key].contains(&own))) {
             return Ok(false);
         }
         let stamp = Stamp { mailbox: self.account.name.clone(), results, is_unreadable: unreadable.is_some() };
@@ -180,12 +198,19 @@ impl Mailbox {
             written => written,
         };
         let (file, conversation, is_first) = (file.map_err(Deferred::Files)?, thread.conversation, thread.items.is_empty());
-        let text = incoming.text(is_first);
-        let origin = self.origin(incoming, envelope, &thread, &customer);
+        let new_text = incoming.new_text(&self.quoting(message));
+        let text = incoming.text(&new_text, is_first);
+        let mut origin = self.origin(incoming, &new_text, envelope, &thread, &customer);
+        let is_third_party =
+            thread.token.is_some() && self.is_third_party(&thread.items, message).await.map_err(Deferred::Files)?;
+        // An automatic answer would go to the customer, and be about somebody else's words.
+        if origin == Origin::Person && is_third_party {
+            origin = Origin::Program;
+        }
         if origin == Origin::Notice {
             self.mark_bounced(message, &thread).await?;
         }
-        let mut request = route::request(&self.settings.route, message, &text, &recipients);
+        let mut request = route::request(&self.settings.route, message, author, &text, &recipients);
         let agents = thread.items.iter().rev().filter_map(|item| match item.item {
             Item::Assigned { seat } | Item::FromSeat { seat } => Some(seat),
             _ => None,
@@ -196,7 +221,7 @@ impl Mailbox {
         let known = address.as_deref().filter(|_| thread.token.is_none());
         let is_sender = message.from.as_ref().is_some_and(|from| Some(from.address.to_lowercase()) == address);
         let link = self.link(conversation, known.filter(|_| is_first && is_sender && !results.is_forged()));
-        if let Some(who) = message.customer().filter(|_| origin != Origin::Notice) {
+        if let Some(who) = author.filter(|_| origin != Origin::Notice && !is_third_party) {
             let name = one_line(if who.name.is_empty() { &who.address } else { &who.name }, NAME_BYTES_MAX);
             self.host.ports.ingress.introduce(self.account.tenant, conversation, &name);
         }
@@ -217,15 +242,14 @@ impl Mailbox {
         }
     }
 
-    fn origin(&self, incoming: &Incoming, envelope: &Envelope, thread: &Thread, customer: &str) -> Origin {
+    fn origin(&self, incoming: &Incoming, new_text: &str, envelope: &Envelope, thread: &Thread, customer: &str) -> Origin {
         let message = &incoming.message;
         let automatic = message.automatic.or(envelope.has_null_sender.then_some(Automatic::Reply));
         // A responder that does not declare itself repeats its text, except for ticket numbers and dates.
-        let words = self.conversation(customer, &format!("text {}", incoming.new_text.replace(char::is_numeric, "")));
+        let words = self.conversation(customer, &format!("text {}", new_text.replace(char::is_numeric, "")));
         let repeats = self.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
         self.memory.lock().texts.put(words, incoming.key);
-        let is_unanswerable =
-            incoming.unreadable.is_some() || message.customer().is_none_or(|who| self.settings.owns(&who.address));
+        let is_unanswerable = incoming.unreadable.is_some() || self.settings.customer(message).is_none();
         match automatic {
             Some(Automatic::Reply | Automatic::Report) if !thread.items.is_empty() => Origin::Notice,
             None if !repeats && !is_unanswerable => Origin::Person,
@@ -266,36 +290,7 @@ impl Mailbox {
         if let Err(error) =
             self.log(conversation, None, key, InboundAct::Explain { of, about: About::Wait, body: text.as_bytes() }).await
         {
-            self.health.note(format!("an acknowledgement was not sent ({error:?})"));
+            self.health.note(format!("an acknowledgement was not sent: {}", of_port(&error)));
         }
     }
-
-    /// Marks the reply that a delivery report says has failed.
-    async fn mark_bounced(&self, report: &Message, thread: &Thread) -> Result<(), PortError> {
-        let (Some(token), Some(why)) = (thread.token, failure(report)) else { return Ok(()) };
-        let is_meant =
-            |item: &&tidegate_model::port::TranscriptItem| key_of(item).map_or(item.n, Token::number_of) == token.message;
-        let Some(n) = thread.items.iter().filter(|item| item.item.is_for_customer()).find(is_meant).map(|item| item.n) else {
-            return Ok(());
-        };
-        let key = hash([&b"bounce"[..], &thread.conversation.0.to_le_bytes(), &n.to_le_bytes()]);
-        self.count_inbound("bounced");
-        self.log(thread.conversation, None, key, InboundAct::Undelivered { n, why }).await.map(drop)
-    }
-}
-
-/// Why a delivery report says that a message failed; none for a delay, a success or a read receipt.
-fn failure(report: &Message) -> Option<Undelivered> {
-    let (text, subject) = (report.text.to_lowercase(), report.subject.to_lowercase());
-    let field = |name: &'static str| text.lines().filter_map(move |line| line.strip_prefix(name)).map(str::trim);
-    let has_failed = match field("action:").next() {
-        Some(_) => field("action:").any(|action| action.starts_with("failed")),
-        None => ["fail", "undeliver", "returned", "退信", "无法"].iter().any(|word| subject.contains(word)),
-    };
-    let why = match field("status:").find(|status| status.starts_with('5')).and_then(|status| status.get(..3)) {
-        Some("5.1" | "5.2") => Undelivered::Recipient,
-        Some("5.3" | "5.6") => Undelivered::Content,
-        _ => Undelivered::Refused,
-    };
-    (has_failed && report.automatic == Some(Automatic::Report)).then_some(why)
 }

@@ -3,14 +3,15 @@
 //! The outbox row is the durable record. A reply is sent at least once: if the node dies between the server's 250 and the log entry
 //! that notes it, the customer gets it again under the same `Message-ID`.
 
-use crate::compose::{self, Draft};
+use crate::compose::{self, Draft, Quote};
+use crate::customer::Letter;
 use crate::intake::NOTICE_EVERY;
 use crate::login::Login;
 use crate::mailbox::Mailbox;
-use crate::message::{Attachment, Message};
-use crate::server::Step;
+use crate::message::{Attachment, Message, Person};
+use crate::server::{Step, of_files, of_port};
 use crate::state::State;
-use crate::stored::{self, Stored};
+use crate::stored::Stored;
 use crate::submit::{NotSent, submit};
 use crate::token::Token;
 use parking_lot::Mutex;
@@ -32,6 +33,8 @@ const CONNECTIONS: usize = 3;
 const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 /// Answers of AI agents to one address, each within an hour of the last.
 const AUTOMATIC_ANSWERS_MAX: u32 = 10;
+/// Failures after which people in Cc are given up, once the others have the reply. Later replies wait behind it.
+const COPY_FAILURES_MAX: u32 = 4;
 const QUARTER_S: u64 = 900;
 
 pub struct Leader {
@@ -49,7 +52,11 @@ struct Attempts {
     since: Instant,
     failures: u32,
     running: Option<JoinHandle<Result<(), Held>>>,
+    settled: Settled,
 }
+
+/// The recipients of a reply who need no further attempt, each with its refusal if there was one.
+type Settled = Arc<Mutex<HashMap<String, Option<NotSent>>>>;
 
 /// Why a reply has not left.
 enum Held {
@@ -69,14 +76,41 @@ impl<T: Into<NotSent>> From<T> for Held {
 /// A reply that is ready to go.
 struct Outgoing {
     raw: Vec<u8>,
-    recipients: Vec<String>,
     /// For an automatic one: its customer, as a key of the mailbox's memory.
     automatic: Option<ConversationId>,
 }
 
 fn unreadable(error: BlobError) -> NotSent {
     let permanent = matches!(error, BlobError::Unknown | BlobError::Damaged).then_some(Undelivered::Content);
-    NotSent { failure: Step::Store.failed(format!("a stored message cannot be read ({error:?})")), permanent }
+    NotSent { failure: Step::Store.failed(format!("a stored message cannot be read: {}", of_files(&error))), permanent }
+}
+
+fn no_recipient() -> NotSent {
+    NotSent { failure: Step::Send.failed("the thread has no address to reply to"), permanent: Some(Undelivered::Recipient) }
+}
+
+/// Notes what became of the recipients that were `tried`. Returns those who will never get the reply, or why it is tried again.
+fn settle(
+    settled: &mut HashMap<String, Option<NotSent>>,
+    header: &Message,
+    tried: Vec<String>,
+    refused: Vec<(String, NotSent)>,
+    failures: u32,
+) -> Result<Vec<(String, NotSent)>, NotSent> {
+    settled.extend(tried.into_iter().map(|address| (address, None)));
+    let is_copy = |address: &str| header.to.iter().all(|who| who.address != address);
+    let is_over = failures >= COPY_FAILURES_MAX && refused.iter().all(|(address, why)| why.permanent.is_some() || is_copy(address));
+    let mut later = None;
+    for (address, why) in refused {
+        if why.permanent.is_some() || is_over {
+            settled.insert(address, Some(why));
+        } else {
+            settled.remove(&address);
+            later = Some(why);
+        }
+    }
+    let failure = |who: &Person| Some((who.address.clone(), settled.get(&who.address)?.clone()?));
+    later.map_or_else(|| Ok(header.to.iter().chain(&header.cc).filter_map(failure).collect()), Err)
 }
 
 impl Leader {
@@ -95,8 +129,12 @@ impl Leader {
         let (effect, send) = (delivery.effect, &self.mailbox.settings.send);
         let retry_for = Duration::from_secs(u64::from(send.retry_hours) * 3_600);
         let known = self.attempts.lock().remove(&effect);
-        let mut own = known.unwrap_or(Attempts { since: Instant::now(), failures: 0, running: None });
-        let mut task = own.running.take().unwrap_or_else(|| tokio::spawn(Arc::clone(&self).attempt(delivery)));
+        let mut own =
+            known.unwrap_or_else(|| Attempts { since: Instant::now(), failures: 0, running: None, settled: Settled::default() });
+        let mut task = own
+            .running
+            .take()
+            .unwrap_or_else(|| tokio::spawn(Arc::clone(&self).attempt(delivery, Arc::clone(&own.settled), own.failures)));
         let (health, count) = (&self.mailbox.health, |result| self.mailbox.count_reply(result));
         let pause = match tokio::time::timeout(ANSWER_WITHIN, &mut task).await {
             Err(_) => {
@@ -140,12 +178,33 @@ impl Leader {
         PushAnswer::Later { after: Millis(pause.as_millis() as u64) }
     }
 
-    async fn attempt(self: Arc<Self>, delivery: Delivery) -> Result<(), Held> {
+    async fn attempt(self: Arc<Self>, delivery: Delivery, settled: Settled, failures: u32) -> Result<(), Held> {
         let _connection = self.connections.acquire().await;
         self.admit().await?;
-        let Outgoing { raw, recipients, automatic } = self.prepare(&delivery).await?;
+        let Outgoing { raw, automatic } = self.prepare(&delivery).await?;
+        let header = Message::of_header(&raw);
+        let all = || header.to.iter().chain(&header.cc).map(|who| &who.address);
+        let recipients: Vec<_> = all().filter(|address| !settled.lock().contains_key(*address)).cloned().collect();
         let name = format!("{:032x}-{}", delivery.conversation.0, delivery.n);
-        submit(&self.mailbox.settings, &self.login, &self.state, &name, &recipients, &raw).await?;
+        let refused = match submit(&self.mailbox.settings, &self.login, &self.state, &name, &recipients, &raw).await {
+            Ok(refused) => refused,
+            Err(error) => recipients.iter().map(|address| (address.clone(), error.clone())).collect(),
+        };
+        if self.mailbox.settings.send.per_day.is_some() && refused.len() < recipients.len() {
+            let (quarter, count) = (self.mailbox.now_s() / QUARTER_S, (recipients.len() - refused.len()) as u32);
+            // It has left, so a failure to count it must not send it again.
+            drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += count).await);
+        }
+        let unreached = settle(&mut settled.lock(), &header, recipients, refused, failures)?;
+        let has_arrived = |who: &Person| unreached.iter().all(|(to, _)| *to != who.address);
+        let has_failed = !header.to.iter().any(has_arrived);
+        if !unreached.is_empty() && header.to.iter().chain(&header.cc).any(has_arrived) {
+            let row = |(to, why): &(String, NotSent)| (to.clone(), why.permanent.unwrap_or_default(), why.failure.cause.clone());
+            self.mailbox.report(delivery.conversation, &header, &unreached.iter().map(row).collect::<Vec<_>>()).await;
+        }
+        if has_failed {
+            return Err(unreached.into_iter().next().map_or_else(no_recipient, |(_, why)| why).into());
+        }
         if let Some(customer) = automatic {
             let mut memory = self.mailbox.memory.lock();
             if matches!(delivery.item, Item::Explained { .. }) {
@@ -153,11 +212,6 @@ impl Leader {
             }
             let answers = memory.answers.get(&customer, Duration::from_secs(3_600)).unwrap_or(0);
             memory.answers.put(customer, answers + 1);
-        }
-        if self.mailbox.settings.send.per_day.is_some() {
-            let quarter = self.mailbox.now_s() / QUARTER_S;
-            // It has left, so a failure to count it must not send it again.
-            drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += recipients.len() as u32).await);
         }
         Ok(())
     }
@@ -197,22 +251,12 @@ impl Leader {
             return Err(unreadable(BlobError::Unknown).into());
         }
         if matches!(own.item, Item::Mail { .. }) {
-            let raw = Stored::read(host, tenant, &own).await.map_err(unreadable)?.raw;
-            let head = Message::of_header(&raw);
-            return Ok(Outgoing {
-                raw,
-                recipients: head.to.into_iter().chain(head.cc).map(|who| who.address).collect(),
-                automatic: None,
-            });
+            return Ok(Outgoing { raw: Stored::read(host, tenant, &own).await.map_err(unreadable)?.raw, automatic: None });
         }
-        let items =
-            host.transcript(tenant, delivery.conversation, 0).await.map_err(|error| Step::Store.failed(format!("{error:?}")))?;
-        let no_recipient = || NotSent {
-            failure: Step::Send.failed("the thread has no address to reply to"),
-            permanent: Some(Undelivered::Recipient),
-        };
-        let answered = stored::answered(&items, own.n).ok_or_else(no_recipient)?;
-        let earlier = Stored::read(host, tenant, answered).await.map_err(unreadable)?.parse().await;
+        let items = host.transcript(tenant, delivery.conversation, 0).await.map_err(|error| Step::Store.failed(of_port(&error)))?;
+        let before = &items[..items.partition_point(|item| item.n <= own.n)];
+        let Letter { item: answered, message: earlier, .. } =
+            mailbox.answered(before).await.map_err(unreadable)?.ok_or_else(no_recipient)?;
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
         let is_automatic = match own.item {
@@ -230,9 +274,11 @@ impl Leader {
             }
         }
         let mut draft = Draft {
-            to: to.clone(),
+            to,
             subject: compose::reply_subject(&earlier),
             answers: Some(&earlier),
+            // An automatic reply quotes nothing, or anyone could have their text sent to a forged sender.
+            quote: Quote::of(&earlier, &mailbox.settings).filter(|_| !is_automatic),
             is_automatic,
             ..Draft::default()
         };
@@ -245,6 +291,6 @@ impl Leader {
         }
         let token = mailbox.signer.sign(Token { conversation: delivery.conversation, message: own.n });
         let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
-        Ok(Outgoing { raw, recipients: to, automatic: is_automatic.then_some(customer) })
+        Ok(Outgoing { raw, automatic: is_automatic.then_some(customer) })
     }
 }

@@ -15,6 +15,7 @@ mod charset;
 pub mod check;
 mod compose;
 mod config;
+mod customer;
 mod desk;
 mod fetch;
 mod header;
@@ -28,6 +29,7 @@ mod message;
 mod openapi;
 mod post;
 mod quotes;
+mod report;
 mod route;
 mod server;
 pub mod settings;
@@ -43,7 +45,7 @@ pub use message::{Attachment, Automatic, Message, Person, Unreadable};
 pub use openapi::describe;
 pub use server::{Failure, Step};
 #[doc(hidden)]
-pub use {post::unwrap as unwrap_post, quotes::fold, verify::read_header as read_authentication_results};
+pub use {post::unwrap as unwrap_post, quotes::Quoting, verify::read_header as read_authentication_results};
 
 use leader::Leader;
 use mailbox::Mailbox;
@@ -71,12 +73,15 @@ impl Email {
     fn open(&self, accounts: Vec<(Account, Settings)>, host: &Host) -> Vec<Arc<Mailbox>> {
         let mut known = self.mailboxes.lock();
         let open = |(account, settings): (Account, Settings)| {
+            let tenant = account.tenant;
+            let siblings = accounts.iter().filter(|(other, _)| other.tenant == tenant).map(|(_, settings)| settings.clone());
             let place = known.entry(account.name.clone()).or_default();
-            let mailbox = place.upgrade().unwrap_or_else(|| Arc::new(Mailbox::new(account, settings, host.clone())));
+            let mailbox =
+                place.upgrade().unwrap_or_else(|| Arc::new(Mailbox::new(account, settings, siblings.collect(), host.clone())));
             *place = Arc::downgrade(&mailbox);
             mailbox
         };
-        accounts.into_iter().map(open).collect()
+        accounts.iter().cloned().map(open).collect()
     }
 }
 
@@ -191,6 +196,7 @@ struct Listening {
 impl Running for Listening {
     fn routes(&self) -> axum::Router {
         let post = axum::Router::new().route("/v1/mail/{mailbox}", axum::routing::post(post::receive));
+        let post = post.route("/v1/mail/{mailbox}/mime", axum::routing::post(post::receive_mime));
         post.with_state(Arc::clone(&self.mailboxes)).merge(desk::routes(self.host.clone(), Arc::clone(&self.mailboxes)))
     }
 

@@ -1,7 +1,10 @@
 //! One mailbox on this node: what its listener, its fetcher, its sender and the desk's routes share.
 
+use crate::message::Message;
+use crate::quotes::Quoting;
 use crate::settings::Settings;
-use crate::thread::Recent;
+use crate::stored::STAMP_BYTES_MAX;
+use crate::thread::{Recent, is_forward};
 use crate::token::Signer;
 use crate::verify::Verifier;
 use parking_lot::Mutex;
@@ -13,9 +16,14 @@ use tidegate_model::ConversationId;
 use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::port::PortError;
 
+/// The default limit: 25 MB of attachments once they are encoded.
+const MESSAGE_BYTES_MAX: u64 = 35 << 20;
+
 pub struct Mailbox {
     pub account: Account,
     pub settings: Settings,
+    /// All mailboxes of the tenant, this one too.
+    siblings: Vec<Settings>,
     pub host: Host,
     pub signer: Signer,
     pub verifier: Verifier,
@@ -42,7 +50,7 @@ pub struct Memory {
 }
 
 impl Mailbox {
-    pub fn new(account: Account, settings: Settings, host: Host) -> Self {
+    pub fn new(account: Account, settings: Settings, siblings: Vec<Settings>, host: Host) -> Self {
         let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
         let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
         Self {
@@ -54,12 +62,35 @@ impl Mailbox {
             is_supported: AtomicBool::new(false),
             account,
             settings,
+            siblings,
             host,
         }
     }
 
     pub fn now_s(&self) -> u64 {
         (self.host.ports.clock)()
+    }
+
+    /// Whether mail to `address` reaches any mailbox of the tenant.
+    pub fn is_ours(&self, address: &str) -> bool {
+        self.siblings.iter().any(|settings| settings.owns(address))
+    }
+
+    /// The largest message that it takes. The quotas for files must have room for one.
+    pub fn bytes_max(&self) -> usize {
+        let Some(blobs) = &self.host.ports.blobs else { return 0 };
+        let wanted = self.settings.largest_mib.map_or(blobs.largest().max(MESSAGE_BYTES_MAX), |mib| u64::from(mib) << 20);
+        wanted.min(blobs.largest_within_quotas()).saturating_sub(STAMP_BYTES_MAX) as usize
+    }
+
+    /// What counts as a quote in a message.
+    pub fn quoting(&self, message: &Message) -> Quoting {
+        let own = self.siblings.iter().flat_map(|own| own.aliases.iter().chain([&own.address, &own.display_name]));
+        let is_from_us = message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address));
+        let is_reply = !message.references.is_empty() && !is_forward(&message.subject);
+        // Our own replies quote whichever letter they answer, and name its author by address.
+        let anybody = (is_from_us && message.id.as_ref().is_some_and(|id| self.signer.find(id).is_some())).then_some("@");
+        Quoting::new(own.map(String::as_str).chain(anybody), is_reply)
     }
 
     pub fn retry_minutes(&self) -> u16 {

@@ -16,12 +16,14 @@ pub const DEPTH_MAX: usize = 30;
 pub const PARTS_MAX: usize = 1_000;
 /// Most addresses that are read from one field, and most references.
 const LIST_MAX: usize = 100;
+/// A longer plain part is kept, even beside HTML that says more.
+const STUB_BYTES_MAX: usize = 300;
 
 /// Why a message cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Unreadable {
-    /// Larger than a file may be.
+    /// Larger than the mailbox takes.
     #[error("the message is larger than the limit")]
     TooLarge,
     /// A header block of the message or of a part is too large.
@@ -48,7 +50,9 @@ impl Unreadable {
             Self::TooManyParts => "邮件超过 1000 个部分",
             Self::NotFetched => "邮件服务器无法提供该邮件",
         };
-        format!("[无法读取此邮件：{chinese}。请在邮箱中查看。 This e-mail cannot be read: {self}. Look for it in the mailbox.]")
+        format!(
+            "[无法完整读取此邮件：{chinese}。请在邮箱中查看。 This e-mail cannot be read in full: {self}. Look for it in the mailbox.]"
+        )
     }
 }
 
@@ -115,6 +119,10 @@ pub struct Message {
     pub text: String,
     /// Its attachments and inline images.
     pub attachments: Vec<Attachment>,
+    /// The sender before a mailing list or a forwarder put its own address into `From`.
+    original_from: Option<Person>,
+    /// In lower case: the addresses that stand for the mailing list that it came through.
+    list: Vec<String>,
 }
 
 impl Message {
@@ -125,9 +133,13 @@ impl Message {
     pub fn parse(raw: &[u8]) -> Result<Self, Unreadable> {
         let mut walk = Walk::default();
         let texts = walk.part(raw, 0, "text/plain")?;
-        let mut converter = html::Converter::default();
-        let texts: Vec<_> = texts.into_iter().map(|text| text.render(&mut converter)).filter(|text| !text.is_empty()).collect();
-        Ok(Self { text: texts.join("\n\n"), attachments: walk.attachments, ..Self::of_header(raw) })
+        Ok(Self { text: render(texts), attachments: walk.attachments, ..Self::of_header(raw) })
+    }
+
+    /// The header and whatever text can be read of a message that is past a limit, or cut.
+    pub(crate) fn salvage(raw: &[u8]) -> Self {
+        let texts = Walk { is_lenient: true, ..Walk::default() }.part(raw, 0, "text/plain").unwrap_or_default();
+        Self { text: render(texts), ..Self::of_header(raw) }
     }
 
     /// Reads as much of the header as the limit allows, and nothing else.
@@ -153,13 +165,29 @@ impl Message {
             delivered_to: [all("Delivered-To"), all("X-Original-To")].concat(),
             ..Self::default()
         };
+        message.original_from = [all("X-Original-From"), all("X-Original-Sender")].concat().first().and_then(|value| {
+            people(MessageParser::default().parse_headers(&format!("From: {value}\r\n\r\n"))?.from()).into_iter().next()
+        });
+        if ["List-Id", "List-Post", "Mailing-List"].iter().any(|name| !all(name).is_empty()) {
+            let posts = all("List-Post")
+                .into_iter()
+                .filter_map(|value| Some(value.split_once("mailto:")?.1.split(['>', '?']).next()?.to_owned()));
+            let named = message.to.iter().chain(&message.cc).map(|who| who.address.clone());
+            message.list = named.chain(posts).map(|address| address.to_lowercase()).collect();
+        }
         message.automatic = message.automation(|name| all(name).first().map(|value| value.to_lowercase()));
         message
     }
 
-    /// Whom a reply goes to. A web form names the customer in `Reply-To`.
+    /// Whom a reply goes to. A web form names the customer in `Reply-To`, where a mailing list may name itself.
     pub fn customer(&self) -> Option<&Person> {
-        self.reply_to.as_ref().or(self.from.as_ref())
+        self.authors().next().or(self.from.as_ref())
+    }
+
+    /// Who may have written it, the likeliest first.
+    pub(crate) fn authors(&self) -> impl Iterator<Item = &Person> {
+        let named = [&self.reply_to, &self.from, &self.original_from].into_iter().flatten();
+        named.filter(|who| !self.list.contains(&who.address.to_lowercase()))
     }
 
     /// `field` gives a header's value in lower case.
@@ -242,8 +270,28 @@ impl Text {
     }
 }
 
+fn render(texts: Vec<Text>) -> String {
+    let mut converter = html::Converter::default();
+    texts.into_iter().map(|text| text.render(&mut converter)).filter(|text| !text.is_empty()).collect::<Vec<_>>().join("\n\n")
+}
+
+/// Chooses among the texts of a message's alternatives: the plain one, unless it lacks much of what the HTML says.
+fn choose(mut alternatives: Vec<Vec<Text>>) -> Vec<Text> {
+    alternatives.retain(|texts| texts.iter().any(|text| !text.content.trim().is_empty()));
+    let (html, plain): (Vec<_>, Vec<_>) = alternatives.into_iter().partition(|texts| texts.iter().any(|text| text.is_html));
+    let (html, mut plain) = (html.into_iter().next().unwrap_or_default(), plain.into_iter().next().unwrap_or_default());
+    let joined = |texts: &[Text]| texts.iter().map(|text| text.content.as_str()).collect::<Vec<_>>().join("\n");
+    if plain.is_empty() || html::says_more(&joined(&html), &joined(&plain)) {
+        plain.retain(|text| text.content.len() > STUB_BYTES_MAX);
+        plain.extend(html);
+    }
+    plain
+}
+
 #[derive(Default)]
 struct Walk {
+    /// Parts past a limit are left out, and are no error.
+    is_lenient: bool,
     parts: usize,
     attachments: Vec<Attachment>,
     /// Inside an attached message, whose own attachments stay in it.
@@ -256,12 +304,14 @@ impl Walk {
         let (head, body) = header::split(bytes);
         self.parts += 1;
         match () {
+            () if self.is_lenient && (depth > DEPTH_MAX || self.parts > PARTS_MAX) => return Ok(Vec::new()),
+            () if self.is_lenient => {}
             () if depth > DEPTH_MAX => return Err(Unreadable::TooDeep),
             () if self.parts > PARTS_MAX => return Err(Unreadable::TooManyParts),
             () if head.len() > HEADER_BYTES_MAX => return Err(Unreadable::HeaderTooLarge),
             () => {}
         }
-        let head = header::repair(head);
+        let head = header::repair(&head[..head.len().min(HEADER_BYTES_MAX)]);
         let head = MessageParser::default().parse_headers(&head);
         let head = head.as_ref().and_then(|head| head.parts.first());
         let declared = head.and_then(MimeHeaders::content_type);
@@ -272,13 +322,8 @@ impl Walk {
             && let Some(parts) = parameter("boundary").and_then(|boundary| split_parts(body, boundary))
         {
             let inner = if subtype == "digest" { "message/rfc822" } else { "text/plain" };
-            let mut texts = parts.into_iter().map(|part| self.part(part, depth + 1, inner)).collect::<Result<Vec<_>, _>>()?;
-            if subtype == "alternative" {
-                texts.retain(|texts| texts.iter().any(|text| !text.content.trim().is_empty()));
-                texts.sort_by_key(|texts| texts.iter().any(|text| text.is_html));
-                texts.truncate(1);
-            }
-            return Ok(texts.into_iter().flatten().collect());
+            let texts = parts.into_iter().map(|part| self.part(part, depth + 1, inner)).collect::<Result<Vec<_>, _>>()?;
+            return Ok(if subtype == "alternative" { choose(texts) } else { texts.into_iter().flatten().collect() });
         }
         let encoding = head.and_then(MimeHeaders::content_transfer_encoding).unwrap_or_default().to_ascii_lowercase();
         let bytes = match encoding.trim_start_matches(['"', ' ']) {

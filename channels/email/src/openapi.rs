@@ -27,6 +27,7 @@ pub fn describe(document: &mut OpenApi) {
     let message = object(&[
         ("id", true, prose(1, 64)),
         ("answers", false, object(&[("conversation", true, pattern("^[0-9a-f]{32}$")), ("n", true, integer(1, u32::MAX.into()))])),
+        ("quote", false, switch()),
         ("to", true, addresses()),
         ("cc", false, addresses()),
         ("subject", true, line(0, 500)),
@@ -51,15 +52,31 @@ pub fn describe(document: &mut OpenApi) {
         ("is_cut", switch()),
         ("parts", many(texts(&["kind", "text"]))),
         ("attachments", many(open_object(&file))),
-        ("reply", or_null(open_object(&[("to", many(any_text())), ("cc", many(any_text())), ("subject", any_text())]))),
+        (
+            "reply",
+            or_null(open_object(&[
+                ("to", many(any_text())),
+                ("cc", many(any_text())),
+                ("subject", any_text()),
+                ("quote", or_null(any_text())),
+            ])),
+        ),
+        ("is_third_party", switch()),
+        ("recipients", many(texts(&["address", "delivery"]))),
         ("delivery", or_null(any_text())),
     ]);
     let operations = [
         route(HttpMethod::Post, "/v1/mail/{mailbox}", "receiveMail", "Deliver a raw e-mail to a mailbox")
-            .says("The body is the message, or a form or JSON object with it in `email`, `body-mime` or `RawEmail`. A repeat counts once.")
+            .says("The body is the message, or a form or JSON object with it in `email`, `body-mime` or `RawEmail`, or an Amazon SES notification. A repeat counts once.")
             .body("message/rfc822", any_text())
             .body("application/octet-stream", any_text())
             .answer(204, "The message is durable.", None)
+            .problems(&["malformed", "too-large"]),
+        route(HttpMethod::Post, "/v1/mail/{mailbox}/mime", "receiveMime", "Deliver a raw e-mail from Mailgun")
+            .says("The same, at an address that makes Mailgun send the raw message, and with the status that it expects.")
+            .body("message/rfc822", any_text())
+            .body("application/octet-stream", any_text())
+            .answer(200, "The message is durable.", None)
             .problems(&["malformed", "too-large"]),
         route(HttpMethod::Get, "/v1/desk/mailboxes", "deskMailboxes", "List the mailboxes that an agent can send from").answer(
             200,
@@ -67,13 +84,13 @@ pub fn describe(document: &mut OpenApi) {
             Some((JSON, open_object(&[("mailboxes", list(texts(&["name", "address", "signature"]), 1_024)), ("bytes_max", integer(0, u64::MAX))]))),
         ),
         route(HttpMethod::Post, "/v1/desk/mailboxes/{mailbox}/messages", "deskSendMail", "Send an e-mail as an agent")
-            .says("With `answers` it is a reply in a conversation that the agent serves; without, it starts a thread. Reuse `id` when you retry.")
+            .says("With `answers` it is a reply in a conversation that the agent serves; without, it starts a thread. `quote: false` leaves the answered message out. Reuse `id` when you retry.")
             .json_body("DeskMail", message)
             .answer(200, "The message is durable and will be sent.", Some((JSON, stored)))
             .problems(&["claim-gone", "unfit", "not-signed-in", "unknown-seat", "conflict", "limit-reached", "no-room", "damaged-file"]),
         route(HttpMethod::Get, "/v1/desk/mail/{conversation}/{n}", "deskReadMail", "Read an e-mail as an agent")
             .says("For a conversation that the agent serves, a linked one, or a message that the agent sent.")
-            .answer(200, "Its headers, `checks`, text `parts`, `attachments`, the recipients of a `reply`, and the state of `delivery`.", Some((JSON, shown)))
+            .answer(200, "Its headers, `checks`, text `parts`, `attachments`, the recipients of a `reply`, and the state of `delivery`, also for each of its `recipients`.", Some((JSON, shown)))
             .problems(&["damaged-file"]),
         route(HttpMethod::Get, "/v1/desk/mail/{conversation}/{n}/{part}", "deskDownloadMail", "Download an e-mail or its attachment")
             .answer(200, "The bytes.", Some(("application/octet-stream", any_text())))

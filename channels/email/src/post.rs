@@ -4,12 +4,14 @@ use crate::intake::{Envelope, Incoming};
 use crate::mailbox::Mailbox;
 use crate::server::secret;
 use crate::smtp::BUFFERS;
-use crate::stored::Stored;
 use crate::{header, message};
 use axum::extract::{Path, Request, State};
-use axum::http::{HeaderMap, StatusCode, header::AUTHORIZATION, header::CONTENT_LENGTH, header::CONTENT_TYPE};
+use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, WWW_AUTHENTICATE};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use serde_json::Value;
 use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_model::Millis;
@@ -17,12 +19,30 @@ use tokio::sync::SemaphorePermit;
 
 /// Where SendGrid, Mailgun and Postmark put the message.
 const FIELDS: [&str; 3] = ["email", "body-mime", "RawEmail"];
+const NO_MESSAGE: &str = "expected a raw message as the body, or in a field email, body-mime or RawEmail; for Mailgun, add /mime \
+                          to the URL; for Amazon SES, use the SNS action";
 
-pub async fn receive(
-    State(all): State<Arc<[Arc<Mailbox>]>>,
-    Path(name): Path<String>,
-    request: Request,
-) -> Result<StatusCode, Problem> {
+type Mailboxes = State<Arc<[Arc<Mailbox>]>>;
+
+pub async fn receive(all: Mailboxes, name: Path<String>, request: Request) -> Response {
+    respond(take(all, name, request).await.map(|()| StatusCode::NO_CONTENT))
+}
+
+/// Mailgun sends the raw message only to a URL that ends in `mime`, and repeats it unless the status is 200.
+pub async fn receive_mime(all: Mailboxes, name: Path<String>, request: Request) -> Response {
+    respond(take(all, name, request).await.map(|()| StatusCode::OK))
+}
+
+/// Amazon SNS sends its password only after a Basic challenge.
+fn respond(result: Result<StatusCode, Problem>) -> Response {
+    let mut response = result.into_response();
+    if response.status() == StatusCode::UNAUTHORIZED {
+        response.headers_mut().append(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"tidegate\""));
+    }
+    response
+}
+
+async fn take(State(all): Mailboxes, Path(name): Path<String>, request: Request) -> Result<(), Problem> {
     let given = token(request.headers()).map(|token| blake3::hash(token.as_bytes()));
     let wanted = |mailbox: &Mailbox| secret(mailbox.settings.post_token_file.as_ref()?).ok().filter(|token| !token.is_empty());
     // Hashes compare in constant time.
@@ -30,22 +50,50 @@ pub async fn receive(
     let mailbox = all.iter().find(|mailbox| mailbox.account.name == name && is_allowed(mailbox));
     let mailbox = mailbox
         .ok_or_else(|| Problem::of("unauthorised", "send the mailbox's token as a bearer token or as the Basic password"))?;
-    let (kind, bytes_max) = (text(request.headers(), CONTENT_TYPE).to_owned(), Stored::bytes_max(&mailbox.host));
+    let (kind, bytes_max) = (text(request.headers(), CONTENT_TYPE).to_owned(), mailbox.bytes_max());
     let read = async {
         // Forms and JSON are larger than the message in them.
         let (body, held) = body(request, bytes_max * 2).await?;
-        let raw = unwrap(&kind, body).filter(|raw| !raw.is_empty());
-        let raw = raw
-            .ok_or_else(|| Problem::malformed("expected a raw message as the body, or in a field email, body-mime or RawEmail"))?;
+        if let Some(url) = subscription(&body) {
+            mailbox.health.note(format!("Amazon SNS waits for its subscription to be confirmed; open {url}"));
+            return Ok(None);
+        }
+        let raw = unwrap(&kind, body).filter(|raw| !raw.is_empty()).ok_or_else(|| Problem::malformed(NO_MESSAGE))?;
         if raw.len() > bytes_max {
             return Err(too_large(bytes_max));
         }
         let incoming = Incoming::read(raw, None).await;
-        incoming.unreadable.map_or(Ok((incoming, held)), |why| Err(Problem::malformed(format!("the message is refused: {why}"))))
+        incoming
+            .unreadable
+            .map_or(Ok(Some((incoming, held))), |why| Err(Problem::malformed(format!("the message is refused: {why}"))))
     };
-    let (incoming, _held) = read.await.inspect_err(|_| mailbox.count_inbound("refused"))?;
-    let stored = mailbox.store(&incoming, &Envelope::default()).await;
-    stored.map(|()| StatusCode::NO_CONTENT).map_err(|_| busy())
+    let Some((incoming, _held)) = read.await.inspect_err(|_| mailbox.count_inbound("refused"))? else { return Ok(()) };
+    mailbox.store(&incoming, &Envelope::default()).await.map_err(|_| busy())
+}
+
+/// The address that confirms a subscription to Amazon SNS, if the body asks for that.
+fn subscription(body: &[u8]) -> Option<String> {
+    let posted: Value = serde_json::from_slice(Some(body).filter(|body| body.len() < 16 << 10)?).ok()?;
+    Some(message::one_line(posted["SubscribeURL"].as_str().filter(|_| posted["Type"] == "SubscriptionConfirmation")?, 2_000))
+}
+
+/// The message in a service's JSON. Amazon SNS wraps an SES notification as text, unless raw delivery is on.
+fn unwrap_json(body: &[u8]) -> Option<Vec<u8>> {
+    #[derive(serde::Deserialize)]
+    struct Posted {
+        #[serde(alias = "body-mime", alias = "RawEmail")]
+        email: Option<String>,
+        #[serde(rename = "Message")]
+        notification: Option<String>,
+        content: Option<String>,
+    }
+    let mut posted: Posted = serde_json::from_slice(body).ok()?;
+    if let Some(notification) = posted.notification.as_ref().filter(|_| posted.email.is_none()) {
+        posted = serde_json::from_str(notification).ok()?;
+    }
+    // A header has colons, so a message that is not encoded is never valid base64.
+    let decoded = posted.content.map(|content| BASE64_STANDARD.decode(&content).unwrap_or_else(|_| content.into_bytes()));
+    posted.email.map(String::into_bytes).or(decoded)
 }
 
 pub fn busy() -> Problem {
@@ -90,14 +138,8 @@ pub fn unwrap(kind: &str, body: Vec<u8>) -> Option<Vec<u8>> {
             let mut parts = message::split_parts(&body, boundary)?.into_iter().map(header::split);
             parts.find(|(head, _)| is_message(head)).map(|(_, raw)| raw.to_vec())
         }
-        "application/json" => {
-            #[derive(serde::Deserialize)]
-            struct Posted {
-                #[serde(alias = "body-mime", alias = "RawEmail")]
-                email: String,
-            }
-            serde_json::from_slice::<Posted>(&body).ok().map(|posted| posted.email.into_bytes())
-        }
+        // Amazon SNS calls its JSON plain text.
+        kind if kind == "application/json" || body.trim_ascii_start().starts_with(b"{") => unwrap_json(&body),
         // curl gives this type to any body.
         "application/x-www-form-urlencoded" if !body.trim_ascii().contains(&b'\n') => {
             let value = body
@@ -126,6 +168,8 @@ mod tests {
             ("application/x-www-form-urlencoded", "sender=a&body-mime=Subject%3A+a+b%0D%0A%0D%0A1%2B1"),
             ("application/json", r#"{"From":"a","RawEmail":"Subject: a b\r\n\r\n1+1"}"#),
             ("multipart/form-data; boundary=x", &form),
+            ("text/plain; charset=UTF-8", r#"{"Type":"Notification","Message":"{\"content\":\"Subject: a b\\r\\n\\r\\n1+1\"}"}"#),
+            ("text/plain", r#"{"notificationType":"Received","content":"U3ViamVjdDogYSBiDQoNCjErMQ=="}"#),
         ];
         for (kind, body) in bodies {
             assert_eq!(unwrap(kind, body.into()), Some(raw.into()), "{kind}");

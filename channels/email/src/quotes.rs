@@ -18,45 +18,65 @@ pub enum Kind {
     Signature,
 }
 
-/// Splits `text` into stretches, in order.
-pub fn fold(text: &str) -> Vec<(Kind, &str)> {
-    let lines: Vec<_> = text.split_inclusive('\n').collect();
-    let mut kinds = vec![Kind::Text; lines.len()];
-    let mut at = 0;
-    while at < lines.len() {
-        let (kind, count) = stretch(&lines[at..]);
-        // Empty lines belong to what stands before them.
-        let kind = if at > 0 && lines[at].trim().is_empty() { kinds[at - 1] } else { kind };
-        kinds[at..at + count].fill(kind);
-        at += count;
+/// What tells a quote of the thread from other people's words that the sender passes on, which are text.
+#[derive(Debug)]
+pub struct Quoting {
+    /// In lower case: the addresses and names of ours.
+    names: Vec<String>,
+    is_reply: bool,
+}
+
+impl Quoting {
+    /// A quote is folded if it is attributed to one of `names`, or stands in a reply and is attributed to nobody.
+    pub fn new<'a>(names: impl IntoIterator<Item = &'a str>, is_reply: bool) -> Self {
+        Self { names: names.into_iter().map(|name| name.trim().to_lowercase()).filter(|name| !name.is_empty()).collect(), is_reply }
     }
-    let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
-    for (at, line) in lines.iter().enumerate() {
-        end += line.len();
-        if kinds.get(at + 1) != Some(&kinds[at]) {
-            parts.push((kinds[at], &text[start..end]));
-            start = end;
+
+    /// Splits `text` into stretches, in order.
+    pub fn fold<'a>(&self, text: &'a str) -> Vec<(Kind, &'a str)> {
+        let lines: Vec<_> = text.split_inclusive('\n').collect();
+        let mut kinds = vec![Kind::Text; lines.len()];
+        let (mut at, mut folds_marked) = (0, self.is_reply);
+        while at < lines.len() {
+            let (kind, count) = match introduction(&lines[at..]) {
+                Some((count, who)) => {
+                    let who = who.to_lowercase();
+                    folds_marked = self.names.iter().any(|name| who.contains(name));
+                    if folds_marked { (Kind::Quote, count) } else { (Kind::Text, 1) }
+                }
+                None if lines[at].trim_start().starts_with('>') => (if folds_marked { Kind::Quote } else { Kind::Text }, 1),
+                None => signature(&lines[at..], self.is_reply),
+            };
+            // Empty lines belong to what stands before them.
+            let kind = if at > 0 && lines[at].trim().is_empty() { kinds[at - 1] } else { kind };
+            kinds[at..at + count].fill(kind);
+            at += count;
         }
+        let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
+        for (at, line) in lines.iter().enumerate() {
+            end += line.len();
+            if kinds.get(at + 1) != Some(&kinds[at]) {
+                parts.push((kinds[at], &text[start..end]));
+                start = end;
+            }
+        }
+        parts
     }
-    parts
+
+    /// What the sender wrote now; everything, if they only sent a quote.
+    pub(crate) fn new_text(&self, text: &str) -> String {
+        let new = self.fold(text).into_iter().filter(|(kind, _)| *kind == Kind::Text).map(|(_, part)| part.trim());
+        let new = new.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n");
+        if new.is_empty() { text.trim().to_owned() } else { new }
+    }
 }
 
-/// What the sender wrote now; everything, if they only forwarded a message.
-pub fn new_text(text: &str) -> String {
-    let new =
-        fold(text).into_iter().filter(|(kind, _)| *kind == Kind::Text).map(|(_, part)| part.trim()).filter(|part| !part.is_empty());
-    let new = new.collect::<Vec<_>>().join("\n\n");
-    if new.is_empty() { text.trim().to_owned() } else { new }
-}
-
-/// The kind of the first line, and how many lines share it.
-fn stretch(lines: &[&str]) -> (Kind, usize) {
+/// Whether the first line begins a signature, and how many lines share its kind. Forms use `--` without a space as a rule.
+fn signature(lines: &[&str], is_reply: bool) -> (Kind, usize) {
     let first = lines[0].trim();
-    if let Some(count) = quote(lines) {
-        return (Kind::Quote, count);
-    }
-    if first == "--" {
-        let end = (1..lines.len()).take(SIGNATURE_LINES_MAX + 1).find(|at| quote(&lines[*at..]).is_some()).unwrap_or(lines.len());
+    if first == "--" && (is_reply || lines[0].starts_with("-- ")) {
+        let is_quote = |at: &usize| lines[*at].trim_start().starts_with('>') || introduction(&lines[*at..]).is_some();
+        let end = (1..lines.len()).take(SIGNATURE_LINES_MAX + 1).find(is_quote).unwrap_or(lines.len());
         if end <= SIGNATURE_LINES_MAX {
             return (Kind::Signature, end);
         }
@@ -74,11 +94,12 @@ fn stretch(lines: &[&str]) -> (Kind, usize) {
     (if first.len() < 60 && apps.iter().any(|app| first.starts_with(app)) { Kind::Signature } else { Kind::Text }, 1)
 }
 
-/// How many lines from here on are quoted. Answers between lines that start with `>` stay text.
-fn quote(lines: &[&str]) -> Option<usize> {
+/// If an earlier message begins here: its lines, and the words that name its author. Lines that start with `>` are not counted,
+/// because answers may stand between them.
+fn introduction(lines: &[&str]) -> Option<(usize, String)> {
     let first = lines[0].trim();
     if first.starts_with('>') {
-        return Some(1);
+        return None;
     }
     let ends = |line: &str| ["wrote:", "写道：", "写道:", "寫道："].iter().any(|end| line.trim_end().ends_with(end));
     let is_dated = first.bytes().filter(u8::is_ascii_digit).count() >= 4;
@@ -89,7 +110,7 @@ fn quote(lines: &[&str]) -> Option<usize> {
     };
     if let Some(count) = attribution {
         let next = lines[count..].iter().take(5).map(|line| line.trim()).find(|line| !line.is_empty());
-        return Some(if next.is_some_and(|line| line.starts_with('>')) { count } else { lines.len() });
+        return Some((if next.is_some_and(|line| line.starts_with('>')) { count } else { lines.len() }, lines[..count].concat()));
     }
     let title = first.trim_matches(|c: char| c == '-' || c.is_whitespace()).to_lowercase();
     let titles = ["original message", "original", "原始邮件", "原始郵件", "回复的原邮件", "邮件原件"];
@@ -102,7 +123,16 @@ fn quote(lines: &[&str]) -> Option<usize> {
     let mut fields = header.iter().skip(1).take(4).take_while(|line| !is_from(line));
     let is_header = header.first().is_some_and(|line| is_from(line))
         && fields.any(|line| field(line, &["Sent", "Date", "发送时间", "日期", "时间", "寄件日期"]));
-    (is_header || first.starts_with("--") && titles.contains(&title.as_str())).then_some(lines.len())
+    if ["forwarded message", "转发的邮件", "转发邮件信息"].iter().any(|words| first.len() < 80 && title.contains(words))
+    {
+        return Some((1, String::new()));
+    }
+    // The author may be wrapped onto a second line, but a line with a colon is the next field.
+    let author = || {
+        let at = lines.iter().take(5).position(|line| is_from(line))?;
+        Some([lines[at], lines.get(at + 1).filter(|line| !line.contains([':', '：'])).unwrap_or(&"")].concat())
+    };
+    (is_header || first.starts_with("--") && titles.contains(&title.as_str())).then(|| (lines.len(), author().unwrap_or_default()))
 }
 
 #[cfg(test)]
@@ -119,15 +149,29 @@ mod tests {
             "------------------\u{a0}原始邮件\u{a0}------------------\n发件人: Shop\n\nold",
             "________________________________\nFrom: Shop\nSent: Monday\nTo: Wei\n\nold",
             "发件人： Shop\n发送时间： 2026-12-07\n\nold",
-            "-- \nWei\n+86 21 5555 0100\n\n-----Original Message-----\nold",
+            "-- \nWei\n+86 21 5555 0100\n\n-----Original Message-----\nFrom: Shop\nold",
             "发自我的iPhone\n\n> old",
         ];
+        let quoting = Quoting::new(["support@shop.example", "Shop"], true);
+        let new_text = |text: &str| quoting.new_text(text);
         for ending in endings {
             let text = format!("谢谢。\nFrom: Shanghai, to: Paris\n\n{ending}");
             assert_eq!(new_text(&text), "谢谢。\nFrom: Shanghai, to: Paris", "{ending}");
-            assert_eq!(fold(&text).iter().map(|(_, part)| *part).collect::<String>(), text);
+            assert_eq!(quoting.fold(&text).iter().map(|(_, part)| *part).collect::<String>(), text);
         }
         assert_eq!(new_text("> only a quote"), "> only a quote");
-        assert_eq!(new_text("The seller wrote:\nno refunds"), "The seller wrote:\nno refunds");
+        for passed_on in [
+            "The seller wrote:\nno refunds",
+            "On 11 December 2026 the driver wrote:\nleft in the shed\nWe have no shed.",
+            "On 11 December 2026 the driver wrote:\n> left in the shed",
+            "From: Ruth\nTo: support@shop.example\nDate: 14 December 2026\nMessage: no poles",
+            "-----Original Message-----\nFrom: Ruth\nSent: Monday\nTo: Shop\n\nno poles",
+            "Begin forwarded message:\n\n> From: Ruth\n> no poles",
+        ] {
+            let text = format!("Hello,\n{passed_on}");
+            assert_eq!(new_text(&text), text);
+        }
+        let form = "Name: Ruth\n--\nOrder TN2048\n> 3 poles are missing";
+        assert_eq!(Quoting::new(["Shop"], false).new_text(form), form);
     }
 }

@@ -1,6 +1,6 @@
 //! Chooses queue, class, skills and tags for a message, by the mailbox's rules.
 
-use crate::message::Message;
+use crate::message::{Message, Person};
 use crate::settings::Route;
 use tidegate_model::input::ContactRequest;
 use tidegate_model::name::TagName;
@@ -27,8 +27,15 @@ pub const LANGUAGES: [(&str, &str); 16] = [
 ];
 
 /// The request of the first rule that matches. `text` is what the customer wrote, `recipients` are in lower case.
-pub fn request(routes: &[Route], message: &Message, text: &str, recipients: &[String]) -> ContactRequest {
-    let (subject, customer) = (message.subject.to_lowercase(), message.customer().map(|who| who.address.to_lowercase()));
+pub fn request(
+    routes: &[Route],
+    message: &Message,
+    customer: Option<&Person>,
+    text: &str,
+    recipients: &[String],
+) -> ContactRequest {
+    let (subject, customer) =
+        (message.subject.to_lowercase(), customer.or(message.customer()).map(|who| who.address.to_lowercase()));
     let is_from = |from: String| customer.as_ref().is_some_and(|own| *own == from || from.starts_with('@') && own.ends_with(&from));
     let matches = |route: &&Route| {
         route.to.as_ref().is_none_or(|to| recipients.contains(&to.to_lowercase()))

@@ -4,10 +4,16 @@ use crate::settings::{Listener, Settings};
 use std::fmt::Display;
 use std::path::Path;
 use std::time::Duration;
+use tidegate_http::Problem;
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{BlobError, PortError};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// How long a server may take to connect or to answer a command.
 pub const PATIENCE: Duration = Duration::from_secs(30);
+
+/// How the cause of a timeout begins.
+pub const NO_ANSWER: &str = "no answer within";
 
 /// A connection, with or without TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin + std::fmt::Debug {}
@@ -85,7 +91,7 @@ impl Step {
     pub(crate) async fn run<T, E: Display>(self, time: Duration, work: impl Future<Output = Result<T, E>>) -> Result<T, Failure> {
         match tokio::time::timeout(time, work).await {
             Ok(result) => result.map_err(|error| self.failed(error)),
-            Err(_) => Err(self.failed(format!("no answer within {} s", time.as_secs()))),
+            Err(_) => Err(self.failed(format!("{NO_ANSWER} {} s", time.as_secs()))),
         }
     }
 }
@@ -121,6 +127,26 @@ impl Display for Failure {
 }
 
 impl std::error::Error for Failure {}
+
+fn words(problem: &Problem) -> String {
+    let body = problem.body();
+    ["title", "detail"].map(|key| body[key].as_str().unwrap_or_default()).join(": ")
+}
+
+/// Why the node did not take something, for an operator.
+pub fn of_port(error: &PortError) -> String {
+    words(&Problem::of_port(error))
+}
+
+/// As [`of_port`].
+pub fn of_files(error: &BlobError) -> String {
+    words(&crate::desk::files(error.clone()))
+}
+
+/// As [`of_port`].
+pub fn of_outcome(outcome: Outcome) -> String {
+    Problem::of_outcome(outcome).as_ref().map(words).unwrap_or_default()
+}
 
 /// The first line of a file of secrets.
 pub fn secret(file: &Path) -> Result<String, String> {

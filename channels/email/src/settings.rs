@@ -25,6 +25,12 @@ pub struct Settings {
     /// Other addresses that reach this mailbox.
     #[serde(default)]
     pub aliases: Vec<String>,
+    /// Addresses that many customers' mail comes from, such as a web form's. Each of their messages is a thread of its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared_senders: Vec<String>,
+    /// The largest message with its attachments encoded, in MiB; defaults to 35, or to `files.largest_mib` if that is more.
+    #[schemars(range(min = 1, max = 100))]
+    pub largest_mib: Option<u16>,
     /// Capacity units that one contact uses.
     #[serde(default = "number::<1>")]
     #[schemars(range(min = 1))]

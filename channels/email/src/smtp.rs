@@ -4,7 +4,6 @@ use crate::intake::{Envelope, Incoming};
 use crate::mailbox::Mailbox;
 use crate::server::{Stream, listener_tls};
 use crate::settings::Listener;
-use crate::stored::Stored;
 use crate::verify::Client;
 use smtp_proto::Request;
 use smtp_proto::request::receiver::{DataReceiver, DummyDataReceiver};
@@ -95,7 +94,9 @@ impl Session {
     }
 
     fn bytes_max(&self) -> usize {
-        Stored::bytes_max(&self.endpoint.mailboxes[0].host)
+        // Before any recipient is known, the most that a mailbox here takes.
+        let of_recipients = self.recipients.iter().map(|(place, _)| self.endpoint.mailboxes[*place].bytes_max()).min();
+        of_recipients.or_else(|| self.endpoint.mailboxes.iter().map(|mailbox| mailbox.bytes_max()).max()).unwrap_or_default()
     }
 
     fn offers_tls(&self) -> bool {

@@ -50,7 +50,10 @@ impl State {
 
     /// Applies `change`, and returns once its effect is durable.
     pub async fn change<T>(&self, change: impl FnOnce(&mut Saved) -> T) -> Result<T, Failure> {
-        let failed = |error| Step::Store.failed(format!("the mailbox's state: {error:?}"));
+        let failed = |error| match error {
+            tidegate_model::provider::NoteError::Disk { what } => Step::Store.failed(format!("the mailbox's state: {what}")),
+            _ => Step::Store.failed("the mailbox's state is too large to keep"),
+        };
         let mut held = self.saved.lock().await;
         if let (None, Some((notes, own))) = (&*held, &self.place)
             && let Some(note) = notes.read(own.tenant, own.account).await.map_err(failed)?

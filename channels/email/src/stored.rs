@@ -5,13 +5,13 @@ use crate::verify::Results;
 use serde::{Deserialize, Serialize};
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::media::whole;
+use tidegate_model::TenantId;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, FileOwner, TranscriptItem};
-use tidegate_model::{SeatId, TenantId};
 
 const FIELD: &str = "X-Tidegate: ";
 /// Room for our line within a file's size.
-const STAMP_BYTES_MAX: u64 = 1_024;
+pub const STAMP_BYTES_MAX: u64 = 1_024;
 
 /// What the node knew when it stored a message.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ const STAMP_BYTES_MAX: u64 = 1_024;
 pub struct Stamp {
     pub mailbox: String,
     pub results: Results,
-    /// Only the beginning of the message is stored, or it is past a limit.
+    /// Only the two ends of the message are stored, or it is past a limit.
     pub is_unreadable: bool,
 }
 
@@ -31,16 +31,11 @@ pub struct Stored {
 }
 
 impl Stored {
-    /// The largest message that a node takes.
-    pub fn bytes_max(host: &Host) -> usize {
-        host.ports.blobs.as_ref().map_or(0, |blobs| blobs.largest().saturating_sub(STAMP_BYTES_MAX) as usize)
-    }
-
     /// Stores a message durably under the name of its `key`, and gives the encoded file for its log entry.
     pub async fn write(host: &Host, owner: FileOwner, key: u128, stamp: &Stamp, raw: &[u8]) -> Result<Vec<u8>, BlobError> {
         let blobs = host.ports.blobs.as_ref().ok_or(BlobError::Closed)?;
         let bytes = [FIELD.as_bytes(), &serde_json::to_vec(stamp).unwrap_or_default(), b"\r\n", raw].concat();
-        let writer = blobs.begin(owner, Some(bytes.len() as u64)).await?.write(bytes).await?;
+        let writer = blobs.begin_large(owner, bytes.len() as u64).await?.write(bytes).await?;
         let mut encoded = Vec::new();
         writer.finish("message/rfc822".into(), format!("{key:032x}.eml")).await?.as_ref().encode(&mut encoded);
         Ok(encoded)
@@ -55,10 +50,10 @@ impl Stored {
         Ok(Self { stamp: stamp.ok_or(BlobError::Damaged)?, raw })
     }
 
-    /// Parses it off the runtime's threads. Of an unreadable message, only the header.
+    /// Parses it off the runtime's threads. Of an unreadable message, only the header and the text.
     pub async fn parse(self) -> Message {
         let whole = |own: &Self| Message::parse(&own.raw).ok().filter(|_| !own.stamp.is_unreadable);
-        tokio::task::spawn_blocking(move || whole(&self).unwrap_or_else(|| Message::of_header(&self.raw))).await.unwrap_or_default()
+        tokio::task::spawn_blocking(move || whole(&self).unwrap_or_else(|| Message::salvage(&self.raw))).await.unwrap_or_default()
     }
 }
 
@@ -66,15 +61,4 @@ impl Stored {
 pub fn key_of(item: &TranscriptItem) -> Option<u128> {
     let file = item.file().filter(|_| matches!(item.item, Item::Mail { .. }))?;
     u128::from_str_radix(file.name.strip_suffix(".eml")?, 16).ok()
-}
-
-/// The message that a plain reply at number `before` answers: the customer's last, or else the agent's that began the thread.
-pub fn answered(items: &[TranscriptItem], before: u32) -> Option<&TranscriptItem> {
-    // A notice has no text after it.
-    let earlier = items.windows(2).filter(|pair| pair[0].n < before).map(|pair| (&pair[0], pair[1].item));
-    let mut mails = earlier.filter(|(item, _)| matches!(item.item, Item::Mail { .. }));
-    let incoming = mails
-        .clone()
-        .rfind(|(item, next)| matches!(item.item, Item::Mail { seat: SeatId::NONE, .. }) && *next == Item::FromCustomer);
-    incoming.or_else(|| mails.next()).map(|(item, _)| item)
 }

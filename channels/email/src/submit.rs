@@ -1,13 +1,14 @@
 //! Hands one message to the operator's submission server, signed with DKIM if there is a key.
 
 use crate::login::{Login, Secret};
-use crate::server::{self, Failure, PATIENCE, Security, Server, Step};
+use crate::server::{self, Failure, NO_ANSWER, PATIENCE, Security, Server, Step};
 use crate::settings::Settings;
 use crate::state::State;
-use lettre::address::Envelope;
+use lettre::Address;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters};
-use lettre::transport::smtp::extension::ClientId;
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use mail_auth::common::crypto::{RsaKey, Sha256};
 use mail_auth::common::headers::HeaderWriter;
 use mail_auth::dkim::DkimSigner;
@@ -17,7 +18,24 @@ use tidegate_model::port::Undelivered;
 /// How long the server may take for a whole message.
 const SEND_WITHIN: Duration = Duration::from_secs(300);
 
+/// What servers say, in lower case and with a 5xx code, when the sender has used up a quota that comes back by itself.
+const QUOTA_SIGNS: [&str; 12] = [
+    "5.4.5",
+    "5.1.90",
+    "5.7.232",
+    "5.7.233",
+    "submissionquotaexceeded",
+    "frequency limit",
+    "rate limit",
+    "sending limit",
+    "sending quota",
+    "rp:qrc",
+    "mi:sfq",
+    "mi:stc",
+];
+
 /// Why a message was not taken.
+#[derive(Clone)]
 pub struct NotSent {
     pub failure: Failure,
     /// Set when the server refused it for good.
@@ -81,7 +99,7 @@ fn tls(server: &Server, settings: &Settings) -> Result<TlsParameters, String> {
     builder.build_rustls().map_err(|error| error.to_string())
 }
 
-/// Sends to all recipients or to none. `name` is the message's file in a trial directory.
+/// Sends to the recipients that the server takes, and returns the others. `name` is the message's file in a trial directory.
 pub async fn submit(
     settings: &Settings,
     login: &Login,
@@ -89,7 +107,7 @@ pub async fn submit(
     name: &str,
     to: &[String],
     raw: &[u8],
-) -> Result<(), NotSent> {
+) -> Result<Vec<(String, NotSent)>, NotSent> {
     let signed = [sign(settings, raw).map_err(|error| Step::Send.failed(error))?.as_bytes(), raw].concat();
     let Some(url) = &settings.send.server else {
         let directory = settings.send.directory.clone().unwrap_or_default();
@@ -99,19 +117,43 @@ pub async fn submit(
                 .and_then(|()| std::fs::write(&part, signed))
                 .and_then(|()| std::fs::rename(part, file))
         };
-        return Ok(Step::Send.run(PATIENCE, async { tokio::task::spawn_blocking(write).await? }).await?);
+        Step::Send.run(PATIENCE, async { tokio::task::spawn_blocking(write).await? }).await?;
+        return Ok(Vec::new());
     };
-    let envelope = Envelope::new(settings.address.parse().ok(), to.iter().filter_map(|address| address.parse().ok()).collect());
-    let envelope =
-        envelope.map_err(|error| NotSent { failure: Step::Send.failed(error), permanent: Some(Undelivered::Recipient) })?;
     let mut connection = connect(url, settings, login, state).await?;
-    answer(Step::Send, SEND_WITHIN, connection.send(&envelope, &signed)).await?;
+    let has = |extension| connection.server_info().supports_feature(extension);
+    let (takes_utf8, takes_8_bits) = (has(Extension::SmtpUtfEight), has(Extension::EightBitMime));
+    let needs_utf8 = to.iter().chain([&settings.address]).any(|address| !address.is_ascii());
+    let options = [
+        (needs_utf8 && takes_utf8).then_some(MailParameter::SmtpUtfEight),
+        (!signed.is_ascii() && takes_8_bits).then_some(MailParameter::Body(MailBodyParameter::EightBitMime)),
+    ];
+    let sender = Mail::new(settings.address.parse().ok(), options.into_iter().flatten().collect());
+    answer(Step::Send, PATIENCE, connection.command(sender)).await?;
+    let mut refused = Vec::new();
+    for address in to {
+        let taken = match address.parse::<Address>().ok().filter(|_| takes_utf8 || address.is_ascii()) {
+            Some(address) => answer(Step::Send, PATIENCE, connection.command(Rcpt::new(address, Vec::new()))).await.map(drop),
+            None => {
+                Err(NotSent { failure: Step::Send.failed("it cannot take this address"), permanent: Some(Undelivered::Recipient) })
+            }
+        };
+        match taken {
+            // A late answer would be taken for the next recipient's.
+            Err(error) if error.failure.cause.starts_with(NO_ANSWER) => return Err(error),
+            taken => refused.extend(taken.err().map(|error| (address.clone(), error))),
+        }
+    }
+    if refused.len() < to.len() {
+        answer(Step::Send, PATIENCE, connection.command(Data)).await?;
+        answer(Step::Send, SEND_WITHIN, connection.message(&signed)).await?;
+    }
     // The message is taken, whatever becomes of the goodbye.
     drop(tokio::time::timeout(Duration::from_secs(1), connection.quit()).await);
-    Ok(())
+    Ok(refused)
 }
 
-/// A server's answer. Only 5xx is final.
+/// A server's answer. Only 5xx is final, and not as a greeting or for a quota.
 pub async fn answer<T>(
     step: Step,
     time: Duration,
@@ -120,9 +162,9 @@ pub async fn answer<T>(
     let result = step.run(time, async { Ok::<_, String>(work.await) }).await?;
     result.map_err(|error| {
         let (text, code) = (error.to_string(), error.status().map(u16::from));
-        let says = |statuses: &[&str]| statuses.iter().any(|status| text.contains(status));
+        let says = |statuses: &[&str]| statuses.iter().any(|status| text.to_lowercase().contains(status));
         let why = match code {
-            _ if step == Step::Connect || says(&["5.7.0", "5.7.57", "5.7.60", "5.4.5"]) => Undelivered::Account,
+            _ if says(&["5.7.0", "5.7.57", "5.7.60"]) => Undelivered::Account,
             Some(530) => Undelivered::Account,
             _ if says(&["5.1.", "5.2.1", "5.2.2"]) || error.is_client() => Undelivered::Recipient,
             Some(552) => Undelivered::Content,
@@ -130,6 +172,7 @@ pub async fn answer<T>(
         };
         // A server's text repeats the customer's address, which does not belong in a log.
         let words: Vec<_> = text.split(' ').map(|word| if word.contains('@') { "<address>" } else { word }).collect();
-        NotSent { failure: step.failed(words.join(" ")), permanent: (error.is_permanent() || error.is_client()).then_some(why) }
+        let is_final = (error.is_permanent() || error.is_client()) && step != Step::Connect && !says(&QUOTA_SIGNS);
+        NotSent { failure: step.failed(words.join(" ")), permanent: is_final.then_some(why) }
     })
 }

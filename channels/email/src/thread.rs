@@ -57,8 +57,7 @@ impl Mailbox {
     /// `own` names the message itself.
     pub async fn thread(&self, message: &Message, own: &str, customer: &str, recipients: &[String]) -> Result<Thread, PortError> {
         let read = |conversation| self.host.transcript(self.account.tenant, conversation, 0);
-        let named = || message.references.iter().rev().chain(recipients).find_map(|text| self.signer.find(text));
-        let token = self.returned(message).or_else(named);
+        let token = self.token(message, recipients);
         if token.is_some() || !message.references.is_empty() {
             self.host.ports.ingress.catch_up(self.account.tenant).await?;
         }
@@ -87,6 +86,11 @@ impl Mailbox {
         Ok(thread)
     }
 
+    /// The token by which a message names one of ours.
+    pub fn token(&self, message: &Message, recipients: &[String]) -> Option<Token> {
+        self.returned(message).or_else(|| message.references.iter().rev().chain(recipients).find_map(|text| self.signer.find(text)))
+    }
+
     /// The token of the message that a delivery report returns. A relay may have replaced its id, but ours is the last reference.
     fn returned(&self, report: &Message) -> Option<Token> {
         let attached = report.attachments.iter().map(|file| &file.bytes[..]);
@@ -98,6 +102,12 @@ impl Mailbox {
             by_id.or_else(|| text.split_whitespace().rev().find_map(|word| self.signer.find(word)))
         })
     }
+}
+
+/// Whether a subject has the prefix of a forwarded message.
+pub fn is_forward(subject: &str) -> bool {
+    let prefix = subject.split_once([':', '：']).map_or("", |(prefix, _)| prefix.trim());
+    ["fw", "fwd", "wg", "tr", "转发", "轉寄"].contains(&prefix.to_lowercase().as_str())
 }
 
 /// The subject without the prefixes that replies add.

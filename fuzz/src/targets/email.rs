@@ -1,6 +1,6 @@
 //! E-mail: the readers that we wrote around the libraries.
 
-use tidegate_email::{Message, fold, read_authentication_results, unwrap_post};
+use tidegate_email::{Message, Quoting, read_authentication_results, unwrap_post};
 
 /// Any bytes as a message: parts, headers, charsets, HTML and quotes.
 ///
@@ -13,7 +13,8 @@ pub fn mail_message(data: &[u8]) {
     for field in names.chain([&message.subject]).chain(&message.id).chain(&message.references) {
         assert!(!field.contains(['\r', '\n']), "{field:?}");
     }
-    assert_eq!(fold(&message.text).into_iter().map(|(_, part)| part).collect::<String>(), message.text);
+    let parts = Quoting::new(["shop"], !message.references.is_empty()).fold(&message.text);
+    assert_eq!(parts.into_iter().map(|(_, part)| part).collect::<String>(), message.text);
     for header in &message.authentication_results {
         read_authentication_results(header);
     }

@@ -287,6 +287,16 @@ pub trait Blobs: Send + Sync + 'static {
     /// Begins to take a file; with its length, where that was announced. Room is set aside at once.
     fn begin(&self, owner: FileOwner, announced: Option<u64>) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>>;
 
+    /// Largest file that the quotas have room for, in bytes.
+    fn largest_within_quotas(&self) -> u64 {
+        self.largest()
+    }
+
+    /// As [`Self::begin`], for a caller with a size limit of its own, such as a mailbox: only the quotas apply.
+    fn begin_large(&self, owner: FileOwner, bytes: u64) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
+        self.begin(owner, Some(bytes))
+    }
+
     /// What is known of a file that this owner brought, as the newest of its uploads said it; without a conversation
     /// ([`ConversationId::NONE`]), for whichever of them.
     fn granted(&self, owner: FileOwner, hash: FileHash) -> BoxFuture<Result<FileFacts, BlobError>>;

@@ -104,7 +104,7 @@ fn a_post_needs_the_token() {
 
 #[test]
 fn messages_past_a_limit_are_refused_in_bounded_memory() {
-    let shop = Shop::open(&local(""));
+    let shop = Shop::open(&local("largest_mib = 10"));
     let peak_kib = || {
         let status = std::fs::read_to_string(format!("/proc/{}/status", shop.node.pid())).expect("its status");
         status

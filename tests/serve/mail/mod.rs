@@ -4,6 +4,7 @@ mod golden;
 mod golden_imap;
 mod hurried;
 mod intake;
+mod kept;
 mod operation;
 mod replies;
 mod situations;

@@ -118,8 +118,8 @@ fn a_responder_that_hides_and_begins_new_threads_is_not_answered() {
     assert_eq!(face(|ticket| json!({ "References": null, "In-Reply-To": null, "Subject": format!("Ticket {ticket}") })), 2);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
+/// The example with an AI agent, and a mailbox.
+fn with_ai_agent() -> Shop {
     let site = Site::new();
     let config = include_str!("../../../examples/ai/tidegate.toml")
         .replace("../faq/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/faq/"));
@@ -129,7 +129,39 @@ async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     for (name, text) in [("tidegate.toml", &*config), ("policy.toml", policy), ("post.token", super::POST_TOKEN)] {
         std::fs::write(site.path(name), text).expect("written");
     }
-    let shop = Shop::of(site);
+    Shop::of(site)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_answers_through_courtesies_and_gives_a_person_what_it_cannot_answer() {
+    let shop = with_ai_agent();
+    let known = [
+        ("Where is my parcel?", "Track"),
+        ("When will my order ship?", "48 hours of payment"),
+        ("How much is delivery?", "free from 30"),
+        ("Do you ship abroad?", "Ireland"),
+        ("How do I track my order?", "Track"),
+        ("Can you deliver to Germany?", "Ireland"),
+    ];
+    for (count, (question, answer)) in (1..).zip(known) {
+        let text =
+            format!("Dear Sir or Madam,\r\n\r\n{question}\r\n\r\nKind regards,\r\nWei Wang\r\nPurchasing, Lantern Trading Ltd");
+        shop.post(&letter(&format!("c{count}@customer.example"), &format!("q{count}"), &["Subject: A question about 5521"], &text));
+        let has_answer = |raw: &String| {
+            tidegate_email::Message::parse(raw.as_bytes())
+                .is_ok_and(|own| own.text.split("\n>").next().is_some_and(|own| own.contains(answer)))
+        };
+        let is_theirs = |raw: &&String| raw.contains(&format!("To: <c{count}@"));
+        assert!(shop.sent(count).iter().filter(is_theirs).any(has_answer), "{question}");
+    }
+    shop.post(&letter(WEI, "odd", &["Subject: Glaze"], "Hello,\r\n\r\nMay the blue vase stand on a radiator?\r\n\r\nWei"));
+    let mut desk = shop.node.desk("Lin").await;
+    crate::serve::talk::take(&mut desk).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
+    let shop = with_ai_agent();
     let question = "How do I track my order?";
     shop.post(&letter("robot@customer.example", "a", &["Auto-Submitted: auto-generated", "Subject: "], question));
     let mut desk = shop.node.desk("Lin").await;

@@ -37,7 +37,7 @@ fn an_unreadable_message_is_set_aside_and_the_rest_arrives() {
     servers.put(1, super::intake::nested(2_000).as_bytes(), false);
     servers.put(2, letter("big@customer.example", "big", &[], &"a line of text\n".repeat(800_000)).as_bytes(), false);
     servers.put(3, letter(WEI, "fine", &[], "Readable.").as_bytes(), false);
-    let shop = Shop::open(&servers.mailbox(""));
+    let shop = Shop::open(&servers.mailbox("largest_mib = 10"));
     shop.counted("inbound/set_aside", 2);
     assert!(text(&shop.counted("inbound/stored", 1)["last_error"]["message"]).contains("set aside"));
     let all = shop.threads().concat();

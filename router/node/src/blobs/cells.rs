@@ -37,6 +37,14 @@ impl Blobs for FilesByCell {
         self.of(owner.tenant).begin(owner, announced)
     }
 
+    fn largest_within_quotas(&self) -> u64 {
+        self.files.iter().map(Blobs::largest_within_quotas).min().unwrap_or(0)
+    }
+
+    fn begin_large(&self, owner: FileOwner, bytes: u64) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
+        self.of(owner.tenant).begin_large(owner, bytes)
+    }
+
     fn granted(&self, owner: FileOwner, hash: FileHash) -> BoxFuture<Result<FileFacts, BlobError>> {
         self.of(owner.tenant).granted(owner, hash)
     }

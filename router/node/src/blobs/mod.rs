@@ -320,12 +320,13 @@ fn note<R, D: Disk>(inner: &Inner<D>, result: Result<R, BlobError>) -> Result<R,
     result
 }
 
-impl<D: Disk> Blobs for Files<D> {
-    fn largest(&self) -> u64 {
-        self.inner.store.limits().file_bytes
-    }
-
-    fn begin(&self, owner: FileOwner, announced: Option<u64>) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
+impl<D: Disk> Files<D> {
+    fn begin_within(
+        &self,
+        owner: FileOwner,
+        announced: Option<u64>,
+        limit: u64,
+    ) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
         let (files, place) = (self.clone(), self.place());
         Box::pin(async move {
             let place = place?;
@@ -334,11 +335,29 @@ impl<D: Disk> Blobs for Files<D> {
                 cluster.borrow_key(owner.tenant, owner.conversation).await.map_err(|_| AGAIN)?;
             }
             let begun = files.clone().blocking(move |inner| {
-                let upload = note(inner, inner.store.begin(owner, announced))?;
+                let upload = note(inner, inner.store.begin_within(owner, announced, limit))?;
                 Ok(Box::new(Writer { files, upload, place }) as Box<dyn BlobWriter>)
             });
             begun.await
         })
+    }
+}
+
+impl<D: Disk> Blobs for Files<D> {
+    fn largest(&self) -> u64 {
+        self.inner.store.limits().file_bytes
+    }
+
+    fn begin(&self, owner: FileOwner, announced: Option<u64>) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
+        self.begin_within(owner, announced, self.largest())
+    }
+
+    fn largest_within_quotas(&self) -> u64 {
+        self.inner.store.largest_within_quotas()
+    }
+
+    fn begin_large(&self, owner: FileOwner, bytes: u64) -> BoxFuture<Result<Box<dyn BlobWriter>, BlobError>> {
+        self.begin_within(owner, Some(bytes), self.largest_within_quotas())
     }
 
     fn granted(&self, owner: FileOwner, hash: FileHash) -> BoxFuture<Result<FileFacts, BlobError>> {

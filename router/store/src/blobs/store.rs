@@ -85,6 +85,7 @@ pub struct Upload<D: Disk> {
     temporary: Option<String>,
     reserved: Option<Reserved>,
     announced: Option<u64>,
+    limit: u64,
     hasher: blake3::Hasher,
     written: u64,
     sealing: Option<Sealing>,
@@ -197,10 +198,24 @@ impl<D: Disk> Store<D> {
     /// # Errors
     /// [`BlobError`] by limit, or of the disk.
     pub fn begin(self: &Arc<Self>, owner: FileOwner, announced: Option<u64>) -> Result<Upload<D>, BlobError> {
+        self.begin_within(owner, announced, self.limits.file_bytes)
+    }
+
+    /// Largest file that both quotas have room for.
+    #[doc(hidden)]
+    pub fn largest_within_quotas(&self) -> u64 {
+        self.limits.tenant_bytes.min(self.limits.conversation_bytes_per_hour).saturating_sub(charge(1)).max(self.limits.file_bytes)
+    }
+
+    /// As [`Self::begin`], with another size limit.
+    ///
+    /// # Errors
+    /// The same.
+    #[doc(hidden)]
+    pub fn begin_within(self: &Arc<Self>, owner: FileOwner, announced: Option<u64>, limit: u64) -> Result<Upload<D>, BlobError> {
         if self.has_failed() {
             return Err(BlobError::Failed);
         }
-        let limit = self.limits.file_bytes;
         match announced {
             Some(0) => return Err(BlobError::Invalid { what: "an empty file; expected at least 1 byte".to_owned() }),
             Some(bytes) if bytes > limit => return Err(BlobError::TooBig { limit }),
@@ -225,6 +240,7 @@ impl<D: Disk> Store<D> {
             temporary: Some(name),
             reserved: Some(reserved),
             announced,
+            limit,
             hasher: blake3::Hasher::new(),
             written: 0,
             sealing,
@@ -431,8 +447,8 @@ impl<D: Disk> Upload<D> {
     /// [`BlobError::TooBig`] or [`BlobError::Invalid`] past the limit or the announced length; or of the disk.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), BlobError> {
         let written = self.written + bytes.len() as u64;
-        if written > self.store.limits.file_bytes {
-            return Err(BlobError::TooBig { limit: self.store.limits.file_bytes });
+        if written > self.limit {
+            return Err(BlobError::TooBig { limit: self.limit });
         }
         if self.announced.is_some_and(|announced| written > announced) {
             return Err(self.other_length(written));

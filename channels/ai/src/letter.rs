@@ -1,0 +1,131 @@
+//! The question in an e-mail: its text without greeting, sign-off and signature. The text begins with the subject, if there is one.
+
+const GREETINGS: [&str; 14] = [
+    "hi",
+    "hello",
+    "hey",
+    "dear",
+    "good morning",
+    "good afternoon",
+    "good evening",
+    "greetings",
+    "to whom it may concern",
+    "你好",
+    "您好",
+    "尊敬的",
+    "亲爱的",
+    "客服",
+];
+const SIGN_OFFS: [&str; 27] = [
+    "thanks",
+    "thank you",
+    "many thanks",
+    "thanks a lot",
+    "thank you very much",
+    "thanks in advance",
+    "thank you in advance",
+    "thanks and regards",
+    "regards",
+    "kind regards",
+    "best regards",
+    "warm regards",
+    "best",
+    "best wishes",
+    "all the best",
+    "cheers",
+    "sincerely",
+    "yours",
+    "yours sincerely",
+    "yours faithfully",
+    "谢谢",
+    "多谢",
+    "感谢",
+    "此致",
+    "祝好",
+    "顺祝商祺",
+    "谢谢你们",
+];
+const FOOTERS: [&str; 5] = ["sent from my", "get outlook for", "发自我的", "[附件 attachment]", "--"];
+/// Longest greeting, and longest name after a sign-off on its line.
+const NAME_CHARS_MAX: usize = 30;
+/// More lines than this after a sign-off are the letter's own.
+const SIGNATURE_LINES_MAX: usize = 8;
+const PAUSES: [char; 8] = [',', '!', '.', ':', '，', '！', '。', '：'];
+const QUESTION_MARKS: [char; 2] = ['?', '？'];
+
+/// What is left of the text; empty if it only says hello and thanks. Paragraphs stay apart.
+pub(crate) fn essence(text: &str) -> String {
+    let lines: Vec<&str> = text.lines().map(str::trim).collect();
+    let ends_at = |at: &usize| {
+        let rest = lines[at + 1..].iter().filter(|line| !line.is_empty());
+        let is_signature = rest.clone().count() <= SIGNATURE_LINES_MAX
+            && !rest.clone().any(|line| line.contains(QUESTION_MARKS) || is_postscript(line));
+        is_signature && (is_sign_off(lines[*at]) || FOOTERS.iter().any(|footer| lines[*at].to_lowercase().starts_with(footer)))
+    };
+    // A subject may be "Thanks", and a letter may begin with that word.
+    let end = (0..lines.len()).filter(|at| *at > 0 || lines.len() <= 2).find(ends_at).unwrap_or(lines.len());
+    let kept: Vec<&str> = lines[..end].iter().map(|line| without_thanks(without_greeting(line))).collect();
+    let paragraphs = kept.split(|line| line.is_empty()).filter(|lines| !lines.is_empty());
+    paragraphs.map(|lines| lines.join("\n")).collect::<Vec<_>>().join("\n\n")
+}
+
+/// The essence of a letter without its first line, if that may be a subject.
+pub(crate) fn without_subject(essence: &str) -> Option<&str> {
+    essence.split_once("\n\n").filter(|(first, _)| !first.contains('\n')).map(|(_, rest)| rest)
+}
+
+fn is_postscript(line: &str) -> bool {
+    ["ps", "p.s", "另", "also"].iter().any(|word| line.to_lowercase().starts_with(word)) || line.split_whitespace().count() > 12
+}
+
+fn is_short(text: &str) -> bool {
+    text.chars().count() <= NAME_CHARS_MAX && !text.contains(QUESTION_MARKS)
+}
+
+fn is_sign_off(line: &str) -> bool {
+    let (words, name) = line.split_once(PAUSES).unwrap_or((line, ""));
+    SIGN_OFFS.contains(&words.trim().to_lowercase().as_str())
+        && is_short(name)
+        && name.split_whitespace().count() <= 2
+        && (name.is_ascii() || name.chars().count() <= 4)
+}
+
+fn without_greeting(line: &str) -> &str {
+    let (first, rest) = line.split_once(PAUSES).unwrap_or((line, ""));
+    let lower = first.to_lowercase();
+    let begins =
+        |word: &&str| lower.strip_prefix(*word).is_some_and(|rest| !word.is_ascii() || rest.is_empty() || rest.starts_with(' '));
+    let is_address = first.split_whitespace().count() <= 5 && (first.is_ascii() || first.chars().count() <= 8);
+    if is_short(first) && is_address && GREETINGS.iter().any(begins) { rest.trim() } else { line }
+}
+
+/// "Where is it? Thanks, Wei" on one line.
+fn without_thanks(line: &str) -> &str {
+    let ends = line.match_indices(['?', '？', '.', '。', '!', '！']).map(|(at, mark)| at + mark.len());
+    ends.into_iter().find(|end| is_sign_off(line[*end..].trim())).map_or(line, |end| &line[..end])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_question_stays_and_the_courtesies_go() {
+        for (letter, expected) in [
+            (
+                "Parcel\n\nDear Sir or Madam,\n\nWhere is it?\n\nKind regards,\nWei Wang\nSales agent, Acme Ltd",
+                "Parcel\n\nWhere is it?",
+            ),
+            ("Hi, where is it? Thanks, Wei", "where is it?"),
+            ("Where is it?\n\nSent from my iPhone", "Where is it?"),
+            ("尊敬的客服：\n您好！怎么退货？\n谢谢！\n王伟", "怎么退货？"),
+            ("Thanks!\nWei", ""),
+            ("History of my order\n\nThanks\nBut where is it?", "History of my order\n\nThanks\nBut where is it?"),
+            ("Where is it?\nThanks\nPS cancel the other one", "Where is it?\nThanks\nPS cancel the other one"),
+            ("Thanks, but it has not come", "Thanks, but it has not come"),
+            ("谢谢，但是还没有收到", "谢谢，但是还没有收到"),
+        ] {
+            assert_eq!(essence(letter), expected);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Delivery reports: those that mail servers send, and our own for a reply that reached only some of its recipients.
+
+use crate::intake::hash;
+use crate::mailbox::Mailbox;
+use crate::message::{Automatic, Message};
+use crate::stored::{Stamp, Stored, key_of};
+use crate::thread::Thread;
+use crate::token::Token;
+use mail_builder::MessageBuilder;
+use tidegate_model::input::{ContactRequest, InboundAct};
+use tidegate_model::mail::{Mail, Origin};
+use tidegate_model::output::Item;
+use tidegate_model::port::{FileOwner, PortError, TranscriptItem, Undelivered, Uploader};
+use tidegate_model::{ConversationId, SeatId};
+
+/// Notices after a reply that are read for its recipients' results.
+const NOTICES_MAX: usize = 20;
+
+/// The failures in a delivery report, each with its recipient in lower case if it names one. A delay or a receipt has none.
+fn failures(report: &Message) -> Vec<(Option<String>, Undelivered)> {
+    if report.automatic != Some(Automatic::Report) {
+        return Vec::new();
+    }
+    let (text, subject) = (report.text.to_lowercase(), report.subject.to_lowercase());
+    fn field<'a>(block: &'a str, name: &str) -> Option<&'a str> {
+        block.lines().find_map(|line| line.strip_prefix(name)).map(str::trim)
+    }
+    let why = |block: &str| match field(block, "status:").and_then(|status| status.get(..3)) {
+        Some("5.1" | "5.2") => Undelivered::Recipient,
+        Some("5.3" | "5.6") => Undelivered::Content,
+        _ => Undelivered::Refused,
+    };
+    if field(&text, "action:").is_none() {
+        let has_failed = ["fail", "undeliver", "returned", "退信", "无法"].iter().any(|word| subject.contains(word));
+        return Vec::from_iter(has_failed.then(|| (None, why(&text))));
+    }
+    let recipient = |block: &str| {
+        let named = field(block, "original-recipient:").or_else(|| field(block, "final-recipient:"))?;
+        Some(named.rsplit(';').next()?.trim().trim_matches(['<', '>']).to_owned())
+    };
+    let failed = text.split("\n\n").filter(|block| field(block, "action:").is_some_and(|action| action.starts_with("failed")));
+    failed.map(|block| (recipient(block), why(block))).collect()
+}
+
+/// The number by which a token names one of our messages.
+fn number(item: &TranscriptItem) -> u32 {
+    key_of(item).map_or(item.n, Token::number_of)
+}
+
+impl Mailbox {
+    /// Marks the reply that a delivery report says has failed, unless it failed only for people in Cc.
+    pub async fn mark_bounced(&self, report: &Message, thread: &Thread) -> Result<(), PortError> {
+        let (Some(token), mut failures) = (thread.token, failures(report)) else { return Ok(()) };
+        let reply = thread.items.iter().find(|item| item.item.is_for_customer() && number(item) == token.message);
+        let Some(reply) = reply.filter(|_| !failures.is_empty()) else { return Ok(()) };
+        if key_of(reply).is_some()
+            && let Ok(stored) = Stored::read(&self.host, self.account.tenant, reply).await
+        {
+            let copied = Message::of_header(&stored.raw).cc;
+            failures.retain(|(to, _)| !copied.iter().any(|who| Some(who.address.to_lowercase()) == *to));
+        }
+        self.count_inbound("bounced");
+        let Some((_, why)) = failures.into_iter().next() else { return Ok(()) };
+        let key = hash([&b"bounce"[..], &thread.conversation.0.to_le_bytes(), &reply.n.to_le_bytes()]);
+        self.log(thread.conversation, None, key, InboundAct::Undelivered { n: reply.n, why }).await.map(drop)
+    }
+
+    /// The recipients whom the first of `items`, a reply, has not reached, by the reports among the others.
+    pub async fn unreached(&self, items: &[TranscriptItem]) -> Vec<(String, Undelivered)> {
+        let is_notice = |at: &usize| {
+            items[*at].item == Item::Mail { seat: SeatId::NONE, automatic: true }
+                && items.get(at + 1).is_none_or(|next| next.item != Item::FromCustomer)
+        };
+        let mut unreached = Vec::new();
+        for at in (1..items.len()).filter(is_notice).take(NOTICES_MAX) {
+            let Ok(stored) = Stored::read(&self.host, self.account.tenant, &items[at]).await else { continue };
+            let report = stored.parse().await;
+            if self.token(&report, &[]).is_some_and(|token| token.message == number(&items[0])) {
+                unreached.extend(failures(&report).into_iter().filter_map(|(to, why)| Some((to?, why))));
+            }
+        }
+        unreached
+    }
+
+    /// Adds a report to the thread, which says whom the reply with this `header` has not reached, and what the server said.
+    pub async fn report(&self, conversation: ConversationId, header: &Message, refused: &[(String, Undelivered, String)]) {
+        let block = |(to, why, said): &(String, Undelivered, String)| {
+            let status = if *why == Undelivered::Recipient { "5.1.0" } else { "5.0.0" };
+            format!("\r\n\r\nFinal-Recipient: rfc822; {to}\r\nAction: failed\r\nStatus: {status}\r\nDiagnostic-Code: smtp; {said}")
+        };
+        let lead = "以下收件人未收到该回复，其他收件人已发出。 The reply was sent, but not to these recipients.".to_owned();
+        let text = refused.iter().map(block).fold(lead, |text, block| text + &block);
+        let (id, mut raw) = (header.id.clone().unwrap_or_default(), Vec::new());
+        let key = hash([&b"report"[..], id.as_bytes()]);
+        let message = MessageBuilder::new().from(format!("mailer-daemon@{}", self.settings.domain())).to(&*self.settings.address);
+        let message = message.subject("部分收件人未送达 Not delivered to some recipients").date(self.now_s()).references(id);
+        drop(message.message_id(format!("{key:x}@tidegate.invalid")).text_body(&*text).write_to(&mut raw));
+        let owner = FileOwner { tenant: self.account.tenant, conversation, by: Uploader::Customer };
+        let stamp = Stamp { mailbox: self.account.name.clone(), ..Stamp::default() };
+        let logged = async {
+            let file = Stored::write(&self.host, owner, key, &stamp, &raw).await.ok()?;
+            let summary = crate::intake::summary(&text);
+            let act = self.act(Mail::new(&file, summary.as_bytes()), Origin::Notice, ContactRequest::default());
+            self.log(conversation, None, key, act).await.ok()
+        };
+        let is_stored = logged.await.is_some();
+        self.health.note(if is_stored { "a reply has not reached all its recipients" } else { "a delivery report was not stored" });
+    }
+}
