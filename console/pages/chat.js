@@ -83,10 +83,24 @@ function flush() {
   if (state.polling) return void post();
   if (link.state !== "live") return;
   for (const entry of state.outbox) {
-    if (entry.sent || entry.failed) continue;
-    entry.sent = link.send({ type: entry.path, client_msg_id: entry.id, ...entry.body });
-    entry.unsure = true;
+    if (!entry.sent && !entry.failed) {
+      entry.sent = link.send({ type: entry.path, client_msg_id: entry.id, ...entry.body });
+      entry.unsure = true;
+    }
+    if (entry.path === "begin") break;
   }
+}
+
+/** Lets go what waits behind a request for a queue. If that was refused, a message would open a contact in another queue. */
+function begun() {
+  const entry = state.outbox.find((one) => one.path === "begin");
+  if (!entry?.done || entry.n > state.n) return;
+  state.outbox = state.outbox.filter((one) => one !== entry);
+  if (state.items.find((one) => one.n === entry.n)?.exit === "refused") {
+    for (const held of state.outbox.filter((one) => one.order > entry.order)) refuse(held.id, { type: "refused-by-rule" });
+  }
+  keep(entry);
+  flush();
 }
 
 const bearer = (type = "application/json") => ({ authorization: `Bearer ${state.token}`, "content-type": type });
@@ -115,10 +129,10 @@ const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 function settle(ack) {
   const entry = state.outbox.find((one) => one.id === ack.client_msg_id);
   if (!entry) return;
-  entry.done = true;
+  Object.assign(entry, { done: true, n: ack.n });
+  if (entry.path === "begin") return begun(), update();
   keep(entry);
   // Shown from here until its item comes.
-  entry.n = ack.n;
   entry.shown = entry.path !== "message" || !ack.n || ack.n <= state.n;
   state.outbox = state.outbox.filter((one) => !one.done || !one.shown);
   update();
@@ -136,6 +150,7 @@ function refuse(id, problem) {
   }
   keep(entry);
   embed?.refused(entry, problem);
+  if (entry.path === "begin") flush();
   update();
 }
 
@@ -226,6 +241,7 @@ function item(said) {
   if (said.n <= state.n) return;
   state.n = said.n;
   state.items.push(said);
+  begun();
   if (said.kind === "agent" || said.kind === "ai") state.typing = 0;
   if (said.kind === "customer") {
     // Ours, most likely: its acknowledgement comes later, or was lost.
@@ -363,7 +379,7 @@ function Pending({ entry }) {
     entry.done = true;
     keep(entry);
     state.outbox = state.outbox.filter((one) => one !== entry);
-    say(entry.path, entry.body);
+    tell(entry.body);
   };
   const status = entry.failed ? t("failed", { why: whyText(entry.failed) }) : entry.sent ? t("sending") : t("pending");
   const said = { kind: "customer", text: entry.body.text ?? entry.body.name };

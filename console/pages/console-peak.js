@@ -15,7 +15,7 @@ import { t } from "./words.js";
  * @typedef {{name: string, per_hour: number, handle_s: number, waiting: number, handled: number, abandoned: number}} Basis
  * @typedef {{current: Variant, proposed: Variant, change: Variant, runs: number, basis: {queues: Basis[]}}} Forecast
  * @typedef {{forecast: Forecast|null, detail: string|null}} Result
- * @typedef {{queue: string, action: string, to?: string, wait_over_ms: number, expected_wait_ms: number}} Rule
+ * @typedef {{queue: string, action: string, to?: string, wait_over_ms: number, expected_wait_ms: number, staffed: boolean}} Rule
  * @typedef {{name: string, on: boolean, until_ms: number|null, rules: Rule[]}} Plan
  * @typedef {import("./console-names.js").View} View
  */
@@ -128,8 +128,8 @@ function PlanCard({ view, plan, at, traffic, reload }) {
   const ruleText = (rule) => {
     const values = { queue: queueName(view, rule.queue), wait: durationWords(rule.wait_over_ms), to: queueName(view, rule.to) };
     return html`<li>${t(`rule-${rule.action}`, values)}${" "}
-      <span class=${rule.expected_wait_ms > rule.wait_over_ms ? "late" : "hint"}>
-        ${t("expected-wait", { wait: duration(rule.expected_wait_ms) })}</span></li>`;
+      <span class=${!rule.staffed || rule.expected_wait_ms > rule.wait_over_ms ? "late" : "hint"}>
+        ${rule.staffed ? t("expected-wait", { wait: duration(rule.expected_wait_ms) }) : t("expected-wait-unstaffed")}</span></li>`;
   };
   const until = plan.until_ms ?? at;
   return html`<section class="card" data-plan=${plan.name} data-on=${String(plan.on)}>

@@ -179,7 +179,7 @@ export function DialForm() {
   };
   const lines = state.lines.filter((line) => line.dials);
   return html`<form class="inline" onSubmit=${dial}>
-    <select name="line" hidden=${lines.length < 2} aria-label=${t("context-channel")}>${lines.map((line) => html`<option>${line.name}</option>`)}</select>
+    <select name="line" hidden=${lines.length < 2} aria-label=${t("context-channel")}>${lines.map((line) => html`<option value=${line.name}>${line.name}</option>`)}</select>
     <input name="number" type="tel" required maxlength="40" data-own aria-label=${t("dial-number")} placeholder=${t("dial-number")} /><button>${t("dial")}</button></form>`;
 }
 

@@ -6,8 +6,8 @@
 import { html } from "./htm-preact.js";
 import { close, seat, toast, update } from "./desk.js";
 import { deliveryText, forgetMails, mailOf, request, session } from "./desk-mail.js";
-import { bytesText, freshId, visibleName } from "./text.js";
-import { t, whyText } from "./words.js";
+import { bytesText, freshId, visible, visibleName } from "./text.js";
+import { clockText, dayText, t, whyText } from "./words.js";
 
 /**
  * @typedef {import("./desk-mail.js").Item} Item
@@ -15,6 +15,9 @@ import { t, whyText } from "./words.js";
  * @typedef {{ name: string, media_type: string, base64: string }} Upload
  * @typedef {object} Draft
  * @property {string} id Stays the same over retries, so that the message is sent once.
+ * @property {number} [n] The letter that it answers.
+ * @property {boolean} [quote] Whether that letter is quoted.
+ * @property {boolean} [isChanged] Whether the agent has changed anything but the text.
  * @property {string} mailbox
  * @property {string} to
  * @property {string} cc
@@ -57,27 +60,38 @@ function keep() {
 /** @param {Draft} draft */
 const size = (draft) => draft.files.reduce((sum, file) => sum + file.base64.length, 0);
 
-/** @param {Chat | null} chat @returns {Item | undefined} What a reply answers: the customer's last e-mail, or else ours. */
-export function answered(chat) {
-  const items = chat?.items ?? [];
-  const incoming = items.filter((item, at) => item.kind === "mail" && !item.seat && items[at + 1]?.kind === "customer");
-  return incoming.at(-1) ?? items.find((item) => item.kind === "mail");
+/** @param {Chat} chat @returns {Item[]} What a reply can answer: our e-mail, if it began the thread, and those that people sent us. */
+function letters({ items }) {
+  const first = items.find((item) => item.kind === "mail");
+  return items.filter((item, at) => item === first || (item.kind === "mail" && !item.seat && items[at + 1]?.kind === "customer"));
+}
+
+/** @param {Item | undefined} item @returns {Omit<Draft, "id" | "files"> | undefined} The reply to a letter, once that has loaded. */
+function replyTo(item) {
+  const mail = item && mailOf(item).mail;
+  return mail?.reply ? { n: item?.n, quote: true, mailbox: mail.mailbox, to: mail.reply.to.join(", "), cc: "", subject: mail.reply.subject } : undefined;
 }
 
 /** @param {Chat | null} chat None for a new thread. @returns {Draft | undefined} Undefined until the answered message has loaded. */
 function draftOf(chat) {
   const { drafts, mailboxes } = own();
-  const item = answered(chat);
-  const mail = item && mailOf(item).mail;
   if (!chat) return (drafts[NEW] ??= { id: freshId(), mailbox: mailboxes[0]?.name, to: "", cc: "", subject: "", text: "", files: [] });
-  const plain = mail?.reply && { id: freshId(), mailbox: mail.mailbox, to: mail.reply.to.join(", "), cc: "", subject: mail.reply.subject, files: [] };
-  return drafts[chat.conversation] ?? plain ?? undefined;
+  const kept = drafts[chat.conversation];
+  if (kept?.n && (kept.isChanged || chat.drafts.reply)) return kept;
+  const reply = replyTo(letters(chat).findLast((item) => !item.erased && !mailOf(item).mail?.is_third_party));
+  const plain = reply && { id: freshId(), files: [], ...reply };
+  // From the first word on, no new letter changes the recipients.
+  if (plain && chat.drafts.reply) {
+    drafts[chat.conversation] = plain;
+    keep();
+  }
+  return plain;
 }
 
 /** @param {Chat | null} chat @param {Partial<Draft>} fields */
 function change(chat, fields) {
   const draft = draftOf(chat);
-  if (draft) state.drafts[chat?.conversation ?? NEW] = { ...draft, ...fields };
+  if (draft) state.drafts[chat?.conversation ?? NEW] = { ...draft, ...fields, isChanged: true };
   keep();
 }
 
@@ -106,8 +120,8 @@ export async function sendMail(chat) {
   const draft = state.drafts[key];
   const text = chat ? chat.drafts.reply : (draft?.text ?? "");
   if (!draft || state.busy.has(key) || (!text.trim() && !draft.files.length)) return;
-  const answers = chat ? { conversation: chat.conversation, n: answered(chat)?.n } : undefined;
-  const body = JSON.stringify({ id: draft.id, answers, to: addresses(draft.to), cc: addresses(draft.cc), subject: draft.subject, text, attachments: draft.files });
+  const answers = chat ? { conversation: chat.conversation, n: draft.n } : undefined;
+  const body = JSON.stringify({ id: draft.id, answers, quote: draft.quote, to: addresses(draft.to), cc: addresses(draft.cc), subject: draft.subject, text, attachments: draft.files });
   const { busy, drafts, sent } = state;
   busy.add(key);
   try {
@@ -138,7 +152,10 @@ function watch(mail) {
   const ask = async () => {
     if (!seat || !state.sent.includes(mail)) return;
     const answer = await request(`mail/${mail.conversation}/${mail.n}`).then((response) => response.json(), (problem) => problem);
-    mail.state = answer.delivery ?? (answer.status === 404 ? "sent" : "waiting");
+    /** @type {{ address: string, delivery: string }[]} */
+    const unreached = (answer.recipients ?? []).filter((/** @type {{ delivery: string }} */ one) => !["sent", "waiting"].includes(one.delivery));
+    if (unreached.length) mail.to = unreached.map((one) => one.address).join(", ");
+    mail.state = unreached[0]?.delivery ?? answer.delivery ?? (answer.status === 404 ? "sent" : "waiting");
     mail.polls += 1;
     if (mail.state === "sent") state.sent = state.sent.filter((one) => one !== mail);
     if (seat) keep();
@@ -168,8 +185,11 @@ const keys = (chat) => (event) => {
 export function Envelope({ chat }) {
   const draft = draftOf(chat);
   if (!draft) return html`<div class="envelope soft">${t("mail-not-loaded")}</div>`;
-  const item = answered(chat);
+  const choices = chat ? letters(chat).filter((item) => mailOf(item).mail?.reply) : [];
+  const item = choices.find((one) => one.n === draft.n);
   const reply = item && mailOf(item).mail?.reply;
+  /** @param {Item} letter */
+  const option = (letter) => html`<option value=${letter.n}>${visibleName(mailOf(letter).mail?.from?.address ?? "")} · ${dayText(letter.at)} ${clockText(letter.at)}</option>`;
   const mailbox = own().mailboxes.find((one) => one.name === draft.mailbox);
   /** @param {"to" | "cc" | "subject"} name */
   const field = (name) => html`<label><span>${t(`mail-${name}`)}</span><input id=${chat ? `mail-${name}` : `new-${name}`} value=${draft[name]} maxlength=${name === "subject" ? 160 : 4000} autocomplete="off"
@@ -179,7 +199,13 @@ export function Envelope({ chat }) {
       <button type="button" class="quiet" id="mail-reply" aria-pressed=${!draft.cc} onClick=${() => change(chat, { to: reply.to.join(", "), cc: "" })}>${t("mail-reply")}</button>
       <button type="button" class="quiet" id="mail-reply-all" aria-pressed=${Boolean(draft.cc)} disabled=${!reply.cc.length} onClick=${() => change(chat, { to: reply.to.join(", "), cc: reply.cc.join(", ") })}>${t("mail-reply-all")}</button>
       <span class="soft">${mailbox?.signature && t("mail-signed")}</span></div>`}
+    ${choices.length > 1 && html`<label><span>${t("mail-answers")}</span>
+      <select value=${draft.n} onChange=${(/** @type {{ target: HTMLSelectElement }} */ event) => change(chat, replyTo(choices.find((one) => one.n === Number(event.target.value))) ?? {})}>
+        ${choices.map(option)}</select></label>`}
     ${field("to")}${field("cc")}${field("subject")}
+    ${reply?.quote && html`<div class="quoting">
+      <label><input type="checkbox" checked=${draft.quote} onChange=${() => change(chat, { quote: !draft.quote })} />${t("mail-quote")}</label>
+      ${draft.quote && html`<blockquote tabindex="0" aria-label=${t("mail-fold-quote")}><bdi>${visible(reply.quote)}</bdi></blockquote>`}</div>`}
     <div class="files">${draft.lostFiles && html`<span class="tag warm">${t("mail-files-lost")}</span>`}
       ${draft.files.map((file) => html`<button type="button" class="quiet attachment" title=${t("mail-remove")} onClick=${() => change(chat, { files: draft.files.filter((one) => one !== file) })}><bdi>${visibleName(file.name)}</bdi> ×</button>`)}</div>
   </div>`;

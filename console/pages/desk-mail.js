@@ -25,7 +25,9 @@ import { clockText, dayText, t } from "./words.js";
  * @property {boolean} is_cut
  * @property {{ kind: string, text: string }[]} parts
  * @property {{ name: string, bytes: number, is_image: boolean }[]} attachments
- * @property {{ to: string[], cc: string[], subject: string } | null} reply
+ * @property {{ to: string[], cc: string[], subject: string, quote: string | null } | null} reply
+ * @property {boolean} is_third_party
+ * @property {{ address: string, delivery: string }[]} recipients
  * @property {string | null} delivery
  */
 
@@ -54,13 +56,15 @@ export async function request(path, options = {}) {
 /** @param {Item} item @returns {{ mail?: Mail, failed?: boolean }} Its message, which is fetched when it is first asked for. */
 export function mailOf(item) {
   const path = `mail/${item.conversation}/${item.n}`;
-  const entry = loaded.get(path) ?? {};
-  if (loaded.has(path)) return entry;
+  // What became of a reply may differ by recipient.
+  const key = item.seat ? `${path} ${item.why}` : path;
+  const entry = loaded.get(key) ?? {};
+  if (loaded.has(key)) return entry;
   if (loaded.size >= KEPT_MAX) loaded.delete([...loaded.keys()][0]);
-  loaded.set(path, entry);
+  loaded.set(key, entry);
   const failed = () => {
     entry.failed = true;
-    setTimeout(() => loaded.delete(path), RETRY_MS);
+    setTimeout(() => loaded.delete(key), RETRY_MS);
   };
   request(path).then(async (response) => (entry.mail = await response.json())).catch(failed).finally(update);
   return entry;
@@ -124,10 +128,12 @@ async function draw(canvas, item, part) {
 export function MailItem({ item }) {
   const { mail, failed } = item.erased ? {} : mailOf(item);
   const summary = html`<div class="text"><bdi>${richText(item.text)}</bdi></div>`;
+  const unreached = mail?.recipients.filter((one) => !["sent", "waiting"].includes(one.delivery)) ?? [];
   return html`<li class=${item.seat ? "mail out" : "mail"} data-n=${item.n} data-kind="mail" data-delivery=${item.seat && item.why}>
     <span class="who"><time>${dayText(item.at)} ${clockText(item.at)}</time>
       ${item.seat && html`<span class="delivery" role="status">${deliveryText(item.why ?? "waiting")}</span>`}</span>
     ${item.erased ? html`<div class="text erased">${t("erased")}</div>` : mail ? html`<${Content} item=${item} mail=${mail} summary=${summary} />` : summary}
+    ${unreached.map((one) => html`<small class="tag warm"><bdi>${visibleName(one.address)}</bdi>: ${deliveryText(one.delivery)}</small>`)}
     ${failed && html`<small class="soft">${t("mail-not-loaded")}</small>`}
   </li>`;
 }

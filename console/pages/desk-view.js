@@ -185,7 +185,7 @@ function Compose({ chat }) {
       <button type="button" class="quiet" id="whisper" aria-pressed=${to === "colleagues"} onClick=${() => act.writeTo(true)}>${t("whisper")}</button>
       <kbd>Alt N</kbd><span class="grow"></span>
       <button type="button" class="quiet" id="canned" onClick=${() => open("canned")}>${t("canned")} <kbd>/</kbd></button>
-      <span class="mode" role="status">${to === "colleagues" ? t("whisper-hint") : to === "undecided" && t("choose-reader")}</span>
+      <span class="mode" role="status">${to === "colleagues" ? t("whisper-hint") : to === "undecided" ? t("choose-reader") : !isMail && seat.chats.size > 1 && t("writing-to", { name: nameOf(chat) })}</span>
     </div>
     ${isMail && to === "customer" && html`<${Envelope} chat=${chat} />`}
     <label class="attach" title=${t("attach")} hidden=${to !== "customer" || !(seat.catalogue.file_bytes_max > 0)}>＋<input type="file" multiple=${isMail} aria-label=${t("attach")} onChange=${(event) => act.attach(event.target)} /></label>

@@ -5,10 +5,11 @@
 //
 // Only the agent changes where keys go. What the node says never switches the chat, moves the focus, changes who reads the field or
 // closes a dialog, unless it completes what the agent asked for and nothing was typed since (`ui.awaited`).
+// Whatever is typed after accepting an offer with an empty field is meant for the new customer, and goes along (`ui.opening`).
 
 import { html, render } from "./htm-preact.js";
 import { callerOf, followCalls } from "./desk-call.js";
-import { answered, attachToMail, sendMail } from "./desk-compose.js";
+import { attachToMail, sendMail } from "./desk-compose.js";
 import { restoreContext, saveContext } from "./desk-context.js";
 import { profileOf } from "./desk-customer.js";
 import { advises, draft, inConsult, leftovers, setDraft } from "./desk-drafts.js";
@@ -33,8 +34,10 @@ const SIGN_OUT_MS = 2_000;
 export const ui = {
   /** The chat on screen, also when it has ended. */
   active: null,
-  /** The offer that the agent accepted, or the claim that they are closing. Its answer may move the focus. */
+  /** The claim that the agent is closing. Its answer may move the focus. */
   awaited: null,
+  /** The offer that they accepted with an empty field. */
+  opening: null,
   /** Whether number keys choose a disposition. */
   choosing: false,
   /** The offer that the decline dialog is about. */
@@ -62,7 +65,9 @@ export let seat = null;
 export const act = {
   accept(offer = first()) {
     if (!offer || seat.asked("accept", "offer", offer.offer)) return;
-    if (!current() || current().ended) ui.awaited = offer.offer;
+    if (!current() || !draft(current())) ui.opening = offer.offer;
+    else if (current().ended) ui.awaited = offer.offer;
+    else toast(t("accepted-behind", { name: nameOf(current()) }));
     seat.command("accept", { offer: offer.offer });
   },
   decline(offer, code) {
@@ -91,7 +96,7 @@ export const act = {
     after(() => document.getElementById("tag")?.focus());
   },
   go(chat) {
-    Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null });
+    Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null, opening: null });
     if (chat) chat.unread = 0;
     close();
     scrollDown();
@@ -250,6 +255,18 @@ function finish(type, fields) {
   seat.command(type, { claim: ui.awaited, ...fields });
 }
 
+/** @param {import("./desk-drafts.js").Chat} chat It has become the agent's. */
+function assigned(chat) {
+  const before = current();
+  if (chat.claim !== ui.opening && chat.claim !== ui.awaited) return;
+  if (chat.claim === ui.opening && before && before !== chat) {
+    setDraft(chat, draft(chat) + draft(before));
+    setDraft(before, "");
+    seat.save();
+  }
+  act.go(chat);
+}
+
 /** @param {import("./desk-drafts.js").Chat} chat It went into wrap-up or was released. */
 function over(chat) {
   if (chat !== current() || chat.claim !== ui.awaited) return;
@@ -264,7 +281,7 @@ export const serves = (chat) => Boolean(chat) && !chat.wrapUntil && !chat.ended;
 export const undecided = (chat) => chat.internal === undefined && inConsult(chat);
 
 /** @param {import("./desk-drafts.js").Chat | null} chat @returns {boolean} Whether its text field holds an e-mail. */
-export const mails = (chat) => Boolean(answered(chat)) && !chat.internal;
+export const mails = (chat) => Boolean(chat?.items.some((item) => item.kind === "mail")) && !chat.internal;
 
 export const current = () => ui.active;
 export const first = () => [...seat.offers.values()][0];
@@ -278,7 +295,7 @@ export const nameOf = (chat) => {
 };
 
 export function open(what, offer = first()) {
-  Object.assign(ui, { open: what, picked: 0, search: "", awaited: null, declining: offer, commands: acts() });
+  Object.assign(ui, { open: what, picked: 0, search: "", awaited: null, opening: null, declining: offer, commands: acts() });
   resetPicker();
   if (what === "canned") loadReplies();
   after(() => ["input[type=text]", ".picked", "input", "button"].map((what) => document.querySelector(`.sheet ${what}`)).find(Boolean)?.focus());
@@ -482,6 +499,13 @@ function onKey(event) {
   does();
 }
 
+/** @param {MouseEvent} event The second click of a double click would hit whatever the first has put in the button's place. */
+function onClick(event) {
+  if (event.detail < 2 || !event.target.closest?.("button") || event.target.closest(".keypad")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
 /** @returns {string} The text of the field, which is emptied. */
 function take() {
   const field = document.getElementById("field");
@@ -494,6 +518,7 @@ function take() {
 /** Sends the field to whom it is for. What cannot be sent stays in it. */
 export function submit() {
   const chat = current();
+  if (seat.offers.has(ui.opening)) return toast(t("offer-accepting"));
   if (!serves(chat)) return toast(t("failure-not-open"));
   if (undecided(chat)) return toast(t("choose-reader"));
   const field = document.getElementById("field");
@@ -612,18 +637,18 @@ export function signIn(token, isLink = false) {
     change: update,
     alert: alertAgent,
     rescinded: (why) => known(`rescinded-${why}`) && toast(t(`rescinded-${why}`)),
-    assigned: (chat) => chat.claim === ui.awaited && act.go(chat),
+    assigned,
     over,
     restored: () => {
       ui.active = restoreContext() ?? null;
       loadReplies();
     },
     refused: (entry, problem) => {
-      ui.awaited = null;
+      Object.assign(ui, { awaited: null, opening: null });
       toast(t("failed", { why: whyText(problem.type) }));
     },
   });
-  Object.assign(ui, { active: null, awaited: null, choosing: false, open: null });
+  Object.assign(ui, { active: null, awaited: null, opening: null, choosing: false, open: null });
   seat.isLink = isLink;
   seat.link.start();
   update();
@@ -647,6 +672,7 @@ const { token, isLink } = firstToken();
 if (token) {
   await use(firstLanguage());
   addEventListener("keydown", onKey);
+  addEventListener("click", onClick, true);
   setInterval(() => seat && update(), 500);
   signIn(token, isLink);
   // The socket keeps its token until that expires, and then resumes with the newest.

@@ -76,6 +76,7 @@ save = Download
 erased = Message deleted
 log = Conversation
 failure-too-long = It is too long.
+failure-refused-by-rule = We cannot take it now.
 failure-other = Please try again later.
 failure-media-type = This file type is not supported.
 call = Call us

@@ -311,6 +311,7 @@ rule-overflow = Above a wait of { $wait } in { $queue }, new contacts go to { $t
 rule-ai-first = Above a wait of { $wait } in { $queue }, new contacts go to the AI in { $to }.
 rule-callback = Above a wait of { $wait } in { $queue }, customers are offered a callback.
 rule-message = Above a wait of { $wait } in { $queue }, customers may leave a message.
+expected-wait-unstaffed = No agent is ready
 expected-wait = Expected wait now: { $wait }
 duration = Duration
 duration-limits = Choose a duration from one second to one week.

@@ -76,6 +76,7 @@ save = 下载
 erased = 消息已删除
 log = 会话内容
 failure-too-long = 内容太长。
+failure-refused-by-rule = 现在无法受理。
 failure-other = 请稍后再试。
 failure-media-type = 不支持此文件类型。
 call = 语音通话

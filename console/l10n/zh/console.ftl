@@ -311,6 +311,7 @@ rule-overflow = { $queue } 等待超过 { $wait }时，新会话转入 { $to }�
 rule-ai-first = { $queue } 等待超过 { $wait }时，新会话先由 { $to } 的智能助手接待。
 rule-callback = { $queue } 等待超过 { $wait }时，向客户提供回访。
 rule-message = { $queue } 等待超过 { $wait }时，邀请客户留言。
+expected-wait-unstaffed = 没有就绪坐席
 expected-wait = 当前预计等待：{ $wait }
 duration = 持续时间
 duration-limits = 持续时间须在一秒到一周之间。

@@ -11,6 +11,7 @@ use tidegate_channels::client::DeskClient;
 
 mod clocks;
 mod console;
+mod controls;
 mod desk_tools;
 mod face;
 mod floor;
@@ -20,6 +21,7 @@ mod past;
 mod peak;
 mod pixel;
 mod proxy;
+mod recipients;
 mod settings;
 mod sign_in;
 mod strangers;

@@ -278,3 +278,21 @@ async fn a_forbidden_queue_falls_back_and_a_survey_follows_the_chat() {
     browser.until("!Object.keys(localStorage).some((key) => key.endsWith('.active'))").await;
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_for_a_closed_queue_opens_no_contact_in_another() {
+    let hour = (SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock").as_secs() / 3_600 + 13) % 24;
+    let hours = format!("\n[[hours]]\nname = 'night'\nzone = 'UTC'\nopen = {{ mon-sun = '{hour:02}:00-{hour:02}:30' }}\n");
+    let node = node(&(patient().replacen("name = \"support\"\n", "name = \"support\"\nhours = 'night'\n", 1) + &hours)).await;
+    let (site, browser) = (shop(&node, "data-queue=support data-lang=en", "").await, Browser::start(1280, 860, AWAKE).await);
+    browser.go(site.base()).await;
+    open(&browser).await;
+    browser.keys("[aria-label='Your message']", &format!("Is anybody there?{ENTER}")).await;
+    browser.until(&says("ol", "We cannot take it now")).await;
+    assert_eq!(
+        browser.ask(&format!("[{}, {}]", says("main", "Is anybody there?"), says("main", "in the queue"))).await,
+        json!([true, false])
+    );
+    assert_eq!(node.ask("/v1/tenants/1/contacts").await["contacts"], json!([]));
+    browser.end().await;
+}

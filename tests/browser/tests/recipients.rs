@@ -1,0 +1,147 @@
+//! Text and actions reach the customer whom the agent meant. Controls are found by their role and label.
+
+use crate::support::{AWAKE, CTRL, ENTER, desk, pictures, says};
+use crate::talk::waits;
+use serde_json::{Value, json};
+use tidegate_browser::{Browser, CONFIG, Node, patient};
+use tidegate_channels::client::http::send;
+
+const FIELD: &str = "[aria-label='Your reply']";
+const POST_TOKEN: &str = "a-token-for-the-inbound-parse-service";
+
+fn button(label: &str) -> String {
+    format!("[...document.querySelectorAll('button:enabled')].find((one) => one.textContent.trim().startsWith({label:?}))")
+}
+
+/// The field with this label.
+fn labelled(label: &str) -> String {
+    format!("[...document.querySelectorAll('label')].find((one) => one.textContent.trim().startsWith({label:?}))?.control")
+}
+
+pub async fn press(browser: &Browser, label: &str) {
+    browser.until(&button(label)).await;
+    browser.ask(&format!("{}.click()", button(label))).await;
+}
+
+fn shows(customer: u32) -> String {
+    says("h2#customer-name", &format!("Customer {customer}"))
+}
+
+/// A desk that serves customer 1 while customer 2 is offered.
+async fn serving(policy: &str) -> (Node, Browser) {
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, policy, &[]).await, Browser::start(1440, 900, AWAKE).await);
+    desk(&browser, node.base(), node.agent(0)).await;
+    waits(&node).await;
+    press(&browser, "Go ready").await;
+    press(&browser, "Accept").await;
+    browser.until(&shows(1)).await;
+    waits(&node).await;
+    browser.until(&button("Accept")).await;
+    (node, browser)
+}
+
+async fn sent_to(node: &Node, contact: u32) -> Vec<String> {
+    let conversation = node.ask(&format!("/v1/tenants/1/contacts/{contact}")).await["conversation"].clone();
+    crate::support::told(node, conversation.as_str().expect("an id")).await.into_iter().map(|(.., text)| text).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_greeting_after_accept_goes_to_the_new_customer_however_fast_it_is_typed() {
+    let (node, browser) = serving(&patient()).await;
+    // The first letters come before the node can have answered.
+    let hurry = "const field = document.querySelector(arguments[0]); field.value = 'Hel';
+        field.dispatchEvent(new InputEvent('input', { bubbles: true }));";
+    browser.run(&format!("{}.click(); {hurry}", button("Accept")), vec![json!(FIELD)]).await;
+    browser.until(&shows(2)).await;
+    browser.type_keys(&format!("lo{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    assert_eq!([sent_to(&node, 1).await, sent_to(&node, 2).await], [vec![], vec!["Hello".to_owned()]]);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn half_a_sentence_stays_with_its_customer_and_the_desk_says_so() {
+    let (_node, browser) = serving(&patient()).await;
+    browser.keys(FIELD, "Your parcel").await;
+    press(&browser, "Accept").await;
+    browser.until(&says("form [role=status]", "Writing to Customer 1")).await;
+    assert_eq!(
+        browser.ask(&format!("[{}, document.querySelector({FIELD:?}).value]", shows(1))).await,
+        json!([true, "Your parcel"])
+    );
+    pictures(&browser, "desk-two-customers").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_double_click_ends_one_chat() {
+    let (node, browser) = serving(&patient().replace("wrap_up = \"10min\"", "")).await;
+    press(&browser, "Accept").await;
+    browser.until("document.querySelector('main').dataset.chats === '2'").await;
+    let click =
+        |count: u32| format!("{}.dispatchEvent(new MouseEvent('click', {{ bubbles: true, detail: {count} }}))", button("End"));
+    browser.ask(&click(1)).await;
+    browser.until(&format!("document.querySelector('main').dataset.chats === '1' && {}", button("End"))).await;
+    browser.ask(&click(2)).await;
+    browser.keys(FIELD, &format!("Still here{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    assert_eq!(node.ask("/v1/tenants/1/contacts").await["contacts"].as_array().map(Vec::len), Some(1));
+    browser.end().await;
+}
+
+async fn post(node: &Node, from: &str, more: &str, text: &str) {
+    let raw = format!("From: {from}\r\nTo: support@shop.example\r\nSubject: Order\r\n{more}\r\n{text}\r\n");
+    let bearer = format!("Bearer {POST_TOKEN}");
+    let headers = [("authorization", bearer.as_str()), ("content-type", "message/rfc822")];
+    assert_eq!(
+        send(node.base(), "POST", "/v1/mail/support", &headers, raw.into_bytes()).await.map_or(204, |(status, _)| status),
+        204
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_suppliers_letter_changes_neither_the_recipient_nor_the_quote() {
+    let outbox = tempfile::tempdir().expect("a directory");
+    let mailbox = format!(
+        "\n[[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\npost_token_file = 'post.token'\nsend.directory = {:?}\n",
+        outbox.path()
+    );
+    let node = Node::with("127.0.0.1:0", &format!("{CONFIG}{mailbox}"), &patient(), &[("post.token", POST_TOKEN)]).await;
+    let browser = Browser::start(1440, 900, AWAKE).await;
+    let reply = async |count: usize| {
+        browser.keys(FIELD, &format!("{CTRL}{ENTER}")).await;
+        browser.until(&format!("document.querySelectorAll('[data-delivery=sent]').length === {count}")).await;
+        let files = std::fs::read_dir(outbox.path()).expect("the outbox").flatten();
+        let newest = files.max_by_key(|file| file.metadata().and_then(|facts| facts.modified()).ok()).expect("a reply");
+        std::fs::read_to_string(newest.path()).expect("read")
+    };
+    let to = format!("{}?.value", labelled("To"));
+    desk(&browser, node.base(), node.agent(0)).await;
+    post(&node, "wei@customer.example", "", "Where is my lamp?").await;
+    press(&browser, "Go ready").await;
+    press(&browser, "Accept").await;
+    browser.until(&to).await;
+    browser.keys(FIELD, "We are asking.").await;
+    let first = reply(1).await;
+    let id = first.lines().find_map(|line| line.strip_prefix("Message-ID:")).expect("an id");
+
+    browser.keys(FIELD, "It ships ").await;
+    post(&node, "sales@supplier.example", &format!("In-Reply-To:{id}\r\n"), "Our price to you is 4 pounds.").await;
+    browser.until(&labelled("Answers")).await;
+    let quote = "document.querySelector('form [aria-label=\"Quoted text\"]')?.textContent";
+    assert_eq!(browser.ask(&format!("[{to}, {quote}.includes('my lamp')]")).await, json!(["wei@customer.example", true]));
+    pictures(&browser, "desk-mail-supplier").await;
+    let second = reply(2).await;
+    assert!(second.contains("To: <wei@") && second.contains("my lamp") && !second.contains("4 pounds"), "{second}");
+
+    assert_eq!(browser.ask(&to).await, "wei@customer.example");
+    let choose = "select.selectedIndex = 1; select.dispatchEvent(new Event('change', { bubbles: true }))";
+    browser.run(&format!("const select = {}; {choose}", labelled("Answers")), vec![]).await;
+    browser.until(&format!("{to} === 'sales@supplier.example' && {quote}.includes('4 pounds')")).await;
+    browser.ask(&format!("{}.click()", labelled("Quote"))).await;
+    browser.keys(FIELD, "Agreed.").await;
+    let third = reply(3).await;
+    assert!(third.contains("To: <sales@") && !third.contains("4 pounds"), "{third}");
+    assert_eq!(browser.ask(&to).await, Value::from("wei@customer.example"));
+    browser.end().await;
+}
