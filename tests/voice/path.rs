@@ -164,7 +164,7 @@ fn a_voicemail_becomes_a_contact_that_its_agent_plays_and_calls_back() {
     let centre = Centre::of(site);
     // One hangs up before the tone.
     centre.call().hangs_up();
-    assert_eq!(centre.told("ended customer")[1..], ["began", "ended abandoned_with_bot", "ended customer"]);
+    assert_eq!(centre.told("ended customer")[1..], ["began", "ended refused", "ended customer"]);
     centre.call().is_hung_up_on();
     assert_eq!(centre.told("ended voicemail")[1..], ["began", "voicemail", "queued", "ended voicemail"]);
     centre.ready(1);
@@ -229,4 +229,50 @@ fn after_a_crash_or_a_drain_a_waiting_caller_is_a_callback_and_a_drain_waits_for
     waiting.is_hung_up_on();
     assert!(centre.node.wait().0.success());
     assert_eq!(Centre::of(centre.site).told("ended shutdown")[3..], ["callback_asked", "ended shutdown"]);
+}
+
+#[test]
+fn a_phone_rings_again_after_a_restart() {
+    let (mut agent, mut customer) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let centre = Centre::open(CALLBACK, &(carrier(&customer) + &phones(&[agent.uri()])));
+    let mut caller = centre.call();
+    caller.presses("1");
+    caller.is_hung_up_on();
+    centre.ready(1);
+    let before = agent.rings();
+    centre.told("started +15550123");
+    centre.node.kill();
+    let _centre = Centre::of(centre.site);
+    let again = std::iter::repeat_with(|| agent.rings()).find(|invite| invite.header("Call-ID") != before.header("Call-ID"));
+    agent.picks_up(&again.expect("a ring"));
+    customer.answers();
+    customer.hears(&[AGENT]);
+}
+
+#[test]
+fn a_phone_rings_when_its_agents_own_transfer_comes_back() {
+    let (centre, caller, mut agent) = Centre::talking("", Phone::new(AGENT), &[]);
+    centre.act(1, &json!({ "act": "transfer", "claim": centre.first(1, "claims")["claim"], "to": { "queue": "phone" } }));
+    agent.is_hung_up_on();
+    agent.answers();
+    until("the claim", || centre.seat(1)["claims"].get(0).map(drop));
+    caller.hears(&[AGENT]);
+}
+
+#[test]
+fn a_phone_rings_for_one_voicemail_at_a_time() {
+    let mut agent = Phone::new(AGENT);
+    let site = site("route.'*'.voicemail = true\nvoicemail = { queue = 'messages', length_s = 2 }", &phones(&[agent.uri()]));
+    append(&site, "policy.toml", "[[queue]]\nname = 'messages'\noffer_timeout = '60s'\n");
+    ["voicemail-start", "voicemail-done"].iter().for_each(|name| prompt(&site, &format!("prompts/en/{name}"), 0.0, 20));
+    let centre = Centre::of(site);
+    [centre.call(), centre.call()].iter_mut().for_each(Phone::is_hung_up_on);
+    centre.ready(1);
+    for count in [1, 2] {
+        let ringing = agent.rings();
+        let calls = super::metric(&centre.metrics(), "tidegate_queue_length{queue=\"voice_calls\"");
+        agent.picks_up(&ringing);
+        agent.is_hung_up_on();
+        assert_eq!((calls, centre.seat(1)["claims"].as_array().map(Vec::len)), (1, Some(count)));
+    }
 }

@@ -116,6 +116,7 @@ fn is_placeholder(number: &str) -> bool {
     // The first four words and "blocked" in keypad digits. Without a plus, seven digits may be a local number.
     let spelt = ["266696687", "7378742833", "86282452253", "8656696", "2562533"];
     bare.bytes().all(|digit| digit == b'0')
+        || bare.ends_with("000000000")
         || PLACEHOLDERS.contains(&&*bare)
         || (number.starts_with('+') || bare.len() > 7) && spelt.contains(&&*bare)
 }

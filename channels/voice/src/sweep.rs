@@ -22,13 +22,22 @@ const EVERY: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long a node must be silent before its calls count as lost.
 const SILENCE: Duration = Duration::from_secs(3);
+/// Between two searches for offers that no phone rings for.
+const SEARCH_EVERY: Duration = Duration::from_secs(2);
 const AT_ONCE: usize = 64;
 
 pub async fn run(exchange: Arc<Exchange>) {
     let tenants: BTreeSet<_> = exchange.lines.iter().map(|line| line.account.tenant).collect();
-    let mut silent = BTreeMap::new();
+    let (mut silent, mut next_search) = (BTreeMap::new(), Instant::now());
     loop {
+        let searches = Instant::now() >= next_search;
+        if searches {
+            next_search = Instant::now() + SEARCH_EVERY;
+        }
         for tenant in tenants.iter().filter(|tenant| exchange.node.is_ready(**tenant)) {
+            if searches && exchange.node.leads(*tenant) {
+                find_offers(&exchange, *tenant).await;
+            }
             if let Err(error) = sweep(&exchange, *tenant, &mut silent).await {
                 tracing::debug!(%tenant, ?error, "calls will be looked at again");
             }
@@ -53,8 +62,10 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
     let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
     let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
     let offered: Vec<Key> = exchange.offered.lock().extract_if(.., |(of, _)| *of == tenant).collect();
-    let ringing = offered.into_iter().filter(|_| leads).map(|key| ring(Arc::clone(exchange), key)).collect::<Vec<_>>();
-    futures_util::stream::iter(ringing).buffer_unordered(AT_ONCE).collect::<()>().await;
+    // One by one, so that a phone rings for one offer at a time.
+    for key in offered.into_iter().filter(|_| leads) {
+        ring(exchange, key).await;
+    }
     for line in exchange.lines.iter().filter(|line| leads && line.account.tenant == tenant) {
         for bot in &line.config.settings.bot {
             keep_seat(exchange, line, SeatId(bot.seat)).await?;
@@ -64,16 +75,16 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
 }
 
 /// Rings the SIP phones that are offered a line's contact which has no call: a callback or a voicemail.
-async fn ring(exchange: Arc<Exchange>, key @ (tenant, conversation): Key) {
+async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
     let rings = async {
         let Some(view) = exchange.node.call(tenant, conversation).await? else { return Ok(false) };
         let Some(line) = exchange.line(tenant, view.account).filter(|_| view.owner().is_none()) else { return Ok(false) };
         let Some(agent) = view.agents.iter().find(|agent| line.has_phone(agent.seat)) else { return Ok(false) };
-        if view.node.is_none() {
-            let (number, _) = last_call(&Log::new(&exchange, tenant, view.account, conversation)).await?;
+        if view.node.is_none() && !has_call(exchange, tenant, agent.seat).await? {
+            let (number, _) = last_call(&Log::new(exchange, tenant, view.account, conversation)).await?;
             let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback && line.config.may_dial(&number) };
             if let Some(slot) = exchange.reserve(line, conversation) {
-                tokio::spawn(call::open(Opening::new(slot, origin, number, String::new())));
+                let _tried_again = call::open(Opening::new(slot, origin, number, String::new())).await;
             }
         }
         Ok::<_, PortError>(true)
@@ -81,6 +92,31 @@ async fn ring(exchange: Arc<Exchange>, key @ (tenant, conversation): Key) {
     // The customer's own call may still be ending, so the offer is watched for as long as it is out.
     if rings.await.unwrap_or(true) {
         exchange.offered.lock().insert(key);
+    }
+}
+
+/// Whether any of an agent's offers and claims has a call.
+async fn has_call(exchange: &Exchange, tenant: TenantId, seat: SeatId) -> Result<bool, PortError> {
+    let desk = exchange.host.seats.snapshot(tenant, seat).await?;
+    for conversation in desk.offers.iter().map(|offer| offer.conversation).chain(desk.claims.iter().map(|claim| claim.conversation))
+    {
+        if exchange
+            .node
+            .call(tenant, conversation)
+            .await?
+            .is_some_and(|view| view.node.is_some() && view.agents.iter().any(|agent| agent.seat == seat))
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Notes the offers that agents with phones have. Nothing announces those that were made before a start, or under another leader.
+async fn find_offers(exchange: &Exchange, tenant: TenantId) {
+    for phone in exchange.lines.iter().filter(|line| line.account.tenant == tenant).flat_map(|line| &line.config.settings.phone) {
+        let offers = exchange.host.seats.snapshot(tenant, SeatId(phone.seat)).await.map(|desk| desk.offers).unwrap_or_default();
+        exchange.offered.lock().extend(offers.iter().map(|offer| (tenant, offer.conversation)));
     }
 }
 

@@ -70,9 +70,11 @@ impl Call {
         let (wanted, mut gone) = (self.wanted(), Vec::new());
         self.parties.retain_mut(|party| {
             // A colleague stays connected while a transfer gives them a new claim.
-            let same = wanted
-                .iter()
-                .find(|agent| agent.seat == party.agent.seat && (agent.offer == party.agent.offer || party.is_connected));
+            // A phone accepts by picking up, so it must ring again when its agent's own transfer comes back.
+            let must_ring =
+                |agent: &CallAgent| matches!(party.kind, Kind::Phone { .. }) && party.agent.role.is_none() && !agent.has_accepted;
+            let stays = |agent: &&CallAgent| agent.offer == party.agent.offer || (party.is_connected && !must_ring(agent));
+            let same = wanted.iter().filter(|agent| agent.seat == party.agent.seat).find(stays);
             let is_speaking = matches!(&party.kind, Kind::Assistant(speaker) if speaker.is_speaking());
             match same {
                 Some(agent) => party.agent = *agent,

@@ -94,7 +94,7 @@ impl Call {
     }
 
     /// Nothing while the queue is open; else whether the policy refuses contacts then.
-    async fn is_closed(&self) -> Option<bool> {
+    pub(super) async fn is_closed(&self) -> Option<bool> {
         let closure = self.log.host.ports.ingress.closure(self.log.tenant, self.line.account.account, self.request.queue).await;
         closure.ok().flatten().map(|closure| !closure.takes_messages)
     }

@@ -78,7 +78,13 @@ impl Call {
                     self.log.inbound(InboundAct::Leave).await?;
                 }
             }
-            _ => drop(self.log.inbound(InboundAct::Leave).await?),
+            _ => {
+                // A caller who was told that we are closed, and left no message, counts as refused.
+                if !self.view.is_waiting && self.view.owner().is_none() && self.is_closed().await == Some(true) {
+                    self.log.inbound(InboundAct::RequestAgent { request: self.request }).await?;
+                }
+                self.log.inbound(InboundAct::Leave).await?;
+            }
         }
         self.log.event(CallEvent::Ended, SeatId::NONE, cause.slug()).await.map(drop)
     }

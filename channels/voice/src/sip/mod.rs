@@ -213,6 +213,8 @@ impl Stack {
             return;
         }
         match (is_known(), message.method()) {
+            // The node is starting or stopping, and a carrier may try another.
+            (None, _) if message.tag("To").is_none() && self.owner().is_none() => self.refuse(&message, flow, 503, ""),
             (None, _) if message.tag("To").is_none() => self.refuse(&message, flow, 403, ""),
             (Some(owner), "OPTIONS") if message.tag("To").is_none() => {
                 let status = if owner.is_available() { 200 } else { 503 };

@@ -8,7 +8,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
-use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal};
+use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ConversationId, NodeId, SeatId};
 
@@ -61,6 +61,17 @@ impl Tenant {
             |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.stage != Stage::WrapUp && self.is_call(e.conversation));
         let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty();
         has_calls && self.version >= WHOLE_AGENT_SINCE && seat.engaged.iter().any(is_call) && !seat.is_ai()
+    }
+
+    /// A person has joined this conversation. If it has a live call, they cannot answer their other offers, and must not miss them.
+    #[inline]
+    pub(super) fn withdraw_offers_beside_call(&mut self, slot: u32, conversation: ConversationId) {
+        let Some(seat) = self.seats.get(slot).filter(|seat| self.calls.has(conversation) && self.is_on_call(seat)) else { return };
+        for offer in seat.engaged.clone() {
+            if self.engagements.get(offer).is_some_and(|e| e.stage == Stage::Offered) {
+                self.return_offer(offer, Rescind::SeatGone);
+            }
+        }
     }
 
     /// A conversation has become a call, or is one no longer: its agents' room has changed.

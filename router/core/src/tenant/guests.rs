@@ -52,7 +52,7 @@ impl Tenant {
         let host = self.active(seat, claim)?;
         let conversation = self.engagements.get(host).ok_or(Refusal::ClaimGone)?.conversation;
         let guest = self.seat_slot(to).ok_or(Refusal::UnknownSeat)?;
-        let is_there = self.seats.get(guest).is_some_and(|seat| seat.open);
+        let is_there = self.seats.get(guest).is_some_and(|seat| seat.open && !self.is_on_call(seat));
         if guest == seat || !is_there || self.guest_role(host).is_some() {
             return Err(Refusal::Unfit);
         }
@@ -142,6 +142,7 @@ impl Tenant {
         let seat = self.seats.get(at).map_or(SeatId::NONE, |seat| seat.id);
         self.notify(seat, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Joined { seat, role });
+        self.withdraw_offers_beside_call(at, conversation_id);
         if self.parks() {
             self.looks_on(at);
         }

@@ -22,6 +22,8 @@ use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, Rea
 
 /// First version of the deciding code in which transfers obey opening hours and queue limits.
 const TRANSFER_RULES_SINCE: u32 = 9;
+/// First version in which an agent who pauses and then misses an offer stays paused.
+const PAUSE_STAYS_SINCE: u32 = 9;
 
 #[derive(Debug)]
 pub(super) struct Change {
@@ -426,6 +428,7 @@ impl Tenant {
         self.notify(seat_id, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Assigned { seat: seat_id });
         self.rearm(conversation);
+        self.withdraw_offers_beside_call(seat, conversation_id);
         if self.parks() {
             // What is in service may give way where an offer did not.
             self.looks_on(seat);
@@ -482,7 +485,8 @@ impl Tenant {
             self.market.seat_give(SeatSlot(market), engagement.units, place);
             self.looks_on(engagement.seat);
         }
-        if why == Rescind::Expired {
+        let has_paused = self.seats.get(engagement.seat).is_some_and(|seat| matches!(seat.presence, Presence::Paused { .. }));
+        if why == Rescind::Expired && !(has_paused && self.version >= PAUSE_STAYS_SINCE) {
             self.present(engagement.seat, Presence::NotResponding);
         }
     }

@@ -238,3 +238,33 @@ fn a_chat_takes_the_whole_agent_only_during_its_call_and_an_ai_agent_takes_many_
     });
     assert_eq!(offers(&ai, 1), calls);
 }
+
+#[test]
+fn an_agent_on_a_call_misses_no_offer_and_cannot_be_invited() {
+    let mut floor = floor(9, &clinic(""), &[(&["reception"], 3), (&["evening"], 3)]);
+    let chat = floor.begin(1);
+    call(&mut floor, 2, CallEvent::Started, 0);
+    floor.begin(2);
+    let offer = floor.open_offers(1)[1].0;
+    floor.seat(1, SeatAct::Accept { offer });
+    assert_eq!(offers(&floor, 1), []);
+    floor.begin_with(3, ContactRequest { queue: QueueName::of("evening"), ..ContactRequest::default() });
+    let claim = floor.accept(2);
+    let invite = SeatAct::Invite { claim, seat: SeatId(1), role: tidegate_model::output::Role::Consult };
+    assert_eq!(floor.seat(2, invite), Outcome::Refused(Refusal::Unfit));
+    floor.pass(60_000);
+    floor.seat(1, SeatAct::End { claim: offer.claim() });
+    assert_eq!(offers(&floor, 1), [chat]);
+}
+
+#[test]
+fn a_missed_offer_ends_no_pause() {
+    for version in [8, 9] {
+        let mut floor = floor(version, PLAIN, &[(&[], 1)]);
+        floor.begin(1);
+        floor.seat(1, PAUSE);
+        floor.pass(10_000);
+        let presence = floor.tenant.seat_snapshot(SeatId(1)).expect("a seat").presence;
+        assert_eq!(presence == tidegate_model::output::Presence::NotResponding, version == 8);
+    }
+}
