@@ -3,7 +3,8 @@
 //! The router gives a reply 60 seconds and then marks it in doubt. When a provider asks for a longer pause, the reply moves here:
 //! the agent sees it in doubt, it is sent when the pause ends, and it becomes undelivered if that fails. Later replies of the same
 //! conversation queue behind it. A note of the account lists them, without their text, so the next start or leader goes on with them.
-//! A reply that must not arrive twice is off that list while it is being sent.
+//! A reply that must not arrive twice is off that list while it is being sent. It is on the list during a short pause in the outbox
+//! too, because the outbox would not try it again after a restart.
 
 use super::Account;
 use super::event::id;
@@ -13,12 +14,17 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, PortError, Promise, PushAnswer, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, EffectId, Millis, Timestamp};
 use tokio::time::{Instant, sleep};
 
 /// Replies of one account that may wait.
 const REPLIES_MAX: usize = 1_024;
+/// Paused replies of one account that are listed. With those that wait, they fit one note.
+const PAUSED_MAX: usize = 768;
+/// Items after a restored reply that are searched for replies that waited behind it.
+const FOLLOWING_MAX: usize = 256;
 /// A reply that cannot be sent within this time is reported as undelivered.
 pub(super) const WAIT_MAX: Duration = Duration::from_secs(3_600);
 /// Least pause between two attempts.
@@ -41,9 +47,19 @@ struct Held {
     is_listed: bool,
 }
 
+impl Held {
+    fn new(sender: &Sender, delivery: Delivery, wait: Duration) -> Self {
+        Self { delivery, until: Instant::now() + wait, until_s: (sender.ports.clock)() + wait.as_secs(), is_listed: true }
+    }
+}
+
 /// The waiting replies of one account, by conversation.
 #[derive(Default)]
-pub(super) struct Deferred(Mutex<HashMap<ConversationId, VecDeque<Held>>>);
+pub(super) struct Deferred {
+    queues: Mutex<HashMap<ConversationId, VecDeque<Held>>>,
+    /// Replies that the outbox will try again itself. They are only listed.
+    paused: Mutex<HashMap<ConversationId, Held>>,
+}
 
 /// Whether the outbox would drop this reply before trying it again.
 pub(super) fn outlasts_outbox(delivery: &Delivery, pause: Millis) -> bool {
@@ -52,36 +68,55 @@ pub(super) fn outlasts_outbox(delivery: &Delivery, pause: Millis) -> bool {
 
 impl Deferred {
     pub fn has(&self, conversation: ConversationId) -> bool {
-        self.0.lock().contains_key(&conversation)
+        self.queues.lock().contains_key(&conversation)
     }
 
-    /// Queues a reply for at most `wait`; the first of its conversation is tried after `pause`. False when there is no room.
-    pub fn push(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration, wait: Duration) -> bool {
-        let mut queues = self.0.lock();
+    /// Queues a reply; the first of its conversation is tried after `pause`. False when there is no room.
+    pub fn push(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration) -> bool {
+        self.queue(sender, delivery, pause, WAIT_MAX, false)
+    }
+
+    fn queue(&self, sender: &Arc<Sender>, delivery: Delivery, pause: Duration, wait: Duration, is_restored: bool) -> bool {
+        let mut queues = self.queues.lock();
         let conversation = delivery.conversation;
         // The outbox repeats a reply in doubt when its provider recognises repeats.
         if queues.get(&conversation).is_some_and(|queue| queue.iter().any(|known| known.delivery.effect == delivery.effect)) {
             return true;
         }
-        if queues.values().map(VecDeque::len).sum::<usize>() >= REPLIES_MAX {
+        if !is_restored && queues.values().map(VecDeque::len).sum::<usize>() >= REPLIES_MAX {
             return false;
         }
         let queue = queues.entry(conversation).or_default();
-        queue.push_back(Held {
-            delivery,
-            until: Instant::now() + wait,
-            until_s: (sender.ports.clock)() + wait.as_secs(),
-            is_listed: true,
-        });
+        queue.push_back(Held::new(sender, delivery, wait));
         if queue.len() == 1 {
-            drop(tokio::spawn(drain(Arc::downgrade(sender), conversation, pause)));
+            drop(tokio::spawn(drain(Arc::downgrade(sender), conversation, pause, is_restored)));
         }
         true
     }
 
+    /// Lists a reply that the provider has put off for a moment, if there is room.
+    pub async fn pause(&self, sender: &Sender, delivery: Delivery) {
+        {
+            let mut paused = self.paused.lock();
+            paused.retain(|_, held| held.until > Instant::now());
+            if paused.len() >= PAUSED_MAX {
+                return;
+            }
+            paused.insert(delivery.conversation, Held::new(sender, delivery, WAIT_MAX));
+        }
+        self.save(sender).await;
+    }
+
+    /// Takes a conversation's paused reply off the list, before its next attempt.
+    pub async fn resume(&self, sender: &Sender, conversation: ConversationId) {
+        if self.paused.lock().remove(&conversation).is_some() {
+            self.save(sender).await;
+        }
+    }
+
     /// A conversation's first reply, which is put on the list or taken off it.
     fn first(&self, conversation: ConversationId, is_listed: bool) -> Option<Held> {
-        let mut queues = self.0.lock();
+        let mut queues = self.queues.lock();
         let first = queues.get_mut(&conversation)?.front_mut()?;
         first.is_listed = is_listed;
         Some(first.clone())
@@ -91,8 +126,8 @@ impl Deferred {
     pub async fn save(&self, sender: &Sender) {
         let (Some(notes), account) = (sender.ports.notes.held_replies(), sender.provider.account()) else { return };
         let kept = {
-            let (queues, mut note) = (self.0.lock(), vec![NOTE_FORMAT]);
-            for Held { delivery, until_s, .. } in queues.values().flatten().filter(|held| held.is_listed) {
+            let (queues, paused, mut note) = (self.queues.lock(), self.paused.lock(), vec![NOTE_FORMAT]);
+            for Held { delivery, until_s, .. } in paused.values().chain(queues.values().flatten()).filter(|held| held.is_listed) {
                 let Delivery { conversation, effect, n, .. } = delivery;
                 note.extend(
                     [&conversation.0.to_le_bytes()[..], &effect.0.to_le_bytes(), &n.to_le_bytes(), &until_s.to_le_bytes()].concat(),
@@ -108,7 +143,7 @@ impl Deferred {
 
     /// Removes a conversation's first reply; whether more are waiting.
     fn pop(&self, conversation: ConversationId) -> bool {
-        let mut queues = self.0.lock();
+        let mut queues = self.queues.lock();
         let has_more = queues.get_mut(&conversation).is_some_and(|queue| queue.pop_front().is_some() && !queue.is_empty());
         if !has_more {
             queues.remove(&conversation);
@@ -139,7 +174,7 @@ pub(super) async fn restore(sender: &Arc<Sender>) {
     }
     for (delivery, until_s) in found {
         let wait = Duration::from_secs(until_s.saturating_sub((sender.ports.clock)())).min(WAIT_MAX);
-        sender.deferred.push(sender, delivery, PAUSE_MIN, wait);
+        sender.deferred.queue(sender, delivery, PAUSE_MIN, wait, true);
     }
 }
 
@@ -155,12 +190,34 @@ async fn reply(sender: &Sender, conversation: ConversationId, n: u32) -> Option<
     None
 }
 
+/// Queues the replies that stood behind a restored one in the outbox. None was tried, yet the restart has marked them in doubt.
+async fn restore_following(sender: &Sender, conversation: ConversationId) {
+    let Some(first) = sender.deferred.first(conversation, true) else { return };
+    let Delivery { tenant, n: after, effect, .. } = first.delivery;
+    let items = sender.ports.ingress.transcript(tenant, conversation, after, FOLLOWING_MAX).await.unwrap_or_default();
+    let is_in_doubt = |n: u32| items.iter().any(|mark| mark.item == Item::InDoubt { n });
+    let mut queues = sender.deferred.queues.lock();
+    let Some(queue) = queues.get_mut(&conversation) else { return };
+    for reply in items.iter().filter(|reply| is_in_doubt(reply.n) && !reply.is_erased()) {
+        if let Err(at) = queue.binary_search_by_key(&reply.n, |held| held.delivery.n) {
+            // Its outbox row is gone, so it gets an id from the end of the range that no row has.
+            let effect = EffectId(!(effect.0 ^ u64::from(reply.n) << 32));
+            let delivery =
+                Delivery { effect, n: reply.n, item: reply.item, body: Arc::clone(&reply.body), ..first.delivery.clone() };
+            queue.insert(at, Held { delivery, ..first.clone() });
+        }
+    }
+}
+
 /// Sends one conversation's replies in order. Ends with the account, so that a former leader sends nothing.
-async fn drain(sender: Weak<Sender>, conversation: ConversationId, mut pause: Duration) {
+async fn drain(sender: Weak<Sender>, conversation: ConversationId, mut pause: Duration, mut is_restored: bool) {
     loop {
         sleep(pause).await;
         let Some(sender) = sender.upgrade() else { return };
         let may_repeat = sender.provider.promise() == Promise::AtLeastOnce;
+        if std::mem::take(&mut is_restored) && !may_repeat {
+            restore_following(&sender, conversation).await;
+        }
         let Some(Held { delivery, until, .. }) = sender.deferred.first(conversation, may_repeat) else { return };
         let answer = match sender.admit() {
             _ if Instant::now() >= until => PushAnswer::Later { after: Millis(0) },

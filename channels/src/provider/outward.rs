@@ -169,7 +169,7 @@ impl Sender {
 
     /// Takes over a reply that the outbox would drop. One that cannot wait was never sent, and the agent is told so.
     async fn defer(self: &Arc<Self>, delivery: Delivery, pause: Duration) -> PushAnswer {
-        if pause < WAIT_MAX && self.deferred.push(self, delivery, pause, WAIT_MAX) {
+        if pause < WAIT_MAX && self.deferred.push(self, delivery, pause) {
             self.deferred.save(self).await;
             return PushAnswer::Unknown;
         }
@@ -189,13 +189,22 @@ impl PushChannel for Outward {
             if sender.deferred.has(delivery.conversation) {
                 return sender.defer(delivery, Duration::ZERO).await;
             }
-            let answer = match sender.admit() {
-                Ok(()) => sender.attempt(delivery.clone()).await,
+            let admitted = sender.admit();
+            let answer = match admitted {
+                Ok(()) => {
+                    sender.deferred.resume(&sender, delivery.conversation).await;
+                    sender.attempt(delivery.clone()).await
+                }
                 Err(after) => PushAnswer::Later { after },
             };
             match answer {
                 PushAnswer::Later { after } if outlasts_outbox(&delivery, after) => {
+                    sender.deferred.resume(&sender, delivery.conversation).await;
                     sender.defer(delivery, Duration::from_millis(after.0)).await
+                }
+                PushAnswer::Later { .. } if admitted.is_ok() && sender.provider.promise() == Promise::AtMostOnce => {
+                    sender.deferred.pause(&sender, delivery).await;
+                    answer
                 }
                 answer => answer,
             }

@@ -128,3 +128,23 @@ async fn held_replies_outlast_a_restart_keep_their_order_and_are_sent_once() {
     let (_third, mut attempts) = outward(&port, &[]);
     assert!(timeout(Duration::from_secs(7_200), attempts.recv()).await.is_err());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_reply_in_a_short_pause_and_those_behind_it_outlast_a_restart() {
+    let (port, wang) = (Reference::new(), event::conversation(ACCOUNT, "wang"));
+    let reply = |effect| Delivery { n: port.writes(wang, "hi"), ..delivery("wang", effect, "hi") };
+    let (first, _attempts) = outward(&port, &[later(7), PushAnswer::Sent, later(20)]);
+    let [sent, paused, behind] = [1, 2, 3].map(reply);
+    assert_eq!([first.deliver(sent.clone()).await, first.deliver(sent).await], [later(7), PushAnswer::Sent]);
+    assert_eq!(first.deliver(paused.clone()).await, later(20));
+    drop(first);
+    port.doubts(wang, paused.n);
+    port.doubts(wang, behind.n);
+    let (second, mut attempts) = outward(&port, &[PushAnswer::Sent; 3]);
+    assert_eq!(second.deliver(reply(4)).await, PushAnswer::Unknown, "it waits behind them");
+    let mut effects = Vec::new();
+    while let Ok(Some((effect, _))) = timeout(Duration::from_secs(600), attempts.recv()).await {
+        effects.push(effect);
+    }
+    assert!(matches!(effects[..], [2, own, 4] if own > 4), "{effects:?}");
+}

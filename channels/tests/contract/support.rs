@@ -217,6 +217,11 @@ impl Reference {
         self.state.lock().item(id, Item::FromSeat { seat: SeatId(9) }, text.as_bytes())
     }
 
+    /// Marks a reply in doubt, as a restart does with what is in the outbox.
+    pub fn doubts(&self, id: ConversationId, n: u32) {
+        self.state.lock().item(id, Item::InDoubt { n }, b"");
+    }
+
     /// Writes `count` messages of `bytes` bytes into a conversation, as a seat would, and wakes.
     pub fn flood(&self, conversation: &str, count: u32, bytes: usize) {
         let id = id_of(conversation);
