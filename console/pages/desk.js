@@ -38,6 +38,8 @@ export const ui = {
   awaited: null,
   /** The offer that they accepted with an empty field. */
   opening: null,
+  /** What was typed for that customer while the desk had no field. */
+  ahead: "",
   /** Whether number keys choose a disposition. */
   choosing: false,
   /** The offer that the decline dialog is about. */
@@ -65,8 +67,10 @@ export let seat = null;
 export const act = {
   accept(offer = first()) {
     if (!offer || seat.asked("accept", "offer", offer.offer)) return;
-    if (!current() || !draft(current())) ui.opening = offer.offer;
-    else if (current().ended) ui.awaited = offer.offer;
+    if (!current() || !draft(current())) {
+      Object.assign(ui, { opening: offer.offer, ahead: "" });
+      document.getElementById("field")?.focus();
+    } else if (current().ended) ui.awaited = offer.offer;
     else toast(t("accepted-behind", { name: nameOf(current()) }));
     seat.command("accept", { offer: offer.offer });
   },
@@ -264,6 +268,7 @@ function assigned(chat) {
     setDraft(before, "");
     seat.save();
   }
+  if (chat.claim === ui.opening && ui.ahead) setDraft(chat, ui.ahead + draft(chat));
   act.go(chat);
 }
 
@@ -436,6 +441,11 @@ function meaning(event) {
     const chat = digit && seat.all().find((one) => one.number === Number(digit));
     return chat ? () => act.go(chat) : ALT[event.code];
   }
+  if (!field && seat.offers.has(ui.opening)) {
+    if ([...event.key].length === 1) return () => (ui.ahead += event.key);
+    if (event.key === "Backspace") return () => (ui.ahead = ui.ahead.replace(/.$/u, ""));
+    if (event.key === "Enter") return () => toast(t("offer-accepting"));
+  }
   if (event.key === "Escape" && ui.details && event.target.closest?.(".context")) return close;
   if (event.key === "Escape") return offer && (() => open("decline"));
   if (event.key === "Enter" && !event.shiftKey) {
@@ -499,9 +509,15 @@ function onKey(event) {
   does();
 }
 
+const DOUBLE_CLICK_MS = 300;
+let clicked = { at: -DOUBLE_CLICK_MS, x: 0, y: 0 };
 /** @param {MouseEvent} event The second click of a double click would hit whatever the first has put in the button's place. */
 function onClick(event) {
-  if (event.detail < 2 || !event.target.closest?.("button") || event.target.closest(".keypad")) return;
+  if (!event.target.closest?.("button") || event.target.closest(".keypad")) return;
+  // The next offer moves into the place of the last, and some browsers then count clicks anew.
+  const isAgain = event.detail > 0 && event.target.closest(".offer") && event.timeStamp - clicked.at < DOUBLE_CLICK_MS && event.clientX === clicked.x && event.clientY === clicked.y;
+  if (event.detail > 0 && event.target.closest(".offer")) clicked = { at: event.timeStamp, x: event.clientX, y: event.clientY };
+  if (event.detail < 2 && !isAgain) return;
   event.preventDefault();
   event.stopPropagation();
 }

@@ -60,6 +60,22 @@ async fn a_greeting_after_accept_goes_to_the_new_customer_however_fast_it_is_typ
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn keys_pressed_before_the_first_chat_has_a_field_are_kept() {
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &patient(), &[]).await, Browser::start(1440, 900, AWAKE).await);
+    desk(&browser, node.base(), node.agent(0)).await;
+    waits(&node).await;
+    press(&browser, "Go ready").await;
+    browser.until(&button("Accept")).await;
+    let hurry = "for (const key of 'Hel') document.body.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));";
+    browser.run(&format!("{}.click(); {hurry}", button("Accept")), Vec::new()).await;
+    browser.until(&shows(1)).await;
+    browser.type_keys(&format!("lo{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    assert_eq!(sent_to(&node, 1).await, ["Hello"]);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn half_a_sentence_stays_with_its_customer_and_the_desk_says_so() {
     let (_node, browser) = serving(&patient()).await;
     browser.keys(FIELD, "Your parcel").await;
@@ -86,6 +102,16 @@ async fn a_double_click_ends_one_chat() {
     browser.keys(FIELD, &format!("Still here{ENTER}")).await;
     browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
     assert_eq!(node.ask("/v1/tenants/1/contacts").await["contacts"].as_array().map(Vec::len), Some(1));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_click_on_an_offer_is_ignored_even_if_it_is_counted_as_a_first() {
+    let (_node, browser) = serving(&patient()).await;
+    let click = |label| {
+        format!("{}.dispatchEvent(new MouseEvent('click', {{ bubbles: true, cancelable: true, detail: 1 }}))", button(label))
+    };
+    assert_eq!(browser.ask(&format!("[{}, {}]", click("Accept"), click("Decline"))).await, json!([true, false]));
     browser.end().await;
 }
 
