@@ -155,6 +155,7 @@ function Content({ item, mail, summary }) {
   return html`<h3><bdi>${visibleName(mail.subject) || t("mail-no-subject")}</bdi></h3>
     <dl>${fields.filter(([, value]) => value).map(([id, value]) => html`<dt>${t(id)}</dt><dd><bdi>${value}</bdi></dd>`)}</dl>
     ${mail.checks && html`<div class="checks">${mail.automatic && html`<span class="tag warm">${t(`mail-automatic-${mail.automatic}`)}</span>`}
+      ${mail.is_third_party && html`<span class="tag warm">${t("mail-third-party")}</span>`}
       ${Object.entries(mail.checks).map(tag)}<small class="soft">${t("mail-checks-note")}</small></div>`}
     ${mail.is_unreadable ? summary : mail.parts.map(stretch)}
     ${mail.is_cut && html`<small class="soft">${t("mail-cut")}</small>`}

@@ -45,7 +45,14 @@ const SIGN_OFFS: [&str; 27] = [
     "顺祝商祺",
     "谢谢你们",
 ];
-const FOOTERS: [&str; 5] = ["sent from my", "get outlook for", "发自我的", "[附件 attachment]", "--"];
+const FOOTERS: [&str; 4] = ["sent from my", "get outlook for", "发自我的", "[附件 attachment]"];
+/// Words that a name, a title or an address does not have.
+const SENTENCE_WORDS: [&str; 18] = [
+    "ps", "also", "but", "i", "i'm", "my", "me", "you", "your", "please", "order", "is", "was", "has", "have", "not", "it", "want",
+];
+const SENTENCE_SIGNS: [&str; 9] = ["p.s", "另", "我", "请", "订单", "了", "没", "但", "还"];
+/// A longer subject says something of its own: so many words, or twice as many Chinese characters.
+const SUBJECT_WORDS_MAX: usize = 4;
 /// Longest greeting, and longest name after a sign-off on its line.
 const NAME_CHARS_MAX: usize = 30;
 /// More lines than this after a sign-off are the letter's own.
@@ -58,9 +65,9 @@ pub(crate) fn essence(text: &str) -> String {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
     let ends_at = |at: &usize| {
         let rest = lines[at + 1..].iter().filter(|line| !line.is_empty());
-        let is_signature = rest.clone().count() <= SIGNATURE_LINES_MAX
-            && !rest.clone().any(|line| line.contains(QUESTION_MARKS) || is_postscript(line));
-        is_signature && (is_sign_off(lines[*at]) || FOOTERS.iter().any(|footer| lines[*at].to_lowercase().starts_with(footer)))
+        let is_signature =
+            rest.clone().count() <= SIGNATURE_LINES_MAX && rest.clone().all(|line| is_footer(line) || !is_sentence(line));
+        is_signature && (is_sign_off(lines[*at]) || is_footer(lines[*at]))
     };
     // A subject may be "Thanks", and a letter may begin with that word.
     let end = (0..lines.len()).filter(|at| *at > 0 || lines.len() <= 2).find(ends_at).unwrap_or(lines.len());
@@ -69,13 +76,24 @@ pub(crate) fn essence(text: &str) -> String {
     paragraphs.map(|lines| lines.join("\n")).collect::<Vec<_>>().join("\n\n")
 }
 
-/// The essence of a letter without its first line, if that may be a subject.
+/// The essence of a letter without its first line, if that may be a subject that only names the matter.
 pub(crate) fn without_subject(essence: &str) -> Option<&str> {
-    essence.split_once("\n\n").filter(|(first, _)| !first.contains('\n')).map(|(_, rest)| rest)
+    let (first, rest) = essence.split_once("\n\n").filter(|(first, _)| !first.contains('\n'))?;
+    let words = first.split_whitespace().count().max(first.chars().filter(|sign| !sign.is_ascii()).count().div_ceil(2));
+    (words <= SUBJECT_WORDS_MAX || rest.contains(first)).then_some(rest)
 }
 
-fn is_postscript(line: &str) -> bool {
-    ["ps", "p.s", "另", "also"].iter().any(|word| line.to_lowercase().starts_with(word)) || line.split_whitespace().count() > 12
+fn is_footer(line: &str) -> bool {
+    line == "--" || FOOTERS.iter().any(|footer| line.to_lowercase().starts_with(footer))
+}
+
+fn is_sentence(line: &str) -> bool {
+    let lower = line.to_lowercase();
+    let words = || lower.split_whitespace().map(|word| word.trim_matches(PAUSES));
+    line.contains(QUESTION_MARKS)
+        || words().count() > 12
+        || !is_sign_off(line) && words().any(|word| SENTENCE_WORDS.contains(&word))
+        || SENTENCE_SIGNS.iter().any(|sign| lower.contains(sign))
 }
 
 fn is_short(text: &str) -> bool {
@@ -127,5 +145,18 @@ mod tests {
         ] {
             assert_eq!(essence(letter), expected);
         }
+    }
+
+    #[test]
+    fn a_request_is_no_signature_and_no_mere_subject() {
+        for letter in [
+            "How much is delivery?\nThanks\nI was charged twice for order 12\nDee",
+            "运费多少钱\n谢谢\n订单12扣了两次款\n李明",
+            "How much is delivery?\n---------- Forwarded message ---------\nFrom: Ann\nLamp caught fire",
+        ] {
+            assert_eq!(essence(letter), letter);
+        }
+        assert_eq!(without_subject("Order 12 charged twice, please fix\n\nHow much is delivery?"), None);
+        assert_eq!(without_subject("A question\n\nHow much is delivery?"), Some("How much is delivery?"));
     }
 }

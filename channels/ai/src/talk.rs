@@ -333,7 +333,11 @@ impl Talk {
             return self.next();
         }
         match if self.tries_subject { None } else { self.begun(&text).listen(&text) } {
-            Some(turn) => {
+            Some(mut turn) => {
+                // "That solved it" may be followed by the next request.
+                if is_letter && matches!(turn, Turn::End { .. }) && text.contains('\n') {
+                    turn = self.begun(&text).give_up(Reason::Misses);
+                }
                 self.heard.pop_front();
                 self.turn(turn);
                 self.next()

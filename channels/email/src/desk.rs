@@ -114,6 +114,7 @@ async fn view(
     let text = &message.text[..message.text.floor_char_boundary(TEXT_BYTES_MAX)];
     let mailbox = desk.mailbox(&agent, &stamp.mailbox);
     let quoting = mailbox.map_or_else(|| Quoting::new([], false), |mailbox| mailbox.quoting(&message));
+    let quoting = if is_ours { quoting } else { quoting.after(before) };
     let parts: Vec<_> = quoting.fold(text).into_iter().map(|(kind, text)| json!({ "kind": kind, "text": text })).collect();
     let attachment = |file: &Attachment| {
         let is_image = infer::get(&file.bytes).is_some_and(|kind| ["png", "jpg", "gif", "webp"].contains(&kind.extension()));

@@ -198,7 +198,7 @@ impl Mailbox {
             written => written,
         };
         let (file, conversation, is_first) = (file.map_err(Deferred::Files)?, thread.conversation, thread.items.is_empty());
-        let new_text = incoming.new_text(&self.quoting(message));
+        let new_text = incoming.new_text(&self.quoting(message).after(&thread.items));
         let text = incoming.text(&new_text, is_first);
         let mut origin = self.origin(incoming, &new_text, envelope, &thread, &customer);
         let is_third_party =

@@ -35,6 +35,8 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 const AUTOMATIC_ANSWERS_MAX: u32 = 10;
 /// Failures after which people in Cc are given up, once the others have the reply. Later replies wait behind it.
 const COPY_FAILURES_MAX: u32 = 4;
+/// Replies that have reached only some recipients and are remembered over a restart.
+const PARTLY_SENT_MAX: usize = 200;
 const QUARTER_S: u64 = 900;
 
 pub struct Leader {
@@ -184,8 +186,11 @@ impl Leader {
         let Outgoing { raw, automatic } = self.prepare(&delivery).await?;
         let header = Message::of_header(&raw);
         let all = || header.to.iter().chain(&header.cc).map(|who| &who.address);
-        let recipients: Vec<_> = all().filter(|address| !settled.lock().contains_key(*address)).cloned().collect();
         let name = format!("{:032x}-{}", delivery.conversation.0, delivery.n);
+        if let Some((_, places)) = self.state.read().await?.reached.iter().find(|(reply, _)| *reply == name) {
+            settled.lock().extend(places.iter().filter_map(|at| Some((all().nth(*at)?.clone(), None))));
+        }
+        let recipients: Vec<_> = all().filter(|address| !settled.lock().contains_key(*address)).cloned().collect();
         let refused = match submit(&self.mailbox.settings, &self.login, &self.state, &name, &recipients, &raw).await {
             Ok(refused) => refused,
             Err(error) => recipients.iter().map(|address| (address.clone(), error.clone())).collect(),
@@ -195,7 +200,10 @@ impl Leader {
             // It has left, so a failure to count it must not send it again.
             drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += count).await);
         }
-        let unreached = settle(&mut settled.lock(), &header, recipients, refused, failures)?;
+        let unreached = settle(&mut settled.lock(), &header, recipients, refused, failures);
+        let has_it = |address: &String| unreached.is_err() && matches!(settled.lock().get(address), Some(None));
+        self.note_reached(name, all().enumerate().filter(|(_, address)| has_it(address)).map(|(at, _)| at).collect()).await;
+        let unreached = unreached?;
         let has_arrived = |who: &Person| unreached.iter().all(|(to, _)| *to != who.address);
         let has_failed = !header.to.iter().any(has_arrived);
         if !unreached.is_empty() && header.to.iter().chain(&header.cc).any(has_arrived) {
@@ -214,6 +222,20 @@ impl Leader {
             memory.answers.put(customer, answers + 1);
         }
         Ok(())
+    }
+
+    /// Keeps who has a reply that others still wait for, so that a restart does not send it to them again.
+    async fn note_reached(&self, name: String, places: Vec<usize>) {
+        let note = |saved: &mut crate::state::Saved| match saved.reached.iter().position(|(reply, _)| *reply == name) {
+            Some(at) if places.is_empty() => drop(saved.reached.remove(at)),
+            Some(at) => saved.reached[at].1 = places,
+            None if places.is_empty() => {}
+            None => {
+                saved.reached.drain(..(saved.reached.len() + 1).saturating_sub(PARTLY_SENT_MAX));
+                saved.reached.push((name, places));
+            }
+        };
+        drop(self.state.change(note).await);
     }
 
     /// Takes one attempt from the rates.

@@ -1,9 +1,14 @@
 //! Tells new text from quotes and signatures, in English and Chinese styles. Nothing is removed: the parts add up to the text.
 
 use serde::Serialize;
+use tidegate_model::output::Item;
+use tidegate_model::port::TranscriptItem;
 
 /// Lines of a signature. A longer block after `-- ` is text.
 const SIGNATURE_LINES_MAX: usize = 12;
+/// Messages of a thread that a quote is compared with, and lines of a message that are.
+const EARLIER_MAX: usize = 16;
+const COMPARED_LINES_MAX: usize = 500;
 
 /// What a stretch of text is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -24,12 +29,44 @@ pub struct Quoting {
     /// In lower case: the addresses and names of ours.
     names: Vec<String>,
     is_reply: bool,
+    /// What both sides have written in the thread, and the questions in our part, each as [`squeezed`].
+    earlier: String,
+    questions: Vec<String>,
 }
 
 impl Quoting {
     /// A quote is folded if it is attributed to one of `names`, or stands in a reply and is attributed to nobody.
     pub fn new<'a>(names: impl IntoIterator<Item = &'a str>, is_reply: bool) -> Self {
-        Self { names: names.into_iter().map(|name| name.trim().to_lowercase()).filter(|name| !name.is_empty()).collect(), is_reply }
+        let names = names.into_iter().map(|name| name.trim().to_lowercase()).filter(|name| !name.is_empty()).collect();
+        Self { names, is_reply, earlier: String::new(), questions: Vec::new() }
+    }
+
+    /// With the thread so far, an answer that is typed into the quote, behind or below a question of ours, is text.
+    pub(crate) fn after(mut self, thread: &[TranscriptItem]) -> Self {
+        let said = thread.iter().rev().filter(|item| matches!(item.item, Item::FromSeat { .. } | Item::FromCustomer));
+        for item in said.take(EARLIER_MAX) {
+            let text = String::from_utf8_lossy(&item.body);
+            self.earlier += &squeezed(&text);
+            let questions = text.lines().map(squeezed).filter(|line| line.len() > 3 && line.ends_with(['?', '？', ':', '：']));
+            self.questions.extend(questions.filter(|_| item.item != Item::FromCustomer));
+        }
+        self
+    }
+
+    /// Marks the answers among quoted lines as text.
+    fn unfold_answers(&self, lines: &[&str], kinds: &mut [Kind]) {
+        let mut is_asked = false;
+        for (line, kind) in
+            lines.iter().map(|line| squeezed(line)).zip(kinds).take(COMPARED_LINES_MAX).filter(|(line, _)| !line.is_empty())
+        {
+            let question = self.questions.iter().find(|question| line.starts_with(*question));
+            let is_signature =
+                line.starts_with("--") || self.names.iter().any(|name| line.to_lowercase().contains(&squeezed(name)));
+            if (question.is_some() || is_asked && !is_signature) && *kind == Kind::Quote && !self.earlier.contains(&line) {
+                *kind = Kind::Text;
+            }
+            is_asked = question == Some(&line);
+        }
     }
 
     /// Splits `text` into stretches, in order.
@@ -52,6 +89,7 @@ impl Quoting {
             kinds[at..at + count].fill(kind);
             at += count;
         }
+        self.unfold_answers(&lines, &mut kinds);
         let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
         for (at, line) in lines.iter().enumerate() {
             end += line.len();
@@ -71,13 +109,20 @@ impl Quoting {
     }
 }
 
+/// A text without what quoting and wrapping change.
+fn squeezed(text: &str) -> String {
+    text.chars().filter(|sign| !sign.is_whitespace() && *sign != '>').collect()
+}
+
 /// Whether the first line begins a signature, and how many lines share its kind. Forms use `--` without a space as a rule.
 fn signature(lines: &[&str], is_reply: bool) -> (Kind, usize) {
     let first = lines[0].trim();
     if first == "--" && (is_reply || lines[0].starts_with("-- ")) {
         let is_quote = |at: &usize| lines[*at].trim_start().starts_with('>') || introduction(&lines[*at..]).is_some();
         let end = (1..lines.len()).take(SIGNATURE_LINES_MAX + 1).find(is_quote).unwrap_or(lines.len());
-        if end <= SIGNATURE_LINES_MAX {
+        let says_more =
+            |line: &&str| ["ps ", "ps:", "p.s", "message:", "另外"].iter().any(|word| line.to_lowercase().starts_with(word));
+        if end <= SIGNATURE_LINES_MAX && !lines[..end].iter().any(says_more) {
             return (Kind::Signature, end);
         }
     }
@@ -173,5 +218,18 @@ mod tests {
         }
         let form = "Name: Ruth\n--\nOrder TN2048\n> 3 poles are missing";
         assert_eq!(Quoting::new(["Shop"], false).new_text(form), form);
+        let postscript = "Hello\n-- \nGil\nPS please cancel order 9";
+        assert_eq!(new_text(postscript), postscript);
+    }
+
+    #[test]
+    fn answers_typed_into_a_quote_stay_open() {
+        let (item, body) = (Item::FromSeat { seat: tidegate_model::SeatId(1) }, b"Hello.\nWhich colour?\nWhich size?\nHow many?");
+        let thread = [TranscriptItem { n: 1, at: tidegate_model::Timestamp(0), item, body: body[..].into() }];
+        let quoting = Quoting::new(["Shop"], true).after(&thread);
+        let quote =
+            "See below\n-----Original Message-----\nFrom: Shop\n\nHello.\nWhich colour? Red\nWhich size?\n42\nHow many?\n-- \nChen";
+        assert_eq!(quoting.new_text(quote), "See below\n\nWhich colour? Red\n\n42");
+        assert_eq!(quoting.new_text("Yes\n> Hello. Which\n> colour?\n> Which size? 42"), "Yes\n\n> Which size? 42");
     }
 }

@@ -265,6 +265,7 @@ mail-check-fail = failed
 mail-check-none = absent
 mail-check-unknown = not checked
 mail-checks-note = These check the domain, not the person.
+mail-third-party = Not from this thread's customer
 mail-automatic-generated = Sent by a program
 mail-automatic-reply = Automatic reply
 mail-automatic-report = Delivery report

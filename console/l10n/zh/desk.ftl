@@ -265,6 +265,7 @@ mail-check-fail = 未通过
 mail-check-none = 无记录
 mail-check-unknown = 未检查
 mail-checks-note = 这些检查针对域名，不能证明发件人身份。
+mail-third-party = 并非来自本会话的客户
 mail-automatic-generated = 程序发送
 mail-automatic-reply = 自动回复
 mail-automatic-report = 投递报告

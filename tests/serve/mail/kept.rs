@@ -154,6 +154,36 @@ async fn a_quota_is_waited_for_and_an_unknown_copy_does_not_stop_the_reply() {
     eventually("each result", || (shop.view(&agent.claim.conversation, &n)["recipients"] == results).then_some(()));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restart_while_a_copy_is_greylisted_does_not_repeat_the_reply() {
+    use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
+    static IS_GREY: AtomicBool = AtomicBool::new(true);
+    static TO_CUSTOMER: AtomicU32 = AtomicU32::new(0);
+    let mut is_in_data = false;
+    let port = scripted("220 ready\r\n", move |line| {
+        let said = match line {
+            "." if std::mem::take(&mut is_in_data) => "250 taken",
+            _ if is_in_data => return String::new(),
+            "DATA" => {
+                is_in_data = true;
+                "354 go on"
+            }
+            _ if line.starts_with("RCPT TO:<grey") && IS_GREY.load(SeqCst) => "450 4.2.0 Greylisted",
+            _ => "250 ok",
+        };
+        TO_CUSTOMER.fetch_add(line.starts_with(&format!("RCPT TO:<{WEI}")).into(), SeqCst);
+        format!("{said}\r\n")
+    });
+    let sending = format!("send = {{ server = 'smtp://127.0.0.1:{port}', username = '', retry_s = 600 }}");
+    let shop = Shop::open(&local("").replace("send.directory = 'sent'", &sending));
+    shop.post(&letter(WEI, "a", &[], "Where is my lamp?"));
+    shop.reply(&shop.serve().await, &json!({ "cc": ["grey@customer.example"] }));
+    shop.counted("replies/later", 1);
+    IS_GREY.store(false, SeqCst);
+    shop.restart().counted("replies/sent", 1);
+    assert_eq!(TO_CUSTOMER.load(SeqCst), 1);
+}
+
 #[test]
 fn a_throttled_fetch_skips_no_message_and_a_refused_login_is_quoted_plainly() {
     let (mut logins, mut throttled) = (0, 0);

@@ -160,6 +160,14 @@ async fn an_ai_agent_answers_through_courtesies_and_gives_a_person_what_it_canno
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_does_not_end_a_letter_that_asks_for_more() {
+    let shop = with_ai_agent();
+    shop.post(&letter(WEI, "a", &["Subject: "], "That solved it.\r\n\r\nRegards\r\nWei\r\n\r\nPS: please send two more"));
+    let mut desk = shop.node.desk("Lin").await;
+    crate::serve::talk::take(&mut desk).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     let shop = with_ai_agent();
     let question = "How do I track my order?";
