@@ -36,6 +36,8 @@ const RECHECK_S_MAX: u64 = 60;
 /// unknown claims, and ignore unknown header parameters; the signature covers both.
 const RENEWABLE_UNTIL: &str = "renewable_until";
 
+/// The header parameter of a desk token's epoch, unless that is zero.
+const EPOCH: &str = "epoch";
 const WEB: &str = "tidegate-web";
 const DESK: &str = "tidegate-desk";
 
@@ -236,6 +238,7 @@ pub fn system_clock() -> Clock {
 pub struct TokenAuthority {
     keys: KeyRing,
     clock: Clock,
+    epoch: Arc<dyn Fn() -> u64 + Send + Sync>,
 }
 
 impl fmt::Debug for TokenAuthority {
@@ -247,7 +250,21 @@ impl fmt::Debug for TokenAuthority {
 impl TokenAuthority {
     /// An authority over a ring.
     pub fn new(keys: KeyRing, clock: Clock) -> Self {
-        Self { keys, clock }
+        Self { keys, clock, epoch: Arc::new(|| 0) }
+    }
+
+    /// Desk tokens hold only for as long as `epoch` gives the number that it gave when they were issued.
+    #[must_use]
+    pub fn with_epoch(self, epoch: Arc<dyn Fn() -> u64 + Send + Sync>) -> Self {
+        Self { epoch, ..self }
+    }
+
+    fn desk_header(&self) -> Header {
+        let (mut header, epoch) = (Header::new(Algorithm::HS256), (self.epoch)());
+        if epoch != 0 {
+            header.extras.insert(EPOCH, epoch);
+        }
+        header
     }
 
     /// A customer's token.
@@ -307,6 +324,10 @@ impl Authenticator for TokenAuthority {
     fn agent_with_generation(&self, token: &str) -> Result<(AgentGrant, Option<u32>), AuthError> {
         let claims: DeskClaims = self.keys.check(token, DESK)?;
         self.in_time(claims.exp)?;
+        let epoch = jsonwebtoken::decode_header(token).ok().and_then(|header| header.extras.get::<u64>(EPOCH).ok()?);
+        if epoch.unwrap_or(0) != (self.epoch)() {
+            return Err(AuthError::Expired);
+        }
         let seat = SeatId(u64::try_from(hex(&claims.seat, 16)?).map_err(|_| AuthError::Malformed)?);
         Ok((AgentGrant { tenant: TenantId(claims.tenant), seat }, Some(claims.generation.unwrap_or(0))))
     }
@@ -328,11 +349,11 @@ impl DeskTokens for TokenAuthority {
     }
 
     fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign(&self.desk_claims(grant, generation, life_s))
+        self.keys.sign_with(self.desk_header(), &self.desk_claims(grant, generation, life_s))
     }
 
     fn desk_session(&self, grant: &AgentGrant, generation: u32, life_s: u64, renewable_s: u64) -> Result<String, AuthError> {
-        let mut header = Header::new(Algorithm::HS256);
+        let mut header = self.desk_header();
         header.extras.insert(RENEWABLE_UNTIL, (self.clock)().saturating_add(renewable_s));
         self.keys.sign_with(header, &self.desk_claims(grant, generation, life_s))
     }

@@ -69,6 +69,9 @@ function enter({ token, role }) {
   location.replace(role === "agent" ? `../desk/${search}${fragment}&session=1` : `../console/${search}${fragment}`);
 }
 
+/** An invitation ends with its login, in hexadecimal. @param {string} invitation */
+const loginIn = (invitation) => invitation.slice(64).replace(/../g, (byte) => String.fromCharCode(parseInt(byte, 16)));
+
 /** @param {Failure} failure */
 function fail(failure) {
   Object.assign(state, { failure, isBusy: false });
@@ -125,7 +128,7 @@ async function submit(event) {
     if (state.pending || !problem.type?.endsWith("code-required")) return fail(explain(answer.status, problem));
     // An invitation is used up by now, and its password is set. A reload starts again from the password.
     remember({ mode: "password" });
-    const pending = invitation ? { login: problem.login, password: values.new } : signIn;
+    const pending = invitation ? { login: login ?? loginIn(invitation), password: values.new } : signIn;
     Object.assign(state, { mode: "code", pending, totp: problem.totp, isBusy: false });
     begin();
   } catch {

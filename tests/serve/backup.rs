@@ -275,3 +275,20 @@ fn who_is_erased_stays_erased_in_older_backups_when_keys_are_apart() {
     let node = Serve::on(&data).arg("-c").arg(&config).start();
     assert_eq!(messages(&node, &li)[0]["text"], "", "nobody reads anything");
 }
+
+#[test]
+fn a_restore_ends_desk_tokens() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let (config, data, node) = begin(home.path());
+    let link = |node: &Node| node.line["agents"][0]["token"].as_str().expect("a token").to_owned();
+    let status = |node: &Node, token: &str| node.admin_request("GET", "/v1/auth/me", token, "", "").status;
+    let (before, backup, new) = (link(&node), home.path().join("backup"), home.path().join("new"));
+    run(&[&"backup", &data, &backup]).ends(0, &[]);
+    node.kill();
+    run(&[&"restore", &backup, &new]).ends(0, &[]);
+    let node = Serve::on(&new).arg("-c").arg(&config).start();
+    let after = link(&node);
+    node.kill();
+    let node = Serve::on(&new).arg("-c").arg(&config).start();
+    assert_eq!([status(&node, &before), status(&node, &after)], [401, 200]);
+}

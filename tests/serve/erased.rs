@@ -201,3 +201,19 @@ pub fn keyed(node: &Node, path: &str, body: &str, key: &str) -> Value {
     assert!(answer.status < 300, "{}", answer.text);
     answer.json()
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_linked_conversations_of_a_customer_are_erased_in_a_second_step() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let node = Serve::on(dir.path()).start();
+    let post = |path: &str, body: Value| crate::serve::resources::post(&node, &node.admin(), path, body).json();
+    let conversations = ["u1", "u2"].map(|customer| {
+        let made = post("~/contacts", json!({ "account": 1, "customer": customer, "attributes": { "order": 7 } }));
+        made["conversation"].as_str().expect("an id").to_owned()
+    });
+    for conversation in &conversations {
+        prove(&node, conversation, &json!({ "by": "phone", "value": "+8613800138000", "account": 1 })).await;
+    }
+    assert_eq!(post("~/customers/u1/erase", json!({}))["linked"], json!([conversations[1]]));
+    assert_eq!(post("~/customers/u1/erase", json!({ "linked": true }))["conversations"], json!([conversations[1]]));
+}

@@ -368,7 +368,15 @@ impl Cluster {
             }
             _ => false,
         };
-        led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell) && self.knows_grants()
+        led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell) && self.is_past_its_start()
+    }
+
+    /// Whether this node has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
+    #[doc(hidden)]
+    pub fn is_past_its_start(&self) -> bool {
+        let has_log =
+            self.inner.caught_up.load(Ordering::Acquire) || self.inner.cell.get().is_some_and(|cell| self.has_caught_up(cell));
+        has_log && self.knows_grants() && self.inner.depot.is_current()
     }
 
     fn is_leaving(&self) -> bool {

@@ -64,5 +64,5 @@ pub use tenant::{
 ///   Queues may have [`policy::QueueRouting`] settings, and tasks may have preferred agents.
 /// - 9: accounts can be removed. A full tenant evicts a conversation that has been idle for seconds before it refuses a new one.
 ///   An agent who declines a contact gets other waiting contacts first. Expected waits take into account whether an agent is ready.
-///   Transfers obey opening hours and queue limits. A call or a callback takes the whole agent.
+///   Transfers obey opening hours and queue limits. A call or a callback takes the whole agent. A missed offer ends no pause.
 pub const SEM_VERSION: u32 = 9;

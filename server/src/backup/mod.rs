@@ -9,6 +9,7 @@
 
 mod check;
 mod copy;
+mod epoch;
 mod keys;
 mod manifest;
 mod place;
@@ -16,6 +17,7 @@ mod restore;
 mod taken;
 
 pub use copy::{copy, copy_log, needed, standing};
+pub(crate) use epoch::token_epoch;
 pub use keys::{check_keys, check_replaceable};
 pub use manifest::{Holds, Manifest};
 pub use place::{Place, free, is_empty};

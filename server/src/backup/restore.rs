@@ -107,6 +107,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     if let [Part { with_keys: false, .. }] = parts {
         create(&dir.join(crate::data_dir::inventory::ACCEPT_LOSS))?;
     }
+    create(&dir.join(super::epoch::RESTORED))?;
     // The keys may be newer than the history.
     tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
     let (log, path) = log_of(dir);

@@ -159,6 +159,7 @@ impl Server {
         ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
         let path = dir.join(documents::DIRECTORY);
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
+        let epoch = crate::backup::token_epoch(dir, &documents)?;
         let learnt = ai::learn(ai, &documents).await?;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
@@ -170,7 +171,7 @@ impl Server {
         let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
             .context("admission control did not start")?;
         cells.admit_with(&control);
-        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()));
+        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(epoch));
         let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
         let (accounts, authenticator) = (parts.accounts.described(), authority.clone());
         let framing: Vec<_> =

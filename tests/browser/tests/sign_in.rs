@@ -124,8 +124,8 @@ async fn invited(settings: &str, user: &str) -> (Node, String) {
 async fn an_open_desk_and_an_open_console_outlast_their_sessions_first_life() {
     let (node, link) = invited("session_s = 5", r#"{"role":"agent","tenant":1,"seat":"1"}"#).await;
     let browser = Browser::start(1280, 900, AWAKE).await;
-    node.say("PUT", "/v1/users/ada", r#"{"role":"admin"}"#).await;
-    let code = node.say("POST", "/v1/users/ada/invitation", "{}").await["invitation"].clone();
+    node.say("PUT", "/v1/users/ada@shop.example", r#"{"role":"admin"}"#).await;
+    let code = node.say("POST", "/v1/users/ada@shop.example/invitation", "{}").await["invitation"].clone();
     visit(&browser, &format!("{}/sign-in/#invitation={}", node.base(), code.as_str().expect("a code")), "invitation").await;
     submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
     browser.until(AT_CONSOLE).await;

@@ -49,6 +49,7 @@ fn a_node_that_was_down_accepts_no_token_until_it_has_caught_up() {
     let mut stand = Stand::new();
     let leader = stand.leader();
     let made = stand.ask(leader, "POST", "/v1/tokens", &json!({ "name": "leaver", "role": "admin" })).json();
+    let desk = text(&stand.ask(leader, "POST", "/v1/tenants/1/seats/1/token", &json!({})).json()["token"]);
     let (late, other) = ((leader + 1) % 3, (leader + 2) % 3);
     let status = |stand: &Stand| ask(stand.node(late), &text(&made["token"]), "GET", "tokens", json!(null)).status;
     until("the token", || (status(&stand) == 200).then_some(()));
@@ -58,6 +59,10 @@ fn a_node_that_was_down_accepts_no_token_until_it_has_caught_up() {
     stand.kill(other);
     stand.restart(late);
     assert_eq!([status(&stand), sign_in(stand.node(late), "leaver", PASSWORD).status], [503, 503]);
+    let of_desk = |path| ask(stand.node(late), &desk, "GET", path, json!(null)).status;
+    assert_eq!([of_desk("desk/contacts"), of_desk("tenants/1/seats/1"), of_desk("desk/mailboxes")], [503; 3]);
+    assert_eq!(ask(stand.node(late), &text(&made["token"]), "GET", "auth/me", json!(null)).status, 503);
+    assert_eq!(stand.ask(late, "GET", "/v1/tenants/1/conversations", &json!(null)).status, 503);
     stand.restart(other);
     assert_eq!(until("an answer", || Some(status(&stand)).filter(|status| *status != 503)), 401);
 }

@@ -39,7 +39,7 @@ impl Api {
         let reaches = |id: &TenantId| grant.tenant.is_none_or(|only| only == *id) && self.node(*id).has_tenant(*id);
         // A tenant of somebody else and one that does not exist look the same.
         match id.filter(reaches) {
-            Some(id) => Ok((grant, id)),
+            Some(id) => self.node(id).check_past_start(id).map(|()| (grant, id)).map_err(|_| catching_up()),
             None => {
                 Err(Problem::not_found("unknown-tenant", "the tenant does not exist on this node, or this token cannot access it")
                     .at("tenant"))
@@ -74,7 +74,7 @@ impl Api {
         if self.cells().first().cluster().is_none_or(|cluster| cluster.knows_grants()) {
             return Ok(());
         }
-        Err(Problem::of("busy", "this node is catching up with the cluster; try again").after(tidegate_model::Millis(250)))
+        Err(catching_up())
     }
 
     /// The holder of a token: one that the API made, or a configured one.
@@ -82,6 +82,10 @@ impl Api {
         let made = self.security().and_then(|security| security.tokens.check(token));
         made.or_else(|| self.admins().check(token).cloned())
     }
+}
+
+pub(super) fn catching_up() -> Problem {
+    Problem::of("busy", "this node is catching up with the cluster; try again").after(tidegate_model::Millis(250))
 }
 
 /// The bearer token of a request. Two headers, or a token with anything around it, are no token: two readers of one request

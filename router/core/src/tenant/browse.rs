@@ -131,6 +131,11 @@ pub struct SupplyView {
 }
 
 impl Tenant {
+    /// The customer's conversations that are in memory. O(conversations).
+    pub fn conversations_of(&self, customer: tidegate_model::CustomerId) -> Vec<tidegate_model::ConversationId> {
+        self.conversations.iter().filter(|(_, c)| c.customer == customer && !customer.is_none()).map(|(_, c)| c.id).collect()
+    }
+
     /// Shows conversations from place `from` on, at most `places` places of the table, until `f` says that it has enough;
     /// where to go on, or `None` at the end. O(`places`).
     pub fn browse(&self, from: u32, places: u32, mut f: impl FnMut(ConversationView) -> bool) -> Option<u32> {

@@ -147,8 +147,13 @@ impl NodeHandle {
     /// Conversations that proofs link to somebody's own and that have a key. A customer who is known links all of his.
     async fn linked_to(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
         let mut own: BTreeSet<ConversationId> = self.threads_of(tenant, vec![whom], keys).await?.into_iter().collect();
-        if let Whom::Conversation(conversation) = whom {
-            own.insert(conversation);
+        match whom {
+            Whom::Conversation(conversation) => _ = own.insert(conversation),
+            // They were erased a moment ago, without those that are linked.
+            Whom::Customer(id) if own.is_empty() => {
+                own.extend(self.query(tenant, move |machine| machine.conversations_of(id)).await.unwrap_or_default());
+            }
+            Whom::Customer(_) => {}
         }
         let mut seen = own.clone();
         let mut fresh: Vec<ConversationId> = own.iter().copied().collect();

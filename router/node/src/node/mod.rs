@@ -436,6 +436,16 @@ impl NodeHandle {
         !self.is_draining() && taken()
     }
 
+    /// Fails while a cluster node that has just started may still have what was removed or erased without it.
+    ///
+    /// # Errors
+    /// [`PortError::Busy`].
+    #[doc(hidden)]
+    pub fn check_past_start(&self, tenant: TenantId) -> Result<(), PortError> {
+        let is_past = self.at(tenant).inner.cluster.as_ref().is_none_or(|cluster| cluster.is_past_its_start());
+        if is_past { Ok(()) } else { Err(PortError::Busy { retry_after: tidegate_model::Millis(250) }) }
+    }
+
     /// Whether a drain has begun.
     pub fn is_draining(&self) -> bool {
         self.inner.draining.load(Ordering::Acquire)

@@ -156,6 +156,9 @@ impl SeatPort for NodeHandle {
     }
 
     fn status(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>> {
+        if let Err(busy) = self.check_past_start(tenant) {
+            return Box::pin(std::future::ready(Err(busy)));
+        }
         Box::pin(self.query(tenant, move |machine| SeatStatus::new(machine.seat_access(seat).generation, machine.is_linked(seat))))
     }
 

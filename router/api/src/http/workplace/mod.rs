@@ -171,10 +171,12 @@ impl Api {
         let refused =
             || Problem::of("unauthorised", "the token is missing, unknown or has ended; sign in again").at("Authorization");
         let token = checks::bearer(headers).ok_or_else(refused)?;
+        self.check_knows_grants()?;
         let (grant, generation) = self.workplace()?.authenticator.agent_with_generation(token).map_err(|_| refused())?;
         if !self.node(grant.tenant).has_tenant(grant.tenant) {
             return Err(refused());
         }
+        self.node(grant.tenant).check_past_start(grant.tenant).map_err(|_| checks::catching_up())?;
         let (access, _) = self.seat_access(grant.tenant, grant.seat).await?;
         // A later generation is one that this node has not seen yet.
         if generation.is_some_and(|generation| generation < access.generation) { Err(refused()) } else { Ok(grant) }

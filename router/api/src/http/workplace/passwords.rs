@@ -205,7 +205,7 @@ impl Attempt {
                 WRONG
             }
         };
-        let problem = Problem::of("code-required", detail).at("/code").with("login", user.login.as_str().into());
+        let problem = Problem::of("code-required", detail).at("/code");
         Err(if is_new { problem.with("totp", totp.set_up(key, &user.login)) } else { problem })
     }
 
