@@ -40,6 +40,8 @@ export const ui = {
   opening: null,
   /** What was typed for that customer while the desk had no field. */
   ahead: "",
+  /** Whether accepting has failed since the last message, so that the field may hold words for another customer. */
+  strayed: false,
   /** Whether number keys choose a disposition. */
   choosing: false,
   /** The offer that the decline dialog is about. */
@@ -100,7 +102,7 @@ export const act = {
     after(() => document.getElementById("tag")?.focus());
   },
   go(chat) {
-    Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null, opening: null });
+    Object.assign(ui, { active: chat ?? null, shown: ITEMS_SHOWN, awaited: null, opening: null, strayed: false });
     if (chat) chat.unread = 0;
     close();
     scrollDown();
@@ -510,6 +512,9 @@ function onKey(event) {
 }
 
 const DOUBLE_CLICK_MS = 300;
+/** When an offer vanishes, the chat's buttons move up into its place. For so long, a click on them was meant for the offer. */
+const SHIFT_MS = 1000;
+let shiftedAt = -SHIFT_MS;
 let clicked = { at: -DOUBLE_CLICK_MS, x: 0, y: 0 };
 /** @param {MouseEvent} event The second click of a double click would hit whatever the first has put in the button's place. */
 function onClick(event) {
@@ -517,7 +522,8 @@ function onClick(event) {
   // The next offer moves into the place of the last, and some browsers then count clicks anew.
   const isAgain = event.detail > 0 && event.target.closest(".offer") && event.timeStamp - clicked.at < DOUBLE_CLICK_MS && event.clientX === clicked.x && event.clientY === clicked.y;
   if (event.detail > 0 && event.target.closest(".offer")) clicked = { at: event.timeStamp, x: event.clientX, y: event.clientY };
-  if (event.detail < 2 && !isAgain) return;
+  const hasMoved = event.detail > 0 && event.timeStamp - shiftedAt < SHIFT_MS && event.target.closest(".bar")?.querySelector("#end");
+  if (event.detail < 2 && !isAgain && !hasMoved) return;
   event.preventDefault();
   event.stopPropagation();
 }
@@ -537,6 +543,10 @@ export function submit() {
   if (seat.offers.has(ui.opening)) return toast(t("offer-accepting"));
   if (!serves(chat)) return toast(t("failure-not-open"));
   if (undecided(chat)) return toast(t("choose-reader"));
+  if (ui.opening || ui.strayed) {
+    Object.assign(ui, { opening: null, strayed: false });
+    return toast(t("accept-failed-check", { name: nameOf(chat) }));
+  }
   const field = document.getElementById("field");
   const variable = !chat.internal && ui.warned !== field.value && selectUnfilled(field);
   if (variable) {
@@ -652,7 +662,10 @@ export function signIn(token, isLink = false) {
   seat = new Seat(token, {
     change: update,
     alert: alertAgent,
-    rescinded: (why) => known(`rescinded-${why}`) && toast(t(`rescinded-${why}`)),
+    rescinded: (why) => {
+      if (why !== "declined") shiftedAt = performance.now();
+      if (known(`rescinded-${why}`)) toast(t(`rescinded-${why}`));
+    },
     assigned,
     over,
     restored: () => {
@@ -660,7 +673,7 @@ export function signIn(token, isLink = false) {
       loadReplies();
     },
     refused: (entry, problem) => {
-      Object.assign(ui, { awaited: null, opening: null });
+      Object.assign(ui, { awaited: null, opening: null, strayed: ui.strayed || Boolean(ui.opening) });
       toast(t("failed", { why: whyText(problem.type) }));
     },
   });

@@ -66,6 +66,7 @@ typing = is typing…
 pending = sending…
 field = Your reply
 writing-to = Writing to { $name }
+accept-failed-check = You did not get the new customer. Send again to write this to { $name }.
 accepted-behind = Accepted. The new chat is in your list; you are still writing to { $name }.
 placeholder = Type a reply, or / for quick replies
 send = Send

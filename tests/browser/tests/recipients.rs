@@ -29,15 +29,21 @@ fn shows(customer: u32) -> String {
 
 /// A desk that serves customer 1 while customer 2 is offered.
 async fn serving(policy: &str) -> (Node, Browser) {
+    let (node, browser, _) = serving_and_offered(policy).await;
+    (node, browser)
+}
+
+/// The same, with the token of customer 2.
+async fn serving_and_offered(policy: &str) -> (Node, Browser, String) {
     let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, policy, &[]).await, Browser::start(1440, 900, AWAKE).await);
     desk(&browser, node.base(), node.agent(0)).await;
     waits(&node).await;
     press(&browser, "Go ready").await;
     press(&browser, "Accept").await;
     browser.until(&shows(1)).await;
-    waits(&node).await;
+    let token = waits(&node).await;
     browser.until(&button("Accept")).await;
-    (node, browser)
+    (node, browser, token)
 }
 
 async fn sent_to(node: &Node, contact: u32) -> Vec<String> {
@@ -72,6 +78,33 @@ async fn keys_pressed_before_the_first_chat_has_a_field_are_kept() {
     browser.type_keys(&format!("lo{ENTER}")).await;
     browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
     assert_eq!(sent_to(&node, 1).await, ["Hello"]);
+    browser.end().await;
+}
+
+/// The customer whose token is the first argument leaves. The page hears of it only after the script.
+const LEAVES: &str = "const request = new XMLHttpRequest(); request.open('POST', '/v1/web/leave', false);
+    request.setRequestHeader('authorization', 'Bearer ' + arguments[0]); request.setRequestHeader('content-type', 'application/json');
+    request.send(JSON.stringify({ client_msg_id: 'l' }));";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_greeting_for_a_customer_who_has_just_left_is_not_sent_to_another() {
+    let (node, browser, token) = serving_and_offered(&patient()).await;
+    browser.run(&format!("{LEAVES} {}.click();", button("Accept")), vec![json!(token)]).await;
+    browser.until("!document.querySelector('[data-offer]')").await;
+    browser.keys(FIELD, &format!("Hello{ENTER}")).await;
+    browser.keys(FIELD, &format!(" again{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    assert_eq!(sent_to(&node, 1).await, ["Hello again"]);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_click_for_an_offer_that_vanishes_does_not_end_the_chat() {
+    let (_node, browser, token) = serving_and_offered(&patient()).await;
+    let click = "window.click = new MouseEvent('click', { bubbles: true, cancelable: true, detail: 1 });";
+    browser.run(&format!("{LEAVES} {click}"), vec![json!(token)]).await;
+    browser.until("!document.querySelector('[data-offer]')").await;
+    assert_eq!(browser.ask(&format!("{}.dispatchEvent(window.click)", button("End"))).await, json!(false));
     browser.end().await;
 }
 
