@@ -33,7 +33,10 @@ const RETRY: Millis = Millis(1_000);
 
 /// GET the stream.
 pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["types", "conversation", "after"])?;
+    let (tenant, query) = match asked.read_at(&tenant, &["types", "conversation", "after"]) {
+        Err(problem) if problem == checks::catching_up() => return Ok(come_back()),
+        admitted => admitted?,
+    };
     let types = query.value("types").unwrap_or_default();
     let filter = Filter::of(types.split(',').filter(|name| !name.is_empty()))
         .map_err(|error| Problem::parameter("types", error.to_string()))?;
@@ -48,11 +51,7 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
     let resumed = resumed.transpose()?;
     let after = resumed.or(wanted).unwrap_or(newest);
     let exists = if after > newest { node.comes_to(after, tenant).await } else { Ok(true) };
-    let Ok(exists) = exists else {
-        // A browser gives up for good on any status but 200.
-        let close = sse::Event::default().event("close").data(json!({ "retry_after_ms": RETRY.0 }).to_string());
-        return Ok(Sse::new(futures_util::stream::iter([Ok::<_, Infallible>(close)])).into_response());
-    };
+    let Ok(exists) = exists else { return Ok(come_back()) };
     if !exists {
         let detail = format!("the newest event here is {newest}; {after} belongs to another node or another log");
         return Err(Problem::parameter(if resumed.is_some() { "Last-Event-ID" } else { "after" }, detail));
@@ -89,6 +88,12 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
         Some((Ok::<_, Infallible>(next), stream))
     });
     Ok(Sse::new(body).into_response())
+}
+
+/// A stream that closes at once. A browser gives up for good on any status but 200.
+fn come_back() -> Response {
+    let close = sse::Event::default().event("close").data(json!({ "retry_after_ms": RETRY.0 }).to_string());
+    Sse::new(futures_util::stream::iter([Ok::<_, Infallible>(close)])).into_response()
 }
 
 fn place(name: &str, text: &str) -> Result<EventNo, Problem> {
