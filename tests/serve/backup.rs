@@ -127,7 +127,8 @@ async fn a_node_goes_on_from_a_backup_that_was_made_while_it_served() {
         assert_eq!(kept, acknowledged);
     }
     // The open contact is still the desk's, and both go on.
-    soon("the desk again", desk.resume()).await;
+    assert!(desk.resume().await.is_err(), "desk tokens end with a restore");
+    let mut desk = node.desk("Lin").await;
     soon("the page again", page.resume()).await;
     let snapshot = loop {
         if let DeskEvent::Snapshot(snapshot) = soon("a snapshot", desk.next_event()).await {

@@ -18,6 +18,8 @@ fn site() -> Site {
     let plans = "[[peak_plan]]\nname = '双11'\nrule = [{ queue = 'sales', wait_over = '0s', action = 'callback' }]\n\
                  [[peak_plan]]\nname = 'spill'\nrule = [{ queue = 'sales', wait_over = '0s', action = 'overflow', to = 'support' }]\n";
     site.edit("policy.toml", "[desk]", &format!("{plans}[desk]"));
+    // Wang serves `support` only, so nobody serves `sales` and its wait is endless.
+    site.edit("policy.toml", "name = \"anyone\"", "name = \"anyone\"\nrequires = { sales = 1 }");
     // A restart adds at most a day to log time.
     site.edit("policy.toml", "name = \"shop\"", "name = \"shop\"\nidle_close_after = '20d'");
     site
@@ -49,13 +51,6 @@ async fn next_queue(node: &Node) -> Value {
     contacts["contacts"].as_array_mut().and_then(Vec::pop).expect("a contact")["queue"].take()
 }
 
-/// Somebody waits in `sales`, and has done so for a moment.
-async fn queue_up(node: &Node) -> WebClient {
-    let page = writes(node).await;
-    until("a wait", || (get(node, PLANS)["plans"][0]["rules"][0]["expected_wait_ms"] != 0).then_some(()));
-    page
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_switches_a_plan_on_and_off_and_it_expires() {
     let site = site();
@@ -76,7 +71,8 @@ async fn an_operator_switches_a_plan_on_and_off_and_it_expires() {
     let operator = token("operator");
     let on = node.admin_request("POST", &path, &operator, keyed, WEEK).json();
     assert!(on["on"] == true && on["rules"][0]["to"] == "support", "{on}");
-    let _first = queue_up(&node).await;
+    assert_eq!(next_queue(&node).await, "sales", "nobody serves support either");
+    let _desk = node.desk("Wang").await;
     assert_eq!(next_queue(&node).await, "support");
     assert_eq!(switch(&node, "spill/off", "").json()["until_ms"], Value::Null);
     assert_eq!(node.admin_request("POST", &path, &operator, keyed, WEEK).json(), on, "a retry switches nothing");
@@ -99,10 +95,9 @@ async fn record(archive: &Path) {
     let site = site();
     let node = site.start();
     assert_eq!(switch(&node, "双11/on", WEEK).status, 200);
-    let _first = queue_up(&node).await;
-    let mut second = writes(&node).await;
-    soon("the offer", second.wait_for("peak_offer")).await;
-    soon("the callback", second.call_back(0)).await;
+    let mut page = writes(&node).await;
+    soon("the offer", page.wait_for("peak_offer")).await;
+    soon("the callback", page.call_back(0)).await;
     assert!(node.terminate().0.success());
     let node = site.start();
     assert_eq!(switch(&node, "spill/on", WEEK).status, 200);
@@ -124,6 +119,7 @@ async fn read_back(archive: &Path) {
     };
     let offers: Vec<_> = contacts["contacts"].as_array().expect("contacts").iter().filter_map(offers).collect();
     assert_eq!(offers, [json!(["callback"])]);
+    let _desk = node.desk("Wang").await;
     assert_eq!(next_queue(&node).await, "support");
     assert!(node.terminate().0.success());
     tidegate(["replay".as_ref(), site.path("data").as_os_str()]).ends(0, &[]);

@@ -4,7 +4,6 @@ use crate::serve::talk::{soon, take};
 use crate::serve::wechat::{Platform, SECRETS, account, introduced};
 use crate::support::node::{PATIENCE, Serve};
 use crate::support::run::tidegate;
-use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
@@ -89,10 +88,10 @@ async fn a_wechat_customer_gets_a_peak_plans_offer_and_accepts_it() {
         }
         platform.phone("wang").await.remove(count - 1)
     };
+    let mut desk = node.desk("Lin").await;
     assert!(platform.say("ann", "Where is my order, please?").await);
-    until("a wait", || {
-        (node.get("/v1/tenants/1/peak-plans").json()["plans"][0]["rules"][0]["expected_wait_ms"] != 0).then_some(())
-    });
+    take(&mut desk).await;
+    soon("a pause", desk.pause("lunch")).await;
     assert!(platform.say("wang", "订单到哪了").await);
     assert!(tokio::time::timeout(PATIENCE, told(1)).await.expect("the offer").contains("回复 1"));
     assert!(platform.say("wang", "1").await);
@@ -100,7 +99,7 @@ async fn a_wechat_customer_gets_a_peak_plans_offer_and_accepts_it() {
     let contacts = node.get("/v1/tenants/1/contacts").json();
     let conversation = contacts["contacts"][1]["conversation"].as_str().expect("the second contact");
     assert!(node.get(&format!("/v1/tenants/1/conversations/{conversation}/transcript")).text.contains("callback_asked"));
-    assert!(platform.phone("ann").await.is_empty(), "the first customer met an empty queue");
+    assert!(platform.phone("ann").await.is_empty(), "the first customer met a free agent");
 }
 
 #[tokio::test]

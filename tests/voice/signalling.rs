@@ -199,7 +199,7 @@ fn a_lines_faults_are_reported_with_their_keys() {
     let site = site("callback_key = '1'\nsip.rtp_ports = [20000, 20010]", tables);
     std::fs::write(site.path("prompts/en/greting.wav"), "").expect("written");
     let faults = [
-        ":68:13: voice \"hotline\".trunk.addresses: expected addresses such as",
+        ":70:13: voice \"hotline\".trunk.addresses: expected addresses such as",
         "trunk: needs username and password_file",
         "one menu must be named main",
         "this is not a WAV file",

@@ -142,6 +142,8 @@ async fn replies_tags_and_drafts_are_kept_and_the_chat_is_found_again() {
 
     // Ann has her answer, so a reload that forgot the chat on screen would show Bob's.
     visitor(&browser, &node, "Bob", "Do you sell cups?").await;
+    browser.type_keys(&format!("{ALT}1")).await;
+    browser.until(&says("#customer-name", "Ann")).await;
     browser.press("#whisper").await;
     browser.type_keys("Second time this").await;
     browser.reload().await;
