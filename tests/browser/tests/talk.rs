@@ -248,6 +248,8 @@ async fn a_desk_lists_three_chats_and_shows_one() {
             browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
             browser.until(&says("nav", text)).await;
         }
+        browser.type_keys(&format!("{}1", crate::support::ALT)).await;
+        browser.until(&says(".log", question)).await;
         write(&browser, reply).await;
         browser.until("document.querySelector('.log [data-kind=agent][data-n]')").await;
         assert_eq!(post(&node, &tokens[0], "messages", &json!({"client_msg_id": "2", "text": follow_up})).await.0, 200);
