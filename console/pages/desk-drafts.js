@@ -14,7 +14,8 @@ const KEPT = "tidegate.desk.drafts";
  * @property {boolean} [internal] Whether the agent writes to colleagues. Undefined until the agent has chosen.
  * @property {string} [handover] The note for a transfer or an invitation.
  * @property {string | null} [role] Set when the chat is another agent's.
- * @property {{ kind: string, seat?: string, role?: string }[]} items
+ * @property {number} [arrivedAt] When the customer's last message came, by `performance.now()`.
+ * @property {{ kind: string, seat?: string, role?: string, ai?: boolean }[]} items
  */
 
 /** @param {Chat} chat @returns {string} The draft in the text field. */

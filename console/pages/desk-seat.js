@@ -311,6 +311,7 @@ export class Seat {
     if (said.event === "started" && !said.seat && chat.items.some((item) => item.kind === "assigned")) this.hooks.alert("offer");
     if (said.kind === "customer" && !chat.wrapUntil && !isOnCall) {
       chat.unread += 1;
+      chat.arrivedAt = performance.now();
       this.hooks.alert("message", chat);
     }
     if (said.kind === "customer" || (said.kind === "agent" && !said.ai)) chat.hint = null;

@@ -161,7 +161,7 @@ export const act = {
     chat.hint = null;
     update();
   },
-  end: () => serves(current()) && finish("end"),
+  end: () => serves(current()) && (hasJustWritten(current()) ? toast(t("end-new-message")) : finish("end")),
   wrapUp: (code) => current()?.wrapUntil && finish("wrap_up", { code }),
   transfer(to) {
     close();
@@ -259,6 +259,15 @@ function handOver(chat, type, fields) {
 function finish(type, fields) {
   ui.awaited = current().claim;
   seat.command(type, { claim: ui.awaited, ...fields });
+}
+
+/** A message that arrived less than this before a press was not read yet. */
+const READ_MS = 1000;
+/** @param {import("./desk-drafts.js").Chat} chat Whether the customer wrote again while the agent was reaching for End. */
+function hasJustWritten(chat) {
+  const said = chat.items.filter((item) => item.kind === "customer" || (item.kind === "agent" && !item.ai));
+  const isNew = chat.arrivedAt !== undefined && performance.now() - chat.arrivedAt < READ_MS;
+  return isNew && said.at(-1)?.kind === "customer" && said.some((item) => item.kind === "agent");
 }
 
 /** @param {import("./desk-drafts.js").Chat} chat It has become the agent's. */

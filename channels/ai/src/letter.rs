@@ -51,6 +51,14 @@ const SENTENCE_WORDS: [&str; 18] = [
     "ps", "also", "but", "i", "i'm", "my", "me", "you", "your", "please", "order", "is", "was", "has", "have", "not", "it", "want",
 ];
 const SENTENCE_SIGNS: [&str; 9] = ["p.s", "另", "我", "请", "订单", "了", "没", "但", "还"];
+/// Words that ask for something, in English and Chinese.
+const REQUEST_WORDS: [&str; 13] =
+    ["please", "cancel", "refund", "change", "also", "want", "need", "urgent", "immediately", "wrong", "broken", "damaged", "ps"];
+const REQUEST_SIGNS: [&str; 12] =
+    ["new address", "p.s", "另外", "还有", "顺便", "请帮", "帮我", "我要", "取消", "退款", "改地址", "新地址"];
+/// Sentences that ask for nothing but an answer.
+const COURTESIES: [&str; 6] =
+    ["please advise", "please help", "please let me know", "can you help", "could you help", "can you help me"];
 /// A longer subject says something of its own: so many words, or twice as many Chinese characters.
 const SUBJECT_WORDS_MAX: usize = 4;
 /// Longest greeting, and longest name after a sign-off on its line.
@@ -58,6 +66,7 @@ const NAME_CHARS_MAX: usize = 30;
 /// More lines than this after a sign-off are the letter's own.
 const SIGNATURE_LINES_MAX: usize = 8;
 const PAUSES: [char; 8] = [',', '!', '.', ':', '，', '！', '。', '：'];
+const SENTENCE_ENDS: [char; 6] = ['?', '？', '.', '。', '!', '！'];
 const QUESTION_MARKS: [char; 2] = ['?', '？'];
 
 /// What is left of the text; empty if it only says hello and thanks. Paragraphs stay apart.
@@ -83,6 +92,29 @@ pub(crate) fn without_subject(essence: &str) -> Option<&str> {
     (words <= SUBJECT_WORDS_MAX || rest.contains(first)).then_some(rest)
 }
 
+/// Whether the essence of a letter asks for more than one thing, so that one answer would leave something undone.
+pub(crate) fn has_several_requests(essence: &str) -> bool {
+    let lower = essence.to_lowercase();
+    // A subject that the text repeats is no request of its own.
+    let is_repeated = |(subject, text): &(&str, &str)| {
+        let mut words = subject.split(|sign: char| !sign.is_alphanumeric()).filter(|word| word.len() > 3);
+        !subject.contains('\n') && words.all(|word| text.contains(word))
+    };
+    let text = lower.split_once("\n\n").filter(is_repeated).map_or(&*lower, |(_, text)| text);
+    // Mail programs wrap lines inside sentences.
+    let paragraphs = text.split("\n\n").map(|paragraph| paragraph.replace('\n', " "));
+    let requests = |paragraph: String| paragraph.split_inclusive(SENTENCE_ENDS).filter(|sentence| is_request(sentence)).count();
+    paragraphs.map(requests).sum::<usize>() > 1
+}
+
+/// `sentence` is in lower case.
+fn is_request(sentence: &str) -> bool {
+    let bare = sentence.trim().trim_end_matches(SENTENCE_ENDS);
+    let has_word = bare.split(|sign: char| !sign.is_alphanumeric()).any(|word| REQUEST_WORDS.contains(&word));
+    let asks = sentence.contains(QUESTION_MARKS) || has_word || REQUEST_SIGNS.iter().any(|sign| sentence.contains(sign));
+    asks && !bare.is_empty() && !COURTESIES.contains(&bare)
+}
+
 fn is_footer(line: &str) -> bool {
     line == "--" || FOOTERS.iter().any(|footer| line.to_lowercase().starts_with(footer))
 }
@@ -90,7 +122,8 @@ fn is_footer(line: &str) -> bool {
 fn is_sentence(line: &str) -> bool {
     let lower = line.to_lowercase();
     let words = || lower.split_whitespace().map(|word| word.trim_matches(PAUSES));
-    line.contains(QUESTION_MARKS)
+    is_request(&lower)
+        || line.contains(QUESTION_MARKS)
         || words().count() > 12
         || !is_sign_off(line) && words().any(|word| SENTENCE_WORDS.contains(&word))
         || SENTENCE_SIGNS.iter().any(|sign| lower.contains(sign))
@@ -104,6 +137,7 @@ fn is_sign_off(line: &str) -> bool {
     let (words, name) = line.split_once(PAUSES).unwrap_or((line, ""));
     SIGN_OFFS.contains(&words.trim().to_lowercase().as_str())
         && is_short(name)
+        && !is_request(&name.to_lowercase())
         && name.split_whitespace().count() <= 2
         && (name.is_ascii() || name.chars().count() <= 4)
 }
@@ -119,7 +153,7 @@ fn without_greeting(line: &str) -> &str {
 
 /// "Where is it? Thanks, Wei" on one line.
 fn without_thanks(line: &str) -> &str {
-    let ends = line.match_indices(['?', '？', '.', '。', '!', '！']).map(|(at, mark)| at + mark.len());
+    let ends = line.match_indices(SENTENCE_ENDS).map(|(at, mark)| at + mark.len());
     ends.into_iter().find(|end| is_sign_off(line[*end..].trim())).map_or(line, |end| &line[..end])
 }
 
@@ -144,6 +178,20 @@ mod tests {
             ("谢谢，但是还没有收到", "谢谢，但是还没有收到"),
         ] {
             assert_eq!(essence(letter), expected);
+        }
+    }
+
+    #[test]
+    fn a_second_request_is_noticed_wherever_it_stands() {
+        for (letter, expected) in [
+            ("How much is delivery? And can I pay on account?", true),
+            ("Cancel order 9912 immediately\n\nHow do I track my order?", true),
+            ("How much is delivery?\n\nThanks\nNew address: 4 Mill Lane", true),
+            ("运费多少钱？\n谢谢，另外退款", true),
+            ("Refund?\n\nHow do I get a refund?", false),
+            ("Parcel\n\nI ordered a lamp on Monday. Could you please tell me\nwhere it is?? Please advise.", false),
+        ] {
+            assert_eq!(has_several_requests(&essence(letter)), expected, "{letter}");
         }
     }
 

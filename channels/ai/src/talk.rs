@@ -342,6 +342,12 @@ impl Talk {
                 self.turn(turn);
                 self.next()
             }
+            None if is_letter && letter::has_several_requests(&text) => {
+                let turn = self.begun(&text).give_up(Reason::Misses);
+                self.heard.pop_front();
+                self.turn(turn);
+                self.next()
+            }
             None => {
                 self.questions += 1;
                 self.asked = Asked::Waits(self.questions);

@@ -114,15 +114,22 @@ fn squeezed(text: &str) -> String {
     text.chars().filter(|sign| !sign.is_whitespace() && *sign != '>').collect()
 }
 
+/// Whether a line below `-- ` is the sender speaking. Signatures and disclaimers do not say "I".
+fn says_more(line: &str) -> bool {
+    let lower = line.to_lowercase();
+    let is_first_person = |word: &str| ["i", "i'm", "i'll", "i've", "me"].contains(&word.trim_end_matches([',', '.', '!', '?']));
+    ["ps ", "ps:", "p.s", "message:", "另外"].iter().any(|word| lower.starts_with(word))
+        || lower.split_whitespace().any(is_first_person)
+        || lower.replace("我们", "").replace("我的", "").contains('我')
+}
+
 /// Whether the first line begins a signature, and how many lines share its kind. Forms use `--` without a space as a rule.
 fn signature(lines: &[&str], is_reply: bool) -> (Kind, usize) {
     let first = lines[0].trim();
     if first == "--" && (is_reply || lines[0].starts_with("-- ")) {
         let is_quote = |at: &usize| lines[*at].trim_start().starts_with('>') || introduction(&lines[*at..]).is_some();
         let end = (1..lines.len()).take(SIGNATURE_LINES_MAX + 1).find(is_quote).unwrap_or(lines.len());
-        let says_more =
-            |line: &&str| ["ps ", "ps:", "p.s", "message:", "另外"].iter().any(|word| line.to_lowercase().starts_with(word));
-        if end <= SIGNATURE_LINES_MAX && !lines[..end].iter().any(says_more) {
+        if end <= SIGNATURE_LINES_MAX && !lines[..end].iter().any(|line| says_more(line)) {
             return (Kind::Signature, end);
         }
     }
@@ -206,6 +213,8 @@ mod tests {
         }
         assert_eq!(new_text("> only a quote"), "> only a quote");
         for passed_on in [
+            "-- \nRuth\nOtherwise I will take legal action.",
+            "-- \n李明\n我要找人工",
             "The seller wrote:\nno refunds",
             "On 11 December 2026 the driver wrote:\nleft in the shed\nWe have no shed.",
             "On 11 December 2026 the driver wrote:\n> left in the shed",

@@ -67,6 +67,7 @@ pending = sending…
 field = Your reply
 writing-to = Writing to { $name }
 accept-failed-check = You did not get the new customer. Send again to write this to { $name }.
+end-new-message = Not ended: the customer has just written again.
 accepted-behind = Accepted. The new chat is in your list; you are still writing to { $name }.
 placeholder = Type a reply, or / for quick replies
 send = Send

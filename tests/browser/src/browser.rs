@@ -60,6 +60,7 @@ impl Browser {
         let (port, home) = (lease_ports(1), tempfile::tempdir().expect("a directory"));
         let mut command = Command::new("chromedriver");
         command.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        command.current_dir(home.path());
         command.envs(["HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.path())));
         let driver = Driver(command.spawn().expect("chromedriver runs: install chromium and chromium-driver"));
         let mut arguments = vec!["--headless=new".into(), "--disable-dev-shm-usage".into(), "--disable-gpu".into()];
@@ -70,7 +71,7 @@ impl Browser {
             arguments.push("--no-sandbox".into());
         }
         let mut wanted = Capabilities::new();
-        let mut options = json!({ "args": arguments });
+        let mut options = json!({ "args": arguments, "prefs": { "download.default_directory": home.path() } });
         // The same engine at half the processor time, but without the browser's permissions and privacy settings.
         // So tests that pass other switches get the whole browser, and so does the long tier.
         if further == AWAKE && Path::new(HEADLESS_SHELL).exists() && std::env::var_os("TIDEGATE_NIGHTLY").is_none() {

@@ -109,6 +109,27 @@ async fn a_click_for_an_offer_that_vanishes_does_not_end_the_chat() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_message_that_crosses_the_press_on_end_keeps_the_chat_open() {
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &patient(), &[]).await, Browser::start(1440, 900, AWAKE).await);
+    desk(&browser, node.base(), node.agent(0)).await;
+    let token = waits(&node).await;
+    press(&browser, "Go ready").await;
+    press(&browser, "Accept").await;
+    browser.until(&shows(1)).await;
+    browser.keys(FIELD, &format!("Anything else?{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    // The page's clock stands still, so the press follows the message at once however busy the machine is.
+    browser.run("const now = performance.now(); performance.now = () => now;", vec![]).await;
+    crate::talk::post(&node, &token, "messages", &json!({ "client_msg_id": "m", "text": "One more thing" })).await;
+    browser.until(&says(".log", "One more thing")).await;
+    press(&browser, "End").await;
+    browser.until(&says("body", "the customer has just written again")).await;
+    browser.keys(FIELD, &format!("Yes?{ENTER}")).await;
+    browser.until("document.querySelectorAll('[data-kind=agent][data-n]').length === 2").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn half_a_sentence_stays_with_its_customer_and_the_desk_says_so() {
     let (_node, browser) = serving(&patient()).await;
     browser.keys(FIELD, "Your parcel").await;

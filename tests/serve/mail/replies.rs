@@ -168,6 +168,14 @@ async fn an_ai_agent_does_not_end_a_letter_that_asks_for_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_leaves_a_letter_with_two_requests_to_a_person() {
+    let shop = with_ai_agent();
+    shop.post(&letter(WEI, "a", &["Subject: Cancel order 9912 immediately"], "How much is delivery?"));
+    let mut desk = shop.node.desk("Lin").await;
+    crate::serve::talk::take(&mut desk).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     let shop = with_ai_agent();
     let question = "How do I track my order?";

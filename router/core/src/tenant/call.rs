@@ -79,6 +79,9 @@ impl Tenant {
         let Some(view) = self.call_at(slot).filter(|_| self.version >= WHOLE_AGENT_SINCE) else { return };
         for agent in view.agents {
             if let Some(seat) = self.seat_slot(agent.seat) {
+                if agent.has_accepted {
+                    self.withdraw_offers_beside_call(seat, view.conversation);
+                }
                 self.looks_on(seat);
             }
         }

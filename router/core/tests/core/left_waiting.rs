@@ -258,6 +258,21 @@ fn an_agent_on_a_call_misses_no_offer_and_cannot_be_invited() {
 }
 
 #[test]
+fn a_call_back_withdraws_the_agents_offers() {
+    let mut floor = floor(9, &clinic(""), &[(&["reception"], 3)]);
+    floor.begin(1);
+    floor.accept(1);
+    call(&mut floor, 2, CallEvent::Started, 0);
+    let caller = floor.begin(2);
+    assert_eq!(offers(&floor, 1), [caller]);
+    call(&mut floor, 1, CallEvent::Started, 1);
+    assert_eq!(offers(&floor, 1), []);
+    floor.pass(60_000);
+    call(&mut floor, 1, CallEvent::Ended, 0);
+    assert_eq!(offers(&floor, 1), [caller]);
+}
+
+#[test]
 fn a_missed_offer_ends_no_pause() {
     for version in [8, 9] {
         let mut floor = floor(version, PLAIN, &[(&[], 1)]);
