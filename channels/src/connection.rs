@@ -61,7 +61,7 @@ macro_rules! connection_methods {
                 && !self.is_closed()
             {
                 self.out.push_back(Act::Send(ServerFrame::Bye { retry_after_ms: retry_after.0 }.text()));
-                self.close(close::RESTART, "this node is shutting down");
+                self.close(close::RESTART, "this node is not available; reconnect");
             }
         }
 

@@ -131,7 +131,7 @@ impl Problem {
         match error {
             PortError::Busy { retry_after } => Self::of("busy", "nothing was logged; try again").after(*retry_after),
             PortError::AskAgain { .. } => Self::of("busy", "there is no leader at present; try again").after(Millis(250)),
-            PortError::Closed => Self::of("closed", "use another node, or wait for the restart"),
+            PortError::Closed => Self::of("closed", "use another node, or try again later"),
             PortError::LogFailed => {
                 Self::of("log-failed", "nothing more is acknowledged; see the node's log, free disk space and restart")
             }

@@ -127,3 +127,52 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the output stage panicked and recovered"
           action: "Effects stay open and are emitted again; keep the log of the process and report it."
+      - alert: TidegateNoLeader
+        expr: tidegate_cluster_has_leader == 0
+        for: 15s
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has no leader"
+          action: "If all nodes say so, nobody is served: bring back a majority of the nodes, or the network between them."
+      - alert: TidegateVoterLost
+        expr: tidegate_cluster_silent_voters > 0
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} does not hear {{ $value }} voters"
+          action: "Restart them before another one fails. Stopped gateways do not count."
+      - alert: TidegateNodeUnfit
+        expr: tidegate_cluster_unfit == 1
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} is cut off or slow, and sends its clients away"
+          action: "Fix its network or disk. It rejoins by itself."
+      - alert: TidegateClockSkew
+        expr: tidegate_cluster_clock_skew_milliseconds > 1000
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }}: another node's clock differs by {{ $value }} ms"
+          action: "tidegate cluster status names the node. Fix its time synchronisation."
+      - alert: TidegateLogTimeAhead
+        expr: tidegate_log_time_ahead_milliseconds > 5000
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }}: log time is {{ $value }} ms ahead of the clock"
+          action: "Check that the clock is right now. Opening hours, reports and retention follow it (docs/concepts/guarantees.md)."
+      - alert: TidegateDiskLow
+        expr: tidegate_disk_free_bytes < 2 * 1024 ^ 3 or predict_linear(tidegate_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} is running out of disk space"
+          action: "A node with a full disk acknowledges nothing. Add space, or shorten retention."
+      - alert: TidegateHistoryWalGrows
+        expr: tidegate_history_wal_bytes > 1024 ^ 3
+        for: 10m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }}: the history's write-ahead log has {{ $value | humanize1024 }}B"
+          action: "A program keeps a read transaction open on history.sqlite. End it."

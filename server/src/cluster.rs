@@ -9,8 +9,8 @@ use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
@@ -28,7 +28,12 @@ pub struct Carrier {
     clients: Handle,
     gateways: RwLock<BTreeSet<NodeId>>,
     names: RwLock<BTreeMap<NodeId, String>>,
+    /// The other nodes' addresses, as they are listed.
+    addresses: RwLock<BTreeMap<NodeId, String>>,
 }
+
+/// The pause between two look-ups of a node that is not connected.
+const RESOLVE_EVERY: Duration = Duration::from_secs(2);
 
 /// A node's connection to its cluster. Dropping it stops the consensus runtime.
 pub struct Link {
@@ -121,18 +126,9 @@ fn allowed(membership: &Membership) -> AllowList {
     keys.fold(AllowList::new(), |allow, (key, node)| allow.allow(key, node))
 }
 
-/// Where the other nodes listen.
-async fn addresses(membership: &Membership) -> anyhow::Result<Vec<(NodeId, SocketAddr)>> {
-    let mut found = Vec::new();
-    for member in membership.nodes.iter().filter(|member| member.id != membership.me) {
-        found.push((member.id, resolve(&member.address).await.with_context(|| format!("node \"{}\"", member.name))?));
-    }
-    Ok(found)
-}
-
 /// Has a running node know another list: whom it trusts and calls, and who is to vote.
 pub async fn list(membership: &Membership, link: &Link, cells: &Cells) -> anyhow::Result<()> {
-    link.carrier.meet(membership).await?;
+    link.carrier.meet(membership);
     for cluster in cells.all().iter().filter_map(NodeHandle::cluster) {
         cluster.list(membership.nodes.iter().map(|member| member.id).collect());
     }
@@ -141,19 +137,46 @@ pub async fn list(membership: &Membership, link: &Link, cells: &Cells) -> anyhow
 
 impl Carrier {
     /// Trusts and calls the listed nodes, and no others.
-    async fn meet(&self, membership: &Membership) -> anyhow::Result<()> {
-        let (addresses, wire) = (addresses(membership).await?, &self.wire);
+    fn meet(self: &Arc<Self>, membership: &Membership) {
+        let (wire, mut addresses) = (&self.wire, self.addresses.write());
         let is_listed = |node: &NodeId| membership.nodes.iter().any(|member| member.id == *node);
         let _entered = self.consensus.enter();
         wire.allow(allowed(membership));
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
-        addresses.into_iter().for_each(|(node, address)| wire.meet(node, address));
+        addresses.retain(|node, _| is_listed(node));
+        for member in membership.nodes.iter().filter(|member| member.id != membership.me) {
+            if addresses.insert(member.id, member.address.clone()).as_ref() != Some(&member.address) {
+                self.consensus.spawn(find(Arc::downgrade(self), member.id, member.address.clone()));
+            }
+        }
         self.names.write().extend(membership.nodes.iter().map(|member| (member.id, member.name.clone())));
         // A removed gateway stays in the set: until the cells have the new list, it would pass for a voter.
         let mut gateways = self.gateways.write();
         gateways.retain(|node| !is_listed(node));
         gateways.extend(membership.nodes.iter().filter(|member| member.is_gateway).map(|member| member.id));
-        Ok(())
+    }
+}
+
+/// Looks up a node's address whenever it is not connected, for as long as it is listed there. The name of a stopped node may not
+/// resolve, and may lead elsewhere after its restart.
+async fn find(carrier: Weak<Carrier>, node: NodeId, address: String) {
+    let (mut is_wanted, mut has_warned) = (true, false);
+    loop {
+        let found = if is_wanted { Some(resolve(&address).await) } else { None };
+        {
+            let Some(carrier) = carrier.upgrade() else { return };
+            let listed = carrier.addresses.read();
+            if listed.get(&node) != Some(&address) {
+                return;
+            }
+            match found {
+                Some(Ok(found)) => carrier.wire.meet(node, found),
+                Some(Err(error)) if !std::mem::replace(&mut has_warned, true) => tracing::warn!("{error:#}; will retry"),
+                _ => {}
+            }
+            is_wanted = !carrier.wire.peers().iter().any(|peer| peer.node == node && peer.standing.is_up());
+        }
+        tokio::time::sleep(RESOLVE_EVERY).await;
     }
 }
 
@@ -168,9 +191,15 @@ async fn connect(membership: &Membership) -> anyhow::Result<Link> {
     let runtime = runtime.context("the runtime did not start")?;
     let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
     let wire = consensus.spawn(async move { NodeWire::start(config, listen) }).await?.context("the cluster port")?;
-    let carrier =
-        Arc::new(Carrier { wire, consensus, clients: Handle::current(), gateways: RwLock::default(), names: RwLock::default() });
-    carrier.meet(membership).await?;
+    let carrier = Arc::new(Carrier {
+        wire,
+        consensus,
+        clients: Handle::current(),
+        gateways: RwLock::default(),
+        names: RwLock::default(),
+        addresses: RwLock::default(),
+    });
+    carrier.meet(membership);
     Ok(Link { carrier, _runtime: runtime })
 }
 

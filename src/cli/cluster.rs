@@ -93,6 +93,11 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
+    /// Start a new cluster from the data of one stopped node, after a majority of the nodes has lost its data for good.
+    Rebuild {
+        /// Data directory of the surviving node.
+        data_dir: PathBuf,
+    },
     /// Shut down the node at --at gracefully: hand over leadership, close connections, then exit.
     Drain {
         #[command(flatten)]

@@ -47,6 +47,7 @@ mod answers;
 mod backup;
 mod breaker;
 mod clients;
+mod clock;
 mod cluster;
 pub mod configured;
 mod connections;

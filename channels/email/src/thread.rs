@@ -5,16 +5,23 @@
 
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message};
+use crate::stored::Stored;
 use crate::token::Token;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::time::{Duration, Instant};
 use tidegate_channels::channel::Host;
-use tidegate_model::ConversationId;
-use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_channels::ids;
+use tidegate_model::output::Item;
+use tidegate_model::port::{BlobError, PortError, TranscriptItem};
+use tidegate_model::{ConversationId, Millis, SeatId, Timestamp};
 
 /// How long a subject or a later message's id leads to its thread.
 pub const HINTS_LAST: Duration = Duration::from_secs(14 * 86_400);
+
+/// How many of a customer's newest conversations are searched for the letter that a reply answers, and how many letters in each.
+const THREADS_SEARCHED: usize = 8;
+const LETTERS_SEARCHED: usize = 6;
 
 /// A bounded table in memory, which forgets its older half when it is full.
 pub struct Recent<K, V>([HashMap<K, (V, Instant)>; 2]);
@@ -58,17 +65,18 @@ impl Mailbox {
     pub async fn thread(&self, message: &Message, own: &str, customer: &str, recipients: &[String]) -> Result<Thread, PortError> {
         let read = |conversation| self.host.transcript(self.account.tenant, conversation, 0);
         let token = self.token(message, recipients);
-        if token.is_some() || !message.references.is_empty() {
+        let subject = bare_subject(&message.subject);
+        // Only a reply that has lost its references is threaded by subject.
+        let is_orphan = message.references.is_empty() && !subject.is_empty() && subject != message.subject;
+        let is_reply = is_orphan || !message.references.is_empty();
+        if token.is_some() || is_reply {
             self.host.ports.ingress.catch_up(self.account.tenant).await?;
         }
         if let Some(Token { conversation, .. }) = token {
             return Ok(Thread { conversation, items: read(conversation).await?, token });
         }
         let root = self.conversation(customer, message.references.first().map_or(own, String::as_str));
-        let subject = bare_subject(&message.subject);
         let by_subject = format!("subject {}", subject.to_lowercase());
-        // Only a reply that has lost its references is threaded by subject.
-        let is_orphan = message.references.is_empty() && !subject.is_empty() && subject != message.subject;
         let named: Vec<_> = message.references.iter().rev().take(10).map(|id| self.conversation(customer, id)).collect();
         let keys = named.iter().copied().chain(is_orphan.then(|| self.conversation(customer, &by_subject)));
         let hinted: Vec<_> = keys.filter_map(|key| self.memory.lock().hints.get(&key, HINTS_LAST)).collect();
@@ -80,10 +88,42 @@ impl Mailbox {
                 break;
             }
         }
+        if is_reply && thread.items.is_empty() {
+            let is_answered = |earlier: &Message| match &earlier.id {
+                _ if is_orphan => bare_subject(&earlier.subject).to_lowercase() == subject.to_lowercase(),
+                id => id.as_ref().is_some_and(|id| message.references.contains(id)),
+            };
+            thread = self.search(customer, is_answered).await?.unwrap_or(thread);
+        }
         for name in [own, &by_subject] {
             self.memory.lock().hints.put(self.conversation(customer, name), thread.conversation);
         }
         Ok(thread)
+    }
+
+    /// The newest thread with such a letter from the customer. Another node may have taken it, or this one before a restart.
+    async fn search(&self, customer: &str, is_wanted: impl Fn(&Message) -> bool) -> Result<Option<Thread>, PortError> {
+        let tenant = self.account.tenant;
+        let since = Timestamp((self.now_s() * 1_000).saturating_sub(HINTS_LAST.as_millis() as u64));
+        let conversations = self.host.ports.ingress.conversations_of(tenant, ids::customer(tenant, customer)).await?;
+        for conversation in conversations.into_iter().take(THREADS_SEARCHED) {
+            let items = self.host.transcript(tenant, conversation, 0).await?;
+            let is_incoming =
+                |item: &&TranscriptItem| matches!(item.item, Item::Mail { seat: SeatId::NONE, .. }) && item.at >= since;
+            let letters: Vec<_> = items.iter().rev().filter(is_incoming).take(LETTERS_SEARCHED).collect();
+            for item in letters {
+                let stored = match Stored::read(&self.host, tenant, item).await {
+                    Ok(stored) if stored.stamp.mailbox == self.account.name && !stored.stamp.results.is_forged() => stored,
+                    Ok(_) | Err(BlobError::Unknown | BlobError::Damaged) => continue,
+                    Err(_) => return Err(PortError::Busy { retry_after: Millis(1_000) }),
+                };
+                let letter = stored.parse().await;
+                if self.settings.customer(&letter).is_some_and(|who| who.address.to_lowercase() == customer) && is_wanted(&letter) {
+                    return Ok(Some(Thread { conversation, items, token: None }));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// The token by which a message names one of ours.

@@ -1,7 +1,7 @@
 //! Log time: what the leader stamps into entries, and what "now" means to every deadline of a tenant.
 //!
-//! It is driven by a monotonic clock alone. The wall clock is read once, when the node starts: a jump of an hour while it
-//! runs moves nothing. Between two readings log time advances by at most [`ClockLimits::step_max`] (a frozen process does
+//! It is driven by a monotonic clock, and set by the wall clock when the node starts. A later jump of the wall clock moves no
+//! deadline: it becomes an offset ([`LogClock::compare`]), which log time then makes up for slowly. Between two readings log time advances by at most [`ClockLimits::step_max`] (a frozen process does
 //! not let every offer expire at once); what was held back, at a step or at the start, is given back at
 //! [`ClockLimits::catch_up_permille`] of the elapsed time, so that log time never runs more than that faster than its
 //! monotonic source. It never goes back, over restarts included: it continues from the last entry's time.
@@ -14,6 +14,7 @@
 //! The source is injected ([`ClockSource`]), so that tests own it. This module refuses to know what a deadline is for.
 
 use crate::primitive::{Arc, Mutex, PoisonError};
+use std::ops::RangeInclusive;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tidegate_model::{Millis, Timestamp};
 
@@ -24,6 +25,11 @@ pub trait ClockSource: Send + Sync + 'static {
 
     /// Milliseconds since the Unix epoch, as the node's wall clock believes. Read once, at the start.
     fn wall_ms(&self) -> u64;
+
+    /// The wall clock now, from a source whose corrections opening hours, reports and retention should follow.
+    fn current_wall_ms(&self) -> Option<u64> {
+        None
+    }
 
     /// The longest downtime that the wall clock is believed about. A start takes such a gap whole, even past
     /// [`ClockLimits::gap_max`]; a longer one is more likely a wrong clock.
@@ -59,6 +65,10 @@ impl ClockSource for SystemClock {
 
     fn wall_ms(&self) -> u64 {
         SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| u64::try_from(d.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    fn current_wall_ms(&self) -> Option<u64> {
+        Some(self.wall_ms())
     }
 }
 
@@ -104,7 +114,13 @@ pub struct LogClock {
     catch_up_permille: u64,
     gap: Millis,
     state: Mutex<State>,
+    /// From log time to the real time.
+    offset_ms: Mutex<i64>,
 }
+
+/// An offset begins at the first of these sizes and ends below the second, so that it does not come and go with each reading.
+const OFFSET_BEGINS_MS: u64 = 5_000;
+const OFFSET_ENDS_MS: u64 = 1_000;
 
 /// A leader that was not heard for so long has no say in what a new one begins with: everybody was down.
 const HEARD_MAX: Duration = Duration::from_secs(60);
@@ -119,6 +135,8 @@ struct State {
     now_us: u64,
     /// Microseconds of log time that were held back and are still to be caught up.
     behind_us: u64,
+    /// Microseconds by which log time is ahead of the real time, and which it loses at the same rate.
+    ahead_us: u64,
     /// Thousandths of a microsecond of catching up not yet given.
     rest_catch_up: u64,
     /// The log time that a leader named last, with the source's reading then.
@@ -143,6 +161,7 @@ impl State {
             rest_ns: 0,
             now_us: last_ms.saturating_add(gap).saturating_mul(1_000),
             behind_us: (behind - gap).saturating_mul(1_000),
+            ahead_us: 0,
             rest_catch_up: 0,
             heard: None,
             leads: true,
@@ -169,6 +188,7 @@ impl LogClock {
             catch_up_permille: u64::from(limits.catch_up_permille),
             gap,
             state: Mutex::new(state),
+            offset_ms: Mutex::new(0),
         }
     }
 
@@ -191,7 +211,16 @@ impl LogClock {
         }
         let read_ns = self.source.monotonic_ns();
         let now_us = at.0.saturating_mul(1_000);
-        *state = State { read_ns, rest_ns: 0, now_us, behind_us: 0, rest_catch_up: 0, heard: Some((at, read_ns)), leads: false };
+        *state = State {
+            read_ns,
+            rest_ns: 0,
+            now_us,
+            behind_us: 0,
+            ahead_us: 0,
+            rest_catch_up: 0,
+            heard: Some((at, read_ns)),
+            leads: false,
+        };
     }
 
     /// This node leads again in a term in which it led before: nobody else named a time meanwhile.
@@ -233,9 +262,11 @@ impl LogClock {
         state.behind_us = state.behind_us.saturating_add(elapsed_us - step);
         let earned = step.saturating_mul(self.catch_up_permille).saturating_add(state.rest_catch_up);
         let caught_up = (earned / 1_000).min(state.behind_us);
-        state.rest_catch_up = if state.behind_us > caught_up { earned % 1_000 } else { 0 };
+        let lost = (earned / 1_000).min(state.ahead_us).min(step);
+        state.rest_catch_up = if state.behind_us > caught_up || state.ahead_us > lost { earned % 1_000 } else { 0 };
         state.behind_us -= caught_up;
-        state.now_us = state.now_us.saturating_add(step).saturating_add(caught_up);
+        state.ahead_us -= lost;
+        state.now_us = state.now_us.saturating_add(step - lost).saturating_add(caught_up);
         Timestamp(state.now_us / 1_000)
     }
 
@@ -246,6 +277,36 @@ impl LogClock {
         let now = self.now();
         let span_ms = at.since(now).0.div_ceil(self.speed);
         Duration::from_millis(span_ms).min(Duration::from_micros(self.step_max_us / self.speed / 4))
+    }
+
+    /// The wall clock now, if log time is meant to follow it.
+    pub(crate) fn wall(&self) -> Option<Timestamp> {
+        self.source.current_wall_ms().filter(|_| self.mode == ClockMode::Real).map(Timestamp)
+    }
+
+    /// Takes the real time to lie within `real`, and returns the offset from log time to it. None if that is more than
+    /// [`ClockSource::believed_gap`] either way: such a clock is taken to be wrong.
+    pub fn compare(&self, real: RangeInclusive<Timestamp>) -> Option<i64> {
+        let (now, before) = (self.now(), self.offset_ms());
+        let found = now.shifted(before).min(*real.end()).max(*real.start()).offset_from(now);
+        if found.unsigned_abs() > self.source.believed_gap().0 {
+            return None;
+        }
+        let least = if before == 0 { OFFSET_BEGINS_MS } else { OFFSET_ENDS_MS };
+        let offset_ms = if found.unsigned_abs() < least { 0 } else { found };
+        *self.offset_ms.lock().unwrap_or_else(PoisonError::into_inner) = offset_ms;
+        if before != 0 || offset_ms != 0 {
+            let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            let off_us = found.unsigned_abs().saturating_mul(1_000);
+            (state.behind_us, state.ahead_us) = if found > 0 { (off_us, 0) } else { (0, off_us) };
+        }
+        Some(offset_ms)
+    }
+
+    /// What [`Self::compare`] found last.
+    #[must_use]
+    pub fn offset_ms(&self) -> i64 {
+        *self.offset_ms.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Log time that was held back and is still being caught up.
@@ -280,6 +341,9 @@ mod tests {
         fn wall_ms(&self) -> u64 {
             self.wall.load(SeqCst)
         }
+        fn believed_gap(&self) -> Millis {
+            Millis(1_000_000)
+        }
     }
     impl Hand {
         fn pass_ms(&self, ms: u64) {
@@ -303,6 +367,25 @@ mod tests {
             assert_eq!(clock.now(), before);
             hand.pass_ms(5);
             assert_eq!(clock.now(), before + Millis(5));
+        }
+    }
+
+    #[test]
+    fn an_offset_is_made_up_for_either_way_without_a_step() {
+        for offset_ms in [-100_000, 100_000] {
+            let hand = Arc::new(Hand::default());
+            let clock = clock(&hand, ClockMode::Real, Some(5_000_000));
+            let (mut last, mut real) = (clock.now(), clock.now().shifted(offset_ms));
+            assert_eq!(clock.compare(Timestamp(0)..=Timestamp(0)), None);
+            assert_eq!(clock.compare(real.min(last)..=real.max(last)), Some(0), "the clocks disagree");
+            assert_eq!(clock.compare(real..=real), Some(offset_ms));
+            for _ in 0..10_000 {
+                hand.pass_ms(1_000);
+                real = real + Millis(1_000);
+                clock.compare(real..=real);
+                assert!((990..=1_010).contains(&clock.now().since(std::mem::replace(&mut last, clock.now())).0));
+            }
+            assert_eq!((clock.offset_ms(), clock.now()), (0, real));
         }
     }
 

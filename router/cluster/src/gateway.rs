@@ -123,6 +123,8 @@ impl Cluster {
             match answer {
                 // The id makes it safe: whatever was taken is taken once.
                 Err(PortError::AskAgain { .. }) => Err(BUSY),
+                // The other nodes go on, and a client that retries finds them.
+                Err(PortError::LogFailed) if !self.other_voting().is_empty() => Err(BUSY),
                 answer => answer,
             }
         };

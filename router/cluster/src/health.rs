@@ -18,6 +18,8 @@ pub(super) const LOOK: Duration = Duration::from_millis(50);
 const UNANSWERED: u32 = 12;
 /// Looks after which nobody should wait here any longer; also how long a node that is back doubts what it knows.
 const LONG: u32 = 40;
+/// Looks within which a follower must apply what its leader had applied.
+const LAG: u32 = 60;
 /// So many recent stalls are no accident.
 const STALLS_LIMPING: u32 = 3;
 /// A disk is slow when its syncs take so long, and so many times as long as another one's.
@@ -36,7 +38,7 @@ pub(super) enum Fitness {
     Fit,
     /// It was apart a moment ago: desks may have moved without its knowledge.
     Back,
-    /// It reaches no majority, or no leader although the others have one.
+    /// It reaches no majority, or no leader although the others have one, or it cannot keep up with its leader.
     Apart,
     /// Apart for seconds.
     Stranded,
@@ -59,7 +61,9 @@ impl Fitness {
     pub fn trouble(self) -> Option<&'static str> {
         match self {
             Self::Fit | Self::Back => None,
-            Self::Apart | Self::Stranded => Some("it is cut off from the majority or from its leader"),
+            Self::Apart | Self::Stranded => {
+                Some("it is cut off from the majority or from its leader, or its link to them is too slow")
+            }
             Self::Limping => Some("its process stalls or its disk is slow, compared with the other nodes"),
         }
     }
@@ -100,6 +104,8 @@ pub(super) struct Sight {
     /// This node has a vote.
     pub votes: bool,
     pub vitals: Vitals,
+    /// Of a follower that has caught up once: the newest entry that it has applied, and the newest that its leader has.
+    pub applied: Option<(u64, u64)>,
     /// The other voters.
     pub others: Vec<Other>,
 }
@@ -123,6 +129,8 @@ pub(super) struct Judge {
     lasted: u32,
     /// Looks in a row at which others were ready and no leader answered here.
     passed_over: u32,
+    /// The leader's entry that this node has yet to apply, and for how many looks.
+    lag: Option<(u64, u32)>,
     /// Looks for which it still counts as limping.
     ailing: u32,
     /// Of each voter: its answers, and looks since the last one.
@@ -138,7 +146,12 @@ impl Judge {
         let is_led = sight.has_lease || sight.others.is_empty() || reached.iter().any(|other| other.leads);
         let ready = || reached.iter().filter(|other| other.ready);
         self.passed_over = if !is_led && ready().count() > 0 { self.passed_over.saturating_add(1) } else { 0 };
-        let is_apart = !is_led && (reached.len() + own < majority || self.passed_over > LONG);
+        self.lag = sight.applied.and_then(|(own, leader)| match self.lag {
+            Some((due, looks)) if own < due.min(leader) => Some((due, looks.saturating_add(1))),
+            _ => (own < leader).then_some((leader, 0)),
+        });
+        let lags = self.lag.is_some_and(|(_, looks)| looks >= LAG);
+        let is_apart = lags || !is_led && (reached.len() + own < majority || self.passed_over > LONG);
         let is_worst = ready().filter(|other| sight.vitals.is_much_worse_than(other.vitals)).count() >= majority;
         self.ailing = if is_worst { CONVALESCENCE } else { self.ailing.saturating_sub(1) };
         let limps = self.ailing > 0 && ready().count() >= majority;
@@ -181,7 +194,7 @@ mod tests {
         fn new() -> Self {
             let vitals = Vitals::default();
             let other = |node| Other { node: NodeId(node), answers: 0, leads: node == 1, ready: true, vitals };
-            Self(Judge::default(), Sight { has_lease: false, votes: true, vitals, others: vec![other(1), other(2)] })
+            Self(Judge::default(), Sight { has_lease: false, votes: true, vitals, applied: None, others: vec![other(1), other(2)] })
         }
 
         /// While these others answer, it stands so for so many looks.
@@ -202,6 +215,18 @@ mod tests {
         node.check(&[0, 1], &[(Fit, 100)]);
         node.check(&[], &[(Fit, UNANSWERED - 1), (Apart, LONG), (Stranded, 100)]);
         node.check(&[0], &[(Back, LONG), (Fit, 100)]);
+    }
+
+    #[test]
+    fn a_follower_that_hears_its_leader_but_gets_no_entries_is_apart() {
+        let mut node = Follower::new();
+        for entry in 0..10 {
+            node.1.applied = Some((entry, entry + 1));
+            node.check(&[0, 1], &[(Fit, LAG - 1)]);
+        }
+        node.check(&[0, 1], &[(Fit, 1), (Apart, LONG), (Stranded, 100)]);
+        node.1.applied = Some((10, 10));
+        node.check(&[0, 1], &[(Back, LONG), (Fit, 100)]);
     }
 
     #[test]

@@ -17,9 +17,11 @@
 
 mod balance;
 mod catch_up;
+mod clock;
 mod conditional;
 mod gateway;
 mod health;
+mod hints;
 mod keyring;
 mod leader_term;
 mod log;
@@ -45,6 +47,8 @@ pub use stores::notes::NotesError;
 pub use balance::{keep_snapshots_young, round, spread};
 #[doc(hidden)]
 pub use conditional::Condition;
+#[doc(hidden)]
+pub use hints::Hint;
 #[doc(hidden)]
 pub use keyring::Keyring;
 #[doc(hidden)]
@@ -197,6 +201,9 @@ pub trait Desks: Send + Sync {
     fn has_customer(&self, _tenant: TenantId, _conversation: tidegate_model::ConversationId) -> bool {
         false
     }
+
+    /// Shows what another node was told.
+    fn show(&self, _tenant: TenantId, _conversation: ConversationId, _hint: Hint) {}
 }
 
 struct Inner {
@@ -214,6 +221,9 @@ struct Inner {
     texts: OnceLock<Box<dyn Texts>>,
     adopt: OnceLock<Adopt>,
     peers: Mutex<Peers>,
+    clocks: Arc<clock::Clocks>,
+    /// Waiting to be sent.
+    hints: Mutex<hints::Hints>,
     depot: stores::Depot,
     helm: leader_term::Helm,
     lookout: Arc<Lookout>,
@@ -256,6 +266,8 @@ impl Cluster {
             runtime: site.runtime.clone(),
             lookout: Arc::clone(&site.lookouts[place_of(cell).unwrap_or(0)]),
             site,
+            clocks: Arc::new(clock::Clocks::new(me, group.clone())),
+            hints: Mutex::default(),
             group,
             decides,
             cell: OnceLock::new(),
@@ -413,14 +425,15 @@ impl Cluster {
     /// Starts the cell on the replicated log; blocks.
     pub fn start_cell<D: Disk + Clone>(
         &self,
-        config: CellConfig,
+        mut config: CellConfig,
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
-        let Inner { me, site, group, .. } = &*self.inner;
+        let Inner { me, site, group, clocks, .. } = &*self.inner;
+        config.source = Arc::new(clock::Majority(config.source, Arc::clone(clocks)));
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
-        let (place, runtime) = ((*me, group.clone()), site.consensus.clone());
+        let (place, runtime) = ((*me, group.clone(), Arc::clone(clocks)), site.consensus.clone());
         Cell::start_replica(config, *me, disk, sink, files, move |after| {
             Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
         })

@@ -5,6 +5,7 @@
 //! by the feed, for as long as a majority answers: without one it holds back, and leads on in the same term once it answers again. It
 //! refuses to know what an entry says and how agreement is reached.
 
+use super::clock::Clocks;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,6 +25,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 pub(super) struct Replicated {
     me: NodeId,
     group: Group,
+    clocks: Arc<Clocks>,
     feed: Feed,
     files: Arc<GroupFiles>,
     runtime: tokio::runtime::Handle,
@@ -46,7 +48,7 @@ pub(super) struct Replicated {
 impl Replicated {
     /// The log behind a place that a snapshot names; 0 for all of it.
     pub fn new(
-        (me, group): (NodeId, Group),
+        (me, group, clocks): (NodeId, Group, Arc<Clocks>),
         files: Arc<GroupFiles>,
         after: u64,
         runtime: tokio::runtime::Handle,
@@ -55,6 +57,7 @@ impl Replicated {
         Ok(Self {
             me,
             group,
+            clocks,
             feed,
             files,
             runtime,
@@ -204,7 +207,8 @@ impl CellLog for Replicated {
             _ => {}
         }
         match self.called {
-            Some(term) if self.led.is_none() && self.leads(term) => {
+            // A new leader may have to set log time, which it takes from a majority.
+            Some(term) if self.led.is_none() && self.leads(term) && self.clocks.agreed().is_some() => {
                 self.led = Some(term);
                 Some(Turn::Leads { term })
             }

@@ -36,6 +36,8 @@ pub(super) enum Question {
     Text(String),
     /// Is this conversation's customer connected to you?
     Connected(TenantId, ConversationId),
+    /// Show these to whoever is connected to you.
+    Hints(super::hints::Hints),
 }
 
 /// What it is answered.
@@ -95,6 +97,9 @@ pub(super) struct News {
     pub leaves: bool,
     /// How its process and its disk do.
     pub vitals: Vitals,
+    /// Its round trip to a majority, when it leads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round_trip: Option<std::time::Duration>,
     /// Digests that it has not told this peer yet: tenant, entry, state, outputs.
     pub digests: Vec<(TenantId, Seq, u64, u64)>,
 }

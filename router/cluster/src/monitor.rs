@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
+use tidegate_cell::cell::CellHandle;
 use tidegate_model::NodeId;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -84,14 +85,18 @@ impl Cluster {
     }
 
     fn sight(&self) -> Sight {
-        let (me, voters, has_lease) = (self.inner.me, self.inner.group.status().voters, self.inner.group.has_lease());
-        let peers = self.inner.peers.lock();
+        let (me, status, has_lease) = (self.inner.me, self.inner.group.status(), self.inner.group.has_lease());
+        let follows = |cell: &&CellHandle| self.inner.caught_up.load(Ordering::Acquire) && cell.why_void().is_none();
+        let own = self.inner.cell.get().filter(follows).map(|cell| cell.applied().0);
+        let (voters, peers) = (status.voters, self.inner.peers.lock());
+        let leader = status.leader.and_then(|leader| peers.get(&leader)).filter(|leader| leader.is_there());
+        let applied = own.zip(leader.map(|leader| leader.news.applied));
         let other = |node: &NodeId| {
             let (answers, news) = peers.get(node).map(|peer| (peer.answers, peer.news.clone())).unwrap_or_default();
             Other { node: *node, answers, leads: news.log_time.is_some(), ready: news.ready, vitals: news.vitals }
         };
         let others = voters.iter().filter(|node| **node != me).map(other).collect();
-        Sight { has_lease, votes: voters.contains(&me), vitals: self.inner.lookout.vitals(), others }
+        Sight { has_lease, votes: voters.contains(&me), vitals: self.inner.lookout.vitals(), applied, others }
     }
 
     fn measure_vitals(&self) {

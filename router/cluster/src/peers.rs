@@ -7,7 +7,7 @@
 use super::messages::{Answer, News, Question, Written, read, write};
 use super::stores::webhooks;
 use super::{Cluster, members};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Digested, Intake};
@@ -21,6 +21,10 @@ use tokio::time::Instant;
 const EVERY: Duration = Duration::from_millis(250);
 /// How long an answer may take.
 const PATIENCE: Millis = Millis(1_000);
+/// A later answer is no sign of health: the log gives up on a peer after so long.
+const ANSWER_IN_TIME: Duration = Duration::from_millis(500);
+/// Round trips of which the shortest counts as the network's.
+const ROUND_TRIPS: usize = 8;
 /// A node that was not heard for so long is gone, as far as its seats are concerned.
 pub(super) const SILENCE: Duration = Duration::from_secs(2);
 /// Digests that wait to be told to one peer; whoever is further behind hears later ones.
@@ -30,8 +34,10 @@ const DIGESTS_MAX: usize = 4_096;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Peer {
     heard: Option<Instant>,
-    /// How often it has answered this node's news.
+    /// How often it has answered this node's news in time.
     pub answers: u64,
+    /// The newest ones.
+    round_trips: VecDeque<Duration>,
     pub news: News,
     /// How far its wall clock is ahead of this node's.
     skew_ms: i64,
@@ -65,6 +71,12 @@ impl Peer {
         Self { heard: Some(Instant::now()), news, ..Self::default() }
     }
 
+    fn answered(&mut self, took: Duration) {
+        self.answers += u64::from(took <= ANSWER_IN_TIME);
+        self.round_trips.truncate(ROUND_TRIPS - 1);
+        self.round_trips.push_front(took);
+    }
+
     /// Whether it has ever said how it stands.
     pub fn was_heard(&self) -> bool {
         self.heard.is_some()
@@ -88,7 +100,8 @@ impl Cluster {
                 None => Default::default(),
             };
             let News { role, ready, leaves, release, decides, applied, .. } = news;
-            Standing { node: *node, role, ready: ready && !leaves, release, decides, applied, silent, skew_ms }
+            let is_there = silent.is_some_and(|silent| silent <= SILENCE);
+            Standing { node: *node, role, ready: ready && !leaves && is_there, release, decides, applied, silent, skew_ms }
         };
         self.inner.nodes.load().iter().map(of).collect()
     }
@@ -120,6 +133,25 @@ impl Cluster {
         self.others().iter().filter(is_silent).copied().collect()
     }
 
+    /// Voters that were not heard lately.
+    #[doc(hidden)]
+    pub fn silent_voters(&self) -> usize {
+        self.silent().into_iter().filter(|node| !self.is_gateway(*node)).count()
+    }
+
+    /// The longest of the round trips that an input from here needs, without queueing: to the leader, and from there to a majority.
+    #[doc(hidden)]
+    pub fn round_trip(&self) -> Duration {
+        let (status, peers) = (self.inner.group.status(), self.inner.peers.lock());
+        let least = |node: &NodeId| peers.get(node).filter(|peer| peer.is_there())?.round_trips.iter().min().copied();
+        if let Some(leader) = status.leader.filter(|leader| *leader != self.inner.me) {
+            return least(&leader).max(peers.get(&leader).and_then(|leader| leader.news.round_trip)).unwrap_or_default();
+        }
+        let mut trips: Vec<Duration> = status.voters.iter().filter_map(least).collect();
+        trips.sort_unstable();
+        trips.into_iter().take(status.voters.len() / 2).next_back().unwrap_or_default()
+    }
+
     pub(super) fn news(&self, digests: Vec<Digested>) -> News {
         let status = self.inner.group.status();
         let role = match status.role {
@@ -148,6 +180,7 @@ impl Cluster {
             release: Some(env!("CARGO_PKG_VERSION").to_owned()),
             leaves: self.is_leaving(),
             vitals: self.inner.lookout.vitals(),
+            round_trip: leads.then(|| self.round_trip()),
             digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),
         }
     }
@@ -170,6 +203,7 @@ impl Cluster {
                 cell.hear_digests(from, &said);
             }
         }
+        self.inner.clocks.note(from, Timestamp(news.wall_ms));
         let skew_ms =
             i64::try_from(news.wall_ms).unwrap_or(i64::MAX).saturating_sub(i64::try_from(tidegate_store::wall_ms()).unwrap_or(0));
         let mut peers = self.inner.peers.lock();
@@ -190,10 +224,11 @@ impl Cluster {
         let mut has_missed = false;
         while !self.inner.ended.load(Ordering::Acquire) && self.inner.nodes.load().contains(&peer) {
             let untold = std::mem::take(&mut self.inner.peers.lock().entry(peer).or_default().untold);
+            let asked = Instant::now();
             match self.ask(peer, &Question::News(self.news(untold.clone()))).await {
                 Some(Answer::News(news)) => {
                     self.note(peer, news);
-                    self.inner.peers.lock().entry(peer).or_default().answers += 1;
+                    self.inner.peers.lock().entry(peer).or_default().answered(asked.elapsed());
                     has_missed = has_missed && !self.learn_desks(peer).await;
                 }
                 _ => {
@@ -250,8 +285,8 @@ impl Cluster {
     /// Seats that have a desk at a node that answers.
     #[doc(hidden)]
     pub async fn desks_elsewhere(&self) -> BTreeSet<(TenantId, SeatId)> {
-        let mut held = BTreeSet::new();
-        for peer in self.others() {
+        let (mut held, silent) = (BTreeSet::new(), self.silent());
+        for peer in self.others().into_iter().filter(|peer| !silent.contains(peer)) {
             if let Some(Answer::Desks(desks)) = self.ask(peer, &Question::Desks).await {
                 held.extend(desks);
             }
@@ -282,6 +317,12 @@ impl Cluster {
             Question::Desks => Answer::Desks(self.seats_held_here()),
             Question::Connected(tenant, conversation) => {
                 Answer::Connected(self.inner.desks.get().is_some_and(|desks| desks.has_customer(tenant, conversation)))
+            }
+            Question::Hints(hints) => {
+                if let Some(desks) = self.inner.desks.get() {
+                    hints.into_iter().for_each(|(tenant, conversation, hint)| desks.show(tenant, conversation, hint));
+                }
+                Answer::Noted
             }
             Question::Moved(tenant, seat) => {
                 self.inner.site.moved.lock().insert((tenant, seat));
@@ -323,7 +364,7 @@ impl Service for Desk {
         let cluster = self.0.clone();
         Box::pin(async move {
             let question = read(&request.body)?;
-            if matches!(question, Question::News(_)) {
+            if matches!(question, Question::News(_) | Question::Hints(_)) {
                 return Ok(write(&cluster.answer(from, question)));
             }
             // The text of a policy may have to come from the disk.

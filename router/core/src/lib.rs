@@ -65,4 +65,5 @@ pub use tenant::{
 /// - 9: accounts can be removed. A full tenant evicts a conversation that has been idle for seconds before it refuses a new one.
 ///   An agent who declines a contact gets other waiting contacts first. Expected waits take into account whether an agent is ready.
 ///   Transfers obey opening hours and queue limits. A call or a callback takes the whole agent. A missed offer ends no pause.
+///   Opening hours follow a corrected clock. An offer to a disconnected agent goes to a free colleague.
 pub const SEM_VERSION: u32 = 9;

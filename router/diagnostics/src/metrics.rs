@@ -121,13 +121,20 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
 fn members(cluster: &Cluster) {
     describe_gauge!("tidegate_cluster_leads", "1 while this node leads the cell");
     describe_gauge!("tidegate_cluster_silent_nodes", "Other nodes that have been silent for two seconds");
+    describe_gauge!("tidegate_cluster_silent_voters", "Those of the silent nodes that vote");
+    describe_gauge!("tidegate_cluster_has_leader", "1 while this node leads the cell or hears its leader");
     describe_gauge!("tidegate_cluster_unfit", "1 while this node is partitioned or degraded and clients should use another node");
     describe_gauge!("tidegate_cluster_repair", "1 while this node is being rebuilt from the other nodes");
     describe_gauge!("tidegate_cluster_clock_skew_milliseconds", "Largest wall clock offset from another node");
     let (status, standings) = (cluster.status(), cluster.standings());
-    let skew = standings.iter().map(|node| node.skew_ms.unsigned_abs()).max().unwrap_or(0);
+    let silent = cluster.silent();
+    let skew =
+        standings.iter().filter(|node| !silent.contains(&node.node)).map(|node| node.skew_ms.unsigned_abs()).max().unwrap_or(0);
     gauge!("tidegate_cluster_leads").set(f64::from(u8::from(cluster.leads())));
-    gauge!("tidegate_cluster_silent_nodes").set(cluster.silent().len() as f64);
+    gauge!("tidegate_cluster_silent_nodes").set(silent.len() as f64);
+    gauge!("tidegate_cluster_silent_voters").set(cluster.silent_voters() as f64);
+    let is_led = cluster.leads() || cluster.leader_elsewhere().is_some_and(|leader| !silent.contains(&leader));
+    gauge!("tidegate_cluster_has_leader").set(f64::from(u8::from(is_led)));
     gauge!("tidegate_cluster_unfit").set(f64::from(u8::from(cluster.why_unfit().is_some())));
     gauge!("tidegate_cluster_repair").set(f64::from(u8::from(status.repair.is_some())));
     gauge!("tidegate_cluster_clock_skew_milliseconds").set(skew as f64);
@@ -181,6 +188,15 @@ fn cell(node: &NodeHandle) {
     gauge!("tidegate_acknowledged_on_disks").set(f64::from(status.acknowledged_on_disks));
     gauge!("tidegate_term").set(status.term.0 as f64);
     gauge!("tidegate_log_time_behind_milliseconds").set(status.log_time_behind.0 as f64);
+    describe_gauge!(
+        "tidegate_log_time_ahead_milliseconds",
+        "How far log time is ahead of the real time, after a clock was set back"
+    );
+    let real = node.cluster().map_or_else(
+        || node.cell().wall_time(),
+        |cluster| node.cell().wall_time().and(cluster.agreed_time()).map(|agreed| *agreed.end()),
+    );
+    gauge!("tidegate_log_time_ahead_milliseconds").set(real.map_or(0, |real| status.log_time.since(real).0) as f64);
     gauge!("tidegate_apply_lag_entries").set(status.committed.0.saturating_sub(status.applied.0) as f64);
     if let Some(cluster) = node.cluster() {
         members(cluster);

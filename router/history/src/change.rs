@@ -53,6 +53,8 @@ pub(crate) enum What {
     Removed(SeatId, u32),
     Account(AccountId, String),
     Symbols(Vec<String>),
+    /// The offset from log time to the real time, from now on.
+    Clock(i64),
     /// The tenant moves to another cell.
     Left,
     /// The tenant has moved to this cell.
@@ -119,6 +121,7 @@ fn accepted(input: Input<'_>) -> Option<What> {
         Input::Admin(Admin::Names { names }) => {
             Some(What::Symbols(names.split(|byte| *byte == 0xff).map(|name| String::from_utf8_lossy(name).into()).collect()))
         }
+        Input::Admin(Admin::Clock { offset_ms }) => Some(What::Clock(offset_ms)),
         Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(&payload::read_policy_with_peak_plans(plan)?.0)),
         _ => None,
     }

@@ -51,6 +51,13 @@ impl Agent {
     }
 }
 
+/// A smaller change of the clock's offset is log time making up for it.
+const CORRECTION_MS: u64 = 30_000;
+
+fn shift<const N: usize>(times: [&mut Timestamp; N], optional: [&mut Option<Timestamp>; 3], by_ms: i64) {
+    times.into_iter().chain(optional.into_iter().flatten()).for_each(|time| *time = time.shifted(by_ms));
+}
+
 /// A transcript item on its way to the database.
 pub(crate) struct NewItem<'a> {
     /// None if its conversation has no open contact.
@@ -78,6 +85,7 @@ pub(crate) struct Changed<'a> {
     pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
     pub labels: BTreeMap<(&'static str, u64), &'a str>,
     pub has_left: bool,
+    pub has_set_clock: bool,
 }
 
 /// See the module head.
@@ -87,6 +95,8 @@ pub(crate) struct Open {
     pub contacts: HashMap<ContactId, (Contact, u32)>,
     pub segments: HashMap<u64, Segment>,
     pub agents: HashMap<SeatId, Agent>,
+    /// Changes come in log time, and are stored in the real time: this much later.
+    pub clock_offset_ms: i64,
     by_conversation: HashMap<ConversationId, ContactId>,
     /// The announcement of a ticket, which comes just before its contact begins.
     ticket: Option<(ConversationId, (ReasonName, Timestamp, ConversationId))>,
@@ -124,7 +134,7 @@ impl Open {
     }
 
     pub fn apply<'a>(&mut self, change: &'a Change, changed: &mut Changed<'a>) {
-        let (at, hour_of) = (change.at, |at: Timestamp| at.0 / HOUR_MS * HOUR_MS);
+        let (at, hour_of) = (change.at.shifted(self.clock_offset_ms), |at: Timestamp| at.0 / HOUR_MS * HOUR_MS);
         match &change.what {
             What::Began { conversation, contact: id, account, customer } => {
                 let ticket = self.ticket.take().filter(|(of, _)| of == conversation).map(|(_, ticket)| ticket);
@@ -138,14 +148,19 @@ impl Open {
                 let contact = self.by_conversation.get(conversation).copied();
                 changed.items.push(NewItem { contact, conversation: *conversation, n: *n, at, item: *item, body });
                 match (*item, contact) {
-                    (Item::Order { from, kind, due }, _) => self.ticket = Some((*conversation, (kind, due, from))),
+                    (Item::Order { from, kind, due }, _) => {
+                        self.ticket = Some((*conversation, (kind, due.shifted(self.clock_offset_ms), from)))
+                    }
                     (item, Some(contact)) => self.item(contact, item, at, changed),
                     _ => {}
                 }
             }
             What::Seat(seat, notice) => self.notice(*seat, *notice, at, changed),
             What::Ended(record) => {
-                self.contacts.entry(record.contact).or_default().0.end(record);
+                let mut record = **record;
+                let optional = [&mut record.requested_at, &mut record.offered_at, &mut record.assigned_at];
+                shift([&mut record.began_at, &mut record.ended_at], optional, self.clock_offset_ms);
+                self.contacts.entry(record.contact).or_default().0.end(&record);
                 self.by_conversation.remove(&record.conversation);
                 changed.contacts.insert(record.contact);
                 changed.ended.insert(record.contact);
@@ -171,8 +186,30 @@ impl Open {
             }
             What::Account(account, name) => drop(changed.labels.insert(("account", account.0.into()), name)),
             What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),
+            What::Clock(offset_ms) => self.set_clock(*offset_ms, changed),
             What::Left => changed.has_left = true,
             What::Came => {}
+        }
+    }
+
+    /// After a correction, what is open moves with the clock, so that it keeps its duration.
+    fn set_clock(&mut self, offset_ms: i64, changed: &mut Changed<'_>) {
+        let by = offset_ms - std::mem::replace(&mut self.clock_offset_ms, offset_ms);
+        changed.has_set_clock = true;
+        if by.unsigned_abs() < CORRECTION_MS {
+            return;
+        }
+        for (contact, _) in self.contacts.values_mut().filter(|(contact, _)| contact.ended_at.is_none()) {
+            shift([&mut contact.began_at], [&mut contact.requested_at, &mut contact.offered_at, &mut contact.assigned_at], by);
+            changed.contacts.insert(contact.id);
+        }
+        for segment in self.segments.values_mut().filter(|segment| segment.released_at.is_none()) {
+            shift([&mut segment.offered_at], [&mut segment.accepted_at, &mut segment.active_since, &mut segment.ended_at], by);
+            changed.segments.insert(segment.id);
+        }
+        for (seat, agent) in &mut self.agents {
+            agent.since = agent.since.shifted(by);
+            changed.agents.insert(*seat);
         }
     }
 

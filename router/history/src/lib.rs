@@ -167,6 +167,11 @@ pub trait Host: Send + Sync + 'static {
     /// A tenant's log time.
     fn now(&self, tenant: TenantId) -> Timestamp;
 
+    /// The time by which a tenant's data expires.
+    fn retention_time(&self, tenant: TenantId) -> Timestamp {
+        self.now(tenant)
+    }
+
     /// False while a cluster node is still fetching its keys.
     fn has_keys(&self) -> bool;
 

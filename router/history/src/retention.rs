@@ -46,7 +46,7 @@ impl Retention {
 impl Shared {
     /// What is older than this has expired; 0 if nothing does.
     pub fn cutoff(&self, tenant: TenantId, kept_for: impl FnOnce(&Retention) -> Option<Millis>) -> Timestamp {
-        self.retention.get(&tenant).and_then(kept_for).map_or(Timestamp(0), |time| self.host.now(tenant).before(time))
+        self.retention.get(&tenant).and_then(kept_for).map_or(Timestamp(0), |time| self.host.retention_time(tenant).before(time))
     }
 
     pub fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp {

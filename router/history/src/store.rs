@@ -42,7 +42,11 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
         let presence = serde_json::from_str(row.text(3)).unwrap_or_default();
         (SeatId(row.int(0)), Agent::new(row.text(1).to_owned(), row.int(2) > 0, presence, Timestamp(row.int(4))))
     })?;
-    Ok(Open::new(contacts, segments, agents.into_iter().collect()))
+    let mut open = Open::new(contacts, segments, agents.into_iter().collect());
+    let offset = |row: &dyn crate::sql::Row| Timestamp(row.int(1)).offset_from(Timestamp(row.int(0)));
+    open.clock_offset_ms =
+        db.all("SELECT ahead_ms, behind_ms FROM clock WHERE tenant = ?1", params![tenant.0], offset)?.pop().unwrap_or(0);
+    Ok(open)
 }
 
 /// PostgreSQL refuses a zero byte in text, and one such name would stop the projector for good.
@@ -64,6 +68,11 @@ fn json(value: &impl serde::Serialize) -> String {
 }
 
 pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open, changed: &Changed<'_>) -> Result<(), Error> {
+    if changed.has_set_clock {
+        let [ahead, behind] = [open.clock_offset_ms.min(0), open.clock_offset_ms.max(0)].map(i64::unsigned_abs);
+        let sql = "INSERT INTO clock VALUES (?1, ?2, ?3) ON CONFLICT (tenant) DO UPDATE SET ahead_ms = ?2, behind_ms = ?3";
+        db.run(sql, params![tenant.0, ahead, behind])?;
+    }
     let contact = |id| open.contacts.get(id).map(|(contact, _)| contact);
     db.run_all(&WRITE_CONTACT, &changed.contacts.iter().filter_map(contact).map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let segments = changed.segments.iter().filter_map(|id| open.segments.get(id));

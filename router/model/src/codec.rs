@@ -146,6 +146,7 @@ mod kind {
     pub const TIME_OUT: u8 = 56;
     pub const HAND_OVER: u8 = 57;
     pub const SEND_MAIL: u8 = 58;
+    pub const CLOCK: u8 = 63;
     pub const TICK: u8 = 64;
     pub const HASH: u8 = 65;
     pub const LEADER_STARTED: u8 = 66;
@@ -444,6 +445,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             }
             Admin::Version(version) => w.head(tenant, kind::VERSION, 0, 0, 0, u64::from(*version)),
             Admin::PeakPlan { name, lasts } => w.head(tenant, kind::PEAK_PLAN, 0, u128::from(name.0), 0, lasts.0),
+            Admin::Clock { offset_ms } => w.head(tenant, kind::CLOCK, 0, 0, 0, *offset_ms as u64),
             Admin::Names { names } => {
                 w.head(tenant, kind::NAMES, 0, 0, 0, 0);
                 w.out.extend_from_slice(names);
@@ -606,6 +608,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             fuel: r.u32()?,
         })),
         kind::PEAK_PLAN => Input::Admin(Admin::PeakPlan { name: ReasonName(narrow(key)?), lasts: Millis(argument) }),
+        kind::CLOCK => Input::Admin(Admin::Clock { offset_ms: argument as i64 }),
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

@@ -484,6 +484,11 @@ pub enum Admin<'a> {
         /// For how long from this entry's log time; zero switches it off.
         lasts: Millis,
     },
+    /// The real time differs from log time from now on, because a clock was corrected. From version 9 of the deciding code.
+    Clock {
+        /// What is added to log time to get the real time.
+        offset_ms: i64,
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

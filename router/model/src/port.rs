@@ -103,6 +103,12 @@ pub trait Ingress: Send + Sync + 'static {
         Box::pin(core::future::ready(Err(PortError::Unknown)))
     }
 
+    /// The conversations in which a customer has written, on any channel, the one that began last first.
+    fn conversations_of(&self, tenant: TenantId, customer: crate::CustomerId) -> BoxFuture<Result<Vec<ConversationId>, PortError>> {
+        let _ = (tenant, customer);
+        Box::pin(core::future::ready(Ok(Vec::new())))
+    }
+
     /// Registers a connection of the conversation; it is woken for every later item until the guard is dropped.
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch>;
 

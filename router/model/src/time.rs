@@ -30,6 +30,17 @@ impl Timestamp {
     pub const fn before(self, span: Millis) -> Self {
         Self(self.0.saturating_sub(span.0))
     }
+
+    /// This time moved either way, not before zero. [`Self::NEVER`] stays.
+    #[must_use]
+    pub const fn shifted(self, offset_ms: i64) -> Self {
+        if self.0 == u64::MAX { self } else { Self(self.0.saturating_add_signed(offset_ms)) }
+    }
+
+    /// The offset by which `other` is shifted to this time.
+    pub const fn offset_from(self, other: Self) -> i64 {
+        self.0.wrapping_sub(other.0) as i64
+    }
 }
 
 impl Millis {

@@ -39,6 +39,8 @@ pub struct Host {
     random: SplitMix64,
     /// Whether it was ever a member: then an empty disk waits to be added again.
     founds: bool,
+    /// The error of its clock's rate, in millionths, if that is worse than a quartz's.
+    drift_ppm: Option<i64>,
 }
 
 /// A running process.
@@ -70,7 +72,13 @@ impl Host {
             bug,
             random,
             founds,
+            drift_ppm: None,
         }
+    }
+
+    /// Gives the processes that start from now on a clock whose rate is wrong by so many millionths.
+    pub(crate) fn set_drift(&mut self, drift_ppm: i64) {
+        self.drift_ppm = Some(drift_ppm);
     }
 
     /// Starts a process on the disk as it is; says why not when it does not start.
@@ -79,7 +87,7 @@ impl Host {
     /// What the node said.
     pub async fn start(&mut self) -> Result<(), String> {
         // Quartz: within a hundred millionths.
-        self.life = Life::new(self.random.below(200) as i64 - 100);
+        self.life = Life::new(self.drift_ppm.unwrap_or(self.random.below(200) as i64 - 100));
         let mut config = Config::new(self.id, self.random.next_u64());
         config.journal = Options { segment_bytes: 64 << 10, max_payload_bytes: 4 << 10, spares: 1, ..config.journal };
         // Nodes may differ in their limits: here in the length of a snapshot's pieces.

@@ -24,4 +24,4 @@ pub mod world;
 
 pub use bugs::Bug;
 pub use judge::Violation;
-pub use world::{FAULTS, Fault, Outcome, Plan, Sums, run};
+pub use world::{FAULTS, Fault, Outcome, Plan, Sums, run, run_degraded};

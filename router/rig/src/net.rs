@@ -33,6 +33,15 @@ impl Weather {
     pub const CALM: Self = Self { delay_us: 50, jitter_us: 300, lost: 0, doubled: 0 };
 }
 
+/// What one direction between two nodes adds to the weather.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Link {
+    pub delay: Duration,
+    /// Messages out of a thousand.
+    pub lost: u64,
+    pub bytes_per_second: Option<u64>,
+}
+
 /// The longest body that is carried: a little more than a message and a record of a [`Host`](crate::host::Host)'s limits.
 const BODY_BYTES: usize = 8 << 10;
 
@@ -54,6 +63,7 @@ struct Inner {
     nodes: BTreeMap<NodeId, (Arc<Life>, Arc<dyn Service>)>,
     /// Directions in which nothing passes.
     cut: BTreeSet<(NodeId, NodeId)>,
+    degraded: BTreeMap<(NodeId, NodeId), Link>,
     tamper: Option<Arc<dyn Tamper>>,
     messages: u64,
 }
@@ -69,7 +79,15 @@ impl Net {
     #[must_use]
     pub fn new(seed: u64, tamper: Option<Arc<dyn Tamper>>) -> Self {
         let (nodes, cut) = (BTreeMap::new(), BTreeSet::new());
-        let inner = Inner { random: SplitMix64::new(seed), weather: Weather::CALM, nodes, cut, tamper, messages: 0 };
+        let inner = Inner {
+            random: SplitMix64::new(seed),
+            weather: Weather::CALM,
+            nodes,
+            cut,
+            degraded: BTreeMap::new(),
+            tamper,
+            messages: 0,
+        };
         Self { inner: Arc::new(Mutex::new(inner)) }
     }
 
@@ -102,6 +120,11 @@ impl Net {
     /// Everything passes again.
     pub fn heal(&self) {
         self.lock().cut.clear();
+        self.lock().degraded.clear();
+    }
+
+    pub(crate) fn degrade(&self, way: (NodeId, NodeId), link: Link) {
+        self.lock().degraded.insert(way, link);
     }
 
     /// Messages that set out.
@@ -115,7 +138,7 @@ impl Net {
     }
 
     /// How long a message travels; `None` when it does not arrive.
-    fn way(&self, from: NodeId, to: NodeId) -> Option<Duration> {
+    fn way(&self, from: NodeId, to: NodeId, bytes: usize) -> Option<Duration> {
         let mut inner = self.lock();
         inner.messages += 1;
         let Weather { delay_us, jitter_us, lost, .. } = inner.weather;
@@ -123,11 +146,14 @@ impl Net {
         // Now and then one is very late: that is how messages meet a changed world.
         let late = if inner.random.below(200) == 0 { 40 } else { 1 };
         let micros = delay_us + inner.random.below(jitter_us.max(1)) * late;
-        (!is_lost && !inner.cut.contains(&(from, to))).then(|| Duration::from_micros(micros))
+        let link = inner.degraded.get(&(from, to)).copied().unwrap_or_default();
+        let is_lost = is_lost || link.lost > 0 && inner.random.below(1_000) < link.lost;
+        let sending_us = link.bytes_per_second.map_or(0, |rate| bytes as u64 * 1_000_000 / rate);
+        (!is_lost && !inner.cut.contains(&(from, to))).then(|| Duration::from_micros(micros + sending_us) + link.delay)
     }
 
-    async fn travel(&self, from: NodeId, to: NodeId) {
-        match self.way(from, to) {
+    async fn travel(&self, from: NodeId, to: NodeId, bytes: usize) {
+        match self.way(from, to, bytes) {
             Some(time) => Rig::sleep(time).await,
             None => std::future::pending().await,
         }
@@ -138,7 +164,7 @@ impl Net {
         if let Some(answer) = tamper.and_then(|tamper| tamper.ask(from, to, &mut request)) {
             return Ok(answer);
         }
-        self.travel(from, to).await;
+        self.travel(from, to, request.body.len()).await;
         let Some((life, service)) = self.lock().nodes.get(&to).cloned() else {
             return Err(WireError::Unreachable);
         };
@@ -151,7 +177,7 @@ impl Net {
             let (net, service, request) = (self.clone(), Arc::clone(&service), request.clone());
             life.enter(|| {
                 Rig::spawn(async move {
-                    net.travel(from, to).await;
+                    net.travel(from, to, request.body.len()).await;
                     drop(service.serve(from, request).await);
                 })
             });
@@ -159,7 +185,7 @@ impl Net {
         // Served to the end even when nobody waits any more.
         let served = life.enter(|| Rig::spawn(async move { service.serve(from, request).await }));
         let answer = served.await.map_err(|_| WireError::Lost)?;
-        self.travel(to, from).await;
+        self.travel(to, from, answer.as_ref().map_or(0, Vec::len)).await;
         answer.map_err(WireError::Refused)
     }
 }

@@ -6,6 +6,10 @@
 //! serve again, every replica must hold the same, and a node that was paused must not disturb a leader that is well. At no moment may two
 //! nodes have the leader's lease. At last the checker judges what clients were told. It refuses to know how a replica works inside.
 
+mod degraded;
+
+pub use degraded::run_degraded;
+
 use crate::bugs::{Bug, OnTheWire};
 use crate::client::{Desk, Door, client};
 use crate::host::Host;
@@ -480,6 +484,11 @@ impl World {
         }
         self.calm().await;
         self.desk.closed.store(true, Ordering::Relaxed);
+        self.catch_up_all().await;
+    }
+
+    /// Once the clients have ended, every replica gets all that the leader has.
+    async fn catch_up_all(&mut self) {
         // Whatever is still under way ends.
         Rig::sleep(MS * 1_500).await;
         let Some(leader) = self.leader() else { return self.broken("nobody leads") };

@@ -18,7 +18,7 @@ use tidegate_rig::net::Net;
 use tidegate_rig::owner::until;
 use tidegate_rig::runtime::Rig;
 use tidegate_rig::trace::Trace;
-use tidegate_rig::{Bug, FAULTS, Fault, Outcome, Plan, Sums, run};
+use tidegate_rig::{Bug, FAULTS, Fault, Outcome, Plan, Sums, run, run_degraded};
 
 fn nightly() -> bool {
     std::env::var_os("TIDEGATE_NIGHTLY").is_some()
@@ -114,6 +114,22 @@ fn every_seed_keeps_what_it_acknowledged() {
         return;
     }
     assert!(untested(&sums).is_empty(), "these never happened: {:?}", untested(&sums));
+}
+
+#[test]
+fn a_healthy_majority_serves_within_five_seconds_beside_slow_links_and_wrong_clocks() {
+    let asked = std::env::var("TIDEGATE_SEED").ok().and_then(|seed| seed.parse().ok());
+    let (next, last) = (AtomicU64::new(asked.unwrap_or(1)), asked.unwrap_or(if nightly() { 1_000 } else { 20 }));
+    let failed = Mutex::new(Vec::new());
+    let work = || {
+        while let Some(seed) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|seed| *seed <= last) {
+            let outcome = run_degraded(seed);
+            asked.iter().for_each(|_| println!("{}", outcome.trace));
+            failed.lock().expect("no panic").extend(outcome.violations.iter().map(|violation| format!("seed {seed}: {violation}")));
+        }
+    };
+    thread::scope(|scope| (0..thread::available_parallelism().map_or(1, NonZero::get)).for_each(|_| drop(scope.spawn(work))));
+    assert_eq!(failed.into_inner().expect("no panic"), [""; 0], "TIDEGATE_SEED=<seed> shows the history");
 }
 
 /// What never happened was not tested.

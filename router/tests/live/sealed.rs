@@ -210,6 +210,8 @@ async fn keys_of_a_lost_disk_come_from_the_others() {
     let inbound = message(5, 0, 1, b"osprey");
     says(&nodes[0], inbound).await;
     let sealed = logged(&nodes[0], inbound);
+    // A majority may not have included the node that is to read it.
+    hub.agree(&nodes.iter().collect::<Vec<_>>()).await;
     let lost = nodes.pop().expect("three");
     within("a drain", lost.drain()).await.expect("clean");
     hub.forget(NODES[2]);

@@ -139,13 +139,14 @@ impl Peer {
     pub fn adopt(&self, core: &Arc<Core>, conn: &Arc<Conn>) -> Result<(), Parting> {
         let mut state = self.state();
         let (theirs, known) = (conn.incarnation(), state.incarnation);
-        if theirs < known && !planted!(EarlierProcessTaken) {
+        // Without a connection to the later process, a smaller number is that of a restart after the node's clock was set back.
+        if theirs < known && state.current.is_some() && !planted!(EarlierProcessTaken) {
             let text =
                 format!("two processes use the identity of node {}: {theirs} connected after its successor {known}", self.node);
             return Err(Parting::new(Cause::Superseded, text));
         }
         let mut older = Vec::new();
-        if theirs > known {
+        if theirs > known || theirs < known && state.current.is_none() {
             older.extend(state.current.take());
             older.append(&mut state.others);
             state.incarnation = theirs;

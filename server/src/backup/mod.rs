@@ -13,6 +13,7 @@ mod epoch;
 mod keys;
 mod manifest;
 mod place;
+mod rebuild;
 mod restore;
 mod taken;
 
@@ -21,6 +22,7 @@ pub(crate) use epoch::token_epoch;
 pub use keys::{check_keys, check_replaceable};
 pub use manifest::{Holds, Manifest};
 pub use place::{Place, free, is_empty};
+pub use rebuild::rebuild;
 pub use restore::{Part, refuse_unfinished, restore};
 
 use crate::data_dir::{self, inventory};

@@ -4,6 +4,7 @@ use super::peers;
 use parking_lot::RwLock;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_history::{Host, PeerCopy};
 use tidegate_model::output::Item;
 use tidegate_model::{CellId, ConversationId, Seq, TenantId, Timestamp};
@@ -20,11 +21,13 @@ pub(super) struct Joined {
 pub(super) struct NodeHost {
     joined: RwLock<Option<Arc<Joined>>>,
     runtime: Handle,
+    /// Nothing expires by a later time.
+    pub trusted_ms: AtomicU64,
 }
 
 impl NodeHost {
     pub fn new() -> Self {
-        Self { joined: RwLock::default(), runtime: Handle::current() }
+        Self { joined: RwLock::default(), runtime: Handle::current(), trusted_ms: AtomicU64::new(u64::MAX) }
     }
 
     pub fn join(&self, joined: Option<Joined>) {
@@ -44,6 +47,10 @@ impl NodeHost {
 impl Host for NodeHost {
     fn now(&self, tenant: TenantId) -> Timestamp {
         self.joined().map_or(Timestamp(0), |joined| joined.cells.of(tenant).cell().log_time())
+    }
+
+    fn retention_time(&self, tenant: TenantId) -> Timestamp {
+        self.now(tenant).min(Timestamp(self.trusted_ms.load(Ordering::Relaxed)))
     }
 
     fn has_keys(&self) -> bool {

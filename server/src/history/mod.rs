@@ -4,6 +4,7 @@
 mod archive;
 mod host;
 mod peers;
+mod retention_clock;
 mod upkeep;
 
 use crate::channels::Accounts;
@@ -48,6 +49,7 @@ impl Running {
         if let Some(transport) = &transport {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
         }
+        let trust = upkeep::trust_clock(Arc::clone(&self.host), cells.clone(), &self.dir);
         self.host.join(Some(Joined { cells: cells.clone(), transport }));
         cells.archive_in(
             &(Arc::new(archive::NodeArchive { history: history.clone(), host: self.host.clone() }) as Arc<dyn Archive>),
@@ -64,7 +66,18 @@ impl Running {
             history.lag(host.now(TenantId(0))).1.0
         });
         export("tidegate_history_errors_total", "Failed attempts to write the history", |history, _| history.errors());
-        self.upkeep = Some(tokio::spawn(upkeep::run(history.clone(), cells.clone(), accounts.clone(), audit)));
+        export(
+            "tidegate_history_wal_bytes",
+            "Size of SQLite's write-ahead log, which grows while a reader holds it",
+            |history, _| {
+                let tidegate_history::Database::Sqlite(path) = history.database() else { return 0 };
+                let mut path = path.clone().into_os_string();
+                path.push("-wal");
+                std::fs::metadata(path).map_or(0, |file| file.len())
+            },
+        );
+        let upkeep = upkeep::run(history.clone(), cells.clone(), accounts.clone(), audit);
+        self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust).0 }));
         Ok(())
     }
 

@@ -1,7 +1,12 @@
 //! What a node does with its history from time to time: erasures, names, the wall's earlier counts, and retention.
 
+use super::host::NodeHost;
+use super::retention_clock::RetentionClock;
 use crate::channels::Accounts;
 use std::collections::{HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_history::{Database, Error, History, Labels};
 use tidegate_model::name::symbol;
@@ -21,6 +26,30 @@ const KEYS: usize = 1_024;
 pub(super) async fn run(history: History, cells: Cells, accounts: Accounts, audit: Audit) {
     let upkeep = Upkeep { history, cells };
     tokio::join!(upkeep.erasures(), upkeep.names_and_wall(&accounts), upkeep.retention(&audit));
+}
+
+/// Tells the history and the events by which time they may expire: at once, and then for as long as the result is polled.
+pub(super) fn trust_clock(host: Arc<NodeHost>, cells: Cells, dir: &Path) -> impl Future<Output = ()> + use<> {
+    let last = Some(cells.first().recovery().last_at).filter(|last| last.0 > 0).unwrap_or_else(|| cells.first().cell().real_time());
+    let mut clock = cells.first().cell().wall_time().map(|_| RetentionClock::open(dir, last));
+    let mut advance = move || {
+        let Some(clock) = &mut clock else { return };
+        let trusted = clock.advance(cells.first().cell().real_time());
+        host.trusted_ms.store(trusted.0, Ordering::Relaxed);
+        cells.all().iter().filter_map(NodeHandle::events).for_each(|events| events.trust_time_until(trusted));
+    };
+    advance();
+    async move {
+        loop {
+            sleep(ROUND).await;
+            let round = tokio::task::spawn_blocking(move || {
+                advance();
+                advance
+            });
+            let Ok(again) = round.await else { return };
+            advance = again;
+        }
+    }
 }
 
 struct Upkeep {

@@ -41,11 +41,11 @@ pub(super) struct Notices {
 
 impl Notices {
     pub(super) async fn on_event(&mut self, ear: &Ear, event: &Event) {
-        let at = event.at;
+        let (at, real) = (event.at, event.at.shifted(ear.node.cell().clock_offset_ms()));
         match event.fact {
             Fact::PolicyActivated { .. } => self.is_current = false,
             Fact::ContactQueued { conversation, queue, .. } => {
-                let closure = self.waiting_policy(ear).await.and_then(|policy| Closure::of(policy, queue, at));
+                let closure = self.waiting_policy(ear).await.and_then(|policy| Closure::of(policy, queue, real));
                 if closure.is_some_and(|closure| closure.takes_messages) {
                     send(ear, conversation, at, Notice::Closed(closure)).await;
                 }
@@ -59,7 +59,7 @@ impl Notices {
                 }
                 let closure = ear.node.query(ear.tenant, move |machine| {
                     let account = machine.accounts().into_iter().find(|view| view.account == record.account)?;
-                    Closure::of(machine.policy()?, account.queue, at).filter(|closure| !closure.takes_messages)
+                    Closure::of(machine.policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
                 });
                 send(ear, record.conversation, at, Notice::Closed(closure.await.ok().flatten())).await;
             }

@@ -8,6 +8,7 @@
 
 mod apply;
 mod builder;
+mod catch_up;
 mod clock;
 mod record;
 mod reload;
@@ -50,7 +51,7 @@ use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
 use tokio::sync::{Notify, oneshot};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, JoinSet};
 
 /// How long clients are asked to stay away when other nodes are there for them.
 const MOVE_AFTER: Millis = Millis(100);
@@ -124,6 +125,7 @@ pub struct Server {
     reviews: Vec<LiveReview>,
     learning: Option<JoinHandle<()>>,
     history: history::Running,
+    clocks: JoinSet<()>,
     /// The way to the other nodes; the last to go.
     wire: Option<cluster::Link>,
     stop: oneshot::Sender<()>,
@@ -166,6 +168,7 @@ impl Server {
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, &mut cells);
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history.history).await?;
+        let clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         history.start(&cells, transport.clone(), &parts.accounts, guard.1.clone())?;
         let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
@@ -256,6 +259,13 @@ impl Server {
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
         let routes = routes.merge(tidegate_console::routes_framed(framing)).fallback_service(http::router(api.clone()));
+        let routes = match cells.first().cluster() {
+            Some(cluster) => routes.layer(axum::middleware::from_fn_with_state(cluster.clone(), catch_up::catch_up)),
+            None => routes,
+        };
+        let data = dir.to_owned();
+        let free = move || crate::backup::free(&data).unwrap_or(0);
+        cells.first().gauges().export("tidegate_disk_free_bytes", "Free space on the disk of the data directory", free);
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let limited = Arc::downgrade(&sockets);
@@ -285,6 +295,7 @@ impl Server {
             reviews,
             learning,
             history,
+            clocks,
             wire,
             stop,
             server,
@@ -340,8 +351,9 @@ impl Server {
         Box::pin(self.drain_inner())
     }
 
-    async fn drain_inner(self) -> Result<(), Error> {
+    async fn drain_inner(mut self) -> Result<(), Error> {
         self.finish_calls().await;
+        self.clocks.shutdown().await;
         if let Some(learning) = &self.learning {
             learning.abort();
         }

@@ -53,6 +53,13 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
                 say(&format!("{} {} {cell}", at.at, lang.say("leads cell", "现为主节点，单元")))
             }
         }
+        Cluster::Rebuild { data_dir } => {
+            tidegate_server::backup::rebuild(data_dir, tidegate_server::cluster::entropy()?).map_err(Failure::Input)?;
+            say(lang.say(
+                "this node is now the only voter; start it, and start the other nodes with empty data directories",
+                "该节点现为唯一的投票节点；请启动它，并用空的数据目录启动其余节点",
+            ))
+        }
         Cluster::Drain { at, json } => {
             let answer = ask(at, "POST", "/v1/drain", Vec::new(), 202)?;
             if *json {

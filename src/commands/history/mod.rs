@@ -134,6 +134,7 @@ impl Client {
             answer => parse(&accepted(answer)?)?,
         };
         client.now = status["cell"]["log_time_ms"].as_u64().map_or(client.now, Timestamp);
+        client.now = client.now.shifted(status["cell"]["clock_offset_ms"].as_i64().unwrap_or(0));
         if tenant.is_none() {
             let ids = status["tenants"].as_array().into_iter().flatten().filter_map(|tenant| tenant["tenant"].as_u64());
             client.tenants = ids.filter_map(|id| id.try_into().ok()).map(TenantId).collect();

@@ -31,6 +31,10 @@ fn has_failed(stand: &Stand) -> bool {
 /// `fault` lasts for as long as it lives.
 async fn goes_on_and_comes_back(mut stand: Stand, crowd: Crowd, fault: impl Sized) {
     block_in_place(|| stand.until(0, "it to name the failure", |_| has_failed(&stand)));
+    // A client is told to try again, which another node can answer.
+    let answer =
+        block_in_place(|| stand.ask(0, "PUT", "/v1/tenants/1/agents/9", &json!({ "name": "Ann", "skills": {}, "units": 1 })));
+    assert!(answer.status == 503 && !answer.text.contains("log-failed"), "{}", answer.text);
     crowd.speaks().await;
     drop(fault);
     stand.kill(0);

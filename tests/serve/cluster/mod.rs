@@ -2,7 +2,9 @@
 
 mod access;
 mod ai;
+mod any_node;
 mod cells;
+mod clocks;
 mod crowd;
 mod disks;
 mod erased;
@@ -21,6 +23,7 @@ mod rig;
 mod rolling;
 mod stale;
 pub mod stand;
+mod survivor;
 mod tasks;
 mod tenancy;
 mod tokens;

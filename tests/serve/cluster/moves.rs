@@ -103,7 +103,7 @@ async fn a_tenant_goes_there_and_back_with_its_talks_files_events_and_erasures()
     let texts: Vec<_> = events.iter().filter_map(|event| event["data"]["text"].as_str()).collect();
     assert_eq!(texts, ["at home", "new", "in 3?", "in 1?", "in 2?"], "{events:?}");
     let ids = |events: &[Value]| events.iter().map(|event| event["id"].clone()).collect::<Vec<_>>();
-    assert_eq!(ids(&block_in_place(|| streamed(&stand, 2, &events[6]["id"]))), ids(&events));
+    assert_eq!(ids(&block_in_place(|| streamed(&stand, 2, |event| event["id"] == events[6]["id"]))), ids(&events));
     let told = stand.get(1, &format!("/v1/tenants/1/contacts/{}/explanation", claim.contact));
     assert!(told["whole"] == true && told["looks"][0].is_object() && told["exit"] == "served", "{told}");
     assert_eq!(stand.node(2).admin_request("GET", "/v1/tenants/1/policy", &token(&stand), "", "").status, 200);

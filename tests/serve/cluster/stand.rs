@@ -132,7 +132,7 @@ impl Stand {
             command.args(["netns", "exec", namespace]).arg(serve.command.get_program()).args(serve.command.get_args());
             serve.command = command;
         }
-        let preloaded = file.with_file_name(PRELOADED);
+        let (preloaded, serve) = (file.with_file_name(PRELOADED), serve.env("CLOCK_SHIFT_FILE", file.with_extension("shift")));
         if preloaded.exists() { serve.env("LD_PRELOAD", preloaded).env("SLOW_WHILE", file.with_extension("slow")) } else { serve }
     }
 

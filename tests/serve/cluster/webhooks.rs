@@ -71,7 +71,7 @@ impl Receiver {
 }
 
 /// What a node's stream tells from its beginning up to an event.
-pub fn streamed(stand: &Stand, at: usize, last: &Value) -> Vec<Value> {
+pub fn streamed(stand: &Stand, at: usize, is_last: impl Fn(&Value) -> bool) -> Vec<Value> {
     let address = stand.node(at).address();
     let token = std::fs::read_to_string(stand.token_file()).expect("a token");
     let mut stream = TcpStream::connect(&address).expect("it listens");
@@ -80,8 +80,8 @@ pub fn streamed(stand: &Stand, at: usize, last: &Value) -> Vec<Value> {
     write!(stream, "GET {path} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {}\r\n\r\n", token.trim()).expect("sent");
     let mut events = Vec::<Value>::new();
     let mut lines = BufReader::new(stream).lines();
-    while events.last().is_none_or(|event| event["id"] != *last) {
-        let line = lines.next().expect("it goes on").unwrap_or_else(|error| panic!("node {at} has no {last}: {error}"));
+    while events.last().is_none_or(|event| !is_last(event)) {
+        let line = lines.next().expect("it goes on").unwrap_or_else(|error| panic!("node {at} lacks the last event: {error}"));
         events.extend(line.strip_prefix("data:").map(|data| serde_json::from_str(data.trim()).expect("JSON")));
     }
     events
@@ -181,7 +181,11 @@ async fn every_event_arrives_in_order_whichever_node_dies() {
     let events: Vec<Value> = events.into_values().map(|(_, event)| event.clone()).collect();
     let last = &events.last().expect("events")["id"];
     for at in 0..3 {
-        assert_eq!(block_in_place(|| streamed(&stand, at, last)), events, "node {at} tells the same under the same ids");
+        assert_eq!(
+            block_in_place(|| streamed(&stand, at, |event| event["id"] == *last)),
+            events,
+            "node {at} tells the same under the same ids"
+        );
     }
 
     // Removed through one node, and gone when another one leads.

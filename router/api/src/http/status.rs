@@ -43,9 +43,10 @@ pub(super) async fn readyz(State(api): State<Api>) -> Result<Json<Value>, Proble
     let Some(node) = api.cells().all().iter().find(|node| !node.is_ready()) else { return Ok(Json(json!({ "status": "ready" }))) };
     let (slug, detail) = match node.cell().intake() {
         Intake::LogFailed => ("log-failed", "the log cannot be written: nothing more is acknowledged"),
-        _ if !node.is_draining() && node.cluster().is_some() => {
-            ("closed", "the cluster has no leader, or this node has no state yet")
-        }
+        _ if !node.is_draining() && node.cluster().is_some() => (
+            "closed",
+            node.cluster().and_then(|it| it.why_unfit()).unwrap_or("the cluster has no leader, or this node is catching up"),
+        ),
         _ => ("closed", "the node is draining"),
     };
     Err(Problem::of(slug, detail))
@@ -231,6 +232,7 @@ fn part(node: &NodeHandle) -> Value {
             "scrubbed": {"rounds": cell.scrubbed.rounds, "damaged": cell.scrubbed.damaged},
             "log_time_ms": cell.log_time.0,
             "log_time_behind_ms": cell.log_time_behind.0,
+            "clock_offset_ms": node.cell().clock_offset_ms(),
             "log_failure": cell.log_failure,
             "broken": cell.broken,
             "sink_panics": cell.sink_panics,

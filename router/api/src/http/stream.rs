@@ -64,8 +64,8 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
     let Some(permit) = node.stream_place(tenant) else {
         return Err(Problem::of("busy", format!("a tenant may have {EVENT_STREAMS_MAX} streams at a node; close one")).after(RETRY));
     };
-    // Whoever asks for the oldest has no place to have lost anything from.
-    let after = if after == EventNo::START { floor } else { after };
+    // Whoever asks for the oldest has no place to have lost anything from. But other nodes may have older events than this one.
+    let after = if after == EventNo::START && node.cluster().is_none() { floor } else { after };
     let mut names = Names::default();
     node.learn_names(tenant, &mut names).await;
     let stream = Stream {

@@ -17,7 +17,8 @@ use crate::primitive::{Arc, Instant};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tidegate_core::Tenant;
-use tidegate_core::explain::{Explainer, Story};
+use tidegate_core::explain::{Explainer, Found, Onlooker, Story};
+use tidegate_core::tenant::OpenStage;
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, SnapshotError, SnapshotStore, Verify};
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::output::{Moved, Output};
@@ -221,12 +222,18 @@ impl<D: Disk> DiskVault<D> {
             }
             after = old.seq;
         }
-        let newest = machine.as_ref().ok_or(ExplainError::UnknownTenant { tenant: ask.tenant })?.ledger().offered;
+        let machine = machine.ok_or(ExplainError::UnknownTenant { tenant: ask.tenant })?;
+        let (newest, open) = (machine.ledger().offered, machine.open_contacts(0, u32::MAX).0);
+        let open = open.iter().find(|open| open.contact == ask.contact);
+        // Its searches may lie before the oldest snapshot. Then the present one says why it waits.
+        if let Some(waiting) = open.filter(|open| !is_whole && open.stage == OpenStage::Waiting) {
+            explainer.sees(&machine, Found::Nobody { contact: ask.contact, conversation: waiting.conversation });
+        }
         let story = explainer.finish();
         if ask.contact.0 > newest || ask.contact.is_none() {
             return Err(ExplainError::UnknownContact { tenant: ask.tenant, contact: ask.contact, newest });
         }
-        if !is_whole && story.looks.is_empty() && story.left.is_none() {
+        if !is_whole && story.looks.is_empty() && story.left.is_none() && open.is_none() {
             return Err(ExplainError::Forgotten { contact: ask.contact });
         }
         Ok(Explained { story, is_whole })

@@ -309,6 +309,29 @@ impl CellHandle {
         self.shared().clock.now()
     }
 
+    /// This node's wall clock, if log time is meant to follow it.
+    #[must_use]
+    pub fn wall_time(&self) -> Option<Timestamp> {
+        self.shared().clock.wall()
+    }
+
+    /// See [`LogClock::compare`](crate::log_time::LogClock::compare).
+    pub fn compare_clock(&self, real: std::ops::RangeInclusive<Timestamp>) -> Option<i64> {
+        self.shared().clock.compare(real)
+    }
+
+    /// What is added to log time to get the real time; 0 unless a clock was corrected.
+    #[must_use]
+    pub fn clock_offset_ms(&self) -> i64 {
+        self.shared().clock.offset_ms()
+    }
+
+    /// The real time, in which opening hours and the history are given.
+    #[must_use]
+    pub fn real_time(&self) -> Timestamp {
+        self.log_time().shifted(self.clock_offset_ms())
+    }
+
     /// Tenants that the cell decides for, in order.
     #[must_use]
     pub fn tenants(&self) -> Vec<TenantId> {

@@ -57,6 +57,8 @@ pub(crate) struct QueuePlan {
     hours: Option<u16>,
     /// The hours in which its deadlines run; none for always.
     clock: Option<Arc<Hours>>,
+    /// From log time to the real time, in which opening hours are given.
+    clock_offset_ms: i64,
     closed: Closed,
     pub(crate) overflow: Option<u16>,
     pub(crate) overflow_wait_over: Option<Millis>,
@@ -116,17 +118,23 @@ pub(crate) struct Plan {
 
 impl QueuePlan {
     pub(crate) fn is_open(&self, policy: &Policy, at: Timestamp) -> bool {
-        self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at))
+        self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at.shifted(self.clock_offset_ms)))
     }
 
     /// When `span` has passed since `from`, on this queue's clock.
     #[inline]
     pub(crate) fn after(&self, from: Timestamp, span: Millis) -> Timestamp {
-        self.clock.as_ref().map_or(from + span, |hours| hours.after_open(from, span))
+        self.clock
+            .as_ref()
+            .map_or(from + span, |hours| hours.after_open(from.shifted(self.clock_offset_ms), span).shifted(-self.clock_offset_ms))
     }
 }
 
 impl Plan {
+    pub(crate) fn set_clock_offset(&mut self, offset_ms: i64) {
+        self.queues.iter_mut().for_each(|queue| queue.clock_offset_ms = offset_ms);
+    }
+
     pub(crate) fn set_options(&mut self, options: Options) {
         self.options = options;
         let counted = self.policy.hours.iter().filter(|_| options.deadlines_in_opening_hours);
@@ -333,6 +341,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         share: u16::from(queue.share_percent) * 10,
         hours: queue.hours.as_ref().and_then(|name| places.hours.get(&tidegate_model::name::symbol(name)).copied()),
         clock: None,
+        clock_offset_ms: 0,
         closed: queue.closed,
         overflow: queue.overflow.as_ref().and_then(place),
         overflow_wait_over: routing.overflow_wait_over,

@@ -31,6 +31,7 @@ pub(super) enum Change {
     Limits(Limits),
     Version(u32),
     Names(Vec<String>),
+    Clock { offset_ms: i64 },
 }
 
 fn plan_names(bytes: &[u8]) -> Result<Change, Refusal> {
@@ -49,6 +50,10 @@ impl Tenant {
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
             Admin::Names { names } if self.version >= NAMES_SINCE => plan_names(names),
             Admin::PeakPlan { name, lasts } if self.version >= PEAK_PLANS_SINCE => self.plan_peak_switch(*name, *lasts),
+            // A century either way keeps the calendar's arithmetic in range.
+            Admin::Clock { offset_ms } if self.version >= super::CLOCK_OFFSET_SINCE && offset_ms.unsigned_abs() < 1 << 42 => {
+                Ok(Change::Clock { offset_ms: *offset_ms })
+            }
             _ => Err(Refusal::Malformed),
         };
         change.map_or_else(Delta::Refuse, |change| Delta::Admin(Box::new(change)))
@@ -123,6 +128,7 @@ impl Tenant {
                 self.activate(plan);
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
+            Change::Clock { offset_ms } => self.correct_clock(offset_ms),
             Change::Agent { seat, profile } => self.put_agent(seat, &profile),
             Change::Access { seat, change } => self.commit_access(seat, change),
             Change::Account { account, profile } => {
@@ -168,7 +174,8 @@ impl Tenant {
         Outcome::Done { contact: ContactId::NONE, n: 0 }
     }
 
-    fn activate(&mut self, plan: Box<Plan>) {
+    fn activate(&mut self, mut plan: Box<Plan>) {
+        plan.set_clock_offset(self.clock_offset_ms);
         plan.set_rules(&mut self.market);
         self.queue_lengths = alloc::vec![0; plan.queues.len()];
         self.free_empty_lanes();

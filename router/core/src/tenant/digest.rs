@@ -69,6 +69,7 @@ impl Tenant {
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
         self.fold_peak(&mut chain);
+        self.fold_clock(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -138,6 +139,7 @@ impl Tenant {
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
         self.fold_peak(&mut chain);
+        self.fold_clock(&mut chain);
         self.routing.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0

@@ -30,7 +30,8 @@ impl Tenant {
     /// Appends the last parts of a snapshot's records. Those that a tenant does not use take no bytes.
     pub(super) fn append_optional_parts(&self, records: Vec<u8>) -> Vec<u8> {
         let in_opening_hours = self.policy_options().deadlines_in_opening_hours;
-        let ends_with_calls = self.peak.is_empty() && self.routing.is_empty();
+        let ends_with_peak = self.routing.is_empty() && self.clock_offset_ms == 0;
+        let ends_with_calls = self.peak.is_empty() && ends_with_peak;
         let ends_with_mail = self.calls.0.is_empty() && ends_with_calls;
         if self.mailboxes.0.is_empty() && !in_opening_hours && ends_with_mail {
             return self.access.append(records);
@@ -38,7 +39,8 @@ impl Tenant {
         let records = postcard::to_extend(&(&self.access, &self.mailboxes.0, in_opening_hours), records).unwrap_or_default();
         let records = if ends_with_mail { records } else { postcard::to_extend(&self.calls.0, records).unwrap_or_default() };
         let records = if ends_with_calls { records } else { postcard::to_extend(&self.peak, records).unwrap_or_default() };
-        if self.routing.is_empty() { records } else { postcard::to_extend(&self.routing, records).unwrap_or_default() }
+        let records = if ends_with_peak { records } else { postcard::to_extend(&self.routing, records).unwrap_or_default() };
+        if self.clock_offset_ms == 0 { records } else { postcard::to_extend(&self.clock_offset_ms, records).unwrap_or_default() }
     }
 
     pub(super) fn read_optional_parts(&mut self, rest: &mut Fields<'_>) -> Result<(), Malformed> {
@@ -57,6 +59,9 @@ impl Tenant {
         }
         if !rest.0.is_empty() {
             self.read_routing(rest)?;
+        }
+        if !rest.0.is_empty() {
+            self.set_clock_offset(rest.next()?);
         }
         Ok(())
     }

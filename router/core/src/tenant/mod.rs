@@ -18,6 +18,7 @@ mod browse;
 mod call;
 mod callback;
 mod capacity;
+mod clock;
 mod content;
 mod digest;
 mod eviction;
@@ -49,6 +50,7 @@ pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 #[doc(hidden)]
 pub use accounts::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
+pub use clock::CLOCK_OFFSET_SINCE;
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
 pub use names::NAMES_SINCE;
@@ -139,6 +141,7 @@ pub struct Tenant {
     mailboxes: mail::Mailboxes,
     calls: call::Calls,
     peak: Peak,
+    clock_offset_ms: i64,
     steps: VecDeque<Step>,
     /// Inputs that wait for fuel, encoded, each with its stamp.
     backlog: VecDeque<Box<[u8]>>,
@@ -231,6 +234,7 @@ impl Tenant {
             mailboxes: mail::Mailboxes::default(),
             calls: call::Calls::default(),
             peak: Peak::default(),
+            clock_offset_ms: 0,
             steps: VecDeque::new(),
             backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
             outputs: VecDeque::new(),

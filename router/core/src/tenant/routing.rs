@@ -1,4 +1,4 @@
-//! The tenant's side of [`crate::routing`]. Only tasks and policies of version 8 reach it.
+//! The tenant's side of [`crate::routing`], and offers that an agent cannot see.
 
 use super::Tenant;
 use super::matching::Change;
@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::SeatId;
 use tidegate_model::output::{Chain, Rescind};
+
+/// First version of the deciding code in which a disconnected agent's offer goes to a free colleague.
+const PASSES_ON_OFFERS_SINCE: u32 = 9;
 
 /// The state of these rules.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -64,6 +67,19 @@ impl Tenant {
                 self.steps.push_front(Step::FindSeat { conversation, contact });
             }
             Verdict::Skip | Verdict::Stay => {}
+        }
+    }
+
+    /// Takes back the offers that a disconnected agent cannot see and a free colleague could take. The others wait for the agent.
+    pub(super) fn pass_on_offers(&mut self, seat: u32) {
+        let engaged = self.seats.get(seat).filter(|_| self.version >= PASSES_ON_OFFERS_SINCE).map(|seat| seat.engaged.clone());
+        for offer in engaged.into_iter().flatten() {
+            let own = self.engagements.get(offer).filter(|e| e.stage == Stage::Offered && self.guest_role(offer).is_none());
+            let ticket = own.and_then(|e| self.conversations.get(e.conversation)).map(|c| TicketSlot(c.ticket));
+            let ticket = ticket.filter(|ticket| self.market.ticket_contact(*ticket).is_some());
+            if ticket.is_some_and(|ticket| self.market.select_further_agent(ticket, self.at).choice.is_some()) {
+                self.return_offer(offer, Rescind::SeatGone);
+            }
         }
     }
 

@@ -250,6 +250,9 @@ impl Tenant {
                     seat.linked = linked;
                 }
                 self.settle_open(slot);
+                if !linked {
+                    self.pass_on_offers(slot);
+                }
             }
             Act::Accept { engagement } => contact = self.accept(engagement),
             Act::Decline { engagement, progress } => {

@@ -273,6 +273,20 @@ fn a_call_back_withdraws_the_agents_offers() {
 }
 
 #[test]
+fn a_disconnected_agents_offer_goes_to_a_free_colleague_and_otherwise_stays() {
+    for (version, colleague_units) in [(8, 1), (9, 1), (9, 0)] {
+        let mut floor = floor(version, PLAIN, &[(&[], 1), (&[], 1)]);
+        floor.seat(2, PAUSE);
+        let contact = floor.begin(1);
+        if colleague_units > 0 {
+            floor.seat(2, SeatAct::Ready);
+        }
+        floor.seat(1, SeatAct::LinkDown);
+        assert_eq!(offers(&floor, if (version, colleague_units) == (9, 1) { 2 } else { 1 }), [contact]);
+    }
+}
+
+#[test]
 fn a_missed_offer_ends_no_pause() {
     for version in [8, 9] {
         let mut floor = floor(version, PLAIN, &[(&[], 1)]);

@@ -130,12 +130,9 @@ pub const PROBLEMS: &[ProblemType] = &[
     row(
         "closed",
         503,
-        ["The node is shutting down", "节点正在下线"],
-        ["The node is draining and accepts no new requests.", "节点正在下线，不再接收新请求。"],
-        [
-            "Use another node or wait for the restart, then retry with the same idempotency key.",
-            "请改用其他节点或等待重启，再用相同的幂等键重试。",
-        ],
+        ["The node is not available", "节点不可用"],
+        ["The node is starting, draining or cut off from its cluster.", "节点正在启动、正在下线，或与集群失去联系。"],
+        ["Use another node or wait, then retry with the same idempotency key.", "请改用其他节点或稍候，再用相同的幂等键重试。"],
     ),
     row(
         "code-required",

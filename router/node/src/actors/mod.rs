@@ -47,6 +47,7 @@ use supervisor::Family;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cell::gauge::Gauges;
 use tidegate_cluster::Cluster;
+use tidegate_cluster::Hint;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::name::QueueName;
 use tidegate_model::port::{Egress, OfferContext, Replies, SeatSink, Standing, Watch};
@@ -204,6 +205,15 @@ impl tidegate_cluster::Desks for Live {
 
     fn has_customer(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         self.inner.tree.conversations.is_watched(ConversationKey { tenant, conversation })
+    }
+
+    fn show(&self, tenant: TenantId, conversation: ConversationId, hint: Hint) {
+        match hint {
+            Hint::CustomerTypes => drop(self.customer_types(tenant, conversation)),
+            Hint::AgentTypes(seat) => drop(self.agent_types(tenant, seat, conversation)),
+            Hint::Name(name) => self.introduce(tenant, conversation, &name),
+            Hint::Replies(replies) => drop(self.replies(tenant, conversation, replies)),
+        }
     }
 }
 

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use probe::{Probe, Timing};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::{AccountId, Millis, TenantId};
@@ -25,6 +25,19 @@ const PROBE_EVERY: Duration = Duration::from_millis(25);
 /// The time between two adjustments of the limit.
 const TICK: Duration = Duration::from_millis(100);
 
+/// Round trips that an input takes on an idle cluster at most: to the leader, for a new conversation's key, to a majority behind
+/// an earlier batch, and back with the news of its commit.
+const ROUND_TRIPS_PER_INPUT: u32 = 7;
+
+/// The round trip between a cluster's nodes.
+struct Network(Box<dyn Fn() -> Duration + Send + Sync>);
+
+impl std::fmt::Debug for Network {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Network")
+    }
+}
+
 /// The settings of admission control.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -33,7 +46,7 @@ pub struct AdmissionConfig {
     pub enabled: bool,
     /// How long a task may wait for the runtime.
     pub runtime_delay: Duration,
-    /// How long an input may wait for its answer.
+    /// How long an input may wait for its answer, beyond what the network between the nodes takes.
     pub input_delay: Duration,
     /// New customers that each tenant may always bring in a second.
     pub min_per_second: u32,
@@ -63,6 +76,7 @@ pub struct Admission {
     limiter: Mutex<Limiter>,
     is_limiting: AtomicBool,
     inputs: Arc<Probe>,
+    network: OnceLock<Network>,
     runtime_delay_us: AtomicU64,
     input_delay_us: AtomicU64,
 }
@@ -74,8 +88,8 @@ impl Admission {
     /// Its thread could not be started.
     pub fn start(config: AdmissionConfig, runtime: Handle, gauges: &Gauges) -> std::io::Result<Arc<Self>> {
         let limiter = Limiter::new(config.weights.iter().map(|(tenant, weight)| (*tenant, *weight)), config.min_per_second).into();
-        let (is_limiting, inputs, runtime_delay_us, input_delay_us) = Default::default();
-        let admission = Arc::new(Self { config, limiter, is_limiting, inputs, runtime_delay_us, input_delay_us });
+        let (is_limiting, inputs, network, runtime_delay_us, input_delay_us) = Default::default();
+        let admission = Arc::new(Self { config, limiter, is_limiting, inputs, network, runtime_delay_us, input_delay_us });
         let export = |name, help, read: fn(&Self) -> u64| {
             let admission = Arc::downgrade(&admission);
             gauges.export(name, help, move || admission.upgrade().map_or(0, |admission| read(&admission)));
@@ -89,9 +103,11 @@ impl Admission {
             "The runtime delay above which the node is overloaded",
             |it| it.config.runtime_delay.as_micros() as u64,
         );
-        export("tidegate_admission_input_delay_microseconds", "How long an input waits for its answer", |it| {
-            it.input_delay_us.load(Relaxed)
-        });
+        export(
+            "tidegate_admission_input_delay_microseconds",
+            "How long an input waits for its answer, beyond the network's share",
+            |it| it.input_delay_us.load(Relaxed),
+        );
         export("tidegate_admission_input_delay_limit_microseconds", "The input delay above which the node is overloaded", |it| {
             it.config.input_delay.as_micros() as u64
         });
@@ -123,6 +139,11 @@ impl Admission {
         self.limiter.lock().counts()
     }
 
+    /// Distance is no load: refusing customers would not shorten it.
+    pub(crate) fn measure_network_with(&self, round_trip: impl Fn() -> Duration + Send + Sync + 'static) {
+        self.network.get_or_init(|| Network(Box::new(round_trip)));
+    }
+
     /// Times an input until the result is dropped, unless another one is timed.
     pub(crate) fn time_input(&self) -> Option<Timing> {
         self.inputs.start()
@@ -133,7 +154,8 @@ impl Admission {
     }
 
     fn tick(&self, elapsed: Duration, runtime_delay: Duration) {
-        let input_delay = self.inputs.take();
+        let baseline = self.network.get().map_or(Duration::ZERO, |network| network.0() * ROUND_TRIPS_PER_INPUT);
+        let input_delay = self.inputs.take().saturating_sub(baseline);
         self.runtime_delay_us.store(runtime_delay.as_micros() as u64, Relaxed);
         self.input_delay_us.store(input_delay.as_micros() as u64, Relaxed);
         let load =

@@ -88,6 +88,9 @@ impl Cells {
     /// Has `admission` decide about new customers in all cells. The first one given stays.
     pub fn admit_with(&self, admission: &Arc<Admission>) {
         self.parts.iter().for_each(|part| drop(part.inner.admission.set(Arc::clone(admission))));
+        let parts: Vec<_> = self.parts.iter().map(NodeHandle::downgrade).collect();
+        let round_trip = |part: &super::WeakNode| Some(part.upgrade()?.cluster()?.round_trip());
+        admission.measure_network_with(move || parts.iter().filter_map(round_trip).max().unwrap_or_default());
     }
 
     /// Whether the node takes inputs for all of them.
@@ -131,6 +134,7 @@ by_tenant!(Ingress {
     admit(account: AccountId, conversation: ConversationId) -> Result<(), Millis>;
     transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
     catch_up() -> BoxFuture<Result<(), PortError>>;
+    conversations_of(customer: tidegate_model::CustomerId) -> BoxFuture<Result<Vec<ConversationId>, PortError>>;
     logic_version() -> BoxFuture<Result<u32, PortError>>;
     standing(conversation: ConversationId) -> Option<Standing>;
     closure(account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>>;

@@ -23,6 +23,8 @@ use tokio::time::{Instant, timeout};
 const AGAIN: Duration = Duration::from_millis(50);
 /// How often desks are compared with the state.
 const COMPARE: Duration = Duration::from_secs(2);
+/// How often the leader looks whether a node has come or gone, and then for seats without a desk.
+const WATCH: Duration = Duration::from_millis(500);
 /// How often the leader looks for seats without a desk although no node came or went: one may have restarted unnoticed.
 const RECHECK: Duration = Duration::from_secs(30);
 
@@ -183,12 +185,12 @@ impl Members {
             if compared.elapsed() >= COMPARE {
                 compared = Instant::now();
                 self.relink(&node).await;
-                if self.led.is_some() {
-                    self.take_over(&node, &cluster).await;
-                }
+            }
+            if self.led.is_some() {
+                self.take_over(&node, &cluster).await;
             }
             drop(node);
-            let pause = if reign == self.led { COMPARE.saturating_sub(compared.elapsed()) } else { AGAIN };
+            let pause = if reign == self.led { WATCH } else { AGAIN };
             let _either = timeout(pause, cluster.reign_after(reign)).await;
         }
     }
@@ -236,6 +238,9 @@ impl Members {
                 return;
             }
             self.due = 2;
+        }
+        if self.checked.elapsed() < WATCH * 2 {
+            return;
         }
         self.due -= 1;
         self.checked = Instant::now();

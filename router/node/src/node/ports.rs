@@ -7,9 +7,11 @@
 use super::NodeHandle;
 use super::archive::Page;
 use std::sync::Arc;
+use tidegate_cluster::{Desks as _, Hint};
 use tidegate_core::LinkedView;
 use tidegate_model::file::FileRef;
 use tidegate_model::hours::Closure;
+use tidegate_model::ids::CustomerId;
 use tidegate_model::ids::{AccountId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::{ADDRESS_BYTES_MAX, BODY_BYTES_MAX, NAME_BYTES_MAX};
@@ -113,6 +115,15 @@ impl Ingress for NodeHandle {
         Box::pin(self.query(tenant, |machine| machine.version()))
     }
 
+    fn conversations_of(&self, tenant: TenantId, customer: CustomerId) -> BoxFuture<Result<Vec<ConversationId>, PortError>> {
+        let keys = self.beside(self.atlas().and_then(|atlas| atlas.home(tenant))).keys().cloned();
+        let found =
+            self.inner.runtime.spawn_blocking(move || keys.map_or(Ok(Vec::new()), |keys| keys.newest_threads_of(tenant, customer)));
+        Box::pin(async move {
+            found.await.ok().and_then(Result::ok).ok_or(PortError::Busy { retry_after: tidegate_model::Millis(1_000) })
+        })
+    }
+
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         self.inner.live.watch(tenant, conversation, egress)
     }
@@ -125,22 +136,22 @@ impl Ingress for NodeHandle {
         let now = self.at(tenant).inner.cell.log_time();
         Box::pin(self.query(tenant, move |machine| {
             let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
-            Closure::of(machine.policy()?, if queue.is_none() { own() } else { queue }, now)
+            Closure::of(machine.policy()?, if queue.is_none() { own() } else { queue }, now.shifted(machine.clock_offset_ms()))
         }))
     }
 
     fn typing(&self, tenant: TenantId, conversation: ConversationId) {
-        self.inner.live.customer_types(tenant, conversation);
+        self.show_everywhere(tenant, conversation, Hint::CustomerTypes);
     }
 
     fn introduce(&self, tenant: TenantId, conversation: ConversationId, name: &str) {
         if name.len() <= NAME_BYTES_MAX {
-            self.inner.live.introduce(tenant, conversation, name);
+            self.show_everywhere(tenant, conversation, Hint::Name(name.to_owned()));
         }
     }
 
     fn replies(&self, tenant: TenantId, conversation: ConversationId, replies: Replies) {
-        self.inner.live.replies(tenant, conversation, replies);
+        self.show_everywhere(tenant, conversation, Hint::Replies(replies));
     }
 }
 
@@ -220,7 +231,14 @@ impl SeatPort for NodeHandle {
     }
 
     fn typing(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) {
-        self.inner.live.agent_types(tenant, seat, conversation);
+        self.show_everywhere(tenant, conversation, Hint::AgentTypes(seat));
+    }
+}
+
+impl NodeHandle {
+    fn show_everywhere(&self, tenant: TenantId, conversation: ConversationId, hint: Hint) {
+        self.cluster().into_iter().for_each(|cluster| cluster.share_hint(tenant, conversation, hint.clone()));
+        self.inner.live.show(tenant, conversation, hint);
     }
 }
 

@@ -38,8 +38,10 @@ struct Beat {
 /// Has every cell that this node leads send its heartbeat, again and again, for as long as the node is there.
 pub async fn beat<R: Runtime>(replicas: Weak<Replicas<R>>, every: Duration) {
     while let Some(all) = replicas.upgrade() {
-        let leading: Vec<_> = lock(&all).values().flatten().filter_map(|replica| replica.engine()).collect();
+        let started: Vec<_> = lock(&all).values().flatten().cloned().collect();
         drop(all);
+        started.iter().for_each(|replica| replica.judge_progress());
+        let leading: Vec<_> = started.into_iter().filter_map(|replica| replica.engine()).collect();
         let leading = leading.iter().filter(|raft| raft.metrics().borrow_watched().state == ServerState::Leader);
         let triggers: Vec<_> = leading.map(|raft| raft.trigger()).collect();
         // An engine that has no ear for it must not keep the others waiting.

@@ -14,6 +14,7 @@ mod beats;
 mod keeper;
 mod machine;
 mod peer;
+mod progress;
 mod pump;
 mod replica;
 mod steward;

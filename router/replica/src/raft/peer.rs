@@ -27,6 +27,7 @@ use openraft::{LogId, OptionalSend};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::marker::PhantomData;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_model::wire::{Request, ServiceId, WireError};
@@ -37,6 +38,8 @@ pub struct Peers {
     inner: Mutex<Known>,
     /// Raised when a node's replica was found to have another life.
     news: Arc<Signal>,
+    /// Set while this leader sends nothing, so that the others elect another (`progress`).
+    pub is_silent: AtomicBool,
 }
 
 #[derive(Default)]
@@ -50,7 +53,7 @@ struct Known {
 impl Peers {
     /// Nobody is known yet.
     pub fn new(news: Arc<Signal>) -> Self {
-        Self { inner: Mutex::default(), news }
+        Self { inner: Mutex::default(), news, is_silent: AtomicBool::new(false) }
     }
 
     /// A node's replica said who it is.
@@ -287,6 +290,9 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
         rpc_: AppendEntriesRequest<Types<R>>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types<R>>, RPCError<Types<R>>> {
+        if self.peers.is_silent.load(Ordering::Relaxed) {
+            return Err(rpc(Unanswered::Later("the leader gives way".into())));
+        }
         let vote = types::vote(&rpc_.vote);
         let before = previous(rpc_.prev_log_id.as_ref());
         let committed = previous(rpc_.leader_commit.as_ref());

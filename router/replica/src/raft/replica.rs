@@ -8,6 +8,7 @@
 use super::answer::Incoming;
 use super::machine::Machine;
 use super::peer::Peers;
+use super::progress::{Progress, Sample};
 use super::storage::Storage;
 use super::types::{self, Types};
 use crate::Runtime;
@@ -158,6 +159,7 @@ pub struct Replica<R: Runtime> {
     pub leaving: AtomicBool,
     /// Whether the owner has a new snapshot.
     compacting: AtomicBool,
+    progress: Mutex<Progress>,
 }
 
 /// Starts a replica of a cell on a node that was opened at some moment.
@@ -233,6 +235,7 @@ impl<R: Runtime> Replica<R> {
             panicked: AtomicU64::new(0),
             leaving: AtomicBool::new(false),
             compacting: AtomicBool::new(false),
+            progress: Mutex::default(),
         }
     }
 
@@ -257,6 +260,29 @@ impl<R: Runtime> Replica<R> {
     /// The same for whoever asks.
     pub fn who(&self, origin: u64) -> Answer {
         Answer::Life { life: self.life(), origin, eligible: self.core.desk.is_eligible() }
+    }
+
+    /// Called at each heartbeat: silences a leader that cannot commit.
+    pub fn judge_progress(&self) {
+        let timing = &self.desktop.config.timing;
+        let sample = self.engine().and_then(|raft| {
+            let metrics = raft.metrics();
+            let metrics = metrics.borrow_watched();
+            let has_others = metrics.membership_config.voter_ids().any(|voter| voter != metrics.id);
+            let has_majority = metrics.last_quorum_acked.is_some_and(|at| openraft::Instant::elapsed(&*at) <= timing.election_max);
+            (metrics.state == ServerState::Leader && has_others).then_some(has_majority)
+        });
+        let mut progress = lock(&self.progress);
+        let is_silent = if let Some(has_majority) = sample {
+            let appended = place(self.core.shard.last().as_ref());
+            progress.beat(Sample { has_majority, appended, committed: committed(&self.core) }, timing)
+        } else {
+            *progress = Progress::default();
+            false
+        };
+        if !self.peers.is_silent.swap(is_silent, Ordering::Relaxed) && is_silent {
+            tracing::warn!(cell = %self.core.shard.cell, "this leader cannot commit in time, and lets the others elect another");
+        }
     }
 
     /// Whether nobody else has what it has.

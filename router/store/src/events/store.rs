@@ -180,6 +180,8 @@ pub(crate) struct Shared {
     pub durable: AtomicU64,
     pub taken: AtomicU64,
     pub floor: AtomicU64,
+    /// The latest time by which events may be judged too old.
+    pub trusted_ms: AtomicU64,
     pub written: AtomicU64,
     pub written_bytes: AtomicU64,
     pub dropped: AtomicU64,
@@ -266,6 +268,7 @@ impl Events {
             durable: AtomicU64::new(last.0),
             taken: AtomicU64::new(last.0),
             floor: AtomicU64::new(shelved.floor().0),
+            trusted_ms: AtomicU64::new(u64::MAX),
             written: AtomicU64::default(),
             written_bytes: AtomicU64::default(),
             dropped: AtomicU64::default(),
@@ -412,6 +415,12 @@ impl Events {
         };
         let page = self.inner.shelf.read(cursor, &mut note, usize::MAX, bytes_max, durable)?;
         Ok((tenants, page.more))
+    }
+
+    /// Lets events expire by no later time than this, because the clock may have jumped.
+    #[doc(hidden)]
+    pub fn trust_time_until(&self, time: Timestamp) {
+        self.inner.shared.trusted_ms.store(time.0, Ordering::Relaxed);
     }
 
     /// How events stand.

@@ -354,8 +354,10 @@ impl Pen {
         shared.news.send_replace(self.upto);
         let segment = writer.position().segment;
         if segment != self.segment {
+            // Nobody has judged the clock yet at the first write after a start.
+            let trusted = if self.segment == 0 { 0 } else { shared.trusted_ms.load(Ordering::Relaxed) };
             self.segment = segment;
-            shelf.retain(shared, self.newest);
+            shelf.retain(shared, self.newest.min(Timestamp(trusted)));
             if let Err(error) = shelf.journal.prepare_spare() {
                 tracing::debug!(%error, "no spare event segment could be prepared; one will be created when needed");
             }

@@ -298,6 +298,16 @@ impl Keys {
         self.try_threads_of(tenant, whom).unwrap_or_default()
     }
 
+    /// A customer's conversations, the one that began last first. Blocking.
+    ///
+    /// # Errors
+    /// Of the disk.
+    pub fn newest_threads_of(&self, tenant: TenantId, customer: CustomerId) -> io::Result<Vec<ConversationId>> {
+        let mut held = self.table.repairing(|| self.table.of_customer(tenant, customer))?;
+        held.sort_unstable_by_key(|held| std::cmp::Reverse(held.made_ms));
+        Ok(held.iter().map(|held| held.conversation).collect())
+    }
+
     /// As [`Self::threads_of`], where a failed read must not pass for an unknown customer.
     ///
     /// # Errors

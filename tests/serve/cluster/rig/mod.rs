@@ -6,7 +6,7 @@
 //! | `hosts.rs` | in its place, a network namespace a node and the kernel's packet filter |
 //! | `people.rs` | customers and agents who keep their own histories |
 //! | `checker.rs` | what must hold of those histories; it uses no crate of ours |
-//! | `cuts.rs`, `grey.rs` | one fault at a time, with figures |
+//! | `cuts.rs`, `grey.rs`, `slow_links.rs` | one fault at a time, with figures |
 //! | `storm.rs` | faults drawn from a seed, then healing |
 //!
 //! Times are printed and never asserted.
@@ -17,6 +17,7 @@ mod grey;
 mod hosts;
 mod people;
 mod relay;
+mod slow_links;
 mod storm;
 
 use super::stand::{PRELOADED, Stand};
@@ -44,6 +45,11 @@ fn is_nightly() -> bool {
 
 impl Rig {
     fn new(seed: u64) -> Self {
+        Self::with(seed, "")
+    }
+
+    /// With more at the top of every configuration.
+    fn with(seed: u64, settings: &str) -> Self {
         let (stand, relay) = Stand::prepared(|files, port| {
             let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/serve/cluster/rig/slow_disk.c");
             let built =
@@ -51,6 +57,10 @@ impl Rig {
             assert!(built.expect("a C compiler").success());
             let nodes = [0, 1, 2].map(|at| ([127, 0, 0, 1], port + at).into());
             let relay = Relay::between(nodes, seed);
+            for file in files {
+                std::fs::write(file, format!("{settings}{}", std::fs::read_to_string(file).expect("a configuration")))
+                    .expect("written");
+            }
             for (from, to) in relay::pairs() {
                 let text = std::fs::read_to_string(&files[from]).expect("a configuration");
                 let [real, relayed] = [nodes[to], relay.address(from, to)].map(|address| format!("address = \"{address}\""));
@@ -70,6 +80,11 @@ impl Rig {
     fn set(&self, weather: Weather) {
         let Net::Relay(relay) = &self.net else { panic!("only a relay has weather") };
         relay.set(weather);
+    }
+
+    fn set_on(&self, ways: Cut, weather: Weather) {
+        let Net::Relay(relay) = &self.net else { panic!("only a relay has weather") };
+        relay.change(ways, |old| *old = weather);
     }
 
     fn cut(&self, cut: Cut) {

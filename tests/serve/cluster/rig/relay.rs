@@ -76,13 +76,18 @@ impl Relay {
     }
 
     pub fn cut(&self, cut: Cut) {
+        self.change(cut, |weather| weather.lost_percent = 100);
+    }
+
+    /// Changes the weather of the directions that a cut names.
+    pub fn change(&self, cut: Cut, change: impl Fn(&mut Weather)) {
         let is_cut = |(from, to): &(usize, usize)| match cut {
             Cut::Off(node) => node == *from || node == *to,
             Cut::Mute(node) => node == *from,
             Cut::Deaf(node) => node == *to,
             Cut::Bridge(one, other) => [(one, other), (other, one)].contains(&(*from, *to)),
         };
-        pairs().filter(is_cut).for_each(|pair| self.ways[&pair].weather.lock().expect("whole").lost_percent = 100);
+        pairs().filter(is_cut).for_each(|pair| change(&mut self.ways[&pair].weather.lock().expect("whole")));
     }
 }
 

@@ -184,7 +184,7 @@ async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> R
     let (tenant, query) = asked.read_at(&tenant, &[&FILTERS[..], &["interval", "within_s", "format"]].concat())?;
     let (api, zone) = (&asked.api, zone(&query)?);
     let format = query.choice("format", &["json", "csv", "xlsx"].map(|name| (name, name)))?.unwrap_or("json");
-    let now = api.node(tenant).cell().log_time();
+    let now = api.node(tenant).cell().real_time();
     let tomorrow = zoned(now, &zone).date().tomorrow().ok().and_then(|day| midnight(day, &zone));
     let to = time(&query, "to", &zone)?.or(tomorrow).unwrap_or(now);
     let from =

@@ -1,0 +1,60 @@
+//! Notices a leader that is heard but cannot commit, as behind a slow link.
+//!
+//! Its late heartbeats keep the followers from electing another. So it falls silent for long enough that they can. If they cannot,
+//! it still leads afterwards. Time is counted in heartbeats, so a process that was paused does not blame the network.
+
+use crate::config::Timing;
+
+/// Bad windows in a row after which a leader falls silent.
+const BAD_WINDOWS: u32 = 2;
+/// The same for one that still commits, when its last silence brought no other leader: then all links are slow.
+const BAD_WINDOWS_AGAIN: u32 = 8;
+
+/// A leader at one heartbeat.
+#[derive(Clone, Copy)]
+pub struct Sample {
+    /// Whether a majority has answered within the lease.
+    pub has_majority: bool,
+    pub appended: u64,
+    pub committed: u64,
+}
+
+/// Begins anew whenever the replica does not lead.
+#[derive(Default)]
+pub struct Progress {
+    beats: u32,
+    beats_without_majority: u32,
+    /// The end of the log when the window began.
+    due: u64,
+    bad_windows: u32,
+    silent_beats_left: u32,
+    was_silent: bool,
+}
+
+impl Progress {
+    /// Whether the leader is silent from this heartbeat to the next.
+    pub fn beat(&mut self, sample: Sample, timing: &Timing) -> bool {
+        let beats_in = |leases: u32| (timing.election_max * leases).div_duration_f32(timing.heartbeat).ceil() as u32;
+        if self.silent_beats_left > 0 {
+            self.silent_beats_left -= 1;
+            return true;
+        }
+        self.beats += 1;
+        self.beats_without_majority += u32::from(!sample.has_majority);
+        if self.beats < beats_in(3) {
+            return false;
+        }
+        let has_committed = sample.committed >= std::mem::replace(&mut self.due, sample.appended);
+        let (beats, without_majority) = (std::mem::take(&mut self.beats), std::mem::take(&mut self.beats_without_majority));
+        if has_committed && without_majority * 4 < beats {
+            (self.bad_windows, self.was_silent) = (0, false);
+            return false;
+        }
+        self.bad_windows += 1;
+        let still_serves = has_committed && without_majority < beats;
+        if self.bad_windows >= if self.was_silent && still_serves { BAD_WINDOWS_AGAIN } else { BAD_WINDOWS } {
+            (self.bad_windows, self.was_silent, self.silent_beats_left) = (0, true, beats_in(5));
+        }
+        self.silent_beats_left > 0
+    }
+}

@@ -1,0 +1,19 @@
+//! Makes the directory of a cluster's last node the start of a new cluster, in place.
+
+use super::{epoch, log_of, refuse_unfinished};
+use anyhow::{Context, ensure};
+use std::path::Path;
+use tidegate_journal::RealDisk;
+
+/// Makes a stopped node the only voter of its cluster. `entropy` tells the new cluster from the former one.
+pub fn rebuild(dir: &Path, entropy: u64) -> anyhow::Result<()> {
+    refuse_unfinished(dir)?;
+    let (log, path) = log_of(dir);
+    ensure!(!log.is_empty(), "{} is not the data directory of a cluster node", dir.display());
+    // The lock refuses a running node.
+    let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
+    tidegate_replica::refound(disk.clone(), entropy).context("the cluster cannot be rebuilt from this node")?;
+    // The lost nodes may have acknowledged more than this one has, as after a backup.
+    let mark = dir.join(epoch::RESTORED);
+    tidegate_router::files::replace(&mark, 0o600, b"").with_context(|| format!("{} cannot be written", mark.display()))
+}

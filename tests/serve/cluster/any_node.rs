@@ -1,0 +1,127 @@
+//! Behind a load balancer each request reaches another node, and every node answers alike.
+
+use super::stand::Stand;
+use super::webhooks::streamed;
+use crate::serve::mail::{Smtp, WEI, letter, threads};
+use crate::serve::talk::{soon, take};
+use crate::support::mail::MailServers;
+use serde_json::json;
+use tidegate_channels::client::http::{NewVisitor, open_session};
+use tidegate_channels::client::{Begin, DeskEvent, WebClient, WebEvent};
+
+fn settled(stand: Stand) -> Stand {
+    stand.leader();
+    for at in 0..3 {
+        stand.until(at, "the newest routing logic", |status| status["tenants"][0]["version"] == tidegate_core::SEM_VERSION);
+        stand.until(at, "the configuration", |_| stand.directory(at).join("configuration.json").exists());
+    }
+    stand
+}
+
+#[test]
+fn what_one_node_has_acknowledged_the_next_one_reads() {
+    let stand = settled(Stand::new());
+    for round in 1..=24 {
+        let [first, second] = [round % 3, (round + 1 + round / 3 % 2) % 3];
+        let task = json!({ "account": 1, "reference": format!("r{round}"), "attributes": { "n": round } });
+        assert_eq!(stand.ask(first, "POST", "/v1/tenants/1/contacts", &task).status, 201);
+        let path = format!("/v1/tenants/1/contacts/{round}");
+        assert_eq!(stand.get(second, &path)["attributes"]["n"], round);
+        assert_eq!(stand.ask(second, "PATCH", &path, &json!({ "class": "gold" })).status, 200);
+        assert_eq!(stand.get(first, &path)["class"], "gold");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_name_and_typing_reach_the_other_nodes() {
+    let stand = settled(Stand::new());
+    let visitor = NewVisitor { inbox: "shop".into(), name: Some("Wei".into()), ..NewVisitor::default() };
+    let session = soon("a session", open_session(&stand.node(0).base(), &visitor)).await;
+    let mut page = soon("a page", WebClient::connect(&stand.node(1).base(), &session.token, 0)).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    let mut desk = stand.node(2).desk("Lin").await;
+    soon("ready", desk.ready()).await;
+    let offer = loop {
+        if let DeskEvent::Offered(offer) = soon("an offer", desk.next_event()).await {
+            break offer;
+        }
+    };
+    assert_eq!(offer.customer, "Wei");
+    soon("accept", desk.accept(&offer.offer)).await;
+    soon("an agent", page.wait_assigned()).await;
+    // Every node knows who serves the customer by the time that it has a later message.
+    let claim = offer.offer;
+    soon("a message", desk.send_text(&claim, "Hello")).await;
+    soon("a message", page.send_text("Hello")).await;
+    soon("typing", page.typing()).await;
+    while !matches!(soon("the customer's typing", desk.next_event()).await, DeskEvent::Typing { .. }) {}
+    soon("typing", desk.typing(&claim)).await;
+    while !matches!(soon("the agent's typing", page.next_event()).await, WebEvent::Typing { .. }) {}
+}
+
+#[test]
+fn a_mail_thread_stays_whole_across_nodes_and_restarts() {
+    let servers = MailServers::start();
+    let mut stand = settled(Stand::with(&servers.mailbox("smtp.listen = '127.0.0.1:0'"), &[]));
+    let send = |stand: &Stand, at: usize, from: &str, id: &str, headers: &[&str]| {
+        let mut client = Smtp::connect(stand.node(at).line["smtp"].as_str().expect("a listener"));
+        assert!(client.send(from, &letter(from, id, headers, id)).starts_with("250"));
+    };
+    send(&stand, 0, WEI, "k1", &["Subject: Kettle"]);
+    send(&stand, 0, WEI, "k2", &["Subject: Re: Kettle", "In-Reply-To: <k1@customer.example>"]);
+    send(&stand, 1, WEI, "k3", &["Subject: Re: Kettle", "In-Reply-To: <k2@customer.example>"]);
+    send(&stand, 2, WEI, "k4", &["Subject: Re: Kettle"]);
+    stand.kill(0);
+    stand.restart(0);
+    stand.leader();
+    send(&stand, 0, WEI, "k5", &["Subject: Re: Kettle", "In-Reply-To: <k4@customer.example>"]);
+    send(&stand, 1, "ann@customer.example", "a1", &["Subject: Re: Kettle", "In-Reply-To: <k2@customer.example>"]);
+    let expected = [vec!["Kettle\n\nk1", "k2", "k3", "k4", "k5"], vec!["Re: Kettle\n\na1"]];
+    assert_eq!(threads(|path| stand.get(2, path)), expected);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn after_rolling_restarts_a_refilled_node_has_all_events_and_explains_a_waiting_contact() {
+    let mut stand = settled(Stand::new());
+    let mut page = stand.node(0).customer().await;
+    soon("begin", page.begin(&Begin::default())).await;
+    soon("a message", page.send_text("first")).await;
+    for at in (0..3).cycle().take(9) {
+        assert!(stand.nodes[at].take().expect("it runs").terminate().0.success());
+        stand.restart(at);
+        stand.leader();
+    }
+    stand.kill(2);
+    stand.empty(2);
+    stand.restart(2);
+    stand.leader();
+    let explained = stand.get(2, "/v1/tenants/1/contacts/1/explanation");
+    assert!(explained["whole"] == false && explained.to_string().contains("signed_out"), "{explained}");
+    let mut page = soon("a page", WebClient::connect(&stand.node(2).base(), page.token(), 0)).await;
+    soon("a message", page.send_text("last")).await;
+    let texts = |at| streamed(&stand, at, |event| event["data"]["n"] == page.newest()).len();
+    assert_eq!([texts(0), texts(2)], [2, 2]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_offer_to_a_desk_that_died_with_its_node_goes_to_a_colleague() {
+    let (mut stand, ()) = Stand::prepared(|files, _| {
+        let policy = files[0].with_file_name("policy.toml");
+        let text = std::fs::read_to_string(&policy).expect("a policy");
+        std::fs::write(policy, text.replace("offer_timeout = \"20s\"", "offer_timeout = \"10min\"")).expect("written");
+        for file in files {
+            let text = std::fs::read_to_string(file).expect("a configuration");
+            std::fs::write(file, format!("desk.lease_s = 600\n{text}")).expect("written");
+        }
+    });
+    let leader = stand.leader();
+    let dying = (leader + 1) % 3;
+    // The best agent for support, and the second best.
+    let (mut chen, mut wang) = (stand.node(dying).desk("Chen").await, stand.node(leader).desk("Wang").await);
+    soon("ready", chen.ready()).await;
+    soon("ready", wang.ready()).await;
+    stand.kill(dying);
+    let mut page = stand.node(leader).customer().await;
+    soon("begin", page.begin(&Begin { queue: Some("support".into()), ..Begin::default() })).await;
+    take(&mut wang).await;
+}

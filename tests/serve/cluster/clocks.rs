@@ -1,0 +1,33 @@
+//! One node of three has a wrong clock.
+
+use super::stand::{PRELOADED, Stand};
+use crate::serve::clock::{DAY_S, build_library, is_now, shift};
+use crate::serve::talk::soon;
+use tidegate_channels::client::Begin;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_with_a_fast_clock_sets_no_time_and_rejoins_once_it_is_corrected() {
+    let (mut stand, ()) = Stand::prepared(|files, _| build_library(&files[0].with_file_name(PRELOADED)));
+    let fast = stand.leader();
+    let (behind, third) = ((fast + 1) % 3, (fast + 2) % 3);
+    // Of the two that start again, only the one with the longer log can be elected.
+    stand.kill(behind);
+    stand.until(third, "a voter to be missed", |_| stand.metrics(third).contains("\ntidegate_cluster_silent_nodes 1\n"));
+    soon("begin", stand.node(fast).customer().await.begin(&Begin::default())).await;
+    stand.kill(third);
+    stand.kill(fast);
+    let file = stand.directory(fast).with_extension("shift");
+    shift(&file, 40 * DAY_S);
+    stand.restart(fast);
+    stand.restart(behind);
+    let time = stand.status(stand.leader())["cell"]["log_time_ms"].take();
+    assert!(is_now(&time), "{time}");
+
+    stand.restart(third);
+    stand.leader();
+    assert_eq!(stand.status(fast)["cell"]["clock_offset_ms"], 0);
+    stand.kill(fast);
+    shift(&file, 0);
+    stand.restart(fast);
+    stand.leader();
+}
