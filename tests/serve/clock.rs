@@ -73,7 +73,7 @@ async fn opening_hours_and_reports_follow_a_corrected_clock() {
         assert!(!is_refused(&node).await);
         assert!(metric(&node, "tidegate_log_time_ahead_milliseconds") > 7.9 * 3_600_000.0);
         let stored = get(&node, &format!("/v1/tenants/1/history/{contact}"));
-        assert!(is_now(&stored["contact"]["began_at_ms"]) && is_now(&stored["contact"]["ended_at_ms"]), "{stored}");
+        assert!(is_now(&stored["began_ms"]) && is_now(&stored["ended_ms"]), "{stored}");
         assert!(node.terminate().0.success());
     }
     crate::support::run::tidegate(["replay", site.path("data").to_str().expect("UTF-8")]).ends(0, &[]);
@@ -87,8 +87,10 @@ async fn a_chat_keeps_its_duration_when_the_clock_is_corrected_during_it() {
         let mut page = node.customer().await;
         soon("begin", page.begin(&Begin::default())).await;
         shift(&site.path("shift"), 0);
-        let contact = || get(&node, "/v1/tenants/1/history/1")["contact"].take();
-        eventually("the contact to move to today", || is_now(&contact()["began_at_ms"]).then_some(()));
+        let contact = || get(&node, "/v1/tenants/1/history/1");
+        eventually("the contact to move to today", || is_now(&contact()["began_ms"]).then_some(()));
+        soon("leave", page.leave()).await;
+        assert!(is_now(&contact()["ended_ms"]) && is_now(&contact()["began_ms"]), "{}", contact());
         assert_eq!(get(&node, "/v1/tenants/1/reports/queues")["total"]["offered"], 1);
     }
 }

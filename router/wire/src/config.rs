@@ -17,7 +17,7 @@ pub struct Config {
     /// This node.
     pub node: NodeId,
     /// Greater at every start of this node than at any before it: milliseconds since 1970 will do. Two processes with one identity
-    /// are told apart by it. A smaller one is refused only while a process with a greater one is connected.
+    /// are told apart by it. A smaller one is taken only at the address of a process that is no longer connected.
     pub incarnation: u64,
     /// The release, as people know it.
     pub release: String,

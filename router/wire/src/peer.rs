@@ -139,14 +139,15 @@ impl Peer {
     pub fn adopt(&self, core: &Arc<Core>, conn: &Arc<Conn>) -> Result<(), Parting> {
         let mut state = self.state();
         let (theirs, known) = (conn.incarnation(), state.incarnation);
-        // Without a connection to the later process, a smaller number is that of a restart after the node's clock was set back.
-        if theirs < known && state.current.is_some() && !planted!(EarlierProcessTaken) {
+        // An address holds one process, so a smaller number there is a restart after the node's clock was set back.
+        let is_restart = theirs < known && state.current.is_none() && state.address == Some(conn.quic.remote_address());
+        if theirs < known && !is_restart && !planted!(EarlierProcessTaken) {
             let text =
                 format!("two processes use the identity of node {}: {theirs} connected after its successor {known}", self.node);
             return Err(Parting::new(Cause::Superseded, text));
         }
         let mut older = Vec::new();
-        if theirs > known || theirs < known && state.current.is_none() {
+        if theirs > known || is_restart {
             older.extend(state.current.take());
             older.append(&mut state.others);
             state.incarnation = theirs;

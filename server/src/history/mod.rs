@@ -49,7 +49,7 @@ impl Running {
         if let Some(transport) = &transport {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
         }
-        let trust = upkeep::trust_clock(Arc::clone(&self.host), cells.clone(), &self.dir);
+        let trust = upkeep::trust_clock(Arc::clone(&self.host), cells.clone(), self.dir.parent().unwrap_or(&self.dir));
         self.host.join(Some(Joined { cells: cells.clone(), transport }));
         cells.archive_in(
             &(Arc::new(archive::NodeArchive { history: history.clone(), host: self.host.clone() }) as Arc<dyn Archive>),

@@ -6,7 +6,7 @@ use crate::serve::mail::{Smtp, WEI, letter, threads};
 use crate::serve::talk::{soon, take};
 use crate::support::mail::MailServers;
 use serde_json::json;
-use tidegate_channels::client::http::{NewVisitor, open_session};
+use tidegate_channels::client::http::{NewVisitor, open_session, send};
 use tidegate_channels::client::{Begin, DeskEvent, WebClient, WebEvent};
 
 fn settled(stand: Stand) -> Stand {
@@ -18,13 +18,18 @@ fn settled(stand: Stand) -> Stand {
     stand
 }
 
-#[test]
-fn what_one_node_has_acknowledged_the_next_one_reads() {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_one_node_has_acknowledged_the_next_one_reads() {
     let stand = settled(Stand::new());
+    let bearer = format!("Bearer {}", std::fs::read_to_string(stand.token_file()).expect("a token").trim());
     for round in 1..=24 {
         let [first, second] = [round % 3, (round + 1 + round / 3 % 2) % 3];
         let task = json!({ "account": 1, "reference": format!("r{round}"), "attributes": { "n": round } });
-        assert_eq!(stand.ask(first, "POST", "/v1/tenants/1/contacts", &task).status, 201);
+        let headers =
+            [("authorization", &*bearer), ("content-type", "application/json"), ("idempotency-key", &format!("k{round}"))];
+        let base = stand.node(first).base();
+        let created = soon("a task", send(&base, "POST", "/v1/tenants/1/contacts", &headers, task.to_string().into_bytes())).await;
+        assert_eq!(created.0, 201, "{}", created.1);
         let path = format!("/v1/tenants/1/contacts/{round}");
         assert_eq!(stand.get(second, &path)["attributes"]["n"], round);
         assert_eq!(stand.ask(second, "PATCH", &path, &json!({ "class": "gold" })).status, 200);
@@ -98,8 +103,8 @@ async fn after_rolling_restarts_a_refilled_node_has_all_events_and_explains_a_wa
     let explained = stand.get(2, "/v1/tenants/1/contacts/1/explanation");
     assert!(explained["whole"] == false && explained.to_string().contains("signed_out"), "{explained}");
     let mut page = soon("a page", WebClient::connect(&stand.node(2).base(), page.token(), 0)).await;
-    soon("a message", page.send_text("last")).await;
-    let texts = |at| streamed(&stand, at, |event| event["data"]["n"] == page.newest()).len();
+    let last = soon("a message", page.send_text("last")).await.n;
+    let texts = |at| streamed(&stand, at, |event| event["data"]["n"] == last).len();
     assert_eq!([texts(0), texts(2)], [2, 2]);
 }
 

@@ -17,7 +17,7 @@ async fn a_cluster_is_rebuilt_from_its_last_node() {
         stand.empty(at);
     }
     stand.until(2, "it to be cut off", |status| status["cluster"]["unfit"].is_string());
-    let said = stand.node(2).get("/readyz").text;
+    let said = stand.node(2).admin_request("GET", "/readyz", "", "", "").text;
     assert!(said.contains("cut off") && !said.contains("shutting down"), "{said}");
     stand.until(2, "the alert's condition", |_| stand.metrics(2).contains("\ntidegate_cluster_has_leader 0\n"));
 

@@ -24,6 +24,8 @@ pub struct Sample {
 pub struct Progress {
     beats: u32,
     beats_without_majority: u32,
+    /// Heartbeats since it last had a majority, or was silent.
+    beats_alone: u32,
     /// The end of the log when the window began.
     due: u64,
     bad_windows: u32,
@@ -41,6 +43,10 @@ impl Progress {
         }
         self.beats += 1;
         self.beats_without_majority += u32::from(!sample.has_majority);
+        self.beats_alone = if sample.has_majority { 0 } else { self.beats_alone + 1 };
+        if self.beats_alone >= beats_in(2) {
+            return self.fall_silent(beats_in(5));
+        }
         if self.beats < beats_in(3) {
             return false;
         }
@@ -51,10 +57,12 @@ impl Progress {
             return false;
         }
         self.bad_windows += 1;
-        let still_serves = has_committed && without_majority < beats;
-        if self.bad_windows >= if self.was_silent && still_serves { BAD_WINDOWS_AGAIN } else { BAD_WINDOWS } {
-            (self.bad_windows, self.was_silent, self.silent_beats_left) = (0, true, beats_in(5));
-        }
-        self.silent_beats_left > 0
+        let allowed = if self.was_silent && has_committed { BAD_WINDOWS_AGAIN } else { BAD_WINDOWS };
+        self.bad_windows >= allowed && self.fall_silent(beats_in(5))
+    }
+
+    fn fall_silent(&mut self, beats: u32) -> bool {
+        *self = Self { silent_beats_left: beats, was_silent: true, due: self.due, ..Self::default() };
+        true
     }
 }

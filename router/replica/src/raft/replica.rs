@@ -106,7 +106,8 @@ impl Desktop {
         let ms = |span: std::time::Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         openraft::Config {
             cluster_name: "tidegate".into(),
-            heartbeat_interval: ms(timing.heartbeat),
+            // `beats.rs` sets their pace. To the engine this is the deadline for an answer, and it allows none much longer.
+            heartbeat_interval: ms(timing.election_min * 4 / 5),
             election_timeout_min: ms(timing.election_min),
             election_timeout_max: ms(timing.election_max),
             install_snapshot_timeout: ms(timing.snapshot_piece),

@@ -31,7 +31,9 @@ impl World {
         let drift_ppm = self.random.below(2 * DRIFT_PPM_MAX) as i64 - DRIFT_PPM_MAX as i64;
         self.hosts[wrong].set_drift(drift_ppm);
         if self.found().await {
-            Rig::spawn(client(Arc::clone(&self.desk), self.random.next_u64()));
+            for _ in 0..2 {
+                Rig::spawn(client(Arc::clone(&self.desk), self.random.next_u64()));
+            }
             let rivals = Rig::spawn(rivals(Arc::clone(&self.desk), self.trace.clone()));
             for _ in 0..2 {
                 self.degrade();
