@@ -3,29 +3,14 @@
 //! Hints are sent once, in batches. A node that does not answer misses them.
 
 use super::Cluster;
-use super::messages::Question;
-use serde::{Deserialize, Serialize};
+use super::messages::{Hint, Question};
 use std::time::Duration;
-use tidegate_model::provider::Replies;
-use tidegate_model::{ConversationId, SeatId, TenantId};
+use tidegate_model::{ConversationId, TenantId};
 
 /// How long the first hint of a batch waits for others.
 const GATHER: Duration = Duration::from_millis(2);
 /// Hints in one batch; more are dropped.
 const BATCH_MAX: usize = 4_096;
-
-/// Something about a conversation that any node may have to show.
-#[doc(hidden)]
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Hint {
-    CustomerTypes,
-    AgentTypes(SeatId),
-    Name(String),
-    Replies(Replies),
-}
-
-pub(super) type Hints = Vec<(TenantId, ConversationId, Hint)>;
 
 impl Cluster {
     /// Sends a hint to every other node.

@@ -48,9 +48,9 @@ pub use balance::{keep_snapshots_young, round, spread};
 #[doc(hidden)]
 pub use conditional::Condition;
 #[doc(hidden)]
-pub use hints::Hint;
-#[doc(hidden)]
 pub use keyring::Keyring;
+#[doc(hidden)]
+pub use messages::Hint;
 #[doc(hidden)]
 pub use moves::look_after_moves;
 #[doc(hidden)]
@@ -223,7 +223,7 @@ struct Inner {
     peers: Mutex<Peers>,
     clocks: Arc<clock::Clocks>,
     /// Waiting to be sent.
-    hints: Mutex<hints::Hints>,
+    hints: Mutex<messages::Hints>,
     depot: stores::Depot,
     helm: leader_term::Helm,
     lookout: Arc<Lookout>,

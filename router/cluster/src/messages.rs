@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::PortError;
+use tidegate_model::provider::Replies;
 use tidegate_model::wire::Refused;
 use tidegate_model::{ConversationId, Millis, NodeId, SeatId, Seq, TenantId, Timestamp};
 use tidegate_store::events::{Event, EventNo};
@@ -37,8 +38,21 @@ pub(super) enum Question {
     /// Is this conversation's customer connected to you?
     Connected(TenantId, ConversationId),
     /// Show these to whoever is connected to you.
-    Hints(super::hints::Hints),
+    Hints(Hints),
 }
+
+/// Something about a conversation that any node may have to show.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Hint {
+    CustomerTypes,
+    AgentTypes(SeatId),
+    Name(String),
+    Replies(Replies),
+}
+
+pub(super) type Hints = Vec<(TenantId, ConversationId, Hint)>;
 
 /// What it is answered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use super::stand::Stand;
 use crate::serve::talk::{meet, page_items, soon, told};
 use crate::support::run::tidegate;
 use std::ffi::OsStr;
-use tidegate_channels::client::WebClient;
+use tidegate_channels::client::{DeskClient, WebClient};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_cluster_goes_on_from_a_backup_of_its_first_node() {
@@ -34,7 +34,13 @@ async fn a_lost_cluster_goes_on_from_a_backup_of_its_first_node() {
         let said: Vec<_> = told(&items).into_iter().filter(|(_, kind, _)| matches!(*kind, "customer" | "agent")).collect();
         assert_eq!(said.iter().map(|(_, _, text)| *text).collect::<Vec<_>>(), ["one", "two"], "node {at}");
     }
-    soon("the desk", desk.resume()).await;
+    for at in 0..3 {
+        desk.move_to(&stand.node(at).base());
+        assert!(desk.resume().await.is_err(), "node {at} takes a desk token from before the restore");
+    }
+    // Only the restored node knew at its start which tokens are good.
+    let token = stand.node(0).line["agents"][0]["token"].as_str().expect("a token");
+    let mut desk = soon("the desk", DeskClient::sign_in(&stand.node(2).base(), token)).await;
     soon("the page", page.resume()).await;
     soon("a message", page.send_text("three")).await;
     // Any of them may die again.

@@ -25,7 +25,7 @@ impl Cluster {
         self.inner.depot.stale_grants.load(Ordering::Acquire) == 0
     }
 
-    /// Copies one shelf from a majority, in the background.
+    /// Copies one shelf from the leader and a majority, in the background.
     pub(super) fn catch_up_on_grants(&self, kind: Kind) {
         self.inner.depot.stale_grants.fetch_add(1, Ordering::AcqRel);
         let cluster = self.clone();
@@ -47,6 +47,11 @@ impl Cluster {
         let copy_all = move |peer| async move {
             copy(peer, kind).await.is_some() || (kind == Kind::Documents && copy(peer, Kind::Tokens).await.is_some())
         };
+        // After a restore, the empty nodes are a majority too, and only the leader has anything.
+        let Some(leader) = self.inner.group.status().leader else { return false };
+        if leader != self.inner.me && !copy_all(leader).await {
+            return false;
+        }
         let peers = self.other_voting().into_iter().filter(|peer| voters.contains(peer));
         let mut copies: FuturesUnordered<_> = peers.map(copy_all).collect();
         let mut copied = usize::from(voters.contains(&self.inner.me));

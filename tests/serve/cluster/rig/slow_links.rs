@@ -37,8 +37,8 @@ async fn distance_between_the_nodes_refuses_nobody() {
     let rig = Rig::with(6, "admission.runtime_delay_ms = 1000\n");
     let follower = (rig.converged() + 1) % 3;
     rig.set(late(30));
-    // The round trip is the least of the last eight, so that load cannot raise it. Paces: that, and 20 customers a second.
     let customers = (0..60).map(async |number| {
+        // Paces: 20 customers a second, once the last eight round trips have all been late.
         tokio::time::sleep(Duration::from_millis(3_000 + 50 * number)).await;
         soon("begin", rig.stand.node(follower).customer().await.begin(&Begin::default())).await;
     });
