@@ -13,7 +13,7 @@ import { clockText, known, t, whyText } from "./words.js";
 /**
  * @typedef {{ kind: string, n?: number, at?: number, conversation?: string, event?: string, text?: string, seat?: string, role?: string, erased?: boolean }} Item
  * @typedef {Omit<import("./desk-drafts.js").Chat, "items"> & { items: Item[] }} Chat
- * @typedef {{ name: string, dials: boolean, has_phone: boolean, records: boolean, inboxes: string[] }} Line
+ * @typedef {{ name: string, dials: boolean, has_phone: boolean, records: boolean, speaks?: boolean, inboxes: string[] }} Line
  * @typedef {{ offer: string, channel?: string }} Offer
  * @typedef {object} Seat
  * @property {string} token
@@ -80,6 +80,12 @@ function callOf(chat) {
     awaitsAnswer: !start.seat && !since.some((item) => ["assigned", "joined"].includes(item.kind) && isMine(item)),
     since: (last("answered") ?? since.findLast((item) => item.kind === "assigned") ?? start).at ?? 0,
   };
+}
+
+/** @param {Chat} chat @returns {boolean} Whether the customer is a caller who would not get typed text. */
+export function cannotRead(chat) {
+  const line = state.lines.find((one) => one.name === own()?.about(chat).channel);
+  return Boolean(line) && !(line?.speaks && callOf(chat)?.isOn);
 }
 
 /** @param {Chat} chat @returns {string | undefined} Who is on the phone. */

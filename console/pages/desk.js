@@ -8,7 +8,7 @@
 // Whatever is typed after accepting an offer with an empty field is meant for the new customer, and goes along (`ui.opening`).
 
 import { html, render } from "./htm-preact.js";
-import { callerOf, followCalls } from "./desk-call.js";
+import { callerOf, cannotRead, followCalls } from "./desk-call.js";
 import { attachToMail, sendMail } from "./desk-compose.js";
 import { restoreContext, saveContext } from "./desk-context.js";
 import { profileOf } from "./desk-customer.js";
@@ -565,6 +565,7 @@ export function submit() {
   }
   ui.warned = null;
   if (mails(chat)) return sendMail(chat);
+  if (!chat.internal && cannotRead(chat)) return toast(t("caller-cannot-read"));
   const text = take();
   if (!chat.internal) act.send(text);
   else if (text) seat.command("whisper", { claim: chat.claim, text });

@@ -74,6 +74,12 @@ async fn opening_hours_and_reports_follow_a_corrected_clock() {
         assert!(metric(&node, "tidegate_log_time_ahead_milliseconds") > 7.9 * 3_600_000.0);
         let stored = get(&node, &format!("/v1/tenants/1/history/{contact}"));
         assert!(is_now(&stored["began_ms"]) && is_now(&stored["ended_ms"]), "{stored}");
+        // The refused contact has a lower number and a later time.
+        let [from, to] = [-1, 1].map(|hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(hours));
+        let within = format!("from={from:.0}&to={to:.0}");
+        assert_eq!(get(&node, &format!("/v1/tenants/1/reports/queues?{within}"))["total"]["offered"], contact - 1);
+        let found = get(&node, &format!("/v1/tenants/1/history?{within}"));
+        assert_eq!(found["contacts"].as_array().map(Vec::len), Some(contact - 1), "{found}");
         assert!(node.terminate().0.success());
     }
     crate::support::run::tidegate(["replay", site.path("data").to_str().expect("UTF-8")]).ends(0, &[]);

@@ -16,7 +16,8 @@ use tidegate_harness::lease_ports;
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
 /// The node makes these anew, or does not need them. This log is whole, so the history is among them.
-const REPLACEABLE: [&str; 7] = ["history.sqlite", "key-index.", "lock", "spare-", "watermark", "snap-", "inventory"];
+const REPLACEABLE: [&str; 8] =
+    ["history.sqlite", "retention-clock.json", "key-index.", "lock", "spare-", "watermark", "snap-", "inventory"];
 
 /// What a node says when it refuses to start.
 #[track_caller]

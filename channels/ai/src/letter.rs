@@ -57,8 +57,40 @@ const REQUEST_WORDS: [&str; 13] =
 const REQUEST_SIGNS: [&str; 12] =
     ["new address", "p.s", "另外", "还有", "顺便", "请帮", "帮我", "我要", "取消", "退款", "改地址", "新地址"];
 /// Sentences that ask for nothing but an answer.
-const COURTESIES: [&str; 6] =
-    ["please advise", "please help", "please let me know", "can you help", "could you help", "can you help me"];
+const COURTESIES: [&str; 10] = [
+    "please advise",
+    "please help",
+    "please let me know",
+    "can you help",
+    "could you help",
+    "can you help me",
+    "please",
+    "i have a question",
+    "请问一下",
+    "我想问一下",
+];
+/// Where a second question begins without a comma.
+const JOINS: [&str; 9] =
+    [" and can ", " and could ", " and do ", " and is ", " and i ", " and how ", " and what ", " and when ", " and where "];
+/// Words of a subject that say nothing of the matter.
+const LABEL_WORDS: [&str; 16] = [
+    "question",
+    "questions",
+    "enquiry",
+    "inquiry",
+    "query",
+    "about",
+    "order",
+    "help",
+    "hello",
+    "quick",
+    "咨询",
+    "问题",
+    "关于",
+    "订单",
+    "请问",
+    "的",
+];
 /// A longer subject says something of its own: so many words, or twice as many Chinese characters.
 const SUBJECT_WORDS_MAX: usize = 4;
 /// Longest greeting, and longest name after a sign-off on its line.
@@ -92,19 +124,41 @@ pub(crate) fn without_subject(essence: &str) -> Option<&str> {
     (words <= SUBJECT_WORDS_MAX || rest.contains(first)).then_some(rest)
 }
 
-/// Whether the essence of a letter asks for more than one thing, so that one answer would leave something undone.
-pub(crate) fn has_several_requests(essence: &str) -> bool {
+/// Whether the essence of a letter says more than one thing, so that one answer may leave something undone. A remark beside a
+/// question counts: nothing here can tell "I ordered on Monday" from "You charged me twice".
+pub(crate) fn has_several_matters(essence: &str) -> bool {
     let lower = essence.to_lowercase();
-    // A subject that the text repeats is no request of its own.
-    let is_repeated = |(subject, text): &(&str, &str)| {
-        let mut words = subject.split(|sign: char| !sign.is_alphanumeric()).filter(|word| word.len() > 3);
-        !subject.contains('\n') && words.all(|word| text.contains(word))
+    let is_label = |(subject, text): &(&str, &str)| !subject.contains('\n') && only_names_the_matter(subject, text);
+    let text = lower.split_once("\n\n").filter(is_label).map_or(&*lower, |(_, text)| text);
+    let matters = |paragraph: &str| {
+        // Mail programs wrap English lines inside sentences. In Chinese, a space is a pause.
+        let is_chinese = paragraph.chars().any(is_han);
+        let joined = JOINS.iter().fold(paragraph.replace('\n', " "), |text, join| text.replace(join, &format!(",{join}")));
+        let ends = |sign: char| SENTENCE_ENDS.contains(&sign) || ",;，；".contains(sign) || is_chinese && sign == ' ';
+        joined.split_inclusive(ends).filter(|clause| is_matter(clause)).count()
     };
-    let text = lower.split_once("\n\n").filter(is_repeated).map_or(&*lower, |(_, text)| text);
-    // Mail programs wrap lines inside sentences.
-    let paragraphs = text.split("\n\n").map(|paragraph| paragraph.replace('\n', " "));
-    let requests = |paragraph: String| paragraph.split_inclusive(SENTENCE_ENDS).filter(|sentence| is_request(sentence)).count();
-    paragraphs.map(requests).sum::<usize>() > 1
+    text.split("\n\n").map(matters).sum::<usize>() > 1
+}
+
+fn is_han(sign: char) -> bool {
+    ('\u{4e00}'..='\u{9fff}').contains(&sign)
+}
+
+/// Both are in lower case.
+fn only_names_the_matter(subject: &str, text: &str) -> bool {
+    let is_new = |word: &&str| word.len() > 3 && word.is_ascii() && !text.contains(*word) && !LABEL_WORDS.contains(word);
+    let words: Vec<&str> = subject.split(|sign: char| !sign.is_alphabetic()).filter(is_new).collect();
+    let bare = LABEL_WORDS.iter().fold(subject.to_owned(), |subject, word| subject.replace(word, ""));
+    let signs = bare.chars().filter(|sign| is_han(*sign) && !text.contains(*sign)).count();
+    let asks = is_request(subject) || SENTENCE_SIGNS.iter().any(|sign| bare.contains(sign));
+    words.is_empty() && signs == 0 || !asks && words.len() <= 1 && signs <= 2
+}
+
+/// `clause` is in lower case.
+fn is_matter(clause: &str) -> bool {
+    let bare = clause.trim_matches(|sign: char| !sign.is_alphanumeric());
+    let is_long = bare.split_whitespace().count() >= 3 || bare.chars().filter(|sign| is_han(*sign)).count() >= 4;
+    !COURTESIES.contains(&bare) && (is_long || is_request(clause))
 }
 
 /// `sentence` is in lower case.
@@ -124,6 +178,8 @@ fn is_sentence(line: &str) -> bool {
     let words = || lower.split_whitespace().map(|word| word.trim_matches(PAUSES));
     is_request(&lower)
         || line.contains(QUESTION_MARKS)
+        || line.split_whitespace().filter(|word| word.len() > 3 && word.starts_with(char::is_lowercase)).count() >= 3
+        || line.ends_with('。')
         || words().count() > 12
         || !is_sign_off(line) && words().any(|word| SENTENCE_WORDS.contains(&word))
         || SENTENCE_SIGNS.iter().any(|sign| lower.contains(sign))
@@ -189,9 +245,20 @@ mod tests {
             ("How much is delivery?\n\nThanks\nNew address: 4 Mill Lane", true),
             ("运费多少钱？\n谢谢，另外退款", true),
             ("Refund?\n\nHow do I get a refund?", false),
-            ("Parcel\n\nI ordered a lamp on Monday. Could you please tell me\nwhere it is?? Please advise.", false),
+            ("How long does a refund take and can I get an invoice?", true),
+            ("退款多久到账，顺便把地址改成北京路5号", true),
+            ("什么时候发货 发票也要开", true),
+            ("您好，我要退货，\n怎么开发票？", true),
+            ("订单5512不要了\n\n退款多久到账？", true),
+            ("Charged twice for order 5512\n\nHow long does a refund take?", true),
+            ("How long does a refund take? You charged my card twice.", true),
+            ("Hi, wrong item delivered,\nHow long does a refund take?", true),
+            ("How long does a refund take?\n\nRegards\nAnn\nThe kettle caught fire yesterday.", true),
+            ("关于退款的咨询\n\n您好！请问，退款多久到账？\n谢谢\n王伟", false),
+            ("Delivery costs\n\nHello,\n\nHow much is delivery, please?", false),
+            ("Parcel\n\nCould you please tell me\nwhere it is?? Please advise.", false),
         ] {
-            assert_eq!(has_several_requests(&essence(letter)), expected, "{letter}");
+            assert_eq!(has_several_matters(&essence(letter)), expected, "{letter}");
         }
     }
 

@@ -333,16 +333,12 @@ impl Talk {
             return self.next();
         }
         match if self.tries_subject { None } else { self.begun(&text).listen(&text) } {
-            Some(mut turn) => {
-                // "That solved it" may be followed by the next request.
-                if is_letter && matches!(turn, Turn::End { .. }) && text.contains('\n') {
-                    turn = self.begun(&text).give_up(Reason::Misses);
-                }
+            Some(turn) => {
                 self.heard.pop_front();
                 self.turn(turn);
                 self.next()
             }
-            None if is_letter && letter::has_several_requests(&text) => {
+            None if is_letter && letter::has_several_matters(&text) => {
                 let turn = self.begun(&text).give_up(Reason::Misses);
                 self.heard.pop_front();
                 self.turn(turn);

@@ -11,7 +11,7 @@
 
 use crate::answer::Answers;
 use crate::faq::Entry;
-use crate::signals::{Language, Mood, Signals, Topic, is_solved};
+use crate::signals::{Language, Mood, Signals, Topic, is_only_solved};
 use crate::text::plain;
 
 /// When a machine gives up, at the latest.
@@ -268,7 +268,7 @@ impl Dialogue {
         if signals.mood == Mood::Angry {
             return Some(self.hand_over(Reason::Mood));
         }
-        if is_solved(text) {
+        if is_only_solved(text) {
             return Some(Turn::End { text: self.words("Glad to hear that. Goodbye!", "很高兴能帮到您，再见！") });
         }
         None

@@ -36,12 +36,13 @@ pub fn describe(document: &mut OpenApi) {
         ("inboxes", list(any_text(), 1_024)),
         ("dials", switch()),
         ("records", switch()),
+        ("speaks", switch()),
         ("has_phone", switch()),
     ]);
     let operations = [
         route(HttpMethod::Get, "/v1/desk/lines", "deskLines", "List the telephone lines of an agent's tenant").answer(
             200,
-            "Each line's `name` and click-to-call `inboxes`, whether it `dials` and `records`, and whether this agent `has_phone` on it.",
+            "Each line's `name` and click-to-call `inboxes`, whether it `dials`, `records` and `speaks` typed text, and whether this agent `has_phone` on it.",
             Some((JSON, open_object(&[("lines", list(telephone_line, 1_024))]))),
         ),
         route(HttpMethod::Post, "/v1/desk/lines/{line}/calls", "deskDial", "Dial a number as an agent")

@@ -63,7 +63,7 @@ async fn lines(State(exchange): Shared, headers: HeaderMap) -> Answer {
         let has_phone = settings.phone.iter().any(|phone| phone.seat == agent.seat.0);
         json!({
             "name": settings.name, "dials": !settings.dial.is_empty(), "has_phone": has_phone, "records": line.config.keeps_calls(),
-            "inboxes": settings.click_to_call,
+            "inboxes": settings.click_to_call, "speaks": settings.speech.is_some(),
         })
     };
     let own = exchange.lines.iter().filter(|line| line.account.tenant == agent.tenant);

@@ -68,6 +68,7 @@ field = Your reply
 writing-to = Writing to { $name }
 accept-failed-check = You did not get the new customer. Send again to write this to { $name }.
 end-new-message = Not ended: the customer has just written again.
+caller-cannot-read = Not sent: a caller cannot read text. Call them, or save it as an internal message.
 accepted-behind = Accepted. The new chat is in your list; you are still writing to { $name }.
 placeholder = Type a reply, or / for quick replies
 send = Send

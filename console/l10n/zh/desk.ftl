@@ -68,6 +68,7 @@ field = 您的回复
 writing-to = 正在回复 { $name }
 accept-failed-check = 未能接到新客户。再次发送会把这段话发给 { $name }。
 end-new-message = 会话未结束：客户刚刚发来新消息。
+caller-cannot-read = 未发送：来电客户看不到文字。请致电客户，或改为内部消息。
 accepted-behind = 已接受，新会话已加入列表；您当前仍在回复 { $name }。
 placeholder = 请输入回复，按 / 选用快捷回复
 send = 发送

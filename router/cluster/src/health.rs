@@ -20,6 +20,8 @@ const UNANSWERED: u32 = 12;
 const LONG: u32 = 40;
 /// Looks within which a follower must apply what its leader had applied.
 const LAG: u32 = 60;
+/// Looks without a leader after which the node no longer names the last one. An election takes fewer.
+const LEADERLESS: u32 = 20;
 /// So many recent stalls are no accident.
 const STALLS_LIMPING: u32 = 3;
 /// A disk is slow when its syncs take so long, and so many times as long as another one's.
@@ -44,6 +46,8 @@ pub(super) enum Fitness {
     Stranded,
     /// Its process or its disk does much worse than those of a majority.
     Limping,
+    /// Its clock differs from a majority's, so it and they would refuse each other's tokens.
+    WrongClock,
 }
 
 impl Fitness {
@@ -54,7 +58,7 @@ impl Fitness {
 
     /// Whether people are sent to other nodes.
     pub fn sheds(self) -> bool {
-        matches!(self, Self::Stranded | Self::Limping)
+        matches!(self, Self::Stranded | Self::Limping | Self::WrongClock)
     }
 
     /// What an operator is told; nothing while the node serves.
@@ -64,6 +68,7 @@ impl Fitness {
             Self::Apart | Self::Stranded => {
                 Some("it is cut off from the majority or from its leader, or its link to them is too slow")
             }
+            Self::WrongClock => Some("its clock differs from the other nodes' by more than a minute"),
             Self::Limping => Some("its process stalls or its disk is slow, compared with the other nodes"),
         }
     }
@@ -106,6 +111,7 @@ pub(super) struct Sight {
     pub vitals: Vitals,
     /// Of a follower that has caught up once: the newest entry that it has applied, and the newest that its leader has.
     pub applied: Option<(u64, u64)>,
+    pub has_wrong_clock: bool,
     /// The other voters.
     pub others: Vec<Other>,
 }
@@ -129,6 +135,8 @@ pub(super) struct Judge {
     lasted: u32,
     /// Looks in a row at which others were ready and no leader answered here.
     passed_over: u32,
+    /// Looks in a row at which nobody was known to lead.
+    leaderless: u32,
     /// The leader's entry that this node has yet to apply, and for how many looks.
     lag: Option<(u64, u32)>,
     /// Looks for which it still counts as limping.
@@ -144,6 +152,7 @@ impl Judge {
         let own = usize::from(sight.votes);
         let majority = (sight.others.len() + own) / 2 + 1;
         let is_led = sight.has_lease || sight.others.is_empty() || reached.iter().any(|other| other.leads);
+        self.leaderless = if is_led { 0 } else { self.leaderless.saturating_add(1) };
         let ready = || reached.iter().filter(|other| other.ready);
         self.passed_over = if !is_led && ready().count() > 0 { self.passed_over.saturating_add(1) } else { 0 };
         self.lag = sight.applied.and_then(|(own, leader)| match self.lag {
@@ -161,12 +170,18 @@ impl Judge {
             (_, true) => Fitness::Apart,
             (Fitness::Apart | Fitness::Stranded, false) => Fitness::Back,
             (Fitness::Back, false) if self.lasted < LONG => Fitness::Back,
+            _ if sight.has_wrong_clock && ready().count() >= majority => Fitness::WrongClock,
             _ if limps => Fitness::Limping,
             _ => Fitness::Fit,
         };
         self.lasted = if next == self.fitness { self.lasted.saturating_add(1) } else { 1 };
         self.fitness = next;
         next
+    }
+
+    /// Whether nobody has led for longer than an election takes. Raft goes on naming the last leader, even one that lost its disk.
+    pub fn is_leaderless(&self) -> bool {
+        self.leaderless > LEADERLESS
     }
 
     /// Those who have answered lately.
@@ -194,7 +209,17 @@ mod tests {
         fn new() -> Self {
             let vitals = Vitals::default();
             let other = |node| Other { node: NodeId(node), answers: 0, leads: node == 1, ready: true, vitals };
-            Self(Judge::default(), Sight { has_lease: false, votes: true, vitals, applied: None, others: vec![other(1), other(2)] })
+            Self(
+                Judge::default(),
+                Sight {
+                    has_lease: false,
+                    votes: true,
+                    vitals,
+                    applied: None,
+                    has_wrong_clock: false,
+                    others: vec![other(1), other(2)],
+                },
+            )
         }
 
         /// While these others answer, it stands so for so many looks.

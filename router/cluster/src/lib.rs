@@ -72,7 +72,7 @@ use parking_lot::Mutex;
 use peers::Peers;
 use site::Site;
 use snapshots::Shelf;
-use std::collections::BTreeSet;
+use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -373,10 +373,8 @@ impl Cluster {
         let Some(cell) = self.inner.cell.get() else { return false };
         let led = match cell.intake() {
             Intake::Open | Intake::NoNewContacts => true,
-            // Cut off, it goes on naming the leader that it heard last.
             Intake::Follows { .. } => {
-                let leader = self.inner.group.status().leader;
-                leader.is_some_and(|leader| leader != self.inner.me && !self.silent().contains(&leader))
+                self.working_leader().is_some_and(|leader| leader != self.inner.me && !self.silent().contains(&leader))
             }
             _ => false,
         };
@@ -565,14 +563,16 @@ impl std::fmt::Debug for Cluster {
 /// here that there is one already.
 async fn nobody_is_member(transport: &dyn Transport, cell: CellId, me: NodeId, nodes: &[NodeId]) -> bool {
     let mut told: Option<Instant> = None;
-    let mut asked: BTreeSet<NodeId> = nodes.iter().copied().filter(|node| *node != me).collect();
-    while let Some(peer) = asked.first().copied() {
+    let mut asked: VecDeque<NodeId> = nodes.iter().copied().filter(|node| *node != me).collect();
+    while let Some(peer) = asked.pop_front() {
         let request = Request { service: ServiceId::Control, cell, body: messages::write(&Question::Member) };
         let answer = transport.request(peer, request, Millis(1_000)).await;
         match answer.ok().and_then(|answer| messages::read(&answer).ok()) {
             Some(Answer::Member(true)) => return false,
-            Some(_) => drop(asked.remove(&peer)),
+            Some(_) => {}
             None => {
+                // Another one may know of the group.
+                asked.push_back(peer);
                 if told.is_none_or(|at| at.elapsed() > TELL_EVERY) {
                     told = Some(Instant::now());
                     tracing::info!(node = %peer, "this log is new: waiting for the other nodes to form the cluster");

@@ -8,10 +8,10 @@ use super::health::{Fitness, Judge, LOOK, Other, SYNC_LOOKS, Sight, Vitals};
 use super::{Cluster, FIRST};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tidegate_cell::cell::CellHandle;
-use tidegate_model::NodeId;
+use tidegate_model::{Millis, NodeId, Timestamp};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -20,11 +20,15 @@ const STALL: Duration = Duration::from_millis(180);
 /// For so long a stall is a recent one.
 const RECENT: Duration = Duration::from_secs(5);
 
+/// A clock that is further from the majority's is wrong.
+const CLOCK_ERROR_MAX: Millis = Millis(60_000);
+
 /// What was seen last.
 #[derive(Default)]
 pub(super) struct Lookout {
     fitness: watch::Sender<Fitness>,
     vitals: watch::Sender<Vitals>,
+    is_leaderless: AtomicBool,
 }
 
 impl Lookout {
@@ -55,6 +59,13 @@ impl Cluster {
         self.inner.lookout.fitness().trouble()
     }
 
+    /// The node that leads, if it has done so within the last second as far as this node can tell.
+    #[must_use]
+    pub fn working_leader(&self) -> Option<NodeId> {
+        let leader = self.inner.group.status().leader;
+        leader.filter(|_| self.leads() || !self.inner.lookout.is_leaderless.load(Ordering::Relaxed))
+    }
+
     /// Until the node has left.
     pub(super) async fn keep_looking(self) {
         if self.cell() == FIRST {
@@ -65,6 +76,7 @@ impl Cluster {
         let mut handing_over: Option<JoinHandle<bool>> = None;
         while !self.has_ended() {
             let fitness = judge.look(&self.sight());
+            lookout.is_leaderless.store(judge.is_leaderless(), Ordering::Relaxed);
             // The doors first: whoever reads that the node is ready finds them open.
             if sheds != fitness.sheds() && self.inner.site.doors.get().is_some() {
                 sheds = fitness.sheds();
@@ -76,7 +88,10 @@ impl Cluster {
                     None => tracing::info!(cell = self.cell().0, "this node is ready again"),
                 }
             }
-            if fitness == Fitness::Limping && self.leads() && handing_over.as_ref().is_none_or(JoinHandle::is_finished) {
+            if matches!(fitness, Fitness::Limping | Fitness::WrongClock)
+                && self.leads()
+                && handing_over.as_ref().is_none_or(JoinHandle::is_finished)
+            {
                 let cluster = self.clone();
                 handing_over = Some(self.inner.runtime.spawn(async move { cluster.hand_over(None).await }));
             }
@@ -86,6 +101,9 @@ impl Cluster {
 
     fn sight(&self) -> Sight {
         let (me, status, has_lease) = (self.inner.me, self.inner.group.status(), self.inner.group.has_lease());
+        let now = Timestamp(tidegate_store::wall_ms());
+        let has_wrong_clock =
+            self.agreed_time().is_some_and(|agreed| now.since(*agreed.end()).max(agreed.start().since(now)) > CLOCK_ERROR_MAX);
         let follows = |cell: &&CellHandle| self.inner.caught_up.load(Ordering::Acquire) && cell.why_void().is_none();
         let own = self.inner.cell.get().filter(follows).map(|cell| cell.applied().0);
         let (voters, peers) = (status.voters, self.inner.peers.lock());
@@ -96,7 +114,7 @@ impl Cluster {
             Other { node: *node, answers, leads: news.log_time.is_some(), ready: news.ready, vitals: news.vitals }
         };
         let others = voters.iter().filter(|node| **node != me).map(other).collect();
-        Sight { has_lease, votes: voters.contains(&me), vitals: self.inner.lookout.vitals(), applied, others }
+        Sight { has_lease, votes: voters.contains(&me), vitals: self.inner.lookout.vitals(), applied, has_wrong_clock, others }
     }
 
     fn measure_vitals(&self) {

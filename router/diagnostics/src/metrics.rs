@@ -133,8 +133,7 @@ fn members(cluster: &Cluster) {
     gauge!("tidegate_cluster_leads").set(f64::from(u8::from(cluster.leads())));
     gauge!("tidegate_cluster_silent_nodes").set(silent.len() as f64);
     gauge!("tidegate_cluster_silent_voters").set(cluster.silent_voters() as f64);
-    let is_led = cluster.leads() || cluster.leader_elsewhere().is_some_and(|leader| !silent.contains(&leader));
-    gauge!("tidegate_cluster_has_leader").set(f64::from(u8::from(is_led)));
+    gauge!("tidegate_cluster_has_leader").set(f64::from(u8::from(cluster.working_leader().is_some())));
     gauge!("tidegate_cluster_unfit").set(f64::from(u8::from(cluster.why_unfit().is_some())));
     gauge!("tidegate_cluster_repair").set(f64::from(u8::from(status.repair.is_some())));
     gauge!("tidegate_cluster_clock_skew_milliseconds").set(skew as f64);

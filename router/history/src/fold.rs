@@ -195,7 +195,7 @@ impl Open {
     /// After a correction, what is open moves with the clock, so that it keeps its duration.
     fn set_clock(&mut self, offset_ms: i64, changed: &mut Changed<'_>) {
         let by = offset_ms - std::mem::replace(&mut self.clock_offset_ms, offset_ms);
-        changed.has_set_clock = true;
+        changed.has_set_clock |= by != 0;
         if by.unsigned_abs() < CORRECTION_MS {
             return;
         }

@@ -202,6 +202,8 @@ impl Builder<'_> {
     fn contacts(&mut self, db: &mut Db, ids: Range<u64>) -> Result<(), Error> {
         let mut wanted = self.filtered(ACCEPTED);
         wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
+        let boundaries = &self.query.boundaries;
+        wanted.and("began_ms + 0 >= {}", boundaries.first().copied()).and("began_ms + 0 < {}", boundaries.last().copied());
         let subject = match self.query.subject {
             Subject::Queues => "queue",
             Subject::Channels => "account",

@@ -110,7 +110,7 @@ fn reference_term(reference: &str) -> Term {
     Term::Word(format!("={reference}"))
 }
 
-/// The numbers of the contacts that began within a range of time.
+/// The numbers of the contacts that began within a range of time. After a clock was set back, others lie between them.
 pub(crate) fn ids_within(
     db: &mut Db,
     tenant: TenantId,
@@ -118,6 +118,11 @@ pub(crate) fn ids_within(
     to: Option<Timestamp>,
 ) -> Result<Range<u64>, Error> {
     let end = db.int("SELECT max(id) FROM contact WHERE tenant = ?1", params![tenant.0])?.map_or(0, |last| last + 1);
+    if db.int("SELECT tenant FROM clock WHERE tenant = ?1", params![tenant.0])?.is_some() {
+        let sql = "SELECT COALESCE(min(id + 0), 0), COALESCE(max(id + 0) + 1, 0) FROM contact WHERE tenant = ?1 AND began_ms >= ?2 AND began_ms < ?3";
+        let range = params![tenant.0, from.unwrap_or_default(), to.map_or(i64::MAX.cast_unsigned(), |to| to.0)];
+        return Ok(db.all(sql, range, |row| row.int(0)..row.int(1))?.pop().unwrap_or_default());
+    }
     let mut first_from = |at: Timestamp| {
         let sql = "SELECT id FROM contact WHERE tenant = ?1 AND began_ms >= ?2 ORDER BY began_ms, id LIMIT 1";
         db.int(sql, params![tenant.0, at]).map(|first| first.unwrap_or(end))
@@ -201,6 +206,8 @@ impl Shared {
         wanted
             .and("customer = {} AND customer <> ''", search.customer.map(customer_text))
             .and("conversation = {}", search.conversation.map(conversation_text))
+            .and("began_ms + 0 >= {}", search.from)
+            .and("began_ms + 0 < {}", search.to)
             .and("outcome = {}", search.outcome.map(Exit::slug))
             .queue_and_accounts(search.queue, search.accounts.as_deref())
             .and(

@@ -15,7 +15,7 @@ use tidegate_ai::gate::GateLimits;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy, Requirement};
+use tidegate_model::policy::{AI_SKILL, AgentProfile, Closed, Policy, Queue, Requirement};
 use tidegate_model::{ClassName, Level, Millis, QueueName, SeatId, TenantId};
 
 /// Contacts that one seat may have at once: the core's own limit.
@@ -54,6 +54,14 @@ pub(super) fn read_ai(
         check_skills(&ai.skills, policy, &at, |part| field(ai, part), faults);
         super::check::check_cost(ai.cost_ms, &at, &field(ai, "cost_ms"), faults);
         check_queues(ai, &at, policy, faults);
+        let refuses = |queue: &Queue| queue.name == ai.people && queue.hours.is_some() && queue.closed == Closed::Refuse;
+        if tenant.channels.contains_key(<tidegate_email::Email as tidegate_channels::channel::Channel>::SECTION)
+            && policy.queues.iter().any(refuses)
+        {
+            let problem =
+                "e-mail that is handed over outside this queue's opening hours is refused; set closed = \"wait\" in the policy";
+            faults.warn(&at.then("people"), &field(ai, "people"), problem);
+        }
         found.push(AiConfig {
             tenant: TenantId(tenant.id),
             seat: SeatId(ai.seat),

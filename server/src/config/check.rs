@@ -234,6 +234,10 @@ pub(super) struct Faults<'a> {
 }
 
 impl Faults<'_> {
+    pub(super) fn warn(&mut self, at: &Field, field: &str, problem: &str) {
+        self.warnings.push(format!("{}: {field}: {problem}", self.places.place(at)));
+    }
+
     /// Adds what a channel found in one table. A key such as `origins[2]` points at the element, and is shown without its index.
     fn add_table(&mut self, tenant_at: &Field, table: &Table, check: &Check<'_>) {
         let (section, name) = (table.kind.section(), &check.account.name);
@@ -250,7 +254,7 @@ impl Faults<'_> {
             self.add(&at, &field, problem);
         }
         for ((at, field), problem) in check.warnings.iter().map(|(key, problem)| (locate(key), problem)) {
-            self.warnings.push(format!("{}: {field}: {problem}", self.places.place(&at)));
+            self.warn(&at, &field, problem);
         }
     }
 

@@ -206,7 +206,10 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         }
     }
     if cells.iter().any(|cell| cell["cluster"]["leader"].is_null()) || answer["ready"] != true {
-        return Err(Failure::check("this node cannot serve: there is no leader, or the node is unhealthy or has no state yet"));
+        return Err(Failure::check(
+            "this node cannot serve: there is no leader, or the node is unhealthy or has no state yet; if most nodes have lost their \
+             data, see `tidegate cluster rebuild`",
+        ));
     }
     Ok(())
 }

@@ -601,6 +601,12 @@ cannot-serve = 本节点无法提供服务
     .en = this node cannot serve
 no-leader = 没有主节点，或本节点状态异常、尚无数据
     .en = there is no leader, or the node is unhealthy or has no state yet
+see-rebuild = 若多数节点已丢失数据，请参见 `tidegate cluster rebuild`
+    .en = if most nodes have lost their data, see `tidegate cluster rebuild`
+not-a-cluster-directory = { $a } 不是集群节点的数据目录
+    .en = { $a } is not the data directory of a cluster node
+cannot-rebuild = 无法从该节点重建集群
+    .en = the cluster cannot be rebuilt from this node
 node-needed = 缺少该节点时集群无法提供服务
     .en = the cluster cannot serve without this node
 voters = { $b } 个投票节点将只剩 { $a } 个，而至少需要 { $c } 个
@@ -680,6 +686,8 @@ mail-this-queue-would-refuse-e-mail-outside = 此队列会在非服务时间拒�
     .en = this queue would refuse e-mail outside its opening hours
 mail-e-mail-that-waits-longer-than-this = 等待超过此队列 gives_up_after 的邮件将无人回复
     .en = e-mail that waits longer than this queue's gives_up_after is never answered
+mail-hand-over-refused = 在此队列的非服务时间转人工的邮件会被拒收
+    .en = e-mail that is handed over outside this queue's opening hours is refused
 
 ## Voice
 

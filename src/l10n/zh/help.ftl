@@ -180,6 +180,8 @@ tidegate-cluster-upgrade = 等到 --at 指定的节点可以安全停止，并�
 tidegate-cluster-move = 让 --at 指定的节点成为某单元的主节点，或将租户迁入某单元；不丢数据，不断连接
     .cell = 单元编号
     .tenant = 将此租户及其进行中的会话迁入该单元，主节点不变
+tidegate-cluster-rebuild = 多数节点永久丢失数据后，用一个已停止节点的数据重建集群
+    .data-dir = 幸存节点的数据目录
 tidegate-cluster-drain = 平滑下线 --at 指定的节点：先移交主节点，再关闭连接，最后退出
 
 tidegate-backup = 备份节点的数据目录，节点无需停止

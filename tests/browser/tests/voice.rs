@@ -88,6 +88,9 @@ async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_
     browser.until(&says(".log", "+15550123 Wei")).await;
     browser.press("#call-keypad").await;
     pictures(&browser, "desk-call").await;
+    browser.keys("#field", &format!("We will refund you{}", crate::support::ENTER)).await;
+    browser.until(&says("body", "a caller cannot read text")).await;
+    assert_eq!(browser.ask("document.querySelector('#field').value").await, "We will refund you");
 
     browser.press("#call-hold").await;
     browser.until(&format!("document.querySelector('.call[data-state=held]') && !window.hears({CALLER})")).await;

@@ -24,8 +24,10 @@ async fn a_leader_with_a_fast_clock_sets_no_time_and_rejoins_once_it_is_correcte
     assert!(is_now(&time), "{time}");
 
     stand.restart(third);
-    stand.leader();
-    assert_eq!(stand.status(fast)["cell"]["clock_offset_ms"], 0);
+    // It would refuse the others' tokens as expired.
+    let status =
+        stand.until(fast, "it to leave the load balancer", |status| status["cluster"]["unfit"].to_string().contains("clock"));
+    assert_eq!((&status["ready"], &status["cell"]["clock_offset_ms"]), (&false.into(), &0.into()));
     stand.kill(fast);
     shift(&file, 0);
     stand.restart(fast);

@@ -9,6 +9,7 @@ use tidegate_channels::client::{Begin, WebClient};
 async fn a_cluster_is_rebuilt_from_its_last_node() {
     let mut stand = Stand::new();
     stand.leader();
+    assert_eq!(stand.ask(0, "POST", "/v1/cells/1/lead", &serde_json::json!({})).status, 200);
     let mut page = stand.node(2).customer().await;
     soon("begin", page.begin(&Begin::default())).await;
     let last = soon("a message", page.send_text("kept")).await.n;
@@ -20,6 +21,16 @@ async fn a_cluster_is_rebuilt_from_its_last_node() {
     let said = stand.node(2).admin_request("GET", "/readyz", "", "", "").text;
     assert!(said.contains("cut off") && !said.contains("shutting down"), "{said}");
     stand.until(2, "the alert's condition", |_| stand.metrics(2).contains("\ntidegate_cluster_has_leader 0\n"));
+
+    // The emptied nodes come back and answer, but the former leader among them leads nothing.
+    (0..2).for_each(|at| stand.restart(at));
+    stand.until(2, "the others to be heard", |status| status["cluster"]["unfit"].is_null());
+    stand.cluster(&["status"], &[], Some(2)).ends(1, &["cluster rebuild"]);
+    assert_eq!(stand.status(2)["ready"], false);
+    for at in [0, 1] {
+        stand.kill(at);
+        stand.empty(at);
+    }
 
     let data = stand.directory(2);
     let rebuild = || tidegate(["cluster", "rebuild", data.to_str().expect("UTF-8")]);

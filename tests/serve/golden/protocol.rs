@@ -265,6 +265,7 @@ fn log_entries() {
         ("limits", Input::Admin(Admin::Limits(limits))),
         ("version", Input::Admin(Admin::Version(6))),
         ("names", Input::Admin(Admin::Names { names: BODY })),
+        ("clock", Input::Admin(Admin::Clock { offset_ms: -21 })),
         ("peak plan", Input::Admin(Admin::PeakPlan { name: ReasonName(21), lasts: Millis(22) })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),

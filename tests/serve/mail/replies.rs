@@ -175,6 +175,18 @@ async fn an_ai_agent_leaves_a_letter_with_two_requests_to_a_person() {
     crate::serve::talk::take(&mut desk).await;
 }
 
+#[test]
+fn a_hand_over_that_would_refuse_mail_is_warned_of() {
+    let site = &with_ai_agent().site;
+    let config = std::fs::read_to_string(site.path("tidegate.toml")).expect("a configuration");
+    let people = config.lines().find_map(|line| line.trim().strip_prefix("people = \"")?.split('"').next()).expect("a queue");
+    let queue = format!("[[queue]]\nname = \"{people}\"");
+    let hours = "[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = { mon-fri = '09:00-18:00' }";
+    site.edit("policy.toml", &queue, &format!("{hours}\n{queue}\nhours = 'office'"));
+    let check = ["config", "check", &site.path("tidegate.toml").display().to_string()].map(str::to_owned);
+    crate::support::run::tidegate(check).ends(0, &["e-mail that is handed over outside"]);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_ai_agent_answers_a_person_and_leaves_a_program_to_people() {
     let shop = with_ai_agent();

@@ -21,6 +21,7 @@ mod topic;
 pub use aside::Aside;
 pub use language::Language;
 pub use mood::Mood;
+pub(crate) use solved::is_only_solved;
 pub use solved::is_solved;
 pub use topic::{Topic, Topics};
 

@@ -262,7 +262,7 @@ fn part(node: &NodeHandle) -> Value {
 /// Who leads, and how every node stands; nothing for a node alone.
 fn node_cluster(node: &NodeHandle) -> Option<Value> {
     let cluster = node.cluster()?;
-    let (log, cell) = (cluster.status(), node.cell().status());
+    let (log, cell, leader) = (cluster.status(), node.cell().status(), cluster.working_leader());
     let nodes: Vec<_> = cluster
         .standings()
         .into_iter()
@@ -277,8 +277,8 @@ fn node_cluster(node: &NodeHandle) -> Option<Value> {
         .collect();
     Some(json!({
         "node": hex_id(cluster.me()),
-        "leader": log.leader.map(hex_id),
-        "leader_name": log.leader.and_then(|leader| cluster.name_of(leader)),
+        "leader": leader.map(hex_id),
+        "leader_name": leader.and_then(|leader| cluster.name_of(leader)),
         "term": log.term.0,
         "acknowledged_on_disks": log.disks,
         "voters": log.voters.iter().copied().map(hex_id).collect::<Vec<_>>(),

@@ -6,9 +6,9 @@
 use crate::config::Timing;
 
 /// Bad windows in a row after which a leader falls silent.
-const BAD_WINDOWS: u32 = 2;
+const BAD_WINDOWS: u32 = 3;
 /// The same for one that still commits, when its last silence brought no other leader: then all links are slow.
-const BAD_WINDOWS_AGAIN: u32 = 8;
+const BAD_WINDOWS_AGAIN: u32 = 12;
 
 /// A leader at one heartbeat.
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ impl Progress {
         if self.beats_alone >= beats_in(2) {
             return self.fall_silent(beats_in(5));
         }
-        if self.beats < beats_in(3) {
+        if self.beats < beats_in(2) {
             return false;
         }
         let has_committed = sample.committed >= std::mem::replace(&mut self.due, sample.appended);

@@ -41,6 +41,8 @@ impl World {
                 self.net.heal();
                 self.must_serve(Duration::ZERO).await;
             }
+            // A leader may still give way for what it saw before the links were mended.
+            self.must_serve(MS * 1_500).await;
             self.desk.closed.store(true, Ordering::Relaxed);
             self.violations.extend(rivals.await.ok().flatten());
             self.catch_up_all().await;
