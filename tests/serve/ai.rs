@@ -232,10 +232,12 @@ async fn a_customer_is_given_back_once() {
         }
     }
     let claim = take(&mut desk).await;
-    let newest = soon("a word", desk.send_text(&claim.claim, "Here I am again")).await;
-    let items = desk_items(&mut desk, newest.n).await;
-    let last = items.iter().rfind(|item| item.kind == "whisper").expect("a summary");
-    assert!(last.text.contains("returned"), "{last:?}");
+    soon("a word", desk.send_text(&claim.claim, "Here I am again")).await;
+    // The desk may have been sent the summary while it still had the former claim.
+    let transcript = node.get(&format!("/v1/tenants/1/conversations/{}/messages", page.conversation())).json();
+    let is_summary = |item: &&Value| item["item"].as_str().is_some_and(|kind| kind.starts_with("whisper"));
+    let last = transcript["items"].as_array().expect("items").iter().rfind(is_summary).expect("a summary");
+    assert!(last["text"].to_string().contains("returned"), "{last}");
 }
 
 /// Where the FAQ has no sure answer a model speaks, from what the FAQ says alone; without a source behind its words a person goes on.

@@ -242,17 +242,19 @@ async fn pushes_over_kills_are_in_the_log_once() {
     let address = running.address();
     let (mut acknowledged, mut turns) = (Vec::new(), Vec::new());
     for round in 0..rounds {
+        let taken = tokio::sync::watch::Sender::new(0);
         let say = async |n: u32| {
             let text = format!("{round}.{n}");
-            (platform.say(&format!("c{}", n % 7), &text).await, text)
+            let is_taken = platform.say(&format!("c{}", n % 7), &text).await;
+            taken.send_modify(|count| *count += u32::from(is_taken));
+            (is_taken, text)
         };
-        let before = reported(&platform, "acknowledged").await;
         let all = futures_util::future::join_all((0..each).map(say));
         let killed = async {
             // In the middle of it: when a part has been acknowledged.
-            while reported(&platform, "acknowledged").await < before + u64::from(each / 3) {
-                sleep(Duration::from_millis(2)).await;
-            }
+            let mut count = taken.subscribe();
+            let enough = tokio::time::timeout(crate::support::node::PATIENCE, count.wait_for(|count| *count > each / 3));
+            assert!(enough.await.is_ok(), "too few pushes are acknowledged");
             running.kill();
             node(dir.path(), &address)
         };

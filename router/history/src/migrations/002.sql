@@ -8,9 +8,6 @@ CREATE TABLE former_agent (
 -- Removals before this time are not in that table.
 INSERT INTO progress SELECT 0, 'former_agent', COALESCE(max(at_ms), 0), 0 FROM log_cursor;
 
--- How far a tenant's log time is from the real time, in which all other tables are written.
-CREATE TABLE clock (tenant BIGINT PRIMARY KEY, ahead_ms BIGINT NOT NULL, behind_ms BIGINT NOT NULL);
-
 -- An agent who was only offered a contact is not its agent.
 UPDATE contact SET agent = 0 WHERE segments = 0 AND agent <> 0 AND ended_ms IS NOT NULL;
 
