@@ -222,8 +222,9 @@ async fn messages_to_a_provider_leave_from_whoever_leads_and_none_is_forgotten()
     println!("{} messages, {} deliveries from {} nodes", messages, taken.len(), from.len());
     assert_eq!(effects.len(), messages, "each at least once, by its own number");
     assert!(from.len() > 1, "the leader changed");
-    assert_eq!(customer.texts().await.len(), messages);
+    // The customer's node may follow, and has no open row before it has heard of the last message either.
     hub.agree(&nodes.iter().collect::<Vec<_>>()).await;
+    assert_eq!(customer.texts().await.len(), messages);
     for node in nodes {
         within("a drain", node.drain()).await.expect("clean");
     }
