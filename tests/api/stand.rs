@@ -43,7 +43,8 @@ impl Stand {
     /// Starts a node on the log, at an address; returns once it serves.
     #[track_caller]
     pub fn start(&self, listen: &str) -> Node {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_tidegate"));
+        let binary = std::env::var_os("TIDEGATE_BINARY");
+        let mut command = Command::new(binary.as_deref().unwrap_or(env!("CARGO_BIN_EXE_tidegate").as_ref()));
         command.env_remove("TIDEGATE_LANG").env_remove("TIDEGATE_LOG");
         command.args(["serve", "--json", "--listen", listen, "--dir"]).arg(self.dir.path().join("log"));
         command.arg("-c").arg(self.dir.path().join("tidegate.toml"));

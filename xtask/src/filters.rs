@@ -12,6 +12,7 @@ pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|secur
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::cluster::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
+pub const BALANCED: &str = "none()";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";

@@ -89,6 +89,13 @@ pub fn heavy_nodes(nextest: Command) -> Result<()> {
     side_by_side(nextest, 3)
 }
 
+/// Each single node of these tests becomes three behind a load balancer.
+pub fn balanced(mut nextest: Command) -> Result<()> {
+    nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_BALANCED_BINARY", target("debug/tidegate"));
+    nextest.env("TIDEGATE_BINARY", root().join("tests/support/balanced.py"));
+    heavy_nodes(nextest)
+}
+
 pub fn repeat() -> Result<()> {
     ["nodes", "cluster", "browser"].repeat(5).into_iter().filter_map(parts::find).try_for_each(parts::Part::run)
 }

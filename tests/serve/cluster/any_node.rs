@@ -130,3 +130,33 @@ async fn an_offer_to_a_desk_that_died_with_its_node_goes_to_a_colleague() {
     soon("begin", page.begin(&Begin { queue: Some("support".into()), ..Begin::default() })).await;
     take(&mut wang).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_for_a_token_makes_one_wherever_it_is_repeated() {
+    let stand = settled(Stand::new());
+    let bearer = format!("Bearer {}", std::fs::read_to_string(stand.token_file()).expect("a token").trim());
+    let headers = [("authorization", &*bearer), ("content-type", "application/json"), ("idempotency-key", "k1")];
+    let create = async |at: usize, role: &str| {
+        let body = json!({ "name": "shop", "role": role }).to_string().into_bytes();
+        soon("a token", send(&stand.node(at).base(), "POST", "/v1/tokens", &headers, body)).await
+    };
+    let (first, repeated) = (create(0, "viewer").await, create(1, "viewer").await);
+    assert_eq!((first.0, repeated.0), (201, 201));
+    assert_eq!(create(2, "operator").await.0, 422);
+    let tokens = stand.get(2, "/v1/tokens")["tokens"].clone();
+    assert_eq!(tokens.as_array().map(Vec::len), Some(1), "{tokens}");
+}
+
+#[test]
+fn the_first_administrators_link_works_at_every_node_and_only_once() {
+    let stand = settled(Stand::new());
+    let link = stand.node(0).line["first_admin_link"].as_str().expect("a link");
+    let code = link.split(['=', '&']).nth(1).expect("a code");
+    let accept = |at: usize, code: &str, login: &str| {
+        let body = json!({ "invitation": code, "login": login, "password": "correct horse battery" }).to_string();
+        stand.node(at).admin_request("POST", "/v1/auth/invitation", "", "application/json", &body).status
+    };
+    assert_eq!(accept(1, &format!("1{}", &code[1..]), "ada"), 401, "a later expiry breaks the signature");
+    assert_eq!(accept(1, code, "ada"), 200);
+    assert_eq!([0, 1, 2].map(|at| accept(at, code, "bob")), [401; 3]);
+}

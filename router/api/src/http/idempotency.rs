@@ -55,6 +55,11 @@ impl Key {
         EventId(first(digest("tidegate/api/event/1", &[&self.0])))
     }
 
+    /// The key together with its holder's tenant, for a path that names none.
+    pub(super) fn of_tenant(&self, tenant: Option<TenantId>) -> [u8; 32] {
+        digest("tidegate/api/request/1", &[&self.0, &tenant.map_or(0, |tenant| tenant.0).to_le_bytes()])
+    }
+
     /// The key of a write that came without one.
     pub(super) fn random() -> Result<Self, Problem> {
         let mut key = [0; 32];

@@ -16,7 +16,7 @@
 use super::Api;
 use super::audit::{Details, Security};
 use super::checks;
-use super::idempotency::Answer;
+use super::idempotency::{self, Answer, KEPT_FOR};
 use super::json::Fields;
 use super::request::{Asked, Ready, Sent};
 use axum::Json;
@@ -75,7 +75,20 @@ pub(super) async fn create(sent: Sent) -> Result<Response, Problem> {
     let (grant, security) = (sent.api.grant(&sent.headers, sent.need)?, sent.api.secured()?);
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let new = new_token(&ready.api, &ready.grant, &ready.body)?;
-    minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create(&new)).await
+    let request = idempotency::key(&ready.headers, &ready.grant.name, "tokens")?.map(|key| key.of_tenant(ready.grant.tenant));
+    let id = request.map(|request| security.tokens.id_of_request(&request, KEPT_FOR.as_secs() * 1_000));
+    // The first request may have reached another node, or this one before a restart.
+    match id.as_deref().and_then(|id| security.tokens.view(id)) {
+        Some(first) if is_made_from(&first, &new) => Ok(super::shown(Answer::of(StatusCode::CREATED, &first), true)),
+        Some(_) => Err(idempotency::conflict()),
+        None => minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create_as(&new, id)).await,
+    }
+}
+
+fn is_made_from(token: &TokenView, new: &NewToken) -> bool {
+    (&token.name, token.role, token.tenant) == (&new.name, new.role.word(), new.tenant.map(|tenant| tenant.0))
+        && token.seat == new.seat.map(|seat| seat.0.to_string())
+        && token.expires_ms - token.created_ms == new.life_s * 1_000
 }
 
 /// Makes a text once: what is kept for the key is the token's row without it.

@@ -297,6 +297,29 @@ impl Tokens {
     /// # Errors
     /// [`TokensError`]; nothing is made then.
     pub fn create(&self, new: &NewToken) -> Result<Minted, TokensError> {
+        self.create_as(new, None)
+    }
+
+    /// The id for the token that a request makes, the same at every node: a repeat within `window_ms` finds the first token there.
+    #[doc(hidden)]
+    pub fn id_of_request(&self, request: &[u8], window_ms: u64) -> String {
+        let (rows, now) = (self.rows.load(), (self.now)());
+        let mut hash = blake3::keyed_hash(&self.key, &[b"request:", request].concat());
+        loop {
+            let id = hash.to_hex()[..ID_DIGITS].to_owned();
+            if rows.get(&id).is_none_or(|row| now < row.created_ms.saturating_add(window_ms)) {
+                return id;
+            }
+            hash = blake3::hash(hash.as_bytes());
+        }
+    }
+
+    /// As [`Self::create`], under an id of [`Self::id_of_request`] if that is free.
+    ///
+    /// # Errors
+    /// As [`Self::create`].
+    #[doc(hidden)]
+    pub fn create_as(&self, new: &NewToken, mut id: Option<String>) -> Result<Minted, TokensError> {
         if new.name.is_empty() || new.name.len() > NAME_BYTES_MAX || new.name.chars().any(char::is_control) {
             return Err(TokensError::Name);
         }
@@ -312,7 +335,7 @@ impl Tokens {
             rows.retain(|_, row| now < row.ended_ms().saturating_add(DEAD_KEPT_MS));
             Share::of(&new.name, new.tenant.map(|tenant| tenant.0)).make_room(rows, now)?;
             let id = loop {
-                let id = digits::<6>()?;
+                let id = id.take().map_or_else(digits::<6>, Ok)?;
                 if !rows.contains_key(&id) {
                     break id;
                 }

@@ -293,7 +293,11 @@ async fn accept(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
     let is_open =
         |invitation: &Option<(String, u64)>| invitation.as_ref().is_some_and(|(own, until)| *own == hash && now_ms < *until);
     let invited = users::login_in(&code).and_then(|login| attached.parts.documents.get::<User>(NODE, &login));
-    let is_first = is_open(&attached.passwords.first.lock()) && !api.has_administrator();
+    // Behind a load balancer the link reaches any node, not only the one that printed it.
+    let until_ms = code.get(..16).and_then(|until| u64::from_str_radix(until, 16).ok());
+    let signed = until_ms.map(|until| (hash_of(&first_code(&attached.parts.totp_key, until)), until));
+    let is_of_cluster = api.cells().first().cluster().is_some() && is_open(&signed);
+    let is_first = (is_of_cluster || is_open(&attached.passwords.first.lock())) && !api.has_administrator();
     let user = match invited.filter(|user| is_open(&user.invitation)) {
         Some(user) => user,
         None if is_first => {
@@ -304,7 +308,7 @@ async fn accept(attempt: Attempt) -> Result<Json<UserSession>, Problem> {
     };
     let (password, before) = (attempt.new_password(password, &user.login, "/password").await?, user.clone());
     let first = if is_first { attached.passwords.first.lock().take() } else { None };
-    let is_taken = first.is_some();
+    let is_taken = first.is_some() || is_first && is_of_cluster;
     let change = move |now: Option<User>| match now {
         None if is_taken => Ok(Some(User { has_joined: true, password, ..before })),
         Some(_) if is_taken => Err(Problem::field("/login", "another user has this login")),
@@ -392,12 +396,23 @@ impl Api {
         self.workplace().is_ok_and(|workplace| workplace.documents.list(NODE).iter().any(is_one))
     }
 
-    /// A code with which somebody becomes the first administrator; none if there is one. It is kept only in this process, replaces
-    /// an earlier code, and works once.
+    /// A code with which somebody becomes the first administrator; none if there is one. On a single node it replaces an earlier
+    /// code and works once. In a cluster every node accepts it until there is an administrator.
     #[doc(hidden)]
     pub fn invite_first_administrator(&self) -> Option<String> {
-        let (attached, code) = (self.attached().ok().filter(|_| !self.has_administrator())?, users::new_code("").ok()?);
-        *attached.passwords.first.lock() = Some((hash_of(&code), attached.parts.documents.now_ms() + INVITATION_LIFE_MS));
+        let attached = self.attached().ok().filter(|_| !self.has_administrator())?;
+        let until_ms = attached.parts.documents.now_ms() + INVITATION_LIFE_MS;
+        let code = match self.cells().first().cluster() {
+            Some(_) => first_code(&attached.parts.totp_key, until_ms),
+            None => users::new_code("").ok()?,
+        };
+        *attached.passwords.first.lock() = Some((hash_of(&code), until_ms));
         Some(code)
     }
+}
+
+/// A cluster's code for the first administrator: its expiry and a signature, 64 hexadecimal digits in all.
+fn first_code(secret: &[u8; 32], until_ms: u64) -> String {
+    let signature = blake3::keyed_hash(&blake3::derive_key("tidegate first administrator", secret), &until_ms.to_le_bytes());
+    format!("{until_ms:016x}{}", &signature.to_hex()[..48])
 }
