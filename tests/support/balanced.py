@@ -47,6 +47,7 @@ def write_configurations(home, original, ports):
     files = []
     for number in (1, 2, 3):
         demo, table, rest = (home / f"node{number}.toml").read_text().partition("[cluster]\n")
+        demo = re.sub(r"(?s)\[tenant\.inbox\.allow].*?(?=\[tenant\.inbox\.face])", "", demo)
         cluster = re.sub(r'= "(node\d\.(crt|key)|cluster\.secret)"', lambda found: f'= "{home / found[1]}"', table + rest)
         cluster = re.sub(r"127\.0\.0\.1:900(\d)", lambda found: f"127.0.0.1:{ports[int(found[1])]}", cluster)
         file = (original.parent if original else home) / f"balanced{number}.toml"
@@ -75,11 +76,12 @@ async def forward(reader, writer, ports):
             await asyncio.wait(copies, return_when=asyncio.FIRST_COMPLETED)
 
 
-async def wait_until_ready(port):
+async def wait_until_ready(port, directory):
+    """A single node has applied its configuration when it prints its line. A cluster's does so later."""
     while True:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         writer.write(b"GET /readyz HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n")
-        if (await reader.read()).startswith(b"HTTP/1.1 200"):
+        if (await reader.read()).startswith(b"HTTP/1.1 200") and (directory / "configuration.json").exists():
             return
         await asyncio.sleep(0.05)
 
@@ -108,8 +110,8 @@ async def serve(arguments, listen, directory, original):
     lines = [(await node.stdout.readline()).decode() for node in nodes]
     if not all(lines):
         return 1
-    for port in ports:
-        await wait_until_ready(port)
+    for number, port in enumerate(ports, 1):
+        await wait_until_ready(port, directory / f"balanced{number}")
     host, port = listen.rsplit(":", 1)
     server = await asyncio.start_server(lambda reader, writer: forward(reader, writer, ports), host, int(port), limit=1 << 20)
     line = json.loads(lines[0].replace(f"127.0.0.1:{ports[0]}", f"{host}:{server.sockets[0].getsockname()[1]}"))

@@ -9,6 +9,9 @@
 //! It refuses to know cookies, paths and what becomes of a person. Drive it: [`Provider::new`], [`Provider::start`],
 //! [`Provider::finish`].
 
+mod state;
+
+use self::state::States;
 use futures_util::future::BoxFuture;
 use http_body_util::Full;
 use openidconnect::core::{
@@ -17,7 +20,7 @@ use openidconnect::core::{
 };
 use openidconnect::{
     AdditionalClaims, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret, CsrfToken, HttpRequest, HttpResponse,
-    IdToken, IdTokenClaims, IssuerUrl, Nonce, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope, SignatureVerificationError,
+    IdToken, IdTokenClaims, IssuerUrl, Nonce, PkceCodeChallenge, RedirectUrl, Scope, SignatureVerificationError,
     TokenResponse,
 };
 use parking_lot::Mutex as Lock;
@@ -142,19 +145,14 @@ pub struct Provider {
     issuer: IssuerUrl,
     http: Client,
     known: Mutex<Option<Known>>,
-    pending: Lock<BTreeMap<String, Pending>>,
+    /// When each sign-in that is under way was started here.
+    pending: Lock<BTreeMap<String, Instant>>,
+    states: States,
 }
 
 struct Known {
     at: Instant,
     metadata: CoreProviderMetadata,
-}
-
-struct Pending {
-    at: Instant,
-    nonce: Nonce,
-    verifier: PkceCodeVerifier,
-    back: String,
 }
 
 /// Claims beyond the standard ones.
@@ -212,6 +210,7 @@ impl Provider {
             http: Client::new(REQUEST_TIME_MAX),
             known: Mutex::new(None),
             pending: Lock::default(),
+            states: States::new(),
         })
     }
 
@@ -226,6 +225,14 @@ impl Provider {
         self.pending.lock().len()
     }
 
+    /// Lets every process with this secret finish the sign-ins that this one starts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shared_by(mut self, secret: &[u8]) -> Self {
+        self.states.share(secret);
+        self
+    }
+
     /// Begins a sign-in that ends at `back`.
     ///
     /// # Errors
@@ -234,22 +241,23 @@ impl Provider {
         let metadata = self.metadata(false).await?;
         let client = CoreClient::from_provider_metadata(metadata, self.client_id(), self.client_secret());
         let client = client.set_redirect_uri(self.redirect()?);
-        let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
+        let state = self.states.issue(back, now_s() + PENDING_KEPT.as_secs() as i64);
+        let (own_state, nonce) = (CsrfToken::new(state.clone()), self.states.nonce(&state));
+        let challenge = PkceCodeChallenge::from_code_verifier_sha256(&self.states.verifier(&state));
         let flow = CoreAuthenticationFlow::AuthorizationCode;
-        let mut asked = client.authorize_url(flow, CsrfToken::new_random, Nonce::new_random).set_pkce_challenge(challenge);
+        let mut asked = client.authorize_url(flow, || own_state, || nonce).set_pkce_challenge(challenge);
         for scope in &self.config.scopes {
             asked = asked.add_scope(Scope::new(scope.clone()));
         }
-        let (url, state, nonce) = asked.url();
-        let state = state.secret().clone();
+        let (url, ..) = asked.url();
         let now = Instant::now();
         let mut pending = self.pending.lock();
-        pending.retain(|_, one| now.duration_since(one.at) < PENDING_KEPT);
+        pending.retain(|_, at| now.duration_since(*at) < PENDING_KEPT);
         if pending.len() >= PENDING_MAX {
-            let oldest = pending.iter().min_by_key(|(_, one)| one.at).map(|(state, _)| state.clone());
+            let oldest = pending.iter().min_by_key(|(_, at)| **at).map(|(state, _)| state.clone());
             oldest.map(|state| pending.remove(&state));
         }
-        pending.insert(state.clone(), Pending { at: now, nonce, verifier, back: back.to_owned() });
+        pending.insert(state.clone(), now);
         Ok(Started { url: url.into(), state })
     }
 
@@ -271,12 +279,14 @@ impl Provider {
         users: Option<&dyn AgentLogins>,
     ) -> Result<(Person, Option<u32>, String), OidcError> {
         let taken = self.pending.lock().remove(state);
-        let pending = taken.filter(|one| one.at.elapsed() < PENDING_KEPT).ok_or(OidcError::State)?;
+        let is_pending = taken.is_some_and(|at| at.elapsed() < PENDING_KEPT);
+        // What another node started ends once because the provider takes its code once.
+        let back = self.states.read(state, now_s()).filter(|_| is_pending || !self.states.is_own(state)).ok_or(OidcError::State)?;
         let metadata = self.metadata(false).await?;
         let client = CoreClient::from_provider_metadata(metadata.clone(), self.client_id(), self.client_secret());
         let client = client.set_redirect_uri(self.redirect()?);
         let request = client.exchange_code(AuthorizationCode::new(code.to_owned()));
-        let request = request.map_err(|_| OidcError::Provider("it names no token endpoint"))?.set_pkce_verifier(pending.verifier);
+        let request = request.map_err(|_| OidcError::Provider("it names no token endpoint"))?.set_pkce_verifier(self.states.verifier(state));
         let http = |request| call(self.http.clone(), request);
         let answer = request.request_async(&http).await.map_err(|error| match error {
             openidconnect::RequestTokenError::ServerResponse(_) => OidcError::Code,
@@ -284,9 +294,9 @@ impl Provider {
             _ => OidcError::Provider("its token answer cannot be read"),
         })?;
         let raw = answer.id_token().ok_or(OidcError::Identity("it is missing"))?.to_string();
-        let claims = self.verify(&raw, &pending.nonce, metadata).await?;
+        let claims = self.verify(&raw, &self.states.nonce(state), metadata).await?;
         let (person, removals) = self.person(&claims, users).await?;
-        Ok((person, removals, pending.back))
+        Ok((person, removals, back))
     }
 
     async fn verify(

@@ -6,6 +6,7 @@
 use super::health::Vitals;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use std::time::SystemTime;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::PortError;
 use tidegate_model::provider::Replies;
@@ -41,7 +42,7 @@ pub(super) enum Question {
     Hints(Hints),
 }
 
-/// Something about a conversation that any node may have to show.
+/// Something about a conversation or a desk that any node may have to show.
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -50,6 +51,8 @@ pub enum Hint {
     AgentTypes(SeatId),
     Name(String),
     Replies(Replies),
+    /// A desk was opened for a seat, at a time of the sender's clock. It is about no conversation.
+    DeskOpened(SeatId, SystemTime),
 }
 
 pub(super) type Hints = Vec<(TenantId, ConversationId, Hint)>;

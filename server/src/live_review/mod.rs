@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::explain::{Contact, Has, LOOK_BACK, asked};
+use tidegate_answers::review::Reviewer;
 use tidegate_core::tenant::{ConversationView, OwnerRole};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::Outcome;
@@ -120,7 +121,7 @@ async fn follow(
                 Some(events) => {
                     listen(&node, events, |tenant| ear(tenant, rules.get(&tenant).map(|rules| Arc::from(rules.as_str())))).await
                 }
-                None => std::future::pending().await,
+                None => name_rules(&node, &rules).await,
             }
         };
         let next = async {
@@ -139,6 +140,17 @@ async fn follow(
             }
             () = &mut over => return,
         };
+    }
+}
+
+/// A node that follows reviews nothing, but shows the leader's findings under their rules' names.
+async fn name_rules(node: &NodeHandle, reviews: &Reviews) {
+    let mut tenants = node.residents();
+    loop {
+        for (tenant, reviewer) in tenants.iter().filter_map(|tenant| Some((*tenant, Reviewer::read(reviews.get(tenant)?).ok()?))) {
+            node.name_rules(tenant, reviewer.rules().iter().map(|rule| rule.name.clone()));
+        }
+        tenants = node.residents_after(&tenants).await;
     }
 }
 

@@ -3,11 +3,12 @@
 use super::stand::Stand;
 use super::webhooks::streamed;
 use crate::serve::mail::{Smtp, WEI, letter, threads};
-use crate::serve::talk::{soon, take};
+use crate::serve::talk::{meet, soon, take};
 use crate::support::mail::MailServers;
+use crate::support::node::PATIENCE;
 use serde_json::json;
 use tidegate_channels::client::http::{NewVisitor, open_session, send};
-use tidegate_channels::client::{Begin, DeskEvent, WebClient, WebEvent};
+use tidegate_channels::client::{Begin, ClientError, DeskEvent, WebClient, WebEvent};
 
 fn settled(stand: Stand) -> Stand {
     stand.leader();
@@ -159,4 +160,22 @@ fn the_first_administrators_link_works_at_every_node_and_only_once() {
     assert_eq!(accept(1, &format!("1{}", &code[1..]), "ada"), 401, "a later expiry breaks the signature");
     assert_eq!(accept(1, code, "ada"), 200);
     assert_eq!([0, 1, 2].map(|at| accept(at, code, "bob")), [401; 3]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_desk_at_another_node_replaces_the_first() {
+    let stand = settled(Stand::new());
+    let mut first = stand.node(0).desk("Lin").await;
+    let mut second = stand.node(1).desk("Lin").await;
+    let ended = async {
+        loop {
+            if let Err(error) = first.next_event().await {
+                break error;
+            }
+        }
+    };
+    assert!(matches!(tokio::time::timeout(PATIENCE, ended).await, Ok(ClientError::Replaced)));
+    drop(first);
+    let mut page = stand.node(2).customer().await;
+    meet(&mut page, &mut second).await;
 }

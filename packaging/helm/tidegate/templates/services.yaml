@@ -7,7 +7,7 @@ metadata:
   annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
-  # A browser's sign-in must stay on one node.
+  # The console pages through the audit log, which each node keeps for itself.
   sessionAffinity: ClientIP
   selector: {{- include "tidegate.selector" . | nindent 4 }}
   ports:

@@ -62,6 +62,7 @@ impl SignIn {
     /// With a provider; `secret` is the node's. `is_https` says that browsers reach this node by TLS: the cookie then never
     /// goes without.
     pub fn new(provider: Provider, secret: &[u8], is_https: bool) -> Self {
+        let provider = provider.shared_by(secret);
         Self { provider, key: blake3::derive_key("tidegate 2026-11-20 sign-in cookie", secret), is_https, sub_path: String::new() }
     }
 

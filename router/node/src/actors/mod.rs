@@ -213,6 +213,7 @@ impl tidegate_cluster::Desks for Live {
             Hint::AgentTypes(seat) => drop(self.agent_types(tenant, seat, conversation)),
             Hint::Name(name) => self.introduce(tenant, conversation, &name),
             Hint::Replies(replies) => drop(self.replies(tenant, conversation, replies)),
+            Hint::DeskOpened(seat, at) => self.inner.tree.seats.replace_older(SeatKey { tenant, seat }, at),
         }
     }
 }

@@ -19,6 +19,7 @@ use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::SystemTime;
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::output::{Presence, SeatNotice};
@@ -78,6 +79,7 @@ struct Inbox {
 #[derive(Clone)]
 struct Desk {
     id: u64,
+    opened: SystemTime,
     sink: Arc<dyn SeatSink>,
     told: Arc<Mutex<Told>>,
     strikes: Arc<AtomicU64>,
@@ -177,7 +179,7 @@ impl Seats {
     /// Registers the seat's desk; an earlier one is told that it was replaced.
     pub(crate) fn watch(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
         let id = self.next_desk.fetch_add(1, Ordering::Relaxed);
-        let desk = Desk { id, sink, told: memory.0, strikes: Arc::default(), busy: Arc::default() };
+        let desk = Desk { id, opened: SystemTime::now(), sink, told: memory.0, strikes: Arc::default(), busy: Arc::default() };
         // Counted before the entry is held: counting locks every shard, the entry's own included.
         let full = self.slots.len() >= self.config.seats_max;
         let (slot, replaced) = match self.slots.entry(key) {
@@ -203,6 +205,13 @@ impl Seats {
         slot.inbox.lock().resync = true;
         self.ring(&slot);
         on_drop(self.this.clone(), move |table| table.unwatch(key, id))
+    }
+
+    /// The seat has a desk at another node since `at`. That news may be late, so a desk that came here afterwards stays.
+    pub(crate) fn replace_older(&self, key: SeatKey, at: SystemTime) {
+        if let Some(old) = self.slot(key).and_then(|slot| slot.desk.lock().clone()).filter(|desk| desk.opened < at) {
+            old.sink.replaced();
+        }
     }
 
     /// Seats with a desk, and halves.

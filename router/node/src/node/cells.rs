@@ -158,6 +158,7 @@ by_tenant!(SeatPort {
     typing(seat: SeatId, conversation: ConversationId);
 }
     fn watch(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
+        self.of(tenant).announce_desk(tenant, seat);
         let (key, memory) = (SeatKey { tenant, seat }, DeskMemory::default());
         self.watchers.watch(self.first(), tenant, move |live| live.watch_seat_on(key, Arc::clone(&sink), memory.clone()))
     }

@@ -179,6 +179,7 @@ impl SeatPort for NodeHandle {
     }
 
     fn watch(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
+        self.announce_desk(tenant, seat);
         self.inner.live.watch_seat(tenant, seat, sink)
     }
 
@@ -236,6 +237,13 @@ impl SeatPort for NodeHandle {
 }
 
 impl NodeHandle {
+    /// Has the other nodes close an earlier desk of the seat.
+    pub(super) fn announce_desk(&self, tenant: TenantId, seat: SeatId) {
+        if let Some(cluster) = self.cluster() {
+            cluster.share_hint(tenant, ConversationId::NONE, Hint::DeskOpened(seat, std::time::SystemTime::now()));
+        }
+    }
+
     fn show_everywhere(&self, tenant: TenantId, conversation: ConversationId, hint: Hint) {
         self.cluster().into_iter().for_each(|cluster| cluster.share_hint(tenant, conversation, hint.clone()));
         self.inner.live.show(tenant, conversation, hint);
