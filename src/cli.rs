@@ -5,6 +5,7 @@ mod cluster;
 mod help;
 mod history;
 pub mod intervals;
+mod mapping;
 pub mod plan;
 pub mod reading;
 mod tune;

@@ -35,9 +35,12 @@ fn main() -> ExitCode {
     // grow (`--bench burst`). Small pages cost a fifth more a decision at a million conversations (`--bench apply`). Where the
     // kernel does not know the setting nothing is lost but that.
     let _large_pages_stay = rustix::thread::disable_transparent_huge_pages(true);
-    let cli = cli::parse();
-    let lang = cli.lang;
-    match commands::run(cli, std::env::vars_os()) {
+    let (lang, parsed) = cli::parse();
+    let done = parsed.and_then(|(cli, mapping)| {
+        commands::run(cli, std::env::vars_os())?;
+        mapping.map_or(Ok(()), |mapping| mapping.save())
+    });
+    match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => failure.report(lang),
     }

@@ -17,6 +17,7 @@ mod manuals;
 mod misleading_input;
 mod plan;
 mod plan_cases;
+mod planning_options;
 mod reading;
 mod report;
 mod security;

@@ -7,7 +7,7 @@ use std::fs;
 use tempfile::{TempDir, tempdir};
 
 /// Runs a command line in which `@name` is a file of `tests/cases/plan`, and `./name` one in `dir`.
-fn run(dir: &TempDir, line: &str) -> Ran {
+pub fn run(dir: &TempDir, line: &str) -> Ran {
     tidegate(line.split_whitespace().map(|word| match (word.strip_prefix('@'), word.strip_prefix("./")) {
         (Some(name), _) => format!("{}/tests/cases/plan/{name}", env!("CARGO_MANIFEST_DIR")),
         (_, Some(name)) => dir.path().join(name).display().to_string(),
@@ -16,12 +16,12 @@ fn run(dir: &TempDir, line: &str) -> Ran {
 }
 
 #[track_caller]
-fn json_of(dir: &TempDir, line: &str) -> Value {
+pub fn json_of(dir: &TempDir, line: &str) -> Value {
     serde_json::from_str(&run(dir, &format!("{line} --json")).ends(0, &[]).out).expect("JSON")
 }
 
 /// A directory that holds `in.csv`.
-fn with_file(text: &str) -> TempDir {
+pub fn with_file(text: &str) -> TempDir {
     let dir = tempdir().expect("a directory");
     fs::write(dir.path().join("in.csv"), text).expect("written");
     dir
@@ -31,12 +31,12 @@ fn case(name: &str) -> String {
     fs::read_to_string(format!("{}/tests/cases/plan/{name}", env!("CARGO_MANIFEST_DIR"))).expect("a case")
 }
 
-fn each(array: &Value, key: &str) -> Value {
+pub fn each(array: &Value, key: &str) -> Value {
     array.as_array().expect("an array").iter().map(|element| element[key].clone()).collect()
 }
 
 #[track_caller]
-fn assert_near(value: &Value, expected: f64, tolerance: f64) {
+pub fn assert_near(value: &Value, expected: f64, tolerance: f64) {
     assert!(value.as_f64().is_some_and(|value| (value - expected).abs() <= tolerance), "{value} is not {expected} ± {tolerance}");
 }
 

@@ -1,13 +1,13 @@
 //! Arguments of `calibrate`.
 
-use super::reading::CallLog;
+use super::reading::{AgentStates, CallLog};
 use super::{DateOrTime, RunningNode};
 use clap::Args;
 use std::path::PathBuf;
 
 /// `tidegate calibrate`.
 #[derive(Debug, Args)]
-#[command(mut_arg("at", |at| at.conflicts_with_all(["format", "map", "columns", "sheet", "dates", "decimal", "encoding", "filters", "unit", "chat"])))]
+#[command(mut_arg("at", |at| at.conflicts_with_all(["format", "map", "columns", "sheet", "dates", "decimal", "encoding", "filters", "unit", "chat", "agent_states"])))]
 pub struct Calibrate {
     /// Contact records in time order: files, or data directories of stopped nodes.
     #[arg(required_unless_present = "at", conflicts_with_all = ["at", "token_file", "from", "to", "tenant"])]
@@ -22,6 +22,8 @@ pub struct Calibrate {
     pub tenant: Option<u32>,
     #[command(flatten)]
     pub log: CallLog,
+    #[command(flatten)]
+    pub states: AgentStates,
     /// Interval length of the weekday profile, in minutes.
     #[arg(long, default_value_t = 30, value_parser = divisor)]
     pub interval: u32,

@@ -4,6 +4,8 @@
 //! message `common` has the arguments that many commands share.
 
 use super::Cli;
+use super::mapping::{self, Unsaved};
+use crate::failure::Failure;
 use crate::l10n::{self, Catalog};
 use crate::say::Lang;
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
@@ -45,17 +47,27 @@ const GROUPS: [(&str, &str, &[&str]); 4] = [
 ];
 
 /// Parses the process's arguments. On `--help`, `--version` or a usage error it prints and exits.
-pub fn parse() -> Cli {
-    let arguments: Vec<OsString> = std::env::args_os().collect();
+pub fn parse() -> (Lang, Result<(Cli, Option<Unsaved>), Failure>) {
+    let mut arguments: Vec<OsString> = std::env::args_os().collect();
     let lang = language(&arguments, std::env::var_os("TIDEGATE_LANG"));
-    let parsed = command(lang).try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches)?.checked());
-    parsed.unwrap_or_else(|error| {
+    let exit = |error: clap::Error| -> ! {
         if lang == Lang::En || !error.use_stderr() {
             error.exit();
         }
         eprint!("{}", l10n::errors(&error.render().to_string(), lang));
         std::process::exit(error.exit_code())
-    })
+    };
+    let matched = |arguments: &[OsString]| command(lang).try_get_matches_from(arguments).unwrap_or_else(|error| exit(error));
+    let mut matches = matched(&arguments);
+    let parsed = mapping::saved_arguments(&matches).and_then(|saved| {
+        if !saved.is_empty() {
+            let end = arguments.iter().position(|word| word == "--").unwrap_or(arguments.len());
+            arguments.splice(end..end, saved);
+            matches = matched(&arguments);
+        }
+        Ok((Cli::from_arg_matches(&matches).and_then(Cli::checked).unwrap_or_else(|error| exit(error)), Unsaved::of(&matches)?))
+    });
+    (lang, parsed)
 }
 
 /// The language, found before parsing because the parser's own messages need it.

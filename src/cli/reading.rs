@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use clap::Args;
 use clap::builder::{PossibleValue, TypedValueParser};
 use std::ffi::OsStr;
+use std::path::PathBuf;
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{Encoding, Reading};
 use tidegate_exchange::moment::Hour;
@@ -37,6 +38,24 @@ pub struct Rows {
     /// Unit of durations that are bare numbers: ms, s, min or h. By default the header's, or seconds if that is plausible.
     #[arg(long)]
     pub unit: Option<Unit>,
+    /// Read the options for columns, filters, units, dates and time zone from a file of --save-mapping.
+    #[arg(long, value_name = "FILE")]
+    mapping: Option<PathBuf>,
+    /// Save those options to a file once the command has worked.
+    #[arg(long, value_name = "FILE")]
+    save_mapping: Option<PathBuf>,
+}
+
+/// A log of agents' states beside a call log.
+#[derive(Debug, Default, Args)]
+pub struct AgentStates {
+    /// Log of agents' states beside a call log: agent, state, start, and an end or duration if it has one. Shifts and pauses are
+    /// then read, not inferred.
+    #[arg(long, value_name = "FILE")]
+    pub agent_states: Option<PathBuf>,
+    /// Further states in which agents take contacts or are busy with one, comma-separated.
+    #[arg(long, value_name = "STATES", value_delimiter = ',', requires = "agent_states")]
+    pub available: Vec<String>,
 }
 
 impl Rows {
@@ -147,6 +166,13 @@ impl IntervalFile {
         let mut options = self.rows.options(&self.table);
         options.columns.clone_from(&self.columns);
         options.map.clone_from(&self.map);
+        options
+    }
+
+    /// The same for a planning command, which uses only volumes and, unless it has its own, handle times.
+    pub fn for_workload(&self, has_aht: bool) -> Options {
+        let mut options = self.options();
+        (options.only_workload, options.without_handle_times) = (true, has_aht);
         options
     }
 

@@ -49,3 +49,11 @@ pub fn weekly_hours(text: &str) -> Result<f64, String> {
     let hours = text.trim().trim_end_matches('h').parse().ok().filter(|hours| (1.0..=168.0).contains(hours));
     hours.ok_or_else(|| "write hours a week from 1 to 168, such as 37.5".into())
 }
+
+/// A share that may well be 1 %, so that a bare `1` or `0.5` is not clear.
+pub fn small_share(text: &str) -> Result<f64, String> {
+    match text.trim().parse::<f64>() {
+        Ok(number) if (0.5..=1.0).contains(&number) => Err(format!("write a percentage, as in {number}%")),
+        _ => share(text).map_err(|error| error.to_string()),
+    }
+}

@@ -4,6 +4,7 @@ use super::columns::aligned;
 use super::crew::Threads;
 use super::staff::call_log_interval_s;
 use super::{heard, print_json, readers};
+use crate::cli::reading::AgentStates;
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -44,6 +45,8 @@ pub struct Backtest {
     json: bool,
     #[command(flatten)]
     read: IntervalFile,
+    #[command(flatten)]
+    states: AgentStates,
 }
 
 pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
@@ -61,7 +64,7 @@ pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
     options.replications = args.reps;
     options.seed = args.seed;
     let mut log = History::default();
-    let (_, input) = readers::calls(&args.files, &args.read.call_log()?, &mut log, lang)?;
+    let (_, input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut log, lang)?;
     let crew = Threads::new(args.threads, 0, None);
     let result = library::backtest(&log, &options, &crew);
     crew.done();
@@ -120,6 +123,12 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
     for (name, value, unit, error_unit) in &metrics {
         let values = with_actual(&result.total).map(|of| cell(of.as_ref().and_then(value), false));
         rows.push(std::iter::once(format!("{name}, {unit}")).chain(values).collect());
+        if let Some(interval) = &result.interval {
+            let range = format!("{} – {}", cell(value(&interval.low), false), cell(value(&interval.high), false));
+            rows.push(
+                [lang.say("  95 % interval", "  95 % 区间").to_owned(), String::new(), range, String::new(), String::new()].into(),
+            );
+        }
         for (label, errors, signed) in [
             (lang.say("error", "误差"), &result.error, true),
             (lang.say("mean daily error", "日均绝对误差"), &result.daily_error, false),
@@ -134,7 +143,18 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
         lang.say("Left out, because they name no agent: ", "以下日期没有坐席记录，已略过："),
         result.skipped.join(", ")
     );
+    let interval = result.interval.map(|of| match lang {
+        Lang::En => format!("The intervals come from the simulator's errors on the last {} fitted days.", of.days),
+        Lang::Zh => format!("区间根据仿真器在最后 {} 个拟合日上的误差得出。", of.days),
+    });
     let notes = [
+        interval.as_deref(),
+        (result.inferred_shifts > 0.0).then(|| {
+            lang.say(
+                "A call log does not show sign-ins and pauses. Inferring them widens the intervals; --agent-states reads them.",
+                "通话记录不含签入和小休，只能推断，区间因此变宽；可用 --agent-states 读取。",
+            )
+        }),
         (result.total.predicted.erlang_c.mean_wait_s.is_none()).then(|| {
             lang.say(
                 "Erlang C has no mean wait: in some intervals the load exceeds the agents.",

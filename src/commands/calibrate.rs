@@ -31,7 +31,7 @@ pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<()
     let readers = Readers::of(&args.records);
     let (report, input) = match of_node {
         Some(read) => (readers.merged([Ok(read)], &args.log, lang)?, Input::default()),
-        None => readers.calls(&args.records, &args.log, &mut tally, &mut watch, lang)?,
+        None => readers.calls(&args.records, &args.log, &args.states, &mut tally, &mut watch, lang)?,
     };
     readers.fits();
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;

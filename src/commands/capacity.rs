@@ -1,8 +1,9 @@
 //! `tidegate capacity`: weekly FTE for up to 18 months and a hiring schedule, from interval or daily history.
 
 use super::columns::aligned;
-use super::forecast::inputs::read_events;
-use super::forecast::{date, history};
+use super::forecast::inputs::{add_holidays, read_events};
+use super::forecast::{date, history, text};
+use super::readers::Input;
 use super::staff::files::Format;
 use super::{intervals, print_json};
 use crate::cli::{IntervalFile, values};
@@ -14,15 +15,13 @@ use rust_xlsxwriter::{ExcelDateTime, Workbook, XlsxError};
 use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_plan::capacity::{WEEKS_MAX, Week, Workforce, Workload, plan};
+use tidegate_plan::OpeningHours;
+use tidegate_plan::capacity::{Assumptions, FitError, WEEKS_MAX, Week, Workforce, Workload, add_backlog, plan};
 use tidegate_report::html::visible;
-use tidegate_sim::calibrate::{At, DayNumber};
+use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::erlang::units::Goal;
-use tidegate_sim::erlang::{Formula, Patience, ServiceLevelKind, Target};
-use tidegate_sim::forecast::aht::AhtModel;
-use tidegate_sim::forecast::core::{Events, Model};
+use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::long_range::LongRange;
-use tidegate_sim::forecast::series::Series;
 
 /// `tidegate capacity`.
 #[derive(Debug, Args)]
@@ -41,9 +40,27 @@ pub struct Capacity {
     /// First day of the plan; defaults to the Monday after the history. Only earlier data is used.
     #[arg(long, value_name = "DATE", value_parser = date)]
     begin: Option<DayNumber>,
-    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds.
-    #[arg(long, default_value = "80/20", value_parser = values::target)]
-    target: Goal,
+    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds [default: 80/20, unless there is another target].
+    #[arg(long, value_parser = values::target)]
+    target: Option<Goal>,
+    /// Maximum average speed of answer (ASA), such as 30 (seconds) or 2min.
+    #[arg(long, value_name = "TIME", value_parser = values::seconds)]
+    max_asa: Option<f64>,
+    /// Maximum abandonment rate, such as 5%; needs a patience.
+    #[arg(long, value_name = "SHARE", value_parser = values::small_share)]
+    max_abandon: Option<f64>,
+    /// The contacts can wait, as e-mail and tickets can: spread the work over the opening hours, within a target such as 90/4h.
+    #[arg(long, visible_alias = "email", requires_all = ["target", "open"], conflicts_with_all = ["open_hours", "patience"])]
+    deferred: bool,
+    /// With --deferred: opening hours, such as 'Mon-Fri 09:00-18:00, Sat 10:00-14:00'.
+    #[arg(long, value_name = "HOURS", requires = "deferred")]
+    open: Option<OpeningHours>,
+    /// With --deferred: contacts that are waiting at the start.
+    #[arg(long, value_name = "CONTACTS", requires = "deferred")]
+    backlog: Option<u32>,
+    /// Weeks over which the backlog is cleared.
+    #[arg(long, value_name = "WEEKS", requires = "backlog", default_value_t = 1, value_parser = value_parser!(u16).range(1..))]
+    backlog_weeks: u16,
     /// Average handle time (AHT) including wrap-up, such as 5min; defaults to the history's.
     #[arg(long, value_parser = values::plausible_seconds)]
     aht: Option<f64>,
@@ -59,6 +76,9 @@ pub struct Capacity {
     /// Past and future sales events and holidays, as a table: ds, event.
     #[arg(long, value_name = "FILE")]
     events: Option<PathBuf>,
+    /// Add a country's public holidays to the events: cn (with its make-up working days), us or uk.
+    #[arg(long, value_name = "COUNTRY")]
+    holidays: Option<Calendar>,
     /// Volume of an event as a multiple of an ordinary day, such as double-11=4; defaults to its past effect.
     #[arg(long, value_name = "NAME=FACTOR", value_parser = event_factor)]
     event_factor: Vec<(String, f64)>,
@@ -130,17 +150,25 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
         let what = lang.say("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名");
         return Err(Failure::Input(anyhow!("{}: {what}", path.display())));
     }
-    let (history, input) = history::read_with_aht(&args.history, &args.read, lang)?;
-    let events = args.events.as_deref().map(|path| read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let (history, input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
+    let mut events = args.events.as_deref().map(|path| read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
+    let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
+    let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);
+    let notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
     if let Some((name, _)) = args.event_factor.iter().find(|(name, _)| !events.values().any(|event| event == name)) {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));
     }
-    let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
-    let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
-    let names: Vec<String> = history.iter().map(|(series, _)| series.id.clone()).collect();
-    let queues = history.into_iter().map(|(series, handled)| workload(args, series, &handled, &events, first, lang));
-    let mut queues = queues.collect::<Result<Vec<_>, _>>()?;
+    let (names, given): (Vec<String>, _) = (history.iter().map(|(series, _)| series.id.clone()).collect(), assumptions(args));
+    let mut queues = Vec::new();
+    for ((series, handled), name) in history.into_iter().zip(&names) {
+        let series = super::forecast::checked(series, &args.history, args.sparse)?;
+        queues.push(
+            Workload::fit(series, &handled, &events, (first, args.weeks), &given).map_err(|error| refused(name, &error, lang))?,
+        );
+    }
+    add_backlog(&mut queues, args.backlog.unwrap_or(0).into(), first, args.backlog_weeks.min(args.weeks));
     let mut workforce = Workforce::default();
     workforce.fte = args.fte;
     workforce.hours_per_week = args.fte_hours;
@@ -152,7 +180,7 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     workforce.temporary_for_events = args.temporary_for_events;
     let weeks = plan(&mut queues, &events, first, args.weeks, &workforce).map_err(|error| Failure::Input(error.into()))?;
     if let Some(path) = &args.output {
-        write(path, &weeks, lang)?;
+        write(path, &weeks, &input, &notes, lang)?;
     }
     if args.json {
         let queue = |(name, queue): (&String, &Workload)| {
@@ -160,60 +188,41 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
             json!({ "name": name, "aht_s": queue.aht_s, "daily_level": level, "growth": growth, "seasonal": season.is_some(),
                 "weekday": weekday, "events": events })
         };
-        return print_json(
-            &input.added_to(json!({ "queues": names.iter().zip(&queues).map(queue).collect::<Vec<_>>(), "weeks": weeks })),
-        );
+        return print_json(&input.added_to(
+            json!({ "queues": names.iter().zip(&queues).map(queue).collect::<Vec<_>>(), "weeks": weeks, "notes": notes }),
+        ));
     }
-    print!("{}", input.text(lang));
+    print!("{}", input.text_with(&notes, lang));
     print_summary(&weeks, lang);
     names.iter().zip(&queues).for_each(|(name, queue)| print_model(name, queue, lang));
     print_weeks(&weeks, lang);
     Ok(())
 }
 
-fn workload(
-    args: &Capacity,
-    series: Series,
-    handled: &[(At, f64, f64)],
-    events: &Events,
-    first: DayNumber,
-    lang: Lang,
-) -> Result<Workload, Failure> {
-    let mut series = super::forecast::checked(series, &args.history, args.sparse)?;
-    series.days.retain(|day, _| *day < first);
-    let refuse = |english, chinese| Failure::Input(anyhow!("{}: {}", series.id, lang.say(english, chinese)));
-    let short = || refuse("the history needs at least 14 ordinary days with contacts", "历史数据至少需要 14 个有来量的普通日");
-    let mut volume = LongRange::fit(&series, events).ok_or_else(short)?;
-    volume.growth = args.growth.or(volume.growth);
-    volume.events.extend(args.event_factor.iter().cloned());
-    if let Some(months) = &args.season {
-        volume.set_monthly_season(months);
-    }
-    let planned = events.range(first..DayNumber(first.0 + 7 * i64::from(args.weeks)));
-    if let Some((_, name)) = planned.into_iter().find(|(_, name)| !volume.events.contains_key(*name)) {
-        let what = lang.say(
-            "never occurred in the history; give its volume with --event-factor NAME=FACTOR",
-            "从未在历史数据中出现；请用 --event-factor 名称=倍数 给出其来量",
-        );
-        return Err(Failure::Input(anyhow!("{}: “{name}” {what}", series.id)));
-    }
-    let (shape, interval_s) = match (series.step_s, args.open_hours) {
-        (_, Some(hours)) => (vec![vec![1.0]; 7], hours * 3_600.0),
-        (86_400, None) => {
-            return Err(refuse(
-                "the history has daily totals; give the opening hours per day with --open-hours",
-                "历史数据是每日总量；请用 --open-hours 给出每天的营业小时数",
-            ));
+fn assumptions(args: &Capacity) -> Assumptions {
+    let usual = args.max_asa.or(args.max_abandon).is_none().then_some((0.8, 20.0));
+    let mut given = Assumptions::default();
+    given.service_level = args.target.map(|target| (target.share, target.within_s)).or(usual);
+    (given.max_asa_s, given.max_abandonment, given.max_occupancy) = (args.max_asa, args.max_abandon, args.max_occupancy);
+    (given.aht_s, given.patience_s) = (args.aht, args.patience);
+    (given.open_hours, given.open) = (args.open_hours, args.open.clone());
+    (given.growth, given.season) = (args.growth, args.season);
+    given.event_factors.extend(args.event_factor.iter().cloned());
+    given
+}
+
+/// The library's error, with the flag that solves it.
+fn refused(queue: &str, error: &FitError, lang: Lang) -> Failure {
+    let (flag, chinese) = match error {
+        FitError::UnseenEvent(name) => {
+            (" with --event-factor NAME=FACTOR", format!("“{name}” 从未在历史数据中出现；请用 --event-factor 名称=倍数 给出其来量"))
         }
-        (step_s, None) => (Model::fit(&series, events, first).ok_or_else(short)?.shape, f64::from(step_s)),
+        FitError::NoOpeningHours => (" with --open-hours", "历史数据是每日总量；请用 --open-hours 给出每天的营业小时数".into()),
+        FitError::NoHandleTime => (" with --aht", "历史数据中没有 AHT；请用 --aht 给出".into()),
+        FitError::NoPatience => (" with --patience", "放弃率目标需要客户放弃前的平均等待时长；请用 --patience 给出".into()),
+        _ => ("", "历史数据至少需要 14 个有来量的普通日".into()),
     };
-    let aht_s = args.aht.or_else(|| AhtModel::fit(handled, series.step_s, first).map(|model| model.level_s));
-    let aht_s = aht_s.ok_or_else(|| refuse("the history has no AHT; give it with --aht", "历史数据中没有 AHT；请用 --aht 给出"))?;
-    let formula = Formula::Queue(args.patience.map_or(Patience::Endless, |mean| Patience::Exponential { mean }));
-    let Goal { share, within_s: within } = args.target;
-    let level = Target::ServiceLevel { kind: ServiceLevelKind::ServedWithinOfOffered, share, within };
-    let targets = std::iter::once(level).chain(args.max_occupancy.map(Target::Occupancy)).collect();
-    Ok(Workload::new(volume, shape, interval_s, aht_s, formula, targets))
+    Failure::Input(if lang == Lang::Zh { anyhow!("{queue}: {chinese}") } else { anyhow!("{queue}: {error}{flag}") })
 }
 
 fn print_summary(weeks: &[Week], lang: Lang) {
@@ -252,7 +261,7 @@ fn print_model(name: &str, queue: &Workload, lang: Lang) {
             },
         ),
     ];
-    facts.extend(volume.events.iter().map(|(name, factor)| format!("{name} ×{factor:.2}")));
+    facts.extend(text::event_factors(&volume.events));
     println!("{}", visible(&format!("{name}: {}", facts.join("; "))));
 }
 
@@ -286,8 +295,8 @@ fn print_weeks(weeks: &[Week], lang: Lang) {
     }
 }
 
-/// Writes the weeks, whole or not at all. The file holds only dates and numbers.
-fn write(path: &Path, weeks: &[Week], lang: Lang) -> Result<(), Failure> {
+/// Writes the weeks, whole or not at all.
+fn write(path: &Path, weeks: &[Week], input: &Input, notes: &[String], lang: Lang) -> Result<(), Failure> {
     let names = || std::iter::once("week").chain(COLUMNS.iter().map(|column| column.0));
     let numbers = |week| COLUMNS.iter().map(move |column| (column.4(week) * 100.0).round() / 100.0);
     let bytes = match Format::of(path) {
@@ -304,6 +313,7 @@ fn write(path: &Path, weeks: &[Week], lang: Lang) -> Result<(), Failure> {
                     sheet.write_datetime_with_format(row, 0, ExcelDateTime::parse_from_str(&week.start)?, &date)?;
                     sheet.write_row(row, 1, numbers(week))?;
                 }
+                input.add_sheet(&mut book, notes, lang)?;
                 book.save_to_buffer()
             };
             workbook().context("the workbook cannot be created")?

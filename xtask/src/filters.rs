@@ -12,7 +12,11 @@ pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|secur
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::cluster::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
-pub const BALANCED: &str = "none()";
+/// Tests that only use a node's address. The others read its directory, its metrics or its audit log, which each node has for itself.
+pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
+    (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)) \
+    - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|when_the_token_expires|while_nothing_is_decided|over_kills/) \
+    - test(/^settings::(people_and_answers|every_tab)/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";

@@ -20,8 +20,7 @@ use openidconnect::core::{
 };
 use openidconnect::{
     AdditionalClaims, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret, CsrfToken, HttpRequest, HttpResponse,
-    IdToken, IdTokenClaims, IssuerUrl, Nonce, PkceCodeChallenge, RedirectUrl, Scope, SignatureVerificationError,
-    TokenResponse,
+    IdToken, IdTokenClaims, IssuerUrl, Nonce, PkceCodeChallenge, RedirectUrl, Scope, SignatureVerificationError, TokenResponse,
 };
 use parking_lot::Mutex as Lock;
 use serde::{Deserialize, Serialize};
@@ -286,7 +285,8 @@ impl Provider {
         let client = CoreClient::from_provider_metadata(metadata.clone(), self.client_id(), self.client_secret());
         let client = client.set_redirect_uri(self.redirect()?);
         let request = client.exchange_code(AuthorizationCode::new(code.to_owned()));
-        let request = request.map_err(|_| OidcError::Provider("it names no token endpoint"))?.set_pkce_verifier(self.states.verifier(state));
+        let request =
+            request.map_err(|_| OidcError::Provider("it names no token endpoint"))?.set_pkce_verifier(self.states.verifier(state));
         let http = |request| call(self.http.clone(), request);
         let answer = request.request_async(&http).await.map_err(|error| match error {
             openidconnect::RequestTokenError::ServerResponse(_) => OidcError::Code,

@@ -35,11 +35,7 @@ impl Sink for History {
         if !row.label(Label::Path).is_empty() {
             return refuse(Problem::Path, Label::Path.name(), row.label(Label::Path));
         }
-        let came = row.amount(Measure::Offered).or_else(|| {
-            let (handled, abandoned) = (row.amount(Measure::Handled)?, row.amount(Measure::Abandoned));
-            Some(abandoned.map_or(handled, |abandoned| handled.plus(abandoned)))
-        });
-        let Some(came) = came else { return refuse(Problem::Missing, Measure::Offered.name(), "") };
+        let Some(came) = row.demand() else { return refuse(Problem::Missing, Measure::Offered.name(), "") };
         let key = (row.queue().to_owned(), row.label(Label::Channel).to_owned());
         // The days on which daylight saving time starts and ends are days like any other.
         let interval_s = if row.interval_s.abs_diff(DAY_S) <= 3_600 { DAY_S } else { row.interval_s };

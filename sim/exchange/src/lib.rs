@@ -1,6 +1,6 @@
 //! Planners' files as people have them: dialects of CSV, workbooks, and Parquet.
 //!
-//! - [`table`]: the one reader of tables; [`intervals`], [`calls`] and [`roster`] give its columns their meaning, and [`kind()`] tells
+//! - [`table`]: the one reader of tables; [`intervals`], [`calls`], [`states`] and [`roster`] give its columns their meaning, and [`kind()`] tells
 //!   the first two apart; [`history`] turns intervals into the series of a forecast, and [`ContactHistory`] contacts;
 //! - [`row`]: one interval of one queue, in totals ([`amount`]) with its [`moment`]; every file becomes such rows and is made of them;
 //! - [`dialect`]: what Genesys, Calabrio, NICE IEX, Amazon Connect and forecasting engines call their columns;
@@ -35,11 +35,14 @@ mod contact_history;
 pub mod history;
 pub mod intervals;
 mod kind;
+mod remedy;
 pub mod roster;
+pub mod states;
 mod totals;
 mod vendor;
 
 pub use contact_history::ContactHistory;
 pub use kind::{Kind, kind};
+pub use remedy::{Remedies, remedies};
 
 pub mod book;

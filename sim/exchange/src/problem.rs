@@ -191,6 +191,14 @@ problems! {
         "一个队列，但其来量是其他队列之和", "请用 --where COLUMN!=NAME 排除，或将其改名";
     /// A filter that no row meets.
     NoMatch: "no_match", "a row that meets every condition", "correct the values in --where", "符合全部条件的行", "请更正 --where 中的值";
+    /// A break outside its shift.
+    Break: "break_outside_shift", "a break within the shift", "correct the break or the shift", "位于班次之内的小休", "请更正小休或班次";
+    /// An agent-state log without a state in which agents take contacts.
+    NeverAvailable: "never_available", "a state in which agents take contacts, such as Available or Ready", "name those states with --available",
+        "坐席可接待的状态，如“空闲”或“就绪”", "请用 --available 指明这些状态";
+    /// A wide table past its limit.
+    Wide: "too_wide", "at most two million cells in a table with a column per day or time", "split the file, or write one row per interval",
+        "按天或时间分列的表格不超过两百万个单元格", "请拆分文件，或改为每个时段一行";
     /// An option that does not apply to this format.
     FixedFormat: "fixed_format", "a table with named columns, but this format is fixed", "omit the option", "带有列名的表格，但此格式是固定的", "请去掉该选项";
 }

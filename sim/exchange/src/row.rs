@@ -168,6 +168,12 @@ impl IntervalRow {
         self.amount(Measure::Handle).or_else(|| parts.reduce(Amount::plus))
     }
 
+    /// The contacts that asked for an agent: the offered where they are known, else the handled and the abandoned.
+    pub fn demand(&self) -> Option<Amount> {
+        let of_outcomes = |handled: Amount| self.amount(Measure::Abandoned).map_or(handled, |abandoned| handled.plus(abandoned));
+        self.amount(Measure::Offered).or(self.amount(Measure::Handled).map(of_outcomes))
+    }
+
     /// How many contacts the handle time belongs to: the handled where they are known, else the offered.
     pub fn worked_on(&self) -> Option<Amount> {
         self.amount(Measure::Handled).or(self.amount(Measure::Offered))

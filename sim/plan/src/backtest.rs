@@ -3,14 +3,18 @@
 //! Every model gets a predicted day's actual arrivals and the agents who were there. Handle times and patience come from the
 //! earlier days only. The errors are therefore those of the queueing models, not of a forecast.
 
+mod interval;
+
+pub use interval::Interval;
+
 use crate::staff::formula::{Pool, service_level};
 use crate::staff::workload::{FittedPool, policy, set_concurrency, span};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use thiserror::Error;
 use tidegate_sim::calibrate::read::ReadReport;
-use tidegate_sim::calibrate::scenario::{RecordedDay, ScenarioError, policy_text, recorded_day};
-use tidegate_sim::calibrate::{DayNumber, Ended, History, Observed, calibrate};
+use tidegate_sim::calibrate::scenario::{ScenarioError, policy_text};
+use tidegate_sim::calibrate::{CalibrateError, DayNumber, Ended, History, Observed, calibrate};
 use tidegate_sim::erlang::ErlangError;
 use tidegate_sim::floor::{Setup, SetupError};
 use tidegate_sim::kernel::Streams;
@@ -53,6 +57,10 @@ pub struct Backtest {
     pub replications: u32,
     /// All predicted days together.
     pub total: Comparison,
+    /// Where the simulator expects the outcome of all days together; none if fewer than two days were fitted.
+    pub interval: Option<Interval>,
+    /// The share of the fitted shifts whose sign-ins and breaks are inferred from contacts, for lack of agent states.
+    pub inferred_shifts: f64,
     /// Predicted minus actual, over all days together.
     pub error: Models,
     /// The mean absolute error of single days, weighted by their contacts.
@@ -133,6 +141,9 @@ pub enum BacktestError {
     /// No predicted day names an agent.
     #[error("the log does not name the agents, so the staffing of the predicted days is unknown; add or map an agent column")]
     NoAgents,
+    /// The agent-state log is of other agents or times.
+    #[error("{}", CalibrateError::UnrelatedStates)]
+    UnrelatedStates,
     /// The log lacks something.
     #[error(transparent)]
     Fit(#[from] ScenarioError),
@@ -160,28 +171,31 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
     let (first, length) = days.first().zip(days.last()).map_or((0, 0), |(first, last)| (first.0.0, last.0.0 - first.0.0 + 1));
     let half = if length >= 12 { (length + 7) / 14 * 7 } else { (length + 1) / 2 };
     let split = DayNumber(first + options.fit_weeks.map_or(half, |weeks| i64::from(weeks) * 7));
-    let later = &days[days.partition_point(|(day, _)| *day < split)..];
+    let (earlier, later) = days.split_at(days.partition_point(|(day, _)| *day < split));
+    let latest = &earlier[earlier.partition_point(|(day, _)| day.0 < split.0 - interval::DAYS)..];
     let too_short = || BacktestError::TooShort { days: length };
     if later.is_empty() {
         return Err(too_short());
     }
     let streams = Streams::seeded(seed);
-    let fitted =
-        calibrate(log.tally_before(split, interval_s), interval_s, ReadReport::default(), &streams).map_err(|_| too_short())?;
+    let mut tally = log.tally_before(split, interval_s);
+    tally.close();
+    let (logged_shifts, shifts) = tally.presence.logged_shifts();
+    let fitted = calibrate(tally, interval_s, ReadReport::default(), &streams)
+        .map_err(|error| if error == CalibrateError::UnrelatedStates { BacktestError::UnrelatedStates } else { too_short() })?;
     let (fit, policy_text) = (FittedPool::new(&fitted), policy_text(&fitted));
     let mut policy = policy(&policy_text, &fit.slow_down)?;
-    crew.reckons(Some(later.len() as u64 * u64::from(replications)));
+    crew.reckons(Some((latest.len() + later.len()) as u64 * u64::from(replications)));
 
-    let (mut compared, mut skipped) = (Vec::new(), Vec::new());
-    for &(day, contacts) in later {
-        let mut scenario =
-            match recorded_day(RecordedDay { day, contacts, names: log.known_names() }, &fitted, &policy_text, &streams) {
-                Err(ScenarioError::NoAgents { .. }) => {
-                    skipped.push(day.date());
-                    continue;
-                }
-                scenario => scenario?,
-            };
+    let (mut tried, mut compared, mut skipped) = (Vec::new(), Vec::new(), Vec::new());
+    for &(day, contacts) in latest.iter().chain(later) {
+        let mut scenario = match log.recorded_day(day, &fitted, &policy_text, &streams) {
+            Err(ScenarioError::NoAgents { .. }) => {
+                skipped.extend((day >= split).then(|| day.date()));
+                continue;
+            }
+            scenario => scenario?,
+        };
         scenario.within = span(within_s);
         merge_groups(&mut scenario);
         set_concurrency(&mut scenario, &fit.slow_down);
@@ -211,7 +225,8 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
             (n, Metrics::new(counts.served_within as f64 / n, counts.abandoned as f64 / n, Some(counts.wait_ms as f64 / 1e3 / n)))
         }));
         let actual = actual(contacts, within_s);
-        compared.push(Comparison {
+        let part = if day < split { &mut tried } else { &mut compared };
+        part.push(Comparison {
             date: Some(day.date()),
             offered: contacts.iter().filter(|contact| contact.asked_for_agent()).count() as u64,
             actual: Metrics { mean_wait_s: actual.mean_wait_s.filter(|_| log.has_all_waits(day)), ..actual },
@@ -231,6 +246,8 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
         predicted: Days { from, until, days: compared.len() as u64, offered: total.offered },
         within_s,
         replications,
+        interval: Interval::around(total.predicted.simulated, &tried),
+        inferred_shifts: 1.0 - logged_shifts as f64 / shifts.max(1) as f64,
         error: Models::mean(std::slice::from_ref(&total), |actual, predicted| predicted.minus(actual, |error| error)),
         daily_error: Models::mean(&compared, |actual, predicted| predicted.minus(actual, f64::abs)),
         total,

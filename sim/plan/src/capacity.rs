@@ -3,11 +3,17 @@
 //! [`Workload`] staffs every interval of a day with Erlang C or A. [`plan`] adds the days of each week, and hires as late as
 //! training and class sizes allow. Weeks a year away are not simulated: the forecast's error is far larger than the formula's.
 
-use serde::Serialize;
+mod fit;
+
+pub use fit::{Assumptions, FitError, add_backlog};
+
+use crate::OpeningHours;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::erlang::{Demand, ErlangError, Formula, Target, agents_for};
 use tidegate_sim::forecast::core::Events;
+use tidegate_sim::forecast::holidays::weekday_like;
 use tidegate_sim::forecast::long_range::LongRange;
 
 /// Longest plan: 18 months.
@@ -28,12 +34,24 @@ pub struct Workload {
     pub aht_s: f64,
     formula: Formula,
     targets: Vec<Target>,
-    /// Agents by contacts in an interval, rounded to three digits: a plan has thousands of intervals, but few volumes.
-    agents: BTreeMap<u64, u32>,
+    open: Option<OpeningHours>,
+    backlog: Option<Backlog>,
+    /// Agents by contacts in an interval, rounded to three digits, and by its length: a plan has thousands of intervals, but few
+    /// volumes.
+    agents: BTreeMap<(u64, u64), u32>,
+}
+
+/// Contacts that were waiting when the plan began.
+#[derive(Clone, Copy, Debug)]
+struct Backlog {
+    /// So many are handled in each week before `until`.
+    weekly: f64,
+    until: DayNumber,
 }
 
 /// The people, and how they come and go. Shares are between 0 and 1.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Workforce {
     /// Trained FTE in the first week; `None` for exactly as many as that week needs.
@@ -60,7 +78,7 @@ pub struct Workforce {
 pub struct Week {
     /// Its first day, as `2026-11-09`.
     pub start: String,
-    /// Forecast contacts.
+    /// Forecast contacts, with the week's share of a backlog.
     pub contacts: f64,
     /// Agent hours on contacts or waiting for them.
     pub agent_hours: f64,
@@ -107,24 +125,41 @@ impl Workload {
         formula: Formula,
         targets: Vec<Target>,
     ) -> Self {
-        Self { volume, shape, interval_s, aht_s, formula, targets, agents: BTreeMap::new() }
+        Self { volume, shape, interval_s, aht_s, formula, targets, open: None, backlog: None, agents: BTreeMap::new() }
+    }
+
+    /// The contacts that are handled on a day, with those of the closed days before it and its share of the backlog.
+    fn contacts(&self, day: DayNumber, events: &Events) -> f64 {
+        let backlog = self.backlog.filter(|backlog| day < backlog.until).map_or(0.0, |backlog| backlog.weekly);
+        let Some(open) = &self.open else {
+            return self.volume.day(day, events) + backlog * self.volume.weekday[day.weekday()] / 7.0;
+        };
+        let open_s = |day: &DayNumber| open.seconds(day.weekday());
+        if open_s(&day) <= 0.0 {
+            return 0.0;
+        }
+        let closed = (1..7).map(|back| DayNumber(day.0 - back)).take_while(|day| open_s(day) <= 0.0);
+        let week_s: f64 = (0..7).map(|weekday| open.seconds(weekday)).sum();
+        closed.chain([day]).map(|day| self.volume.day(day, events)).sum::<f64>() + backlog * open_s(&day) / week_s
     }
 
     fn agent_hours(&mut self, day: DayNumber, events: &Events) -> Result<f64, ErlangError> {
-        let (total, mut agents) = (self.volume.day(day, events), 0);
+        let (total, mut agents) = (self.contacts(day, events), 0);
+        let interval_s = self.open.as_ref().map_or(self.interval_s, |open| open.seconds(day.weekday()));
         // An interval that has a contact less than once in a hundred days is outside opening hours.
-        for contacts in self.shape[day.weekday()].iter().map(|share| share * total).filter(|contacts| *contacts >= 0.01) {
+        for contacts in self.shape[weekday_like(day, events)].iter().map(|share| share * total).filter(|contacts| *contacts >= 0.01)
+        {
             let unit = libm::pow(10.0, libm::floor(libm::log10(contacts)) - 2.0);
             let contacts = (contacts / unit).round() * unit;
-            agents += u64::from(match self.agents.get(&contacts.to_bits()) {
+            agents += u64::from(match self.agents.get(&(contacts.to_bits(), interval_s.to_bits())) {
                 Some(known) => *known,
                 None => {
-                    let need = agents_for(self.formula, Demand::new(contacts / self.interval_s, self.aht_s)?, &self.targets)?;
-                    *self.agents.entry(contacts.to_bits()).or_insert(need.agents)
+                    let need = agents_for(self.formula, Demand::new(contacts / interval_s, self.aht_s)?, &self.targets)?;
+                    *self.agents.entry((contacts.to_bits(), interval_s.to_bits())).or_insert(need.agents)
                 }
             });
         }
-        Ok(agents as f64 * self.interval_s / 3_600.0)
+        Ok(agents as f64 * interval_s / 3_600.0)
     }
 }
 
@@ -146,7 +181,7 @@ pub fn plan(
         let mut ordinary_hours = 0.0;
         for day in (start..start + 7).map(DayNumber) {
             for queue in queues.iter_mut() {
-                week.contacts += queue.volume.day(day, events);
+                week.contacts += queue.contacts(day, events);
                 week.agent_hours += queue.agent_hours(day, events)?;
                 ordinary_hours += queue.agent_hours(day, &Events::new())?;
             }

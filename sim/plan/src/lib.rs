@@ -36,6 +36,7 @@ pub mod apart;
 pub mod backtest;
 pub mod capacity;
 pub mod exchange;
+mod opening;
 pub mod roster;
 pub mod shifts;
 pub mod solve;
@@ -47,6 +48,7 @@ pub mod compare;
 pub mod day;
 pub mod tune;
 
+pub use opening::OpeningHours;
 pub use plan::{CELLS_MAX, Effort, PlanError, Question, Stage, plan};
 pub use planned::{Compared, GroupPlan, Held, Planned, PoolPlan, Standing, worst};
 pub use staffing::Staffing;

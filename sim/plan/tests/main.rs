@@ -1,6 +1,7 @@
 //! Integration tests of `tidegate-plan`, built as one binary.
 
 mod apart;
+mod backtests;
 mod compare;
 mod exact;
 mod examples;

@@ -4,7 +4,9 @@
 //! GIL, while the calling thread watches for Ctrl-C.
 #![forbid(unsafe_code)]
 
+mod capacity;
 mod operations;
+mod rosters;
 mod tables;
 mod workers;
 

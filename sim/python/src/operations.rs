@@ -1,19 +1,22 @@
 //! The operations behind the Python functions. Each takes its arguments from JSON and returns JSON.
 
-use crate::tables::{self, Hints, Table, volume};
+use crate::capacity::{Capacity, Past};
+use crate::rosters;
+use crate::tables::{self, Hints, States, Table, volume};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_exchange::history::History;
 use tidegate_exchange::row::IntervalRow;
-use tidegate_plan::{Effort, Question, solve, staff};
-use tidegate_sim::calibrate::DayNumber;
+use tidegate_plan::exchange::write_roster;
+use tidegate_plan::{Effort, Question, backtest, solve, staff};
+use tidegate_sim::calibrate::scenario::ordinary_day;
+use tidegate_sim::calibrate::{DayNumber, History};
 use tidegate_sim::erlang::{Agents, Demand, Formula, Patience, ServiceLevelKind, Target, Waiting, agents_for};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::forecast::ahead::{self, Ahead};
 use tidegate_sim::forecast::aht::AhtModel;
-use tidegate_sim::forecast::series::{MAX_DAYS, written};
+use tidegate_sim::forecast::series::written;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::{Crew, Outcome, RunConfig, simulate};
 use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, parse};
@@ -26,7 +29,11 @@ const PATHS: usize = 1_000;
 enum Operation {
     Erlang { queues: Vec<Queue> },
     Staff { table: Hints, options: staff::Options },
-    Forecast(Forecast),
+    Forecast { table: Hints, request: Forecast },
+    Capacity { table: Hints, request: Box<Capacity> },
+    Calibrate { table: Hints, states: Option<States>, seed: u64 },
+    Backtest { table: Hints, states: Option<States>, fit_weeks: Option<u32>, within_s: f64, replications: u32, seed: u64 },
+    CheckRoster { table: Hints, scenario: Box<Scenario>, shrinkage: Option<f64>, max_occupancy: Option<f64> },
     ParseScenario { file: String, text: String },
     ReadWorkbook { file: String, name: String },
     CheckScenario { scenario: Box<Scenario> },
@@ -51,12 +58,15 @@ struct Queue {
 
 #[derive(Deserialize)]
 struct Forecast {
-    table: Hints,
+    past: Past,
     days: u16,
-    begin: Option<String>,
-    events: BTreeMap<String, String>,
-    sparse: bool,
     seed: u64,
+}
+
+/// An operation's result, with what was left out of its table or assumed about it.
+fn with_notes<T: serde::Serialize>(mut table: Table, operation: impl FnOnce(&mut Table) -> Result<T>) -> Result<String> {
+    let result = operation(&mut table)?;
+    Ok(json!({ "result": result, "notes": table.notes }).to_string())
 }
 
 pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
@@ -67,8 +77,28 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let rows = running.map(|(row, queue)| erlang(queue).with_context(|| format!("row {row}")));
             serde_json::to_string(&rows.collect::<Result<Vec<_>>>()?)?
         }
-        Operation::Staff { table, options } => serde_json::to_string(&staffed(Table::new(bytes, table)?, &options, crew)?)?,
-        Operation::Forecast(request) => serde_json::to_string(&forecast(request, bytes, crew)?)?,
+        Operation::Staff { table, options } => with_notes(Table::new(bytes, table)?, |table| staffed(table, &options, crew))?,
+        Operation::Forecast { table, request } => with_notes(Table::new(bytes, table)?, |table| forecast(&request, table, crew))?,
+        Operation::Capacity { table, request } => with_notes(Table::new(bytes, table)?, |table| request.run(table))?,
+        Operation::Calibrate { table, states, seed } => with_notes(Table::with_states(bytes, table, states)?, |table| {
+            let fitted = table.fit(seed)?;
+            let busiest = fitted.arrivals.rates.iter().max_by(|a, b| a.mean.iter().sum::<f64>().total_cmp(&b.mean.iter().sum()));
+            Ok(json!({ "scenario": busiest.and_then(|rates| ordinary_day(rates.weekday, &fitted).ok()), "fitted": fitted }))
+        })?,
+        Operation::Backtest { table, states, fit_weeks, within_s, replications, seed } => {
+            with_notes(Table::with_states(bytes, table, states)?, |table| {
+                let (mut log, mut options) = (History::default(), backtest::Options::default());
+                (options.fit_weeks, options.within_s, options.interval_s) = (fit_weeks, within_s, table.interval_s()?);
+                (options.replications, options.seed) = (replications, seed);
+                table.read_calls(&mut log)?;
+                Ok(backtest::backtest(&log, &options, crew)?)
+            })?
+        }
+        Operation::CheckRoster { table, scenario, shrinkage, max_occupancy } => {
+            let mut options = solve::Options::default();
+            (options.shrinkage, options.max_occupancy) = (shrinkage, max_occupancy);
+            with_notes(Table::new(bytes, table)?, |table| rosters::check(table, &setup(&scenario)?, &options, crew))?
+        }
         Operation::ParseScenario { file, text } => {
             serde_json::to_string(&parse(&file, &text).map_err(|error| anyhow!("{error}"))?)?
         }
@@ -94,7 +124,8 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let (scenario, policy, effort) = (setup.scenario(), setup.policy(), Effort::default());
             let solution =
                 solve::solve(&Question { scenario, policy, crew, seed: scenario.seed, effort, watch: &|_, _| {} }, &options)?;
-            json!({ "result": solution, "staffed": solution.staffed }).to_string()
+            let roster = solution.shifts.as_ref().and_then(|made| write_roster(scenario, &made.roster).ok());
+            json!({ "result": solution, "staffed": solution.staffed, "roster": roster }).to_string()
         }
     })
 }
@@ -132,10 +163,11 @@ fn erlang(queue: &Queue) -> Result<Value> {
     Ok(row(agents, [of.service_level(kind, queue.within_s), of.occupancy(), of.p_abandon(), of.mean_wait_of_served(), of.p_wait()]))
 }
 
-fn staffed(mut table: Table, options: &staff::Options, crew: &dyn Crew) -> Result<staff::Staffed> {
+fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Result<staff::Staffed> {
     if table.is_call_log()? {
         return Ok(staff::staff_fitted(&table.fit(options.seed)?, options, crew)?);
     }
+    table.ignore_handle_times(options.aht_s.is_some());
     let rows = table.rows()?;
     let has_offsets = rows.iter().any(|row| row.start.offset_s != 0);
     let interval = |row: &IntervalRow| {
@@ -150,18 +182,14 @@ fn staffed(mut table: Table, options: &staff::Options, crew: &dyn Crew) -> Resul
     Ok(staff::staff(&rows.iter().map(interval).collect::<Result<Vec<_>>>()?, options, crew)?)
 }
 
-fn forecast(request: Forecast, bytes: Vec<u8>, crew: &dyn Crew) -> Result<Vec<Value>> {
+fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Vec<Value>> {
     ensure!((1..=400).contains(&request.days), "days is {}; expected 1 to 400", request.days);
-    let date = |text: &String| DayNumber::of_date(text).with_context(|| format!("\"{text}\" is not a date; write 2026-11-09"));
-    let events = request.events.iter().map(|(day, name)| Ok((date(day)?, name.clone()))).collect::<Result<_>>()?;
-    let (begin, streams) = (request.begin.as_ref().map(date).transpose()?, Streams::seeded(request.seed));
-    let mut history = History::default();
-    Table::new(bytes, request.table)?.read_into(&mut history)?;
+    let (begin, streams) = (request.past.begin()?, Streams::seeded(request.seed));
+    let (history, last) = request.past.series(table)?;
+    let events = request.past.events(&history, begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into(), table)?;
     let mut rows = Vec::new();
-    for (series, handled) in history.into_series().into_iter().take_while(|_| !crew.stopped()) {
-        let Some((&since, &last)) = series.days.keys().next().zip(series.days.keys().next_back()) else { continue };
-        ensure!(last.0 - since.0 < MAX_DAYS as i64, "{} spans more than {MAX_DAYS} days; correct the dates", series.id);
-        let series = if request.sparse { series.filled() } else { series };
+    for (series, handled) in history.into_iter().take_while(|_| !crew.stopped()) {
+        let last = series.days.keys().next_back().copied().unwrap_or(last);
         let (first, days) = (begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into());
         let question = ahead::Question {
             series: &series,
@@ -174,6 +202,9 @@ fn forecast(request: Forecast, bytes: Vec<u8>, crew: &dyn Crew) -> Result<Vec<Va
             streams: &streams,
         };
         let ahead = Ahead::of(&question).with_context(|| series.id.clone())?;
+        let open = ahead.paths.days.iter().filter(|day| ahead.model.weekday[day.weekday()] > 0.0);
+        let unseen = open.filter_map(|day| events.get(day)).filter(|name| !ahead.model.events.contains_key(*name));
+        table.notes.extend(unseen.map(|name| format!("assumed: {name} is not in the history, and is like an ordinary day")));
         let aht = AhtModel::fit(&handled, series.step_s, first);
         for ((day, expected), quantiles) in ahead.paths.days.iter().zip(&ahead.expected).zip(&ahead.quantiles) {
             for (interval, (offered, [q05, q25, q50, q75, q95])) in expected.iter().zip(quantiles).enumerate() {

@@ -3,13 +3,16 @@
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use std::io::Cursor;
+use tidegate_exchange::history::{Handled, History};
 use tidegate_exchange::intake::{Reading, Sink};
 use tidegate_exchange::problem::Language;
-use tidegate_exchange::row::{IntervalRow, Measure};
-use tidegate_exchange::table::{Decimal, Options, Source};
-use tidegate_exchange::{Kind, book, calls, intervals, sheet};
-use tidegate_sim::calibrate::read::{Limits, Mapping, Zone};
+use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::table::{Decimal, Options, Source, Understood};
+use tidegate_exchange::{ContactHistory, Kind, book, calls, intervals, roster, sheet, states};
+use tidegate_plan::exchange::ROSTER_BYTES_MAX;
+use tidegate_sim::calibrate::read::{self, Limits, Mapping, ReadReport, Zone};
 use tidegate_sim::calibrate::{Calibration, Tally, calibrate};
+use tidegate_sim::forecast::series::Series;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::scenario::Scenario;
 
@@ -27,12 +30,24 @@ pub struct Hints {
     dates: Option<String>,
     #[serde(default)]
     columns: Vec<(String, String)>,
+    unit: Option<String>,
+}
+
+/// An agent-state log, whose bytes follow those of its call log.
+#[derive(Debug, Deserialize)]
+pub struct States {
+    table: Hints,
+    bytes: usize,
+    available: Vec<String>,
 }
 
 pub struct Table {
     source: Source,
     options: Options,
     hints: Hints,
+    states: Option<Box<(Self, Vec<String>)>>,
+    /// What was left out or assumed.
+    pub notes: Vec<String>,
 }
 
 impl Table {
@@ -41,18 +56,42 @@ impl Table {
         (options.wall_clock, options.shrinkage, options.variation) = (true, true, true);
         options.dates = hints.dates.as_deref().map(str::parse).transpose().context("dates")?;
         options.decimal = hints.is_frame.then_some(Decimal::Point);
+        options.unit = hints.unit.as_deref().map(str::parse).transpose().context("unit")?;
+        options.only_workload = true;
         options.map.clone_from(&hints.columns);
-        Ok(Self { source: Source::new(Cursor::new(bytes), &hints.name), options, hints })
+        Ok(Self { source: Source::new(Cursor::new(bytes), &hints.name), options, hints, states: None, notes: Vec::new() })
+    }
+
+    pub fn with_states(mut bytes: Vec<u8>, hints: Hints, states: Option<States>) -> Result<Self> {
+        let Some(states) = states else { return Self::new(bytes, hints) };
+        let own = Self::new(bytes.split_off(bytes.len().saturating_sub(states.bytes)), states.table)?;
+        Ok(Self { states: Some(Box::new((own, states.available))), ..Self::new(bytes, hints)? })
+    }
+
+    pub fn name(&self) -> &str {
+        &self.hints.name
+    }
+
+    pub fn ignore_handle_times(&mut self, ignore: bool) {
+        self.options.without_handle_times = ignore;
+    }
+
+    fn note(&mut self, understood: &Understood) {
+        self.notes
+            .extend(understood.left_out(Language::English).iter().map(|(why, rows)| format!("left out: {rows} rows ({why})")));
+        self.notes.extend(understood.assumed(Language::English).iter().map(|what| format!("assumed: {what}")));
     }
 
     pub fn is_call_log(&mut self) -> Result<bool> {
-        Ok(tidegate_exchange::kind(&mut self.source, &self.options)? == Kind::Calls)
+        let is_of_calls = |(name, _): &(String, String)| ["outcome", "served", "left", "high"].contains(&name.as_str());
+        Ok(self.options.map.iter().any(is_of_calls) || tidegate_exchange::kind(&mut self.source, &self.options)? == Kind::Calls)
     }
 
     /// Reads volumes by interval. Any bad row is an error.
     pub fn read_into(&mut self, sink: &mut impl Sink) -> Result<()> {
         let reading = Reading { interval_s: self.hints.interval_s, faults: FAULTS, ..Reading::default() };
-        let (account, _) = intervals::read(&mut self.source, &reading, &self.options, sink)?;
+        let (account, understood) = intervals::read(&mut self.source, &reading, &self.options, sink)?;
+        self.note(&understood);
         if account.faults.total() > 0 {
             bail!(account.faults.first.iter().map(|fault| fault.told(Language::English)).collect::<Vec<_>>().join("\n"));
         }
@@ -65,25 +104,58 @@ impl Table {
         Ok(rows)
     }
 
-    pub fn fit(&mut self, seed: u64) -> Result<Calibration> {
+    /// Volumes by interval, or a call log, as one series for each queue.
+    pub fn history(&mut self) -> Result<Vec<(Series, Handled)>> {
+        if self.is_call_log()? {
+            let mut history = ContactHistory::new(self.interval_s()?).context("the interval must divide a day")?;
+            return self.read_calls(&mut history).map(|_| history.into_series());
+        }
+        let mut history = History::default();
+        self.read_into(&mut history).map(|()| history.into_series())
+    }
+
+    /// The interval by which a call log is counted.
+    pub fn interval_s(&self) -> Result<u32> {
         let interval_s = self.hints.interval_s.unwrap_or(CALL_LOG_INTERVAL_S);
-        ensure!(interval_s > 0 && 86_400_u32.is_multiple_of(interval_s), "interval_s is {interval_s}; it must divide a day");
+        ensure!(interval_s >= 60 && 86_400_u32.is_multiple_of(interval_s), "interval_s is {interval_s}; it must divide a day");
+        Ok(interval_s)
+    }
+
+    /// Reads a call log, after its agent states. Any bad row is an error.
+    pub fn read_calls(&mut self, sink: &mut impl read::Sink) -> Result<ReadReport> {
+        if let Some((mut table, available)) = self.states.take().map(|states| *states) {
+            self.note(&states::read(&mut table.source, &table.options, &available, &Zone::default(), sink)?.1);
+        }
         let pairs: Vec<String> = self.options.map.drain(..).map(|(name, column)| format!("{name}={column}")).collect();
-        let (mapping, mut tally) = (Mapping::parse(pairs.iter().map(String::as_str))?, Tally::new(interval_s));
-        let (report, _) = calls::read(&mut self.source, &self.options, &mapping, &Zone::default(), Limits::default(), &mut tally)?;
+        let mapping = Mapping::parse(pairs.iter().map(String::as_str))?;
+        let (report, understood) =
+            calls::read(&mut self.source, &self.options, &mapping, &Zone::default(), Limits::default(), sink)?;
+        self.note(&understood);
         if report.rejected > 0 {
             let findings: Vec<String> = report.findings.iter().map(ToString::to_string).collect();
             bail!("{} rows cannot be read; correct or drop them\n{}", report.rejected, findings.join("\n"));
         }
+        Ok(report)
+    }
+
+    pub fn fit(&mut self, seed: u64) -> Result<Calibration> {
+        let interval_s = self.interval_s()?;
+        let mut tally = Tally::new(interval_s);
+        let report = self.read_calls(&mut tally)?;
         Ok(calibrate(tally, interval_s, report, &Streams::seeded(seed))?)
+    }
+
+    pub fn roster(&mut self, defaults: &roster::Defaults) -> Result<roster::Plain> {
+        let plain = roster::read(&mut self.source, &self.options, defaults, ROSTER_BYTES_MAX)?;
+        self.note(&plain.understood);
+        Ok(plain)
     }
 }
 
 /// A row's contacts and their AHT in seconds.
 pub fn volume(row: &IntervalRow) -> Result<(f64, Option<f64>)> {
-    let offered = row.amount(Measure::Offered).or(row.amount(Measure::Handled));
     let offered =
-        offered.with_context(|| format!("{} {}: the volume is missing; use 0 for no contacts", row.queue(), row.start))?;
+        row.demand().with_context(|| format!("{} {}: the volume is missing; use 0 for no contacts", row.queue(), row.start))?;
     let worked = row.handle().zip(row.worked_on()).filter(|(_, contacts)| contacts.as_f64() > 0.0);
     Ok((offered.as_f64(), worked.map(|(seconds, contacts)| seconds.as_f64() / contacts.as_f64())))
 }

@@ -96,3 +96,37 @@ def test_bad_arguments_are_refused():
         tidegate.erlang(offered=5, aht_s=60, shrinkage=30)
     with pytest.raises(TypeError, match="not list"):
         tidegate.staff([1, 2])
+
+
+def test_capacity_equals_the_command(library, cli, root):
+    history = root / "examples/intervals/daily.csv"
+    frame = tidegate.capacity(history, weeks=8, aht_s=300, open_hours=12, attrition=0.03, fte=50, frames=library.__name__)
+    weeks = cli("capacity", history, *"--weeks 8 --aht 300 --open-hours 12 --attrition 3% --fte 50".split())["weeks"]
+    assert list(frame["hires"]) == [week["hires"] for week in weeks]
+    assert list(frame["required_fte"]) == pytest.approx([week["required_fte"] for week in weeks])
+    with pytest.raises(tidegate.InputError, match="shrinkage"):
+        tidegate.capacity(history, aht_s=300, open_hours=12, shrinkage=30)
+
+
+def test_calibrate_and_backtest_equal_the_commands(cli, root):
+    log = root / "examples/bank-1999/generated-week.csv.gz"
+    fitted = tidegate.calibrate(log)
+    assert list(fitted.queues["offered"]) == [queue["asked"] for queue in cli("calibrate", log)["classes"]]
+    assert tidegate.simulate(fitted.scenario, replications=2).summary["offered"].iloc[-1] > 500
+    level = tidegate.backtest(log, replications=2).summary.set_index("metric").loc["service_level"]
+    expected = cli("backtest", log, "--reps", "2")
+    assert level["simulated"] == pytest.approx(expected["total"]["simulated"]["service_level"])
+    assert level["low"] == pytest.approx(expected["interval"]["low"]["service_level"])
+
+
+def test_rows_that_are_left_out_are_a_warning(root):
+    with pytest.warns(tidegate.InputWarning, match="left out: 100 rows"):
+        assert tidegate.calibrate(root / "tests/cases/plan/calls-direction.csv").queues["offered"].sum() == 100
+
+
+def test_a_planned_roster_can_be_edited_and_checked(library, root):
+    scenario = root / "tests/cases/planner/round-the-clock-24h.toml"
+    roster = tidegate.plan(scenario, frames=library.__name__).roster
+    checked = tidegate.check_roster(scenario, roster)
+    assert (checked.holds, checked.hours, checked.breaches) == (True, 72, [])
+    assert not tidegate.check_roster(scenario, roster.head(3)).holds

@@ -6,6 +6,7 @@ import importlib
 import importlib.util
 import json
 import os
+import warnings
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
@@ -36,6 +37,18 @@ def call(operation: str, data: bytes = b"", threads: int | None = None, **argume
     return _native.call(to_json({"operation": operation, **arguments}), data, threads or 0)
 
 
+class InputWarning(UserWarning):
+    """Rows of a table were left out, or something was assumed that changes the result if it is wrong."""
+
+
+def call_on_table(operation: str, data: bytes, threads: int | None = None, **arguments: Any) -> Any:
+    """The result of an operation that reads a table. Its notes become one warning."""
+    answer = json.loads(call(operation, data, threads, **arguments))
+    if answer["notes"]:
+        warnings.warn("; ".join(dict.fromkeys(answer["notes"])), InputWarning, stacklevel=3)
+    return answer["result"]
+
+
 def library_of(value: object) -> Library | None:
     packages = {kind.__module__.partition(".")[0] for kind in type(value).__mro__}
     return "pandas" if "pandas" in packages else "polars" if "polars" in packages else None
@@ -62,10 +75,14 @@ def to_rows(frame: Frame) -> list[Row]:
 
 
 def read_table(
-    table: Frame | str | os.PathLike[str], interval: int | None, dates: str | None, columns: Mapping[str, str] | None
+    table: Frame | str | os.PathLike[str],
+    interval: int | None,
+    dates: str | None,
+    columns: Mapping[str, str] | None,
+    unit: str | None = None,
 ) -> tuple[bytes, Row]:
     """The bytes of a file or of a frame as CSV, and the hints for the reader."""
-    hints = {"interval_s": interval, "dates": dates, "columns": list((columns or {}).items())}
+    hints = {"interval_s": interval, "dates": dates, "columns": list((columns or {}).items()), "unit": unit}
     if isinstance(table, str | os.PathLike):
         return Path(table).read_bytes(), {"name": os.fspath(table), "is_frame": False, **hints}
     library = library_of(table)

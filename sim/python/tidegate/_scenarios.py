@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import csv
 import hashlib
+import io
 import json
 import os
 from collections.abc import Callable, Hashable, Mapping
@@ -10,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol, TypeAlias
 
-from ._frames import Frame, Library, Row, call, choose, read_table, to_frame, to_json
+from ._frames import Frame, Library, Row, call, call_on_table, choose, read_table, to_frame, to_json
 from ._native import InputError
 
 Scenario: TypeAlias = Mapping[str, Any] | str | os.PathLike[str]
@@ -54,6 +56,23 @@ class Plan:
     """The scenario with this staffing, ready for :func:`simulate`."""
     result: Row = field(repr=False)
     """Everything that ``tidegate plan --json`` prints."""
+    roster: Frame = field(default=None, repr=False)
+    """Who does what when, as :func:`check_roster` takes it. It needs shifts and ``plan.begins``, and is otherwise ``None``."""
+
+
+@dataclass(frozen=True)
+class RosterCheck:
+    """The result of :func:`check_roster`."""
+
+    holds: bool
+    """Whether the roster meets every target and breaks no working-time rule."""
+    hours: float
+    """Hours at work, without breaks."""
+    breaches: list[str]
+    intervals: Frame
+    """Agents at work and the service level, by interval."""
+    result: Row = field(repr=False)
+    """The targets with what was seen of them, and the simulation's report."""
 
 
 def load_scenario(path: str | os.PathLike[str]) -> Row:
@@ -204,6 +223,7 @@ def plan(
         for at, agents in enumerate(group["agents"])
     ]
     shifts = result["shifts"]["cover"]["shifts"] if result.get("shifts") else []
+    spells = list(csv.DictReader(io.StringIO(answer["roster"] or "")))
     return Plan(
         holds=result["holds"],
         cost=result["cost"],
@@ -211,5 +231,38 @@ def plan(
         intervals=to_frame(intervals, ["group", "from_s", "agents", "scheduled"], library),
         shifts=to_frame(shifts, list(shifts[0]) if shifts else [], library),
         scenario=answer["staffed"],
+        result=result,
+        roster=to_frame(spells, list(spells[0]), library) if spells else None,
+    )
+
+
+def check_roster(
+    scenario: Scenario,
+    roster: Frame | str | os.PathLike[str],
+    volumes: Frame = None,
+    *,
+    shrinkage: float | None = None,
+    max_occupancy: float | None = None,
+    replications: int | None = None,
+    seed: int | None = None,
+    threads: int | None = None,
+    frames: Library | None = None,
+) -> RosterCheck:
+    """Simulates a roster against the scenario's targets and rules. A row is an activity, or a shift with its lunch and breaks."""
+    library = choose(frames, roster)
+    data, hints = read_table(roster, None, None, None)
+    prepared = _prepare(scenario, volumes, replications=replications, seed=seed)
+    options = {"shrinkage": shrinkage, "max_occupancy": max_occupancy}
+    answer = call_on_table("check_roster", data, threads, table=hints, scenario=prepared, **options)
+    result = answer["scored"] | answer["checks"]
+    intervals = [
+        {"from_s": row["from_s"], "agents": row["staffed"]["mean"], "service_level": row["served_within_of_offered"]["mean"]}
+        for row in result["report"]["intervals"]
+    ]
+    return RosterCheck(
+        holds=result["holds"] and not answer["breaches"],
+        hours=sum(answer["hours"]),
+        breaches=answer["breaches"],
+        intervals=to_frame(intervals, ["from_s", "agents", "service_level"], library),
         result=result,
     )

@@ -1,4 +1,4 @@
-"""Functions from one table to another: Erlang formulas, staffing by interval, and forecasts."""
+"""Functions from one table to another: Erlang formulas, staffing by interval, forecasts, and the long-range plan."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
-from ._frames import Frame, Library, Row, call, choose, read_table, to_frame, to_rows
+from ._frames import Frame, Library, Row, call, call_on_table, choose, read_table, to_frame, to_rows
 from ._native import InputError
 
 _METRICS = ("agents", "scheduled", "service_level", "occupancy", "abandonment")
@@ -73,8 +73,14 @@ def _is_missing(value: Any) -> bool:
 def staff(
     table: Frame | str | os.PathLike[str],
     *,
-    target: float = 0.8,
+    target: float | None = 0.8,
     within_s: float = 20,
+    max_asa_s: float | None = None,
+    max_abandonment: float | None = None,
+    deferred: bool = False,
+    open: str | None = None,
+    backlog: float = 0,
+    backlog_days: int | None = None,
     aht_s: float | None = None,
     patience_s: float | None = None,
     shrinkage: float | None = None,
@@ -91,6 +97,7 @@ def staff(
     interval_s: int | None = None,
     dates: Literal["dmy", "mdy", "ymd"] | None = None,
     columns: Mapping[str, str] | None = None,
+    unit: Literal["ms", "s", "min", "h"] | None = None,
     threads: int | None = None,
     frames: Library | None = None,
 ) -> Frame:
@@ -98,11 +105,20 @@ def staff(
 
     The columns erlang_c, erlang_a and simulated hold each method's agents. The columns fte and cost add up to the period's.
     ``columns`` names what the reader does not recognise, such as ``{"offered": "NCO"}``.
+    With ``target=None`` only ``max_asa_s`` and ``max_abandonment`` are targets. With ``deferred`` the contacts can wait, as e-mail
+    can, for opening hours such as ``open="Mon-Fri 09:00-18:00"``, and a ``backlog`` is cleared in ``backlog_days`` open days.
     """
+    _check_targets(target, max_asa_s, max_abandonment)
+    if not deferred and (open or backlog):
+        raise InputError("open and backlog need deferred=True")
     library = choose(frames, table)
-    data, hints = read_table(table, interval_s, dates, columns)
+    data, hints = read_table(table, interval_s, dates, columns, unit)
     options = {
-        "service_level": target,
+        "service_level": 0.8 if target is None else target,
+        "ignore_service_level": target is None,
+        "max_asa_s": max_asa_s,
+        "max_abandonment": max_abandonment,
+        "deferred": {"open": open, "backlog": backlog, "backlog_days": backlog_days} if deferred else None,
         "within_s": within_s,
         "aht_s": aht_s,
         "patience_s": patience_s,
@@ -118,7 +134,7 @@ def staff(
         "replications": replications,
         "seed": seed,
     }
-    result = json.loads(call("staff", data, threads, table=hints, options=options))
+    result = call_on_table("staff", data, threads, table=hints, options=options)
     methods = [name for name, total in result["totals"].items() if total]
     rows: list[Row] = result["intervals"]
     for row in rows:
@@ -126,7 +142,18 @@ def staff(
         row |= {name: row[name]["agents"] for name in methods}
         row |= {"start": _local(row["start"]), "fte": hours / result["weeks"] / fte_hours, "cost": hours * (hourly_cost or 0)}
     names = ["queue", "start", "interval_s", "offered", "aht_s", *_METRICS, "mean_wait_s", *methods, "fte"]
-    return to_frame(rows, names if hourly_cost is None else [*names, "cost"], library)
+    names += ["cost"] * (hourly_cost is not None) + ["asa_s"] * (max_asa_s is not None or deferred)
+    return to_frame(rows, names, library)
+
+
+def _check_targets(*targets: float | None) -> None:
+    if all(target is None for target in targets):
+        raise InputError("there is no target; give target, max_asa_s or max_abandonment")
+
+
+def _past(begin: datetime.date | str | None, events: Mapping[Any, str] | None, holidays: str | None, sparse: bool) -> Row:
+    named = {str(day)[:10]: name for day, name in (events or {}).items()}
+    return {"begin": None if begin is None else str(begin)[:10], "events": named, "holidays": holidays, "sparse": sparse}
 
 
 def _local(start: str) -> datetime.datetime:
@@ -140,24 +167,96 @@ def forecast(
     days: int = 7,
     begin: datetime.date | str | None = None,
     events: Mapping[Any, str] | None = None,
+    holidays: Literal["cn", "us", "uk"] | None = None,
     sparse: bool = False,
     seed: int = 1,
     interval_s: int | None = None,
     dates: Literal["dmy", "mdy", "ymd"] | None = None,
     columns: Mapping[str, str] | None = None,
+    unit: Literal["ms", "s", "min", "h"] | None = None,
     frames: Library | None = None,
 ) -> Frame:
     """Volume and AHT by interval for the days after a history, with the volume's quantiles. ``staff`` takes the result.
 
-    ``events`` maps past and future dates to names. With ``sparse``, a missing row means no contacts.
+    ``events`` maps past and future dates to names, and ``holidays`` adds a country's. With ``sparse``, a missing row means no contacts.
     """
     library = choose(frames, history)
-    data, hints = read_table(history, interval_s, dates, columns)
-    named = {str(day)[:10]: name for day, name in (events or {}).items()}
-    first = None if begin is None else str(begin)[:10]
-    rows: list[Row] = json.loads(
-        call("forecast", data, table=hints, days=days, begin=first, events=named, sparse=sparse, seed=seed)
-    )
+    data, hints = read_table(history, interval_s, dates, columns, unit)
+    request = {"past": _past(begin, events, holidays, sparse), "days": days, "seed": seed}
+    rows: list[Row] = call_on_table("forecast", data, table=hints, request=request)
     aht = ["aht_s"] if any(row["aht_s"] is not None for row in rows) else []
     names = ["queue", "start", "interval_s", "offered", *aht, "q05", "q25", "q50", "q75", "q95", "day_cv", "interval_cv"]
     return to_frame([row | {"start": _local(row["start"])} for row in rows], names, library)
+
+
+def capacity(
+    history: Frame | str | os.PathLike[str],
+    *,
+    weeks: int = 52,
+    begin: datetime.date | str | None = None,
+    target: float | None = 0.8,
+    within_s: float = 20,
+    max_asa_s: float | None = None,
+    max_abandonment: float | None = None,
+    max_occupancy: float | None = None,
+    aht_s: float | None = None,
+    patience_s: float | None = None,
+    open_hours: float | None = None,
+    deferred: bool = False,
+    open: str | None = None,
+    backlog: float = 0,
+    backlog_weeks: int = 1,
+    events: Mapping[Any, str] | None = None,
+    event_factors: Mapping[str, float] | None = None,
+    holidays: Literal["cn", "us", "uk"] | None = None,
+    growth: float | None = None,
+    season: Sequence[float] | None = None,
+    fte: float | None = None,
+    fte_hours: float = 40,
+    shrinkage: float = 0,
+    attrition: float = 0,
+    training_weeks: int = 0,
+    class_every: int = 1,
+    class_size: int | None = None,
+    temporary_for_events: bool = False,
+    sparse: bool = False,
+    interval_s: int | None = None,
+    dates: Literal["dmy", "mdy", "ymd"] | None = None,
+    columns: Mapping[str, str] | None = None,
+    unit: Literal["ms", "s", "min", "h"] | None = None,
+    frames: Library | None = None,
+) -> Frame:
+    """FTE needed, available and to hire in each week, as ``tidegate capacity`` plans them. The arguments are its flags."""
+    _check_targets(target, max_asa_s, max_abandonment)
+    if deferred != (open is not None) or (backlog and not deferred):
+        raise InputError("deferred=True and open go together, and a backlog needs both")
+    library = choose(frames, history)
+    data, hints = read_table(history, interval_s, dates, columns, unit)
+    assumptions = {
+        "service_level": None if target is None else (target, within_s),
+        "max_asa_s": max_asa_s,
+        "max_abandonment": max_abandonment,
+        "max_occupancy": max_occupancy,
+        "aht_s": aht_s,
+        "patience_s": patience_s,
+        "open_hours": open_hours,
+        "open": open,
+        "growth": growth,
+        "season": season,
+        "event_factors": dict(event_factors or {}),
+    }
+    workforce = {
+        "fte": fte,
+        "hours_per_week": fte_hours,
+        "shrinkage": shrinkage,
+        "attrition_per_month": attrition,
+        "training_weeks": training_weeks,
+        "class_every_weeks": class_every,
+        "temporary_for_events": temporary_for_events,
+    } | ({} if class_size is None else {"class_size_max": class_size})
+    request = {"past": _past(begin, events, holidays, sparse), "assumptions": assumptions, "workforce": workforce}
+    counts = {"weeks": weeks, "backlog": backlog, "backlog_weeks": backlog_weeks}
+    rows: list[Row] = call_on_table("capacity", data, table=hints, request=request | counts)
+    rows = [row | {"start": _local(row["start"]), "events": ", ".join(row["events"])} for row in rows]
+    fte_names = ("required_fte", "available_fte", "temporary_fte", "shortfall_fte")
+    return to_frame(rows, ["start", "contacts", "agent_hours", *fte_names, "hires", "in_training", "leavers", "events"], library)

@@ -134,6 +134,9 @@ pub enum CalibrateError {
         /// Rows rejected.
         rejected: u64,
     },
+    /// The agent-state log is of other agents or times.
+    #[error("the agent states cover none of the contacts; check that both files have the same agents, days and time zone")]
+    UnrelatedStates,
 }
 
 /// Fits what was counted; `read` says where it comes from.
@@ -168,6 +171,9 @@ pub(super) fn fitted(
     let Some((first, last)) = tally.span.filter(|_| !all.is_empty()) else {
         return Err(CalibrateError::Nobody { rows: read.rows, rejected: read.rejected });
     };
+    if !tally.states.0.is_empty() && tally.presence.logged_shifts().0 == 0 {
+        return Err(CalibrateError::UnrelatedStates);
+    }
     let special = arrivals::special_days(&all);
     let slow_down = if tally.is_one_at_a_time { None } else { tally.trails.fit() };
     let worked = slow_down.as_ref().map(|curve| {
@@ -342,11 +348,18 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
             "no row names an agent with service times; a scenario's staffing is a starting point from the offered load".to_owned(),
         ),
         Some(presence) => {
-            say(
-                "sign-in and sign-out",
-                "presence runs from the first contact to the last; idle time outside that is estimated from other agents"
-                    .to_owned(),
-            );
+            let inferred =
+                "presence runs from the first contact to the last; idle time outside that is estimated from other agents";
+            match tally.presence.logged_shifts() {
+                (0, _) => say("sign-in and sign-out", inferred.to_owned()),
+                (logged, all) if logged < all => {
+                    say(
+                        "sign-in and sign-out",
+                        format!("the agent states lack {} of {all} shifts; there, {inferred}", all - logged),
+                    );
+                }
+                _ => {}
+            }
             if presence.hidden_idle.is_none() {
                 say("hidden idle time", "nobody waited through a gap between two services of an agent".to_owned());
             }

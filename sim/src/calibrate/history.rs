@@ -8,13 +8,16 @@
 //! A history needs room for every contact. It refuses to know what is simulated.
 
 use super::arrivals::Busyness;
-use super::contact::{At, DAY_MS, DayNumber, Ended, Names, Observed, Service};
+use super::contact::{AgentId, At, DAY_MS, DayNumber, Ended, Names, Observed, Service};
 use super::fit::{CalibrateError, Calibration, fitted};
 use super::read::{ReadReport, Sink};
+use super::scenario::{RecordedDay, ScenarioError, logged_day};
+use super::states::{DayStates, States};
 use super::stats::Estimate;
 use super::tally::Tally;
 use crate::kernel::sample::pick;
 use crate::kernel::{Mrg32k3a, Purpose, Streams};
+use crate::scenario::Scenario;
 use std::collections::BTreeMap;
 
 /// Streams of draws begin here, past those of the fits' own intervals.
@@ -28,6 +31,7 @@ pub struct History {
     /// Abandoned contacts without a recorded wait, by day and position in it.
     without_wait: std::collections::BTreeSet<(DayNumber, usize)>,
     is_one_at_a_time: bool,
+    states: States,
 }
 
 impl Sink for History {
@@ -44,6 +48,9 @@ impl Sink for History {
     }
     fn one_at_a_time(&mut self) {
         self.is_one_at_a_time = true;
+    }
+    fn available(&mut self, agent: AgentId, span: Service) {
+        self.states.add(agent, span);
     }
 }
 
@@ -66,6 +73,21 @@ impl History {
     /// Whether every contact of the day has a recorded wait.
     pub fn has_all_waits(&self, day: DayNumber) -> bool {
         self.without_wait.range((day, 0)..=(day, usize::MAX)).next().is_none()
+    }
+
+    /// As [`recorded_day`](super::scenario::recorded_day), with the shifts and breaks of an agent-state log where there is one.
+    ///
+    /// # Errors
+    /// [`ScenarioError`].
+    pub fn recorded_day(
+        &self,
+        day: DayNumber,
+        fitted: &Calibration,
+        policy: &str,
+        streams: &Streams,
+    ) -> Result<Scenario, ScenarioError> {
+        let of = RecordedDay { day, contacts: self.days.get(&day).map_or(&[], Vec::as_slice), names: &self.names };
+        logged_day(of, self.states.0.get(&day).unwrap_or(&DayStates::new()), fitted, policy, streams)
     }
 
     /// The names of the classes and agents.
@@ -97,6 +119,11 @@ impl History {
         tally.is_one_at_a_time = self.is_one_at_a_time;
         for (day, as_day) in days {
             let by = (as_day.0 - day.0) * DAY_MS;
+            for (agent, spans) in self.states.0.get(&day).into_iter().flatten() {
+                spans
+                    .iter()
+                    .for_each(|(from, until)| tally.available(*agent, Service { from: At(from + by), until: At(until + by) }));
+            }
             for (at, contact) in self.days.get(&day).into_iter().flatten().enumerate() {
                 if self.without_wait.contains(&(day, at)) {
                     tally.take_without_wait(moved(contact, by));

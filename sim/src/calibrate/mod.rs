@@ -26,6 +26,7 @@ pub mod presence;
 pub mod redial;
 pub mod seniority;
 pub mod slowdown;
+mod states;
 pub mod stats;
 
 mod fit;

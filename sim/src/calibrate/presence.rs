@@ -1,9 +1,9 @@
 //! Agents' presence, read off their services: from the first to the end of the last, gaps that cannot be idleness as breaks, and
 //! the time they were away although somebody waited whom they could have served.
 //!
-//! A gap between two services is a break when as many contacts asked in it, of classes that this agent serves, as agents were
-//! there: whoever is there and idle has had his turn by then, if the longest idle is next. A long gap in a quiet night is
-//! idleness.
+//! A gap of more than ten minutes between two services is a break when as many contacts asked in it, of classes that this agent
+//! serves, as agents were there: whoever is there and idle has had his turn by then, if the longest idle is next. A long gap in a
+//! quiet night is idleness. Shorter pauses are on no roster, so they count as hidden idle time.
 //!
 //! A record of contacts has no sign-ins. An agent sits idle before the first service and after the last, and around each break;
 //! since when and until when, the turns of the others say ([`shifts`]).
@@ -12,17 +12,18 @@
 //! notes, a short pause. It is seen from the end of a service as long as somebody waits who waited then; who had nobody to serve
 //! may have left the desk, which is another matter ([`away`](super::away)).
 //!
-//! It refuses to know sign-in records: a reader that has them needs no inference.
+//! Where an agent-state log covers an agent's day, the shift and its breaks are read from it, and any other gap is no break.
 
 use super::away::{Looks, SteppingAway};
 use super::contact::{AgentId, At, ClassId, DAY_MS, DayNumber, Service};
 use super::idle::{HiddenIdle, Idle, Seen};
+use super::states::{DayStates, at_work};
 use super::stats::{Estimate, mean_and_variance};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A gap between services up to this is never a break: two minutes.
-pub const SHORTEST_BREAK_MS: u64 = 2 * 60_000;
+/// A gap between services up to this is never taken for a break: ten minutes.
+pub const SHORTEST_BREAK_MS: u64 = 10 * 60_000;
 /// A service may begin so much after the wait is over, or before the contact asked: clocks of a record differ.
 pub(super) const PICK_UP_MS: i64 = 2_000;
 /// Services of a class in a day without which an agent is not taken to serve it.
@@ -71,6 +72,8 @@ pub struct Presence {
     break_ms: f64,
     present_ms: f64,
     busy_ms: f64,
+    /// Agents' days that an agent-state log covers.
+    logged_shifts: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -156,6 +159,18 @@ pub fn shifts(day: &DayServices) -> Vec<Shift> {
     shifts.into_iter().map(sat_idle).collect()
 }
 
+/// As [`shifts`], but read from `states` for the agents whom they cover; and how many those are.
+pub(super) fn logged_shifts(day: &DayServices, states: &DayStates) -> (Vec<Shift>, u64) {
+    let (mut shifts, mut logged) = (shifts(day), 0);
+    for shift in &mut shifts {
+        let Some(spans) = at_work(states, shift.agent, &day.services[&shift.agent]) else { continue };
+        shift.present = Service { from: spans[0].from, until: spans[spans.len() - 1].until };
+        shift.breaks = spans.windows(2).map(|pair| Service { from: pair[0].until, until: pair[1].from }).collect();
+        logged += 1;
+    }
+    (shifts, logged)
+}
+
 /// By class, services of agents who were there before: when each began, and since when its agent had been idle.
 #[derive(Default)]
 struct Turns(BTreeMap<ClassId, Vec<(At, At)>>);
@@ -239,11 +254,22 @@ impl Presence {
 
     /// Adds a day. O(services log services + waits log waits).
     pub fn add(&mut self, day: DayNumber, services: &DayServices) {
+        self.add_logged(day, services, &DayStates::new());
+    }
+
+    /// Of agents' days, how many an agent-state log covers, and how many there are.
+    pub fn logged_shifts(&self) -> (u64, u64) {
+        (self.logged_shifts, self.spans_ms.len() as u64)
+    }
+
+    pub(super) fn add_logged(&mut self, day: DayNumber, services: &DayServices, states: &DayStates) {
         let intervals = (DAY_MS as u64).div_ceil(self.interval_ms) as usize;
         let midnight = day.midnight();
         let mut present = vec![0_u64; intervals];
-        let shifts = shifts(services);
+        let (shifts, logged) = logged_shifts(services, states);
+        self.logged_shifts += logged;
         self.looks.add(services, &shifts);
+        self.hidden(services, &shifts);
         for shift in shifts {
             let pause: u64 = shift.breaks.iter().map(|pause| pause.length_ms()).sum();
             self.spans_ms.push(shift.present.length_ms() as f64);
@@ -262,14 +288,16 @@ impl Presence {
             }
         }
         self.by_day.insert(day, present);
-        self.hidden(services);
     }
 
-    fn hidden(&mut self, day: &DayServices) {
-        let floor = Floor::of(day);
+    fn hidden(&mut self, day: &DayServices, shifts: &[Shift]) {
         let waiting: BTreeMap<ClassId, Vec<(i64, i64)>> =
             day.waits.iter().map(|(class, spans)| (*class, joined(spans.clone()))).collect();
-        for services in day.services.values() {
+        for shift in shifts {
+            let services = &day.services[&shift.agent];
+            let has_break = |from: At, until: At| {
+                shift.breaks.get(shift.breaks.partition_point(|pause| pause.from < from)).is_some_and(|pause| pause.until <= until)
+            };
             let mut spans = services.clone();
             spans.sort_unstable_by_key(|(span, class)| (span.from, span.until, *class));
             let skills = often(services);
@@ -279,7 +307,7 @@ impl Presence {
                 self.busy_ms += ended.map_or(span.length_ms(), |(ended, _)| span.until.since(span.from.max(ended))) as f64;
                 if let Some((ended, after)) = ended
                     && span.from >= ended
-                    && !floor.is_break(&skills, ended, span.from)
+                    && !has_break(ended, span.from)
                     && let Some(seen) = in_sight(&mine, ended, span.from)
                 {
                     self.idle.see(seen);
@@ -358,7 +386,7 @@ fn spread(intervals: &mut [u64], from_ms: u64, until_ms: u64, interval_ms: u64) 
 }
 
 /// Overlapping and touching spans made one.
-fn joined(mut spans: Vec<(i64, i64)>) -> Vec<(i64, i64)> {
+pub(super) fn joined(mut spans: Vec<(i64, i64)>) -> Vec<(i64, i64)> {
     spans.sort_unstable();
     let mut joined: Vec<(i64, i64)> = Vec::new();
     for (from, until) in spans {

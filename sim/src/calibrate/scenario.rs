@@ -12,7 +12,8 @@ use super::fit::{Calibration, FittedClass};
 use super::handle::{Family, Handle};
 use super::idle::HiddenIdle;
 use super::patience::Patience;
-use super::presence::{DayServices, shifts};
+use super::presence::{self, DayServices, logged_shifts};
+use super::states::DayStates;
 use crate::kernel::{Purpose, Streams};
 use crate::scenario::{
     Arrivals, AtEnd, ClockTime, Demand, Group, Part, Pause, Profile, Scenario, Shift, Span, Spread, Staffing, StepsAway,
@@ -82,6 +83,16 @@ pub struct RecordedDay<'a> {
 /// # Errors
 /// [`ScenarioError`].
 pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
+    logged_day(of, &DayStates::new(), fitted, policy, streams)
+}
+
+pub(super) fn logged_day(
+    of: RecordedDay<'_>,
+    states: &DayStates,
+    fitted: &Calibration,
+    policy: &str,
+    streams: &Streams,
+) -> Result<Scenario, ScenarioError> {
     let date = of.day.date();
     let midnight = of.day.midnight();
     let mut asked: BTreeMap<(ClassId, bool), Vec<f64>> = BTreeMap::new();
@@ -122,7 +133,8 @@ pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, str
     }
     let steps_away = steps_away_of(fitted);
     let demands: Vec<String> = demand.iter().map(|demand| demand.name.clone()).collect();
-    let group = shifts(&services)
+    let group = logged_shifts(&services, states)
+        .0
         .into_iter()
         .map(|shift| {
             let name = of.names.agent_name(shift.agent);
@@ -132,10 +144,11 @@ pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, str
             let handle_factor = demands.iter().filter(|_| told).map(|demand| (demand.clone(), factor)).collect();
             let from = shift.present.from.since(midnight);
             let until = shift.present.until.since(midnight).min(DAY_MS as u64);
-            let pause = |pause: &Service| Pause {
-                after: span(pause.from.since(shift.present.from) as f64 / 1_000.0),
-                lasts: span(pause.length_ms() as f64 / 1_000.0),
-                stagger: Span::ZERO,
+            let overrun_ms = overrun_ms(&shift, &services.services[&shift.agent]);
+            let pause = |pause: &Service| {
+                let after_ms = pause.from.since(shift.present.from).saturating_sub(overrun_ms);
+                let lasts_ms = pause.until.since(shift.present.from) - after_ms;
+                Pause { after: span(after_ms as f64 / 1_000.0), lasts: span(lasts_ms as f64 / 1_000.0), stagger: Span::ZERO }
             };
             Group {
                 name: name.to_owned(),
@@ -174,6 +187,19 @@ pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, str
         })
         .collect();
     Ok(whole(&format!("{date} as recorded"), policy, demand, group))
+}
+
+/// How long the agent is still busy, on average, at a random time of the shift.
+///
+/// A recorded break began when a contact was over. A simulated one begins by the clock and the contact runs on into it, so the
+/// agent has to stop taking contacts this much earlier to be away for as long.
+fn overrun_ms(shift: &presence::Shift, services: &[(Service, ClassId)]) -> u64 {
+    let at_work_ms = shift.present.length_ms().saturating_sub(shift.breaks.iter().map(|pause| pause.length_ms()).sum());
+    let busy = presence::joined(services.iter().map(|(service, _)| (service.from.0, service.until.0)).collect());
+    let busy_ms: f64 = busy.iter().map(|(from, until)| (until - from) as f64).sum();
+    let lengths = || services.iter().map(|(service, _)| service.length_ms() as f64);
+    let rest_ms = lengths().map(|ms| ms * ms / 2.0).sum::<f64>() / lengths().sum::<f64>().max(1.0);
+    (rest_ms * busy_ms / at_work_ms.max(1) as f64) as u64
 }
 
 /// What each agent can serve. Of an agent's services of the day, so many of a class were to be expected by its share of all; who

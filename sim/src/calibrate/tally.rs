@@ -16,6 +16,7 @@ use super::read::Sink;
 use super::redial::Returns;
 use super::seniority::{OfClass, Pairs, Waiter};
 use super::slowdown::Trails;
+use super::states::{DayStates, States};
 use std::collections::BTreeMap;
 
 /// Contacts of days that are still open: some 80 bytes each.
@@ -81,6 +82,7 @@ pub struct Tally {
     pub late: u64,
     /// See [`Sink::one_at_a_time`].
     pub(super) is_one_at_a_time: bool,
+    pub(super) states: States,
     open_rows: usize,
     /// Services that met midnight.
     held: BTreeMap<AgentId, Vec<(Service, u32)>>,
@@ -116,6 +118,7 @@ impl Tally {
             unseen: 0,
             late: 0,
             is_one_at_a_time: false,
+            states: States::default(),
             open_rows: 0,
             held: BTreeMap::new(),
             open: BTreeMap::new(),
@@ -163,7 +166,7 @@ impl Tally {
                 by_customer.entry(customer).or_default().push(contact);
             }
         }
-        self.presence.add(day, &services);
+        self.presence.add_logged(day, &services, self.states.0.get(&day).unwrap_or(&DayStates::new()));
         self.count_class_pairs(&contacts, &services);
         self.pairs.push(Pairs::of(waiters));
         let mut returns = Returns::default();
@@ -267,6 +270,10 @@ impl Sink for Tally {
 
     fn one_at_a_time(&mut self) {
         self.is_one_at_a_time = true;
+    }
+
+    fn available(&mut self, agent: AgentId, span: Service) {
+        self.states.add(agent, span);
     }
 }
 

@@ -5,6 +5,7 @@
 //! noise around the forecast is in [`super::paths`].
 
 use super::factors::{Factors, Total, is_outlier, local_level};
+use super::holidays::{weekday_like, without_factor};
 use super::profile;
 use super::recent::four_week_mean;
 use super::series::Series;
@@ -60,7 +61,8 @@ impl Model {
     fn seasonal(series: &Series, events: &Events, before: DayNumber) -> Option<Self> {
         let mut days: Vec<Total> = series.days.range(..before).filter_map(|(day, _)| Some((*day, series.total(*day)?))).collect();
         days.pop_if(|(day, _)| is_cut_short(series, events, *day));
-        let Factors { weekday, events: effects } = Factors::fit(&days, events);
+        let Factors { weekday, events: mut effects } = Factors::fit(&days, events);
+        effects.extend(without_factor(events));
         days.retain(|(day, _)| weekday[day.weekday()] > 0.0);
         if days.len() < LEAST_DAYS {
             return None;
@@ -89,8 +91,9 @@ impl Model {
     /// What a day is expected to bring, by interval.
     pub fn day(&self, day: DayNumber, events: &Events) -> Vec<f64> {
         let event = events.get(&day).and_then(|name| self.events.get(name)).copied().unwrap_or(1.0);
-        let total = self.level * self.weekday[day.weekday()] * event;
-        self.shape[day.weekday()].iter().map(|share| total * share).collect()
+        let weekday = weekday_like(day, events);
+        let total = self.level * self.weekday[weekday] * event;
+        self.shape[weekday].iter().map(|share| total * share).collect()
     }
 
     /// Gives the four-week mean `share` of the forecast of each open weekday.

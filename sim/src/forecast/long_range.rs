@@ -4,6 +4,7 @@
 //! fitted in turn. A history that is too short for a season or for growth gives a model without it, never a guess.
 
 use super::core::Events;
+use super::holidays::{weekday_like, without_factor};
 use super::series::Series;
 use crate::calibrate::DayNumber;
 use std::collections::BTreeMap;
@@ -59,11 +60,12 @@ impl LongRange {
             model.season = None;
             model.season = Some(model.smoothed(&ordinary));
         }
-        for name in events.values() {
+        for name in events.values().collect::<std::collections::BTreeSet<_>>() {
             if let Some(factor) = model.ratio(days.iter().filter(|(day, _)| events.get(day) == Some(name)), &none) {
                 model.events.insert(name.clone(), factor);
             }
         }
+        model.events.extend(without_factor(events));
         model.season = model.season.filter(|_| last.0 - first.0 + 1 >= YEAR_IN_WEEKS).map(|season| {
             let mean = season.iter().sum::<f64>() / season.len() as f64;
             season.iter().map(|factor| factor / mean).collect()
@@ -94,7 +96,7 @@ impl LongRange {
         let growth = libm::pow(1.0 + self.growth.unwrap_or(0.0), (day.0 - self.last.0) as f64 / YEAR_DAYS);
         let season = self.season.as_ref().map_or(1.0, |season| season[day_of_year(day)]);
         let event = events.get(&day).and_then(|name| self.events.get(name)).copied().unwrap_or(1.0);
-        self.level * growth * season * self.weekday[day.weekday()] * event
+        self.level * growth * season * self.weekday[weekday_like(day, events)] * event
     }
 
     /// Observed over expected contacts on some days.

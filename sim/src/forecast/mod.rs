@@ -2,7 +2,7 @@
 //!
 //! - [`series`]: counts on a grid of days and intervals; `unique_id, ds, y` files in and out, so that other engines plug in;
 //! - [`core`]: the model (level · weekday · shape · event), fitted with shrinkage, and what it says of a day;
-//! - [`events`]: days that are unlike others, by name;
+//! - [`events`]: days that are unlike others, by name; [`holidays`]: those of a country;
 //! - [`paths`]: whole sample days of the Gamma-Poisson noise around it, and the update of a day that has begun;
 //! - [`answer`]: what another engine says of the same days;
 //! - [`ahead`]: the days ahead, and how they come in a scenario;
@@ -10,7 +10,7 @@
 //! - [`accuracy`]: WAPE, bias, MASE and pinball loss with the noise floor beside each; [`rolling`] measures them as they would have
 //!   been met, week by week, beside the seasonal naive.
 //!
-//! It refuses to know calendars of holidays (events come named by the caller), files' paths, and clocks.
+//! It refuses to know files' paths and clocks.
 
 pub mod series;
 
@@ -25,6 +25,7 @@ pub mod answer;
 
 pub mod ahead;
 pub mod aht;
+pub mod holidays;
 pub mod long_range;
 
 pub mod accuracy;

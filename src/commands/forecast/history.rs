@@ -1,6 +1,7 @@
 //! Interval files, call logs or ticket exports as the history of a forecast.
 
 use crate::cli::IntervalFile;
+use crate::cli::reading::AgentStates;
 use crate::commands::readers::{self, Input};
 use crate::commands::staff::call_log_interval_s;
 use crate::failure::Failure;
@@ -15,14 +16,19 @@ use tidegate_sim::forecast::series::Series;
 ///
 /// # Errors
 /// A file that cannot be read, and mistakes.
-pub fn read_with_aht(files: &[PathBuf], file: &IntervalFile, lang: Lang) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
+pub fn read_with_aht(
+    files: &[PathBuf],
+    file: &IntervalFile,
+    has_aht: bool,
+    lang: Lang,
+) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
     if readers::kind(&files[0], file, lang)? == Kind::Calls {
         let mut history = ContactHistory::new(call_log_interval_s(file, lang)?).context("the interval must divide a day")?;
-        let (report, input) = readers::calls(files, &file.call_log()?, &mut history, lang)?;
+        let (report, input) = readers::calls(files, &file.call_log()?, &AgentStates::default(), &mut history, lang)?;
         let series = history.into_series();
         return if series.is_empty() { Err(readers::no_valid_row(&files[0], report.rows, lang)) } else { Ok((series, input)) };
     }
     let mut history = History::default();
-    let input = readers::intervals_into(files, file, file.options(), &mut history, lang)?;
+    let input = readers::intervals_into(files, file, file.for_workload(has_aht), &mut history, lang)?;
     Ok((history.into_series(), input))
 }

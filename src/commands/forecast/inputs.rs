@@ -5,11 +5,14 @@ use crate::commands::readers;
 use crate::failure::Failure;
 use crate::say::Lang;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use tidegate_exchange::problem::Problem;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
+use tidegate_sim::forecast::holidays::Calendar;
+use tidegate_sim::forecast::series::Series;
 
 /// Reads a table of special days, written the same way as the history.
 pub fn read_events(path: &Path, like: &IntervalFile, lang: Lang) -> Result<Events, Failure> {
@@ -28,6 +31,31 @@ pub fn read_events(path: &Path, like: &IntervalFile, lang: Lang) -> Result<Event
         }
         Ok(events)
     })
+}
+
+/// Adds a country's holidays to the events, and returns what had to be assumed.
+pub fn add_holidays<'a>(
+    calendar: Option<Calendar>,
+    events: &mut Events,
+    history: impl Iterator<Item = &'a Series>,
+    ahead: RangeInclusive<DayNumber>,
+    lang: Lang,
+) -> Vec<String> {
+    let Some(calendar) = calendar else { return Vec::new() };
+    let assumed = calendar.add_to(events, &history.flat_map(|series| series.days.keys().copied()).collect(), ahead);
+    let unseen = Vec::from_iter(assumed.unseen).join(", ");
+    let years = assumed.incomplete_years.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let notes = match lang {
+        Lang::En => [
+            format!("These holidays are not in the history, and are forecast like a Sunday: {unseen}."),
+            format!("The days off and make-up days of {years} are not known in full; add them with --events."),
+        ],
+        Lang::Zh => [
+            format!("以下节假日未在历史数据中出现，按周日预测：{unseen}。"),
+            format!("{years} 年的放假和调休安排不完整；请用 --events 补充。"),
+        ],
+    };
+    notes.into_iter().zip([unseen, years]).filter(|(_, list)| !list.is_empty()).map(|(note, _)| note).collect()
 }
 
 /// Reads another engine's points, sample paths or quantiles, by queue.

@@ -7,7 +7,7 @@
 pub mod history;
 pub mod inputs;
 mod node;
-mod text;
+pub mod text;
 
 use super::history::Client;
 use super::readers::Input;
@@ -29,6 +29,7 @@ use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
 use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
+use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::rolling::{Compared, Rolling};
 use tidegate_sim::forecast::series::{MAX_DAYS, Series, SeriesError, write_paths, written};
 use tidegate_sim::kernel::Streams;
@@ -80,6 +81,9 @@ pub struct Forecast {
     /// Past and future special days, as a table: ds, event. An event is expected to repeat its past effect.
     #[arg(long, value_name = "FILE")]
     pub events: Option<PathBuf>,
+    /// Add a country's public holidays to the events: cn (with its make-up working days), us or uk.
+    #[arg(long, value_name = "COUNTRY")]
+    pub holidays: Option<Calendar>,
     /// Weeks to hold out for measuring accuracy.
     #[arg(long, value_name = "WEEKS", default_value_t = 4, value_parser = clap::value_parser!(u16).range(0..=520))]
     pub judge: u16,
@@ -140,7 +144,8 @@ struct Judged {
 pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let (history, input) = series(args, lang)?;
     let (series, handled): (Vec<_>, Vec<_>) = history.into_iter().unzip();
-    let events = args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let mut events =
+        args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
     let answer = args.answer.as_deref().map(|path| inputs::read_answer(path, &args.read, lang)).transpose()?.unwrap_or_default();
     if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer.contains_key(&series.id))) {
         let (names, known) = (listed(answer.keys()), listed(series.iter().map(|series| &series.id)));
@@ -153,6 +158,9 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let scenario = args.scenario.as_deref().map(|path| simulate::read_in(path, lang)).transpose()?;
     let mut scenario = scenario.map(|(setup, _)| setup.scenario().clone());
     let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, days_of)));
+    let last = series.iter().filter_map(|series| series.days.keys().next_back()).max().map_or(0, |day| day.0);
+    let first = args.begin.unwrap_or(DayNumber(last + i64::from(!args.today)));
+    let notes = inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {
@@ -173,10 +181,12 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         plan::write_staffed(from, to, scenario.clone())?;
     }
     if args.json {
-        return print_json(&input.added_to(json!({ "series": forecasts.iter().map(|of| of.json(&events)).collect::<Vec<_>>() })));
+        return print_json(
+            &input.added_to(json!({ "notes": notes, "series": forecasts.iter().map(|of| of.json(&events)).collect::<Vec<_>>() })),
+        );
     }
     let mut out = BufWriter::new(std::io::stdout().lock());
-    let printed = out.write_all(input.text(lang).as_bytes());
+    let printed = out.write_all(input.text_with(&notes, lang).as_bytes());
     let printed = printed.and_then(|()| forecasts.iter().try_for_each(|of| text::print(of, args, &events, lang, &mut out)));
     super::heard(printed.and_then(|()| out.flush()))
 }
@@ -185,7 +195,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
 fn series(args: &Forecast, lang: Lang) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
     let (all, input) = match Client::of(&args.node, args.tenant, lang)? {
         Some(client) => (node::read(&client, args, lang)?, Input::default()),
-        None => history::read_with_aht(&args.history, &args.read, lang)?,
+        None => history::read_with_aht(&args.history, &args.read, false, lang)?,
     };
     for name in &args.queues {
         if !all.iter().any(|(series, _)| series.id == *name) {
@@ -428,7 +438,8 @@ impl Forecasted<'_> {
 
     /// The events of the days ahead that the history has never seen. They are forecast as ordinary days.
     fn unseen_events<'e>(&self, events: &'e Events) -> BTreeSet<&'e str> {
-        let ahead = self.ahead.paths.days.iter().filter_map(|day| events.get(day));
+        let open = self.ahead.paths.days.iter().filter(|day| self.ahead.model.weekday[day.weekday()] > 0.0);
+        let ahead = open.filter_map(|day| events.get(day));
         ahead.filter(|name| !self.ahead.model.events.contains_key(*name)).map(String::as_str).collect()
     }
 

@@ -8,12 +8,13 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::calibrate::contact::WEEKDAYS;
 use tidegate_sim::forecast::accuracy::{Accuracy, QUANTILES};
 use tidegate_sim::forecast::core::Events;
+use tidegate_sim::forecast::holidays::{DAY_OFF, WORKING_DAY, weekday_like};
 use tidegate_sim::forecast::series::written;
 
 const WEEKDAYS_ZH: [&str; 7] = ["周一", "周二", "周三", "周四", "周五", "周六", "周日"];
 
 /// Prints one queue's forecast.
-pub fn print(of: &Forecasted<'_>, args: &Forecast, events: &Events, lang: Lang, out: &mut impl Write) -> Result<()> {
+pub(super) fn print(of: &Forecasted<'_>, args: &Forecast, events: &Events, lang: Lang, out: &mut impl Write) -> Result<()> {
     let Forecasted { series, ahead, judged, aht } = of;
     let date = |day: Option<&DayNumber>| day.map_or_else(String::new, |day| day.date());
     let (from, until) = (date(series.days.keys().next()), date(series.days.keys().next_back()));
@@ -60,13 +61,22 @@ pub fn print(of: &Forecasted<'_>, args: &Forecast, events: &Events, lang: Lang, 
     for (at, day) in ahead.paths.days.iter().enumerate() {
         let (expected, quantiles) = ahead.day(at);
         let weekday = lang.say(WEEKDAYS[day.weekday()], WEEKDAYS_ZH[day.weekday()]);
+        events.get(day).iter().try_for_each(|name| writeln!(out, "  {}:", tidegate_report::html::visible(name)))?;
         row(out, &format!("{} {weekday}", day.date()), expected, &quantiles, of.day_aht_s(at))?;
-        for (interval, expected) in ahead.expected[at].iter().enumerate().filter(|_| ahead.model.weekday[day.weekday()] > 0.0) {
+        for (interval, expected) in
+            ahead.expected[at].iter().enumerate().filter(|_| ahead.model.weekday[weekday_like(*day, events)] > 0.0)
+        {
             let begins = written(series.at(*day, interval));
             row(out, &format!("  {}", &begins[11..16]), *expected, &ahead.quantiles[at][interval], of.aht_s(at, interval))?;
         }
     }
     writeln!(out)
+}
+
+/// Each event with its factor, except those that stand for another weekday.
+pub fn event_factors(events: &std::collections::BTreeMap<String, f64>) -> Vec<String> {
+    let own = events.iter().filter(|(name, _)| ![WORKING_DAY, DAY_OFF].contains(&name.as_str()));
+    own.map(|(name, factor)| format!("{name} ×{factor:.2}")).collect()
 }
 
 /// What the model rests on.
@@ -77,9 +87,9 @@ fn why(of: &Forecasted<'_>, lang: Lang, out: &mut impl Write) -> Result<()> {
         if *factor > 0.0 { format!("{name} ×{factor:.2}") } else { format!("{name} {}", lang.say("closed", "休息")) }
     });
     writeln!(out, "  {} {:.1}; {}", lang.say("base daily volume", "日基准量"), model.level, days.collect::<Vec<_>>().join(", "))?;
-    if !model.events.is_empty() {
-        let events = model.events.iter().map(|(name, factor)| format!("{name} ×{factor:.2}"));
-        writeln!(out, "  {} {}", lang.say("events", "事件"), events.collect::<Vec<_>>().join(", "))?;
+    let events = event_factors(&model.events);
+    if !events.is_empty() {
+        writeln!(out, "  {} {}", lang.say("events", "事件"), events.join(", "))?;
     }
     let percent = |variance: f64| 100.0 * variance.sqrt();
     writeln!(

@@ -23,6 +23,7 @@ use std::io::Write;
 use std::path::Path;
 use tidegate_plan::solve::{Options, Solution, SolveError, solve};
 use tidegate_plan::{Effort, PlanError, Question, Stage, Standing};
+use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::{Scenario, fault_at};
 
@@ -46,7 +47,12 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
     };
     let options = options::read(args, setup.scenario(), lang)?;
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
-    let applied = options.apply(setup.scenario()).map_err(|error| input(&error))?;
+    let mut applied = options.apply(setup.scenario()).map_err(|error| input(&error))?;
+    if let (Some(plan), Some(day)) = (&mut applied.plan, options.first_day) {
+        // A workbook has dates and no time zone, so its clock stands for UTC.
+        let minute = applied.start.seconds() / 60;
+        plan.begins = format!("{}T{:02}:{:02}Z", DayNumber(day).date(), minute / 60, minute % 60).parse().ok();
+    }
     let setup = Setup::with_policy(applied, &args.scenario.display().to_string(), "", setup.policy().clone());
     let setup = setup.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     let crew = Threads::new(args.threads, 0, None);

@@ -14,8 +14,9 @@ use serde::Serialize;
 use std::io::Write;
 use std::path::Path;
 use tidegate_exchange::columns::write_table;
+use tidegate_exchange::roster::Defaults;
 use tidegate_plan::Staffing;
-use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, need, read_roster, rules, write_roster};
+use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, need, read_roster, roster_day, rules, write_roster};
 use tidegate_plan::roster::{Checks, Repaired, Roster, Scored, Stage, score_with};
 use tidegate_plan::solve::{Options, Solution};
 use tidegate_sim::floor::Setup;
@@ -23,6 +24,8 @@ use tidegate_sim::scenario::Scenario;
 
 /// Longest list of intervals for people; longer ones show those that fall short.
 const LINES_MAX: usize = 48;
+/// The lower bound ignores who can work a shift. Further below the price than this, it says more about that than about the shifts.
+const GAP_MAX_PERCENT: f64 = 10.0;
 
 /// A roster of another tool, as the floor plays it.
 #[derive(Debug, Serialize)]
@@ -56,7 +59,7 @@ pub fn check_files(args: &Plan, scenario: &Scenario, options: &Options) -> Resul
     let of_shifts = [&args.calendar, &args.write_roster].into_iter().flatten().next();
     let dated = of_shifts.is_some() || args.need.is_some() || args.rules.is_some();
     match of_shifts {
-        _ if dated && !options.shifts.is_empty() => refused(
+        _ if dated && options.first_day.is_some() => refused(
             &"a workbook has no time zone, which roster, calendar, need and rules files need (use its sheet \"Plan roster\")",
         ),
         Some(path) if plan.shift.is_empty() => refused(&format!("{}: there are no shifts (write [[plan.shift]])", path.display())),
@@ -77,10 +80,14 @@ pub fn returned(
 ) -> Result<(Returned, Roster), Failure> {
     let scenario = setup.scenario();
     let shown = file.display().to_string();
-    let begins = scenario.plan.as_ref().and_then(|plan| plan.begins);
-    let offset_s = begins.map_or(0, |begins| begins.local_day() * 86_400 + i64::from(begins.clock().seconds()) - begins.unix_s());
-    let text = readers::roster(file, &args.table, offset_s as i32, lang)?;
-    let roster = read_roster(scenario, &shown, &text).map_err(|faults| Failure::Input(anyhow!("{faults}")))?;
+    let mut defaults = Defaults::default();
+    (defaults.offset_s, defaults.date) = roster_day(scenario);
+    defaults.group = Some(scenario.group[0].name.clone()).filter(|_| scenario.group.len() == 1);
+    let plain = readers::roster(file, &args.table, &defaults, lang)?;
+    let roster = read_roster(scenario, &shown, &plain.text).map_err(|mut faults| {
+        faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));
+        Failure::Input(anyhow!("{faults}"))
+    })?;
     let stage = stage(scenario, setup, crew, args.seed.unwrap_or(scenario.seed));
     crew.expects(String::new(), stage.replications);
     let scored = score_with(&stage, &roster, options);
@@ -143,11 +150,11 @@ pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn
     let clock = |min: u64| text::clock(scenario, min as f64 * 60.0);
     for shift in &made.cover.shifts {
         let breaks: Vec<String> =
-            shift.breaks.iter().map(|b| format!("{}-{}", clock(b.from_min), clock(b.from_min + b.lasts_min))).collect();
+            shift.breaks.iter().map(|b| text::period(&clock(b.from_min), &clock(b.from_min + b.lasts_min))).collect();
         let breaks =
             if breaks.is_empty() { String::new() } else { format!("  {} {}", lang.say("break", "小休"), breaks.join(", ")) };
         let group = &scenario.group[shift.group].name;
-        let span = format!("{}-{}", clock(shift.from_min), clock(shift.from_min + shift.lasts_min));
+        let span = text::period(&clock(shift.from_min), &clock(shift.from_min + shift.lasts_min));
         writeln!(out, "  {:>4} × {group}, {}: {span}{breaks}", shift.agents, shift.kind)?;
     }
     for group in &made.cover.groups {
@@ -167,10 +174,13 @@ pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn
     }
     let Repaired { cover, rounds, .. } = made;
     let bound = 100.0 * (1.0 - cover.price_at_least / cover.price.max(f64::MIN_POSITIVE)).max(0.0);
-    let cheapest = lang.say("optimality gap at most", "与最优排班的差距不超过");
+    let cheapest = match bound <= GAP_MAX_PERCENT {
+        true => format!("{} {bound:.1} %", lang.say("optimality gap at most", "与最优排班的差距不超过")),
+        false => lang.say("not proven to be the cheapest", "未能证明成本最低").to_owned(),
+    };
     writeln!(
         out,
-        "  {} {:.1}; {cheapest} {bound:.1} %; {rounds} {}",
+        "  {} {:.1}; {cheapest}; {rounds} {}",
         lang.say("cost", "成本"),
         cover.cost,
         lang.say("repair rounds", "轮修补")

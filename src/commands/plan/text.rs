@@ -83,8 +83,17 @@ fn by_interval(scenario: &Scenario, plan: &Planned, cell: impl Fn(usize, usize) 
     let intervals: Vec<usize> = (0..plan.groups.first().map_or(0, |group| group.agents.len())).collect();
     intervals.chunk_by(|a, b| (0..plan.groups.len()).all(|g| cell(g, *a) == cell(g, *b))).try_for_each(|alike| {
         let at = |interval: usize| clock(scenario, (interval as f64 * plan.interval_s).min(scenario.length.seconds()));
-        line(plan, &format!("{}-{}", at(alike[0]), at(alike[0] + alike.len())), |g| cell(g, alike[0]), out)
+        line(plan, &period(&at(alike[0]), &at(alike[0] + alike.len())), |g| cell(g, alike[0]), out)
     })
+}
+
+/// Two times of [`clock`]. The end's date is left out where it is the start's.
+pub fn period(from: &str, until: &str) -> String {
+    match from.split_once(' ').zip(until.split_once(' ')) {
+        Some(((first, _), (last, time))) if first == last => format!("{from}-{time}"),
+        Some(_) => format!("{from} to {until}"),
+        None => format!("{from}-{until}"),
+    }
 }
 
 fn line(plan: &Planned, label: &str, cell: impl Fn(usize) -> String, out: &mut dyn Write) -> Result<()> {
@@ -185,10 +194,14 @@ fn amount(scenario: &Scenario, held: &Held, value: Option<f64>) -> String {
     }
 }
 
-/// What the clock shows so many seconds after the start; with the day's number where there are several.
+/// What the clock shows so many seconds after the start; with the date, or the day's number, where there are several.
 pub fn clock(scenario: &Scenario, seconds: f64) -> String {
     let at = u64::from(scenario.start.seconds()) + seconds.round() as u64;
     let (day, minute) = (at / 86_400, at / 60 % 1_440);
     let clock = format!("{:02}:{:02}", minute / 60, minute % 60);
-    if scenario.length.seconds() > 86_400.0 { format!("{}/{clock}", day + 1) } else { clock }
+    match scenario.plan.as_ref().and_then(|plan| plan.begins) {
+        _ if scenario.length.seconds() <= 86_400.0 => clock,
+        Some(begins) => format!("{} {clock}", &DayNumber(begins.local_day() + day as i64).date()["2026-".len()..]),
+        None => format!("{}/{clock}", day + 1),
+    }
 }

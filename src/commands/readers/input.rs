@@ -1,6 +1,7 @@
 //! What a result rests on: the rows that were read, those that were left out, and what was assumed. Every result opens with it.
 
 use crate::say::Lang;
+use rust_xlsxwriter::{Workbook, XlsxError};
 use serde_json::{Value, json};
 use tidegate_exchange::intake::Account;
 use tidegate_exchange::table::Understood;
@@ -36,6 +37,17 @@ impl Input {
         self.0.push(File { name, rows: report.rows, used: report.contacts, invalid: report.rejected, understood });
     }
 
+    pub fn add_whole(&mut self, name: String, rows: u64, understood: Understood) {
+        self.0.push(File { name, rows, used: rows, invalid: 0, understood });
+    }
+
+    /// Adds the sheet “Input”. A workbook opens there if anything was left out or assumed.
+    pub fn add_sheet(&self, book: &mut Workbook, notes: &[String], lang: Lang) -> Result<(), XlsxError> {
+        let lines = self.lines(lang);
+        let sheet = book.add_worksheet().set_name(lang.say("Input", "输入"))?.set_active(lines.len() > self.0.len());
+        sheet.write_column(0, 0, lines.iter().chain(notes)).map(drop)
+    }
+
     pub fn lines(&self, lang: Lang) -> Vec<String> {
         let mut lines = Vec::new();
         for file @ File { name, rows, used, .. } in &self.0 {
@@ -55,7 +67,13 @@ impl Input {
 
     /// The opening paragraph of a result in the terminal; empty if no file was read.
     pub fn text(&self, lang: Lang) -> String {
-        if self.0.is_empty() { String::new() } else { self.lines(lang).join("\n") + "\n\n" }
+        self.text_with(&[], lang)
+    }
+
+    /// The same, followed by further assumptions.
+    pub fn text_with(&self, notes: &[String], lang: Lang) -> String {
+        let lines = [self.lines(lang), notes.to_vec()].concat();
+        if lines.is_empty() { String::new() } else { lines.join("\n") + "\n\n" }
     }
 
     /// `result` with the key `input`.

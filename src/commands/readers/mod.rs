@@ -4,24 +4,26 @@
 
 mod input;
 mod progress;
+mod refusal;
 
 pub use input::Input;
 pub use progress::Readers;
 
 use super::intervals::told;
-use crate::cli::reading::{CallLog, IntervalFile, RecordFormat, TableFile};
+use crate::cli::reading::{AgentStates, CallLog, IntervalFile, RecordFormat, TableFile};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
+use refusal::refused;
 use std::fs::File;
 use std::io::{BufReader, Seek};
 use std::path::{Path, PathBuf};
-use tidegate_exchange::intake::{Account, ReadError, Refusal, Sink};
+use tidegate_exchange::intake::{Account, ReadError, Reading, Refusal, Sink};
 use tidegate_exchange::order::{Order, OrderLimits};
 use tidegate_exchange::problem::{Complaint, Problem};
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::table::{Options, Source, Table, Understood};
-use tidegate_exchange::{Kind, calls, intervals, roster};
+use tidegate_exchange::{Kind, calls, intervals, roster, states};
 use tidegate_plan::exchange::ROSTER_BYTES_MAX;
 use tidegate_sim::calibrate::machines::Watch;
 use tidegate_sim::calibrate::read::{self, Limits, ReadReport};
@@ -60,13 +62,15 @@ pub fn kind(path: &Path, file: &IntervalFile, lang: Lang) -> Result<Kind, Failur
     if path.exists() && !path.is_file() || file.from.is_some() {
         return Ok(Kind::Intervals);
     }
-    let mut options = file.options();
+    let mut options = file.for_workload(false);
+    options.wall_clock = true;
     // These name values of a call log, not columns.
     options.map.retain(|(name, _)| !["served", "left", "high"].contains(&name.as_str()));
     if options.map.len() < file.map.len() || options.map.iter().any(|(name, _)| name == "outcome") {
         return Ok(Kind::Calls);
     }
-    tidegate_exchange::kind(&mut source(path)?, &options).map_err(|error| told(error, lang))
+    let mut source = source(path)?;
+    tidegate_exchange::kind(&mut source, &options).map_err(|error| refused(error, &mut source, &file.reading(), &options, lang))
 }
 
 /// Reads one interval file into `sink`; the caller reports its bad rows.
@@ -94,7 +98,7 @@ pub fn interval_file(
         );
         return Err(Failure::Input(anyhow!("{shown}: {words}")));
     }
-    let (account, understood) = read.map_err(|error| told(error, lang))?;
+    let (account, understood) = read.map_err(|error| refused(error, &mut source, &file.reading(), options, lang))?;
     show(&understood, lang);
     Ok((account, understood))
 }
@@ -147,16 +151,22 @@ pub fn intervals_into(
 }
 
 /// The rows of interval files, with their shrinkage and variation; see [`intervals_into`].
-pub fn intervals(paths: &[PathBuf], file: &IntervalFile, lang: Lang) -> Result<(Vec<IntervalRow>, Input), Failure> {
-    let (mut rows, mut options) = (Vec::new(), file.options());
+pub fn intervals(paths: &[PathBuf], file: &IntervalFile, has_aht: bool, lang: Lang) -> Result<(Vec<IntervalRow>, Input), Failure> {
+    let (mut rows, mut options) = (Vec::new(), file.for_workload(has_aht));
     (options.shrinkage, options.variation) = (true, true);
     let input = intervals_into(paths, file, options, &mut rows, lang)?;
     Ok((rows, input))
 }
 
 /// Reads call logs, or the logs of stopped nodes, as one into `sink`.
-pub fn calls(paths: &[PathBuf], log: &CallLog, sink: &mut impl read::Sink, lang: Lang) -> Result<(ReadReport, Input), Failure> {
-    Readers::of(paths).calls(paths, log, sink, &mut Watch::default(), lang)
+pub fn calls(
+    paths: &[PathBuf],
+    log: &CallLog,
+    states: &AgentStates,
+    sink: &mut impl read::Sink,
+    lang: Lang,
+) -> Result<(ReadReport, Input), Failure> {
+    Readers::of(paths).calls(paths, log, states, sink, &mut Watch::default(), lang)
 }
 
 impl Readers {
@@ -165,11 +175,19 @@ impl Readers {
         &self,
         paths: &[PathBuf],
         log: &CallLog,
+        agents: &AgentStates,
         sink: &mut impl read::Sink,
         watch: &mut Watch,
         lang: Lang,
     ) -> Result<(ReadReport, Input), Failure> {
         let mut input = Input::default();
+        if let Some(path) = &agents.agent_states {
+            let options = log.table.for_another_file().options();
+            let read = states::read(&mut source(path)?, &options, &agents.available, &log.clock(), sink);
+            let (rows, understood) = read.map_err(|error| told(error, lang))?;
+            understood.lines(lang.language()).iter().for_each(|line| self.says(line));
+            input.add_whole(path.display().to_string(), rows, understood);
+        }
         let read = |path: &PathBuf| {
             let (name, (report, understood)) = (path.display().to_string(), self.call_log(path, log, sink, watch, lang)?);
             input.add_calls(name.clone(), &report, understood);
@@ -250,7 +268,11 @@ impl Readers {
         }
         let mut source = Source::new(BufReader::new(bytes), &shown);
         let read = calls::read(&mut source, &log.options(), &log.map, &zone, limits, sink);
-        let (report, understood) = read.map_err(|error| told(error, lang))?;
+        let (report, understood) = read.map_err(|error| {
+            let mut options = log.options();
+            options.map = calls::mapped_columns(&log.map);
+            refused(error, &mut source, &Reading::default(), &options, lang)
+        })?;
         understood.lines(lang.language()).iter().for_each(|line| self.says(line));
         Ok((report, understood))
     }
@@ -274,12 +296,11 @@ pub fn table<T>(
     Ok(value)
 }
 
-/// A roster file as the CSV that the planner checks; times without an offset get `offset_s`.
-pub fn roster(path: &Path, file: &TableFile, offset_s: i32, lang: Lang) -> Result<String, Failure> {
-    let read = roster::as_csv(&mut source(path)?, &file.options(), offset_s, ROSTER_BYTES_MAX);
-    let (text, understood) = read.map_err(|error| told(error, lang))?;
-    if !understood.is_plain() {
-        show(&understood, lang);
+/// A roster file as the CSV that the planner checks.
+pub fn roster(path: &Path, file: &TableFile, defaults: &roster::Defaults, lang: Lang) -> Result<roster::Plain, Failure> {
+    let plain = roster::read(&mut source(path)?, &file.options(), defaults, ROSTER_BYTES_MAX).map_err(|error| told(error, lang))?;
+    if !plain.understood.is_plain() {
+        show(&plain.understood, lang);
     }
-    Ok(text)
+    Ok(plain)
 }

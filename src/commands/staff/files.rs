@@ -91,6 +91,7 @@ fn xlsx(view: &View<'_>) -> Result<Vec<u8>, XlsxError> {
     for (y, note) in (view.totals.len() as u32 + 1..).zip(view.input.lines(view.lang).iter().chain(&view.notes)) {
         sheet.write_string(y, 0, note)?;
     }
+    view.input.add_sheet(&mut book, &view.notes, view.lang)?;
     book.save_to_buffer()
 }
 

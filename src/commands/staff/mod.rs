@@ -9,6 +9,7 @@ mod table;
 use super::crew::Threads;
 use super::readers::Input;
 use super::{heard, print_json, readers};
+use crate::cli::reading::AgentStates;
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -21,8 +22,9 @@ use std::path::PathBuf;
 use table::View;
 use tidegate_exchange::Kind;
 use tidegate_exchange::intervals::UNDATED;
-use tidegate_exchange::row::{IntervalRow, Measure};
-use tidegate_plan::staff::{self, Interval, Method, Options, StaffError, Staffed};
+use tidegate_exchange::row::IntervalRow;
+use tidegate_plan::OpeningHours;
+use tidegate_plan::staff::{self, Deferred, Interval, Method, Options, StaffError, Staffed};
 use tidegate_sim::calibrate::{Calibration, DayNumber, Tally, calibrate};
 use tidegate_sim::erlang::units::Goal;
 use tidegate_sim::kernel::Streams;
@@ -33,9 +35,27 @@ pub struct Staff {
     /// Volumes and AHT by interval, or a call log: CSV, TSV, XLSX or Parquet.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds.
-    #[arg(long, default_value = "80/20", value_parser = values::target)]
-    target: Goal,
+    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds [default: 80/20, unless there is another target].
+    #[arg(long, value_parser = values::target)]
+    target: Option<Goal>,
+    /// Maximum average speed of answer (ASA), such as 30 (seconds) or 2min.
+    #[arg(long, value_name = "TIME", value_parser = values::seconds)]
+    max_asa: Option<f64>,
+    /// Maximum abandonment rate, such as 5%; needs a patience.
+    #[arg(long, value_name = "SHARE", value_parser = values::small_share)]
+    max_abandon: Option<f64>,
+    /// The contacts can wait, as e-mail and tickets can: spread the work over the opening hours, within a target such as 90/4h.
+    #[arg(long, visible_alias = "email", requires = "target")]
+    deferred: bool,
+    /// With --deferred: opening hours, such as 'Mon-Fri 09:00-18:00, Sat 10:00-14:00' [default: every interval of the file].
+    #[arg(long, value_name = "HOURS", requires = "deferred")]
+    open: Option<OpeningHours>,
+    /// With --deferred: contacts that are waiting at the start.
+    #[arg(long, value_name = "CONTACTS", requires = "deferred")]
+    backlog: Option<u32>,
+    /// Open days over which the backlog is cleared [default: all].
+    #[arg(long, value_name = "DAYS", requires = "backlog", value_parser = clap::value_parser!(u16).range(1..))]
+    backlog_days: Option<u16>,
     /// Mean time that a customer waits before abandoning, such as 120 (seconds) or 2min. Fitted from a call log.
     #[arg(long, value_parser = values::plausible_seconds)]
     patience: Option<f64>,
@@ -92,6 +112,8 @@ pub struct Staff {
     json: bool,
     #[command(flatten)]
     read: IntervalFile,
+    #[command(flatten)]
+    states: AgentStates,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -112,6 +134,14 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
             Lang::En => format!("A typical week, fitted to {} contacts from {} to {}.", fitted.asked, fitted.from, fitted.until),
             Lang::Zh => format!("平常的一周，根据 {} 至 {} 的 {} 个会话拟合。", fitted.from, fitted.until, fitted.asked),
         });
+        if let Some(share) =
+            fitted.presence.as_ref().map(|presence| (presence.break_share * 100.0).round()).filter(|share| *share >= 1.0)
+        {
+            notes.push(match lang {
+                Lang::En => format!("Agents in the log spent {share} % of their shifts on breaks; include that in --shrinkage."),
+                Lang::Zh => format!("记录中坐席有 {share} % 的班次时间在小休；请计入 --shrinkage。"),
+            });
+        }
         if !staff::shows_daily_variation(&fitted) {
             let warning = lang.say(
                 "The log is too short to show how volumes vary from day to day, so the plan has no margin for that; two weeks are enough.",
@@ -153,7 +183,14 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
 }
 
 fn options(args: &Staff) -> Options {
-    let mut options = Options::new(args.target.share, args.target.within_s);
+    let mut options = args.target.map_or_else(Options::default, |target| Options::new(target.share, target.within_s));
+    options.ignore_service_level = args.target.is_none() && args.max_asa.or(args.max_abandon).is_some();
+    (options.max_asa_s, options.max_abandonment) = (args.max_asa, args.max_abandon);
+    if args.deferred {
+        let deferred = options.deferred.insert(Deferred::default());
+        (deferred.open, deferred.backlog, deferred.backlog_days) =
+            (args.open.clone(), args.backlog.unwrap_or(0).into(), args.backlog_days);
+    }
     options.aht_s = args.aht;
     options.patience_s = args.patience;
     options.shrinkage = args.shrinkage;
@@ -206,7 +243,7 @@ fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, Input), Failure> {
     }
     let interval_s = call_log_interval_s(&args.read, lang)?;
     let mut tally = Tally::new(interval_s);
-    let (report, input) = readers::calls(&args.files, &args.read.call_log()?, &mut tally, lang)?;
+    let (report, input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut tally, lang)?;
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
     Ok((fitted, input))
 }
@@ -224,7 +261,12 @@ pub(super) fn call_log_interval_s(read: &IntervalFile, lang: Lang) -> Result<u32
 }
 
 fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure> {
-    let (mut rows, input) = readers::intervals(&args.files, &args.read, lang)?;
+    if args.states.agent_states.is_some() {
+        let words =
+            lang.say("--agent-states needs a call log, not volumes by interval", "--agent-states 需要通话记录，而不是分时段来量");
+        return Err(Failure::Input(anyhow!(words)));
+    }
+    let (mut rows, input) = readers::intervals(&args.files, &args.read, args.aht.is_some(), lang)?;
     let queues: BTreeSet<&str> = rows.iter().map(IntervalRow::queue).collect();
     if let Some(unknown) = args.queue.iter().find(|name| !queues.contains(name.as_str())) {
         let known = queues.iter().take(20).copied().collect::<Vec<_>>().join(", ");
@@ -237,7 +279,7 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
     // Without a zone or an offset, times are those of a wall clock.
     let has_offsets = args.read.zone.is_some() || rows.iter().any(|row| row.start.offset_s != 0);
     let interval = |row: &IntervalRow| {
-        let Some(offered) = row.amount(Measure::Offered).or(row.amount(Measure::Handled)) else {
+        let Some(offered) = row.demand() else {
             let missing = lang.say("the volume is missing; write 0 if there are no contacts", "缺少来量；没有会话时请填 0");
             return Err(Failure::Input(anyhow!("{} {}: {missing}", row.queue(), row.start)));
         };
@@ -272,9 +314,15 @@ fn refused(error: StaffError, lang: Lang) -> Failure {
     let (flag, chinese) = match &error {
         StaffError::Cancelled => return Failure::check(lang.say("interrupted; nothing was written", "已中断；没有写入任何文件")),
         StaffError::NoHandleTime { queue } => {
-            (" (--aht)", format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"))
+            (" (--aht, or --map aht=COLUMN)", format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"))
         }
         StaffError::NoPatience => (" (--patience)", "Erlang A 需要客户放弃前的平均等待时长".into()),
+        StaffError::NobodyAbandons => (" (--patience)", "放弃率目标需要客户放弃前的平均等待时长".into()),
+        StaffError::NotDeferred => {
+            (" (--deferred)", "可延后处理的工作按服务水平仿真，不适用耐心、并发或其他目标；请去掉这些选项".into())
+        }
+        StaffError::NoOpeningHours => (" (--open)", "来量是每日总量；请给出营业时间".into()),
+        StaffError::NeverOpen { queue } => (" (--open)", format!("技能组“{queue}”的所有日期都不营业；请更正营业时间")),
         StaffError::NotSimulated => (" (--no-simulation)", "simulated 方法需要仿真；请开启仿真，或选择 Erlang 方法".into()),
         StaffError::TooManyContacts { contacts, replications } => (
             " (--reps, --no-simulation)",

@@ -119,7 +119,12 @@ fn columns(staffed: &Staffed, lang: Lang) -> Vec<Column> {
         column("erlang_c", "Erlang C", "Erlang C", true, |of| count(of.erlang_c.agents)),
         column("erlang_a", "Erlang A", "Erlang A", has_a, |of| agents(of.erlang_a)),
         column("simulated", "simulated", "仿真", has_simulated, |of| agents(of.simulated)),
+        column("asa_s", "ASA s", "ASA 秒", shows_asa(staffed), |of| metric(of, Cell::Number(of.asa_s, 1))),
     ]
+}
+
+fn shows_asa(staffed: &Staffed) -> bool {
+    staffed.options.max_asa_s.is_some() || staffed.options.deferred.is_some()
 }
 
 fn totals(staffed: &Staffed, lang: Lang) -> Vec<Vec<Cell<'static>>> {
@@ -144,6 +149,7 @@ fn totals(staffed: &Staffed, lang: Lang) -> Vec<Vec<Cell<'static>>> {
         row("occupancy", "占用率", |total| Cell::Share(total.occupancy)),
         row("abandoned", "放弃率", |total| Cell::Share(total.abandonment)),
     ];
+    rows.extend(shows_asa(staffed).then(|| row("ASA s", "ASA 秒", |total| Cell::Number(total.asa_s, 1))));
     rows.retain(|row| !row[1..].iter().all(|cell| matches!(cell, Cell::Empty)));
     rows
 }
@@ -153,7 +159,19 @@ fn assumptions(staffed: &Staffed, lang: Lang) -> Vec<String> {
     let round = |number: f64| (number * 10.0).round() / 10.0;
     let options = &staffed.options;
     let (level, within_s) = (round(options.service_level * 100.0), round(options.within_s));
-    let mut parts = vec![pick(format!("Target: {level} % within {within_s} s"), format!("目标：{within_s} 秒内接通 {level} %"))];
+    let mut parts = Vec::new();
+    if options.deferred.is_some() {
+        let hours = round(within_s / 3_600.0);
+        parts.push(pick(format!("{level} % within {hours} opening hours"), format!("{hours} 个营业小时内处理 {level} %")));
+    } else if !options.ignore_service_level {
+        parts.push(pick(format!("{level} % within {within_s} s"), format!("{within_s} 秒内接通 {level} %")));
+    }
+    if let Some(most) = options.max_asa_s.map(round) {
+        parts.push(pick(format!("ASA at most {most} s"), format!("ASA 不超过 {most} 秒")));
+    }
+    if let Some(most) = options.max_abandonment.map(|most| round(most * 100.0)) {
+        parts.push(pick(format!("abandonment at most {most} %"), format!("放弃率不超过 {most} %")));
+    }
     if let Some(cap) = options.max_occupancy.map(|cap| round(cap * 100.0)) {
         parts.push(pick(format!("occupancy at most {cap} %"), format!("占用率不超过 {cap} %")));
     }
@@ -175,13 +193,40 @@ fn assumptions(staffed: &Staffed, lang: Lang) -> Vec<String> {
         _ => lang.say("the simulation", "仿真"),
     };
     let mut notes = vec![
-        parts.join(lang.say("; ", "；")),
+        format!("{}{}", lang.say("Target: ", "目标："), parts.join(lang.say("; ", "；"))),
         pick(
             format!("The agents column is from {method}; --method changes that."),
             format!("在岗人数取自 {method}；可用 --method 更改。"),
         ),
     ];
-    if options.patience_s.is_none() {
+    if options.ignore_service_level {
+        notes.push(pick(format!("The service level is shown for {within_s} s."), format!("服务水平按 {within_s} 秒计。")));
+    }
+    if let Some(deferred) = &options.deferred {
+        notes.truncate(1);
+        let note = lang.say(
+            "The work is spread over the opening hours; Erlang C handles it as it arrives. What arrives while closed is offered at the next opening, and after the last closing at the first.",
+            "工作均摊到营业时间内；Erlang C 则随到随处理。非营业时间的来量计入下一次开始营业时，最后一次结束后的来量计入第一次。",
+        );
+        notes.push(note.to_owned());
+        let backlog = deferred.backlog;
+        notes.extend((backlog > 0.0).then(|| match deferred.backlog_days {
+            Some(days) => pick(
+                format!("The backlog of {backlog} is added to the first {days} open day(s)."),
+                format!("积压的 {backlog} 件计入前 {days} 个营业日。"),
+            ),
+            None => pick(
+                format!("The backlog of {backlog} is spread over all open days (--backlog-days)."),
+                format!("积压的 {backlog} 件均摊到所有营业日（--backlog-days）。"),
+            ),
+        }));
+    } else if options.within_s >= 3_600.0 {
+        let note = lang.say(
+            "Contacts are handled as they arrive; for e-mail and tickets, add --deferred.",
+            "会话随到随处理；邮件和工单请加 --deferred。",
+        );
+        notes.push(note.to_owned());
+    } else if options.patience_s.is_none() {
         notes.push(
             lang.say("Nobody abandons; give --patience to add Erlang A.", "假定无人放弃；给出 --patience 可加入 Erlang A。")
                 .to_owned(),

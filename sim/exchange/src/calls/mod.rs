@@ -62,8 +62,7 @@ pub fn read(
     sink: &mut impl Sink,
 ) -> Result<(ReadReport, Understood), ReadError> {
     let mut options = options.clone();
-    let mapped = ROLES.iter().chain(&MAPPED).filter_map(|role| Some(((*role).to_owned(), mapping.column(role)?.to_owned())));
-    options.map.extend(mapped);
+    options.map.extend(mapped_columns(mapping));
     let file = source.file().to_owned();
     let mut table = source.find(&options, &[], &is_known)?;
     if is_bank(&table) && options.map.is_empty() {
@@ -121,6 +120,11 @@ pub fn read(
     Ok((contacts.finish()?, table.understood()))
 }
 
+/// The columns that a mapping names, as in [`Options::map`].
+pub fn mapped_columns(mapping: &Mapping) -> Vec<(String, String)> {
+    ROLES.iter().chain(&MAPPED).filter_map(|role| Some(((*role).to_owned(), mapping.column(role)?.to_owned()))).collect()
+}
+
 fn is_bank(table: &Table<'_>) -> bool {
     is_bank_header(&table.names().iter().map(|name| name.text.clone()).collect::<Vec<_>>())
 }
@@ -128,6 +132,19 @@ fn is_bank(table: &Table<'_>) -> bool {
 /// Whether it is a call log of a format with fixed columns.
 pub(crate) fn has_fixed_format(table: &Table<'_>) -> bool {
     is_bank(table) || asterisk::Log::of(table).is_some()
+}
+
+/// The fault for which [`read`] would refuse its columns.
+pub(crate) fn check(table: &mut Table<'_>) -> Result<(), Fault> {
+    if has_fixed_format(table) {
+        return Ok(());
+    }
+    Columns::of(table, &Mapping::default())?.handle[0].and_then(|at| table.implausible(at, None)).map_or(Ok(()), Err)
+}
+
+/// Data frames write the identifier 77 as `77.0`.
+pub(crate) fn without_point_zero(name: &str) -> &str {
+    name.strip_suffix(".0").filter(|whole| whole.parse::<u64>().is_ok()).unwrap_or(name)
 }
 
 /// Whether its columns can be read as a call log.
@@ -181,17 +198,21 @@ impl Reader<'_> {
         row.check()?;
         let columns = self.columns;
         let (start, _) = columns.when.read(row).map_err(|(at, problem)| row.fault(at, problem))?;
+        // A cell that only repeats another, or only adds detail, does not reject its row.
+        let unless = |is_known: bool| move |fault: Fault| if is_known { Ok(String::new()) } else { Err(fault) };
+        let (has_wait, has_handle) = (row.seconds(columns.wait), row.seconds(columns.handle[0]));
+        let [has_wait, has_handle] = [has_wait, has_handle].map(|seconds| seconds.is_ok_and(|seconds| seconds.is_some()));
         let mut contact = Contact {
             time: respelled(columns.when.single().map_or("", |at| row.found(at)), start),
             class: row.text(columns.class)?.unwrap_or_default().to_owned(),
             outcome: self.outcome(row)?,
             wait_s: self.seconds(row, &[columns.wait])?,
-            answered: self.timestamp(row, columns.answered, start)?,
+            answered: self.timestamp(row, columns.answered, start).or_else(unless(has_wait && columns.outcome.is_some()))?,
             handle_s: self.seconds(row, &columns.handle)?,
-            ended: self.timestamp(row, columns.ended, start)?,
+            ended: self.timestamp(row, columns.ended, start).or_else(unless(has_wait && has_handle))?,
             agent: self.name(row, columns.agent)?,
-            customer: self.name(row, columns.customer)?,
-            priority: self.name(row, columns.priority)?,
+            customer: self.name(row, columns.customer).unwrap_or_default(),
+            priority: self.name(row, columns.priority).unwrap_or_default(),
         };
         if listed("anonymous unknown restricted private withheld 匿名 未知", &contact.customer.to_lowercase()) {
             contact.customer.clear();
@@ -223,10 +244,10 @@ impl Reader<'_> {
         column.filter(|_| !placeholder)
     }
 
-    /// A name or identifier; data frames write the number 77 as `77.0`.
+    /// A name or identifier.
     fn name(&mut self, row: &Row, column: Option<usize>) -> Result<String, Fault> {
         let text = row.text(self.filled(row, column))?.unwrap_or_default();
-        Ok(text.strip_suffix(".0").filter(|whole| whole.parse::<u64>().is_ok()).unwrap_or(text).to_owned())
+        Ok(without_point_zero(text).to_owned())
     }
 
     /// The sum of these columns; empty if the first is, because wrap-up alone is no handle time.

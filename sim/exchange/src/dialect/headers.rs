@@ -142,6 +142,8 @@ pub(crate) struct Columns {
     /// The columns of [`VARIATION`].
     pub variation: [Option<usize>; 2],
     pub vendor: Option<Vendor>,
+    /// The handled contacts only weight an average, so an unreadable number of them is left empty.
+    pub is_handled_optional: bool,
 }
 
 impl Columns {
@@ -176,7 +178,16 @@ impl Columns {
                 _ => role.is_duration() || table.names()[at].unit.is_none() || table.names()[at].mapped,
             };
             let is_label = matches!(role, Role::Label(_));
-            if !has(*role)
+            let is_needed = match role {
+                Role::Measure(Measure::Offered | Measure::Handled) => true,
+                // Without the offered contacts, they are the handled and the abandoned ones.
+                Role::Measure(Measure::Abandoned) => !options.only_workload || !has(Role::Measure(Measure::Offered)),
+                _ if role.is_handle_time() => !options.without_handle_times,
+                Role::Measure(_) => !options.only_workload,
+                _ => true,
+            };
+            if is_needed
+                && !has(*role)
                 && let Some(at) = table.pick(name, &tiers[..if repeats { 1 } else { 3 }], !is_label, &fits)?
             {
                 roles.push((at, Column { name, role: *role, required: *role == Role::Label(Label::Queue) }));
@@ -191,8 +202,11 @@ impl Columns {
         let vendor = if dialect == Dialect::Generic { Vendor::recognise(table) } else { None };
         let durations = roles.iter().filter(|(_, column)| column.role.is_duration() && !column.role.is_length());
         table.set_unit(durations.map(|(at, _)| *at), vendor.map(|vendor| vendor.unit));
+        let has = |is: fn(Role) -> bool| roles.iter().any(|(_, column)| is(column.role));
+        let is_handled_optional =
+            options.only_workload && has(|role| role == Role::Measure(Measure::Offered)) && !has(Role::is_total_time);
         if dialect != Dialect::Generic {
-            return Ok(Self { roles, when: None, shrinkage, variation, vendor });
+            return Ok(Self { roles, when: None, shrinkage, variation, vendor, is_handled_optional });
         }
         let when = When::find(table, "interval_start", &START, interval_s)?;
         let when = when.ok_or_else(|| table.header_fault("interval_start", Problem::Header))?;
@@ -201,7 +215,7 @@ impl Columns {
             return Err(table.header_fault("offered", Problem::Header));
         }
         vendor::leave_out_other_rows(table);
-        let columns = Self { roles, when: Some(when), shrinkage, variation, vendor };
+        let columns = Self { roles, when: Some(when), shrinkage, variation, vendor, is_handled_optional };
         columns.check_handle_times(table)?;
         Ok(columns)
     }
@@ -232,6 +246,14 @@ impl Role {
             Self::AverageWrap => Some(Measure::Wrap),
             _ => None,
         }
+    }
+
+    fn is_handle_time(self) -> bool {
+        self.total().is_some() || self.is_total_time()
+    }
+
+    fn is_total_time(self) -> bool {
+        matches!(self, Self::HandleTotal | Self::Measure(Measure::Talk | Measure::Hold | Measure::Wrap | Measure::Handle))
     }
 
     pub(crate) fn is_duration(self) -> bool {

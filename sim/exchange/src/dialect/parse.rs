@@ -140,6 +140,10 @@ impl Parser {
                 averages.push((at, column, measure));
                 continue;
             }
+            if column.role == Role::Measure(Measure::Handled) && self.columns.is_handled_optional {
+                row.set(Measure::Handled, cells.decimal(at).ok().and_then(|number| Amount::parse(&number).ok()));
+                continue;
+            }
             let text = cells.raw(at).map_err(wrong)?;
             if text.is_empty() {
                 if column.required {

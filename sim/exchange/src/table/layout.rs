@@ -52,16 +52,19 @@ fn usual_width(lines: &[Line]) -> usize {
     commonest(lines.iter().take(HEAD_ROWS).map(|line| line.filled().count())).1
 }
 
-fn is_date(cell: &Cell) -> bool {
+pub(super) fn is_date(cell: &Cell) -> bool {
     let is_number = cell.text.len() < 8 && cell.text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     !is_number && dates::timestamp(&cell.text, None) != Err(Problem::Moment)
 }
 
 /// Whether a row has a number, a date or a time.
 fn is_data(line: &Line) -> bool {
-    line.filled().any(|cell| {
-        cell::decimal(&cell.text, Marks::default()) != Err(Problem::Number) || is_date(cell) || dates::time_ms(&cell.text).is_some()
-    })
+    line.filled().any(is_value)
+}
+
+pub(super) fn is_value(cell: &Cell) -> bool {
+    let is_number = !cell.text.is_empty() && cell::decimal(&cell.text, Marks::default()) != Err(Problem::Number);
+    is_number || is_date(cell) || dates::time_ms(&cell.text).is_some()
 }
 
 /// Whether the row below the header gives the columns' units.

@@ -9,13 +9,14 @@ pub(crate) mod dates;
 mod filter;
 mod layout;
 pub(crate) mod names;
-mod notes;
+pub(crate) mod notes;
 mod options;
 mod row;
 mod source;
 mod split;
 mod unit;
 pub(crate) mod when;
+mod wide;
 
 pub use filter::Filter;
 pub(crate) use layout::{Known, commonest};
@@ -38,6 +39,7 @@ use names::key;
 use row::Shape;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use wide::Wide;
 
 /// Rows from which a column's content is judged.
 const SAMPLE_ROWS: usize = 1_000;
@@ -82,14 +84,14 @@ pub struct Table<'a> {
     understood: Understood,
 }
 
-fn any_of(known: &[&[&str]]) -> impl Fn(&Name) -> bool + use<> {
+pub(crate) fn any_of(known: &[&[&str]]) -> impl Fn(&Name) -> bool + use<> {
     let keys = known.concat().into_iter().map(key).collect::<Vec<_>>().join(" ");
     move |name| name.is_in(&keys)
 }
 
 impl<'a> Table<'a> {
     fn new(mut lines: Lines<'a>, origin: Origin, options: &Options, known: Known<'_>) -> Result<Self, ReadError> {
-        let Origin { file, sheet, separator, merged, format } = origin;
+        let Origin { file, sheet, separator, mut merged, format } = origin;
         let mut top = Vec::new();
         while top.len() < layout::HEAD_ROWS {
             let Some(line) = lines()? else { break };
@@ -98,7 +100,23 @@ impl<'a> Table<'a> {
         if top.is_empty() {
             return Err(Fault::new(&file, sheet.map_or(Place::File, Place::Sheet), "", "", Problem::Empty).into());
         }
-        let (start, headed) = layout::start(&top, &options.with_mapped(known));
+        // Only volumes come in wide tables.
+        let wide = Wide::find(&top, known).filter(|_| known(&Name::new("offered")) && options.columns.is_empty());
+        if let Some(wide) = &wide {
+            let mut cells = 0;
+            while let Some(line) = lines()? {
+                cells += line.cells.len();
+                if cells > wide::CELLS_MAX {
+                    return Err(Fault::new(&file, Place::Line(line.number), "", &format!("{cells} cells"), Problem::Wide).into());
+                }
+                top.push(line);
+            }
+            let rows = top.split_off(wide.header);
+            top.extend(wide.unpivot(&rows));
+            (lines, merged) = (Box::new(|| Ok(None)), BTreeMap::new());
+        }
+        let (start, headed) =
+            wide.as_ref().map_or_else(|| layout::start(&top, &options.with_mapped(known)), |wide| (wide.header, true));
         let mut top = VecDeque::from(top);
         let mut skipped: Vec<u64> = top.drain(..start).map(|line| line.number).collect();
         let header = if headed { top.pop_front().unwrap_or_default() } else { Line::default() };
@@ -132,6 +150,12 @@ impl<'a> Table<'a> {
             unit: options.unit,
             understood: Understood { file, format, ..Understood::default() },
         };
+        match wide.map(|wide| wide.across) {
+            Some("time") => table
+                .assume(note!("each column is a time of day, and its cells are contacts offered", "每列为一个时段，单元格为来量")),
+            Some(_) => table.assume(note!("each column is a day, and its cells are contacts offered", "每列为一天，单元格为来量")),
+            None => {}
+        }
         table.map(options, known)?;
         table.filter(&options.filters)?;
         table.settle(known)?;

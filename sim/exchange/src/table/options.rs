@@ -28,6 +28,10 @@ pub struct Options {
     pub shrinkage: bool,
     /// The same for the columns `day_cv` and `interval_cv`, which a forecast writes.
     pub variation: bool,
+    /// The caller uses only the volumes and handle times of an interval file, so its other columns cannot refuse it.
+    pub only_workload: bool,
+    /// The caller has its own handle time, so those of an interval file are ignored too.
+    pub without_handle_times: bool,
     /// Conditions that a row must meet, all of them.
     pub filters: Vec<Filter>,
     /// The unit of durations that are bare numbers, instead of the header's.

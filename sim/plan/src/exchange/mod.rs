@@ -16,7 +16,9 @@ mod rules;
 
 pub use calendar::calendar;
 pub use need::{Gain, Need, NeedError, SkillSet, need};
-pub use roster::{ROSTER_BYTES_MAX, ROSTER_COLUMNS, ROSTER_ROWS_MAX, RosterFault, RosterFaults, read_roster, write_roster};
+pub use roster::{
+    ROSTER_BYTES_MAX, ROSTER_COLUMNS, ROSTER_ROWS_MAX, RosterFault, RosterFaults, read_roster, roster_day, write_roster,
+};
 pub use rules::rules;
 
 use thiserror::Error;

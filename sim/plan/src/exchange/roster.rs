@@ -115,6 +115,15 @@ pub fn write_roster(scenario: &Scenario, roster: &Roster) -> Result<String, NoMo
     Ok(String::from_utf8(writer.into_inner().unwrap_or_default()).unwrap_or_default())
 }
 
+/// The offset from UTC of a roster's local times, and their date if the scenario lies within one day.
+pub fn roster_day(scenario: &Scenario) -> (i32, Option<String>) {
+    let Ok(begins) = begins(scenario) else { return (0, None) };
+    let clock_s = i64::from(begins.clock().seconds());
+    let is_one_day = clock_s as f64 + scenario.length.seconds() <= 86_400.0;
+    let date = is_one_day.then(|| tidegate_sim::calibrate::DayNumber(begins.local_day()).date());
+    ((begins.local_day() * 86_400 + clock_s - begins.unix_s()) as i32, date)
+}
+
 /// Reads a roster for a scenario. `file` is only named in faults.
 ///
 /// # Errors

@@ -168,7 +168,9 @@ impl Program<'_> {
             let built = self.build(part, true);
             let solution = solved(&built.problem)?;
             let proven = solution.status() == SolutionStatus::Optimal;
-            let bound = if proven { solution.objective() } else { solution.stats().best_bound.unwrap_or(0.0) };
+            // An unfinished search may know less than the program with fractions does.
+            let relaxed = || solved(&self.build(part, false).problem).map_or(0.0, |relaxed| relaxed.objective());
+            let bound = if proven { solution.objective() } else { solution.stats().best_bound.unwrap_or(0.0).max(relaxed()) };
             (built, solution, bound)
         } else {
             let built = self.build(part, false);

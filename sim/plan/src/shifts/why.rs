@@ -195,5 +195,9 @@ pub(crate) fn clock(scenario: &Scenario, min: u64) -> String {
     let at = u64::from(scenario.start.seconds()) / 60 + min;
     let clock = format!("{:02}:{:02}", at / 60 % 24, at % 60);
     let several = u64::from(scenario.start.seconds()) * 1_000 + scenario.length.whole_ms() > 24 * 3_600_000;
-    if several { format!("day {} {clock}", at / 1_440 + 1) } else { clock }
+    match scenario.plan.as_ref().and_then(|plan| plan.begins) {
+        _ if !several => clock,
+        Some(begins) => format!("{} {clock}", tidegate_sim::calibrate::DayNumber(begins.local_day() + (at / 1_440) as i64).date()),
+        None => format!("day {} {clock}", at / 1_440 + 1),
+    }
 }

@@ -41,13 +41,11 @@ impl<'a> Pool<'a> {
         }
     }
 
-    /// The fewest agents who meet the service level and the occupancy cap.
+    /// The fewest agents who meet the targets.
     pub(super) fn required(&self, options: &Options) -> Result<Requirement, ErlangError> {
         if self.per_second <= 0.0 {
             return Ok(Requirement::IDLE);
         }
-        // 17 Erlangs on 20 agents meet a cap of 85 %, whatever the last bit says.
-        let cap = options.max_occupancy.unwrap_or(1.0) + 1e-9;
         let meets = |agents: u32| {
             let found = self.with(f64::from(agents))?.map(|queue| Requirement {
                 agents,
@@ -56,8 +54,9 @@ impl<'a> Pool<'a> {
                 occupancy: queue.occupancy(),
                 abandonment: queue.p_abandon(),
                 mean_wait_s: queue.mean_wait(),
+                asa_s: queue.mean_wait_of_served(),
             });
-            Ok::<_, ErlangError>(found.filter(|found| found.service_level >= options.service_level && found.occupancy <= cap))
+            Ok::<_, ErlangError>(found.filter(|found| options.are_met_by(found)))
         };
         let most = if self.slow_down.len() > 1 { CHAT_AGENTS_MAX } else { AGENTS_MAX as u32 };
         let (mut too_few, mut agents, mut step) = (0, (self.load() as u32).clamp(1, most), 1);

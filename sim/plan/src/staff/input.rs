@@ -1,5 +1,6 @@
 //! The input of a staffing calculation: intervals, options, and what can be wrong with them.
 
+use crate::OpeningHours;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tidegate_sim::calibrate::scenario::ScenarioError;
@@ -69,6 +70,20 @@ pub enum Method {
     Simulated,
 }
 
+/// Work that can wait, such as e-mail and tickets. The threshold then counts only opening hours, and the service level is that of
+/// each queue's whole period.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Deferred {
+    /// When agents work. Default: in every interval of the input.
+    pub open: Option<OpeningHours>,
+    /// Contacts that are waiting at the start. The queues share them by their volume.
+    pub backlog: f64,
+    /// The open days over which the backlog is cleared evenly. Default: all.
+    pub backlog_days: Option<u16>,
+}
+
 /// The target and the assumptions. Shares run from 0 to 1.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -78,6 +93,14 @@ pub struct Options {
     pub service_level: f64,
     /// The service level threshold.
     pub within_s: f64,
+    /// Whether the service level is only reported, because the ASA or the abandonment rate is the target.
+    pub ignore_service_level: bool,
+    /// The longest average speed of answer in an interval.
+    pub max_asa_s: Option<f64>,
+    /// The highest abandonment rate in an interval. It needs a patience.
+    pub max_abandonment: Option<f64>,
+    /// Set for work that can wait.
+    pub deferred: Option<Deferred>,
     /// Replaces the handle times of the input.
     pub aht_s: Option<f64>,
     /// Mean time until a waiting customer abandons. Erlang A needs it.
@@ -120,6 +143,10 @@ impl Options {
         Self {
             service_level,
             within_s,
+            ignore_service_level: false,
+            max_asa_s: None,
+            max_abandonment: None,
+            deferred: None,
             aht_s: None,
             patience_s: None,
             shrinkage: None,
@@ -134,6 +161,16 @@ impl Options {
             replications: None,
             seed: 1,
         }
+    }
+
+    /// Whether an interval meets every target.
+    pub(super) fn are_met_by(&self, of: &super::Requirement) -> bool {
+        // 17 Erlangs on 20 agents meet a cap of 85 %, whatever the last bit says.
+        let is_within = |cap: Option<f64>, value: f64| cap.is_none_or(|cap| value <= cap + 1e-9);
+        (self.ignore_service_level || of.service_level >= self.service_level)
+            && is_within(self.max_occupancy, of.occupancy)
+            && is_within(self.max_asa_s, of.asa_s)
+            && is_within(self.max_abandonment, of.abandonment)
     }
 
     /// The slow-down factors that the options ask for, if any.
@@ -151,6 +188,18 @@ impl Options {
         require("the service level", Some(self.service_level), &|x| x > 0.0 && x < 1.0, "a share above 0 and below 1 (100 %)")?;
         require("the threshold", Some(self.within_s), &|x| (0.0..=DURATION_MAX_S).contains(&x), "0 to 604800 seconds")?;
         require("the AHT", self.aht_s, &duration, "0.001 to 604800 seconds")?;
+        require("the ASA target", self.max_asa_s, &|x| (0.1..=DURATION_MAX_S).contains(&x), "0.1 to 604800 seconds")?;
+        require("the abandonment target", self.max_abandonment, &|x| (0.001..1.0).contains(&x), "a share from 0.001 to below 1")?;
+        if let Some(Deferred { backlog, backlog_days, .. }) = self.deferred {
+            require("the backlog", Some(backlog), &|x| (0.0..=1e9).contains(&x), "0 or more contacts")?;
+            require("the backlog's days", backlog_days.map(f64::from), &|x| x >= 1.0, "at least 1")?;
+            let is_hour = |seconds| seconds >= 3_600.0;
+            require("the threshold", Some(self.within_s), &is_hour, "at least 3600 seconds for work that can wait, as in 90/4h")?;
+            let has_others = self.max_asa_s.or(self.patience_s).is_some() || self.ignore_service_level || self.factors().is_some();
+            if has_others || !self.simulate || self.method.is_some_and(|method| method != Method::Simulated) {
+                return Err(StaffError::NotDeferred);
+            }
+        }
         require("patience", self.patience_s, &duration, "0.001 to 604800 seconds")?;
         require("shrinkage", self.shrinkage, &is_shrinkage, SHRINKAGE)?;
         require("the maximum occupancy", self.max_occupancy, &|x| x > 0.0 && x <= 1.0, "a share above 0, up to 1 (100 %)")?;
@@ -220,6 +269,21 @@ pub enum StaffError {
     /// Erlang A was chosen without a patience.
     #[error("Erlang A needs the mean time until a customer abandons; give a patience")]
     NoPatience,
+    /// An abandonment target was given without a patience.
+    #[error("an abandonment target needs the mean time until a customer abandons; give a patience")]
+    NobodyAbandons,
+    /// An option does not apply to work that can wait.
+    #[error("work that can wait is simulated for a service level, without patience, concurrency or other targets; omit them")]
+    NotDeferred,
+    /// Daily totals do not show when the team works.
+    #[error("the volumes are daily totals; give the opening hours")]
+    NoOpeningHours,
+    /// The opening hours miss a queue's days.
+    #[error("queue \"{queue}\" is closed on all of its days; correct the opening hours")]
+    NeverOpen {
+        /// The queue.
+        queue: String,
+    },
     /// The simulated method was chosen with simulation turned off.
     #[error("the simulated method needs the simulation; turn it on, or choose an Erlang method")]
     NotSimulated,

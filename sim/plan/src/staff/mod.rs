@@ -15,13 +15,14 @@
 //! # Ok::<(), tidegate_plan::staff::StaffError>(())
 //! ```
 
+mod deferred;
 pub(crate) mod formula;
 mod input;
 mod result;
 mod search;
 pub(crate) mod workload;
 
-pub use input::{CONCURRENCY_MAX, INTERVALS_MAX, Interval, Method, Options, SIMULATED_CONTACTS_MAX, StaffError};
+pub use input::{CONCURRENCY_MAX, Deferred, INTERVALS_MAX, Interval, Method, Options, SIMULATED_CONTACTS_MAX, StaffError};
 pub use result::{Requirement, Simulation, Staffed, StaffedInterval, Total, Totals, scheduled};
 pub use workload::shows_daily_variation;
 
@@ -36,7 +37,7 @@ use workload::Workload;
 /// [`StaffError`].
 pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
     options.check()?;
-    solve(&Workload::of_intervals(intervals, options)?, options, crew)
+    solve(Workload::of_intervals(intervals, options)?, options, crew)
 }
 
 /// Staffs a typical week, dated as the seven days after the log. All queues share one pool of agents. The options' AHT, patience
@@ -46,17 +47,25 @@ pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Resu
 /// [`StaffError`].
 pub fn staff_fitted(fitted: &Calibration, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
     options.check()?;
-    solve(&Workload::of_calibration(fitted, options)?, options, crew)
+    solve(Workload::of_calibration(fitted, options)?, options, crew)
 }
 
-fn solve(workload: &Workload, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
-    let has_patience = workload.patience_s.is_some();
-    let varies = workload.rows.iter().any(|row| row.day_cv > 0.0 || row.interval_cv > 0.0);
-    let usual = match (options.simulate && (has_patience || varies || workload.is_fitted), has_patience) {
-        (true, _) => Method::Simulated,
-        (false, true) => Method::ErlangA,
-        (false, false) => Method::ErlangC,
+fn solve(workload: Workload, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
+    let workload = &match &options.deferred {
+        Some(deferred) => workload.in_opening_hours(deferred, options)?,
+        None => workload,
     };
+    let has_patience = workload.patience_s.is_some();
+    if options.max_abandonment.is_some() && !has_patience {
+        return Err(StaffError::NobodyAbandons);
+    }
+    let varies = workload.rows.iter().any(|row| row.day_cv > 0.0 || row.interval_cv > 0.0);
+    let usual =
+        match (options.simulate && (has_patience || varies || workload.is_fitted || options.deferred.is_some()), has_patience) {
+            (true, _) => Method::Simulated,
+            (false, true) => Method::ErlangA,
+            (false, false) => Method::ErlangC,
+        };
     let method = options.method.unwrap_or(usual);
     if method == Method::ErlangA && !has_patience {
         return Err(StaffError::NoPatience);
@@ -73,6 +82,10 @@ fn solve(workload: &Workload, options: &Options, crew: &dyn Crew) -> Result<Staf
     };
     let erlang_c = by_formula(None)?;
     let erlang_a = has_patience.then(|| by_formula(workload.patience_s)).transpose()?;
-    let simulated = options.simulate.then(|| search::run(workload, options, &erlang_c, erlang_a.as_deref(), crew)).transpose()?;
+    let simulate = || match options.deferred {
+        Some(_) => deferred::run(workload, options, crew),
+        None => search::run(workload, options, &erlang_c, erlang_a.as_deref(), crew),
+    };
+    let simulated = options.simulate.then(simulate).transpose()?;
     Ok(Staffed::new(workload, options, method, &erlang_c, erlang_a.as_deref(), simulated.as_ref()))
 }

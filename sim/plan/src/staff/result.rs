@@ -63,6 +63,8 @@ pub struct StaffedInterval {
     pub abandonment: f64,
     /// Mean wait of offered contacts with `agents`.
     pub mean_wait_s: f64,
+    /// Average speed of answer with `agents`.
+    pub asa_s: f64,
     /// By Erlang C.
     pub erlang_c: Requirement,
     /// By Erlang A, if patience is known.
@@ -87,11 +89,13 @@ pub struct Requirement {
     pub abandonment: f64,
     /// Mean wait of offered contacts.
     pub mean_wait_s: f64,
+    /// Average speed of answer: the mean wait of answered contacts.
+    pub asa_s: f64,
 }
 
 impl Requirement {
     pub(super) const IDLE: Self =
-        Self { agents: 0, scheduled: 0, service_level: 1.0, occupancy: 0.0, abandonment: 0.0, mean_wait_s: 0.0 };
+        Self { agents: 0, scheduled: 0, service_level: 1.0, occupancy: 0.0, abandonment: 0.0, mean_wait_s: 0.0, asa_s: 0.0 };
 }
 
 /// Each method's totals.
@@ -130,6 +134,8 @@ pub struct Total {
     pub occupancy: f64,
     /// The abandonment rate of all contacts.
     pub abandonment: f64,
+    /// The average speed of answer of all answered contacts.
+    pub asa_s: f64,
 }
 
 /// How the simulation went.
@@ -165,7 +171,7 @@ impl Staffed {
         };
         let (erlang_c, erlang_a) = (with_shrinkage(erlang_c), erlang_a.map(with_shrinkage));
         let simulated = found.map(|found| with_shrinkage(&found.requirements));
-        let weeks = weeks(rows);
+        let weeks = workload.weeks.unwrap_or_else(|| weeks(rows));
         let total = |each: &[Requirement], simulated_service_level| Total {
             simulated_service_level,
             ..Total::new(rows, each, weeks, options)
@@ -185,7 +191,7 @@ impl Staffed {
                 Method::ErlangA => erlang_a,
                 Method::Simulated => simulated,
             };
-            let Requirement { agents, scheduled, service_level, occupancy, abandonment, mean_wait_s } =
+            let Requirement { agents, scheduled, service_level, occupancy, abandonment, mean_wait_s, asa_s } =
                 chosen.unwrap_or(erlang_c[i]);
             StaffedInterval {
                 queue: row.queue.clone(),
@@ -202,6 +208,7 @@ impl Staffed {
                 occupancy,
                 abandonment,
                 mean_wait_s,
+                asa_s,
                 erlang_c: erlang_c[i],
                 erlang_a,
                 simulated,
@@ -245,6 +252,7 @@ impl Total {
             u32::try_from(most).unwrap_or(u32::MAX)
         };
         let offered = sum(&|row, _| row.offered);
+        let answered = |row: &Row, of: &Requirement| row.offered * (1.0 - of.abandonment);
         let (agent_hours, scheduled_hours) = (sum(&|row, of| hours(row, of.agents)), sum(&|row, of| hours(row, of.scheduled)));
         Self {
             peak_agents: peak(|of| of.agents),
@@ -257,13 +265,14 @@ impl Total {
             simulated_service_level: None,
             occupancy: sum(&|row, of| hours(row, of.agents) * of.occupancy) / agent_hours,
             abandonment: sum(&|row, of| row.offered * of.abandonment) / offered,
+            asa_s: sum(&|row, of| answered(row, of) * of.asa_s) / sum(&answered),
         }
     }
 }
 
 /// Days over the days of a working week, which has the weekdays that occur and at least five. One day is a fifth of a week, and
 /// Monday to Friday is a whole one, like Monday to Sunday.
-fn weeks(rows: &[Row]) -> f64 {
+pub(super) fn weeks(rows: &[Row]) -> f64 {
     let days: BTreeSet<DayNumber> = rows.iter().map(Row::day).collect();
     let weekdays: BTreeSet<usize> = days.iter().map(|day| day.weekday()).collect();
     // A night from 22:00 to 06:00 has two dates but is one day's work.

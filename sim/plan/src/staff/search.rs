@@ -88,6 +88,13 @@ pub(super) fn run(
     crew.reckons(Some(blocks * (ROUNDS * each_round + if erlang_a.is_some() { each_round.div_ceil(2) } else { 0 })));
 
     let start = erlang_a.unwrap_or(erlang_c);
+    // Errors are measured on the service level. Where that is no target, they are measured around the level that the targets give.
+    let mut options = options.clone();
+    if options.ignore_service_level {
+        let level = workload.rows.iter().zip(start).map(|(row, of)| row.offered * of.service_level).sum::<f64>() / contacts;
+        options.service_level = level.clamp(0.1, 0.95);
+    }
+    let options = &options;
     let begin = |(row, start): (&Row, &Requirement)| {
         Evidence::new(row, workload, options, *start).map_err(|source| StaffError::Formula { interval: row.name(), source })
     };
@@ -140,7 +147,7 @@ pub(super) fn run(
 }
 
 /// Simulates a plan and returns the sums of each row.
-fn play(
+pub(super) fn play(
     workload: &Workload,
     agents: &[u32],
     seed: u64,
@@ -165,13 +172,13 @@ fn play(
     Ok(sums)
 }
 
-fn overall(sums: &[IntervalSums]) -> Option<f64> {
+pub(super) fn overall(sums: &[IntervalSums]) -> Option<f64> {
     let mut all = PairSums::default();
     sums.iter().for_each(|sums| all.merge(&sums.served_within));
     (all.y > 0).then(|| ratio(&all))
 }
 
-fn ratio(sums: &PairSums) -> f64 {
+pub(super) fn ratio(sums: &PairSums) -> f64 {
     sums.x as f64 / (sums.y as f64).max(1.0)
 }
 
@@ -217,7 +224,15 @@ impl<'a> Evidence<'a> {
         let target = self.options.service_level;
         let meets = |found: &Estimate| {
             let margin = (Z * found.error * narrowing).min((1.0 - target) / 2.0);
-            found.of.service_level >= target + margin && self.options.max_occupancy.is_none_or(|cap| found.of.occupancy <= cap)
+            // Waits and abandonment err by the same share as the late contacts.
+            let (of, more) = (found.of, 1.0 + margin / (1.0 - target));
+            let service_level = of.service_level - margin;
+            self.options.are_met_by(&Requirement {
+                service_level,
+                abandonment: of.abandonment * more,
+                asa_s: of.asa_s * more,
+                ..of
+            })
         };
         (from..most).filter_map(|agents| self.estimate(agents)).find(meets).or_else(|| self.estimate(most))
     }
@@ -272,6 +287,8 @@ impl<'a> Evidence<'a> {
             *sum /= weights;
         }
         of.abandonment = of.abandonment.min(1.0);
+        // The simulator's intervals have the wait of all contacts; that of the answered ones is in the formula's proportion to it.
+        of.asa_s = of.mean_wait_s * if self.start.mean_wait_s > 0.0 { self.start.asa_s / self.start.mean_wait_s } else { 1.0 };
         of.occupancy = if self.pool.slow_down.len() > 1 {
             // The simulator's intervals count an agent with any chat as busy; the share of slots in use is the formula's.
             self.pool.with(f64::from(agents)).ok().flatten().map_or(1.0, |queue| queue.occupancy())

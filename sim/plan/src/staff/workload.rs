@@ -4,7 +4,7 @@
 //! queue is empty, as they do at closing time.
 
 use super::input::{DURATION_MAX_S, INTERVALS_MAX, SHRINKAGE, is_shrinkage};
-use super::{Interval, Options, StaffError};
+use super::{Deferred, Interval, Options, StaffError, deferred, result};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use tidegate_model::policy::{Policy, Selection};
@@ -78,6 +78,8 @@ pub(super) struct Workload {
     pub slow_down: Vec<f64>,
     pub without_aht: usize,
     pub is_fitted: bool,
+    /// The working weeks of the input, where the rows do not show them.
+    pub weeks: Option<f64>,
 }
 
 impl Row {
@@ -149,6 +151,27 @@ impl Workload {
             rows = pooled(&rows);
             check_order(&rows)?;
         }
+        Self::of_rows(rows, options).map(|workload| Self { without_aht, ..workload })
+    }
+
+    /// The same contacts on a clock that stands still while the team is closed.
+    pub fn in_opening_hours(self, deferred: &Deferred, options: &Options) -> Result<Self, StaffError> {
+        let rows = deferred::open_rows(&self.rows, deferred)?;
+        // Without a trace of a contact, an interval would end its block.
+        let consecutive = |(row, at): (&Row, i64)| Row {
+            start_s: at * i64::from(row.interval_s),
+            offered: row.offered.max(1e-9),
+            aht_s: row.aht_s.max(1.0),
+            ..row.clone()
+        };
+        // What waited for the opening arrives during its first interval, on average half of it too late.
+        let early_s = rows.first().filter(|_| deferred.open.is_some()).map_or(0.0, |row| f64::from(row.interval_s) / 2.0);
+        let options = Options { within_s: options.within_s - early_s, ..options.clone() };
+        let workload = Self::of_rows(rows.iter().zip(0..).map(consecutive).collect(), &options)?;
+        Ok(Self { rows, without_aht: self.without_aht, weeks: Some(result::weeks(&self.rows)), ..workload })
+    }
+
+    fn of_rows(rows: Vec<Row>, options: &Options) -> Result<Self, StaffError> {
         let mut template = scenario::parse("staffing", ONE_QUEUE).map_err(SetupError::Scenario)?;
         let slow_down = options.factors().unwrap_or_else(|| vec![1.0]);
         apply(&mut template, options, &slow_down);
@@ -164,7 +187,7 @@ impl Workload {
             Block::new(scenario, range, grid)
         };
         let blocks = runs(&rows, 0..rows.len()).into_iter().map(block).collect();
-        Self::new(rows, blocks, options.patience_s, slow_down).map(|workload| Self { without_aht, ..workload })
+        Self::new(rows, blocks, options.patience_s, slow_down)
     }
 
     pub fn of_calibration(fitted: &Calibration, options: &Options) -> Result<Self, StaffError> {
@@ -220,7 +243,7 @@ impl Workload {
     fn new(rows: Vec<Row>, blocks: Vec<Block>, patience_s: Option<f64>, slow_down: Vec<f64>) -> Result<Self, StaffError> {
         let text = blocks.first().and_then(|block| block.scenario.policy_text.as_deref()).ok_or(StaffError::NoContacts)?;
         let policy = policy(text, &slow_down)?;
-        Ok(Self { rows, blocks, policy, patience_s, slow_down, without_aht: 0, is_fitted: false })
+        Ok(Self { rows, blocks, policy, patience_s, slow_down, without_aht: 0, is_fitted: false, weeks: None })
     }
 }
 

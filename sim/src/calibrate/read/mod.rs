@@ -17,7 +17,7 @@ pub use bank::{from_rows, is_bank_header, read_bank, read_bank_from};
 pub use journal::{from_records, read_journal, read_journal_before};
 pub use moment::{Hour, Zone};
 
-use super::contact::{Names, NamesError, Observed};
+use super::contact::{AgentId, Names, NamesError, Observed, Service};
 use crate::twin::journal::ReplayDirError;
 use flate2::read::MultiGzDecoder;
 use serde::Serialize;
@@ -38,6 +38,8 @@ pub trait Sink {
     }
     /// The record does not show when services began, so overlaps between them are no sign of concurrency.
     fn one_at_a_time(&mut self) {}
+    /// A span in which an agent was ready or on a contact, from an agent-state log. Give these before the contacts.
+    fn available(&mut self, _agent: AgentId, _span: Service) {}
 }
 
 /// What reading will not go past.

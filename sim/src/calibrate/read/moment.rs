@@ -84,6 +84,12 @@ impl Zone {
         Self { hour, ..self }
     }
 
+    /// The local time at a moment of universal time, in milliseconds.
+    pub fn local(&self, universal_ms: i64) -> At {
+        let offset = self.rules.as_ref().zip(Timestamp::from_millisecond(universal_ms).ok()).map(|(rules, at)| rules.to_offset(at));
+        At(universal_ms.saturating_add(offset.map_or(0, |offset| i64::from(offset.seconds()) * 1_000)))
+    }
+
     /// The clock on the wall at a moment of universal time, in milliseconds.
     ///
     /// # Errors

@@ -1,0 +1,94 @@
+//! The breaks of a roster that has one row for each shift, in columns such as “Lunch”, “Lunch end” and “Break 2 (min)”.
+
+use crate::problem::{Fault, Problem};
+use crate::table::cell::is_placeholder;
+use crate::table::{Name, Row, Table, note};
+
+const MEALS: [&str; 6] = ["lunch", "meal", "dinner", "午餐", "午休", "用餐"];
+const RESTS: [&str; 3] = ["break", "小休", "休息"];
+const STARTS: [&str; 7] = ["starttime", "start", "from", "time", "开始时间", "开始", "时间"];
+const ENDS: [&str; 6] = ["endtime", "end", "until", "to", "结束时间", "结束"];
+const LENGTHS: [&str; 4] = ["length", "duration", "minutes", "时长"];
+const DAY_S: u32 = 86_400;
+
+/// One break's columns.
+#[derive(Default)]
+pub(super) struct Break {
+    name: String,
+    start: Option<usize>,
+    end: Option<usize>,
+    length: Option<usize>,
+}
+
+pub(super) fn is_known(name: &Name) -> bool {
+    MEALS.iter().chain(&RESTS).any(|word| name.stem.contains(word))
+}
+
+/// Finds the breaks. One with neither an end nor a length gets the usual length, which is noted.
+pub(super) fn find(table: &mut Table<'_>) -> Result<Vec<Break>, Fault> {
+    let mut breaks: Vec<Break> = Vec::new();
+    let columns: Vec<usize> = (0..table.names().len()).filter(|at| table.is_free(*at) && is_known(&table.names()[*at])).collect();
+    for at in columns {
+        let Name { stem, unit, .. } = table.names()[at].clone();
+        let before = |words: &[&str]| words.iter().find_map(|word| stem.strip_suffix(word));
+        let name = before(&ENDS).or(before(&LENGTHS)).or(before(&STARTS)).unwrap_or(&stem);
+        let place = breaks.iter().position(|one| one.name == name).unwrap_or_else(|| {
+            breaks.push(Break { name: name.to_owned(), ..Break::default() });
+            breaks.len() - 1
+        });
+        let one = &mut breaks[place];
+        let (column, part) = match (before(&ENDS), before(&LENGTHS).is_some() || unit.is_some()) {
+            (Some(_), _) => (&mut one.end, "end"),
+            (_, true) => (&mut one.length, "length"),
+            _ => (&mut one.start, "start"),
+        };
+        *column = Some(at);
+        table.assign(at, &format!("break {part}"));
+    }
+    for one in &breaks {
+        let start = one.start.ok_or_else(|| table.header_fault(&format!("{} start", one.name), Problem::Column))?;
+        if one.end.or(one.length).is_none() && table.sample().any(|row| row.time_ms(start).is_ok()) {
+            let (name, minutes) = (table.names()[start].text.clone(), one.usual_s() / 60);
+            table.assume(note!(
+                "{name} has no end or length, so it lasts {minutes} minutes",
+                "{name} 没有结束时间或时长，按 {minutes} 分钟计"
+            ));
+        }
+    }
+    Ok(breaks)
+}
+
+impl Break {
+    fn usual_s(&self) -> u32 {
+        if MEALS.iter().any(|word| self.name.contains(word)) { 1_800 } else { 900 }
+    }
+
+    /// Its start and end in seconds after the start of a shift, which begins at `shift.0` of the day and lasts `shift.1`.
+    pub fn within(&self, row: &Row, shift: (u32, u32)) -> Result<Option<(u32, u32)>, Fault> {
+        let Some(start) = self.start.filter(|at| !row.found(*at).is_empty() && !is_placeholder(row.found(*at))) else {
+            return Ok(None);
+        };
+        let after = |from: u32, until: u32| (until + DAY_S - from % DAY_S) % DAY_S;
+        let (from, length) = match row.time_range(start) {
+            Ok(Some((from, until))) => (from, after(from, until)),
+            _ => {
+                let from = row.time(start)?.unwrap_or_default();
+                let minutes = |at| row.duration(at, 60.0, true).ok()?.parse::<f64>().ok().filter(|seconds| *seconds >= 0.0);
+                let length = match (self.end, self.length) {
+                    (Some(end), _) => after(from, row.time(end)?.ok_or_else(|| row.fault(end, Problem::Missing))?),
+                    (_, Some(length)) => {
+                        minutes(length).ok_or_else(|| row.fault(length, Problem::Duration))?.min(DAY_S.into()) as u32
+                    }
+                    _ => self.usual_s(),
+                };
+                (from, length)
+            }
+        };
+        let from = after(shift.0, from);
+        if from + length > shift.1 {
+            Err(row.fault(start, Problem::Break))
+        } else {
+            Ok(Some((from, from + length)).filter(|_| length > 0))
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! `backtest` on generated logs whose agents pause, with and without their states, and on the bank's months.
+
+mod centre;
+
+use centre::Centre;
+use std::path::Path;
+use tidegate_plan::backtest::{Backtest, Metrics, Options, backtest};
+use tidegate_sim::calibrate::History;
+use tidegate_sim::calibrate::read::{Limits, read_bank};
+use tidegate_sim::run::Alone;
+
+fn run(log: &History, fit_weeks: u32) -> Backtest {
+    let mut options = Options::default();
+    (options.fit_weeks, options.replications) = (Some(fit_weeks), 3);
+    backtest(log, &options, &Alone).expect("a backtest")
+}
+
+#[track_caller]
+fn assert_covered(found: &Backtest) {
+    let interval = found.interval.expect("an interval");
+    let values = |of: Metrics| [of.service_level, of.abandonment, of.mean_wait_s.expect("waits")];
+    println!(
+        "{:.3?} in {:.3?} to {:.3?}; error {:.3?}",
+        values(found.total.actual),
+        values(interval.low),
+        values(interval.high),
+        values(found.error.simulated)
+    );
+    for ((actual, low), high) in values(found.total.actual).into_iter().zip(values(interval.low)).zip(values(interval.high)) {
+        assert!((low..=high).contains(&actual), "{actual} is not within {low} to {high}");
+    }
+}
+
+#[test]
+fn unlogged_pauses_cost_at_most_one_and_a_half_points() {
+    let plain = Centre { size: 1, pauses: (0.0, 0.0), lunch_s: 0, logs_states: false };
+    let pausing = Centre { pauses: (0.08, 300.0), ..plain };
+    for (centre, weeks) in
+        [(plain, 6), (pausing, 6), (Centre { lunch_s: 900, ..pausing }, 6), (Centre { size: 4, lunch_s: 1_800, ..pausing }, 3)]
+    {
+        let found = run(&centre.log(i64::from(weeks) * 14, 3), weeks);
+        assert_covered(&found);
+        assert!(found.error.simulated.service_level.abs() <= 0.015, "{centre:?}: {:?}", found.error.simulated);
+        let interval = found.interval.expect("an interval");
+        assert!(interval.high.service_level - interval.low.service_level < 0.12, "{interval:?}");
+    }
+}
+
+#[test]
+fn logged_states_give_the_true_share_of_breaks() {
+    let log = Centre { size: 1, pauses: (0.08, 300.0), lunch_s: 0, logs_states: true }.log(84, 3);
+    let found = run(&log, 6);
+    assert_covered(&found);
+    assert!(found.inferred_shifts < 1e-9 && found.error.simulated.service_level.abs() <= 0.015, "{:?}", found.error.simulated);
+    let mut tally = log.tally(1_800);
+    tally.close();
+    let presence = tally.presence.fit().expect("agents");
+    // A call of 190 s is followed by 24 s of pause on average, and by no time that the states do not show.
+    let paused_s = 190.0 * presence.break_share / (1.0 - presence.break_share) / presence.serving_share;
+    assert!((22.5..25.5).contains(&paused_s), "{paused_s}");
+    assert!(presence.hidden_idle.expect("waits").mean_s.value < 1.0);
+}
+
+#[test]
+fn the_intervals_cover_the_banks_june_and_july() {
+    let Ok(data) = std::env::var("TIDEGATE_DATA") else {
+        return println!("SKIPPED: TIDEGATE_DATA names no directory with anonymous-bank/");
+    };
+    let mut log = History::default();
+    for month in ["january", "february", "march", "april", "may", "june", "july"] {
+        read_bank(&Path::new(&data).join(format!("anonymous-bank/{month}.txt.gz")), Limits::default(), &mut log).expect("a month");
+        // The log begins on 1 January, so these weeks end on 27 May and 1 July.
+        if let Some((_, weeks)) = [("june", 21), ("july", 26)].into_iter().find(|(name, _)| *name == month) {
+            assert_covered(&run(&log, weeks));
+        }
+    }
+}

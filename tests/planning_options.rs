@@ -1,0 +1,158 @@
+//! Layouts, targets and calendars that planners have: wide tables, saved mappings, rosters with breaks, e-mail, ASA and holidays.
+
+use crate::misleading_input::{assert_near, each, json_of, run, with_file};
+use serde_json::{Value, json};
+use std::fmt::Write;
+use std::fs;
+use tidegate_sim::calibrate::DayNumber;
+
+fn numbers(array: &Value, key: &str) -> Vec<f64> {
+    serde_json::from_value(each(array, key)).expect("numbers")
+}
+
+/// `date,calls` from a day on.
+fn daily(first: &str, days: i64, calls: impl Fn(DayNumber) -> u32) -> String {
+    let first = DayNumber::of_date(first).expect("a date").0;
+    (first..first + days)
+        .map(DayNumber)
+        .fold("date,calls\n".to_owned(), |text, day| format!("{text}{},{}\n", day.date(), calls(day)))
+}
+
+#[test]
+fn a_wide_table_reads_like_its_long_form() {
+    let staffed = |text: &str| {
+        let result = json_of(&with_file(text), "staff ./in.csv --aht 180 --no-simulation");
+        (result["input"][0]["assumed"].to_string(), ["offered", "agents"].map(|key| each(&result["intervals"], key)))
+    };
+    let (_, long) = staffed("start,calls\n2026-03-02 09:00,100\n2026-03-02 09:30,60\n2026-03-03 09:00,80\n2026-03-03 09:30,40\n");
+    for wide in [
+        "Forecast\nTime,2026-03-02,2026-03-03,Total\n09:00,100,80,180\n09:30,60,40,100\nTotal,160,120,280\n",
+        ",Mon,Tue\n09:00-09:30,100,80\n09:30-10:00,60,40\n",
+        ";Mon;Tue\n时段;13.04.2026;14.04.2026\n9:00;100;80\n9:30;60;40\n",
+        "Queue,Date,9:00 AM,9:30 AM\nsales,2026-03-02,100,60\nsales,2026-03-03,80,40\n",
+    ] {
+        let (assumed, found) = staffed(wide);
+        assert!(found == long && assumed.contains("each column is a"), "{wide}{found:?} {assumed}");
+    }
+    let titled = "Period,2026-03-02,2026-03-03\nstart,calls\n2026-03-02 09:00,100\n2026-03-02 09:30,60\n";
+    assert_eq!(staffed(titled).1[0], json!([100.0, 60.0]));
+}
+
+#[test]
+fn an_unreadable_column_refuses_a_file_only_if_it_is_needed() {
+    let dir =
+        with_file("start,calls,answered,abandoned,aht\n2026-03-02 09:00,100,lots,#REF!,180\n2026-03-02 09:30,60,50,<5,soon\n");
+    assert_eq!(numbers(&json_of(&dir, "staff ./in.csv --aht 180 --no-simulation")["intervals"], "agents"), [14.0, 9.0]);
+    run(&dir, "staff ./in.csv --no-simulation").ends(3, &["aht", "soon"]);
+    let dir = with_file("start,answered,abandoned,aht\n2026-03-02 09:00,90,10,180\n2026-03-02 09:30,60,0,180\n");
+    assert_eq!(json_of(&dir, "staff ./in.csv --no-simulation")["offered"], 160.0);
+}
+
+#[test]
+fn a_refusal_lists_the_columns_and_a_command_that_works_and_its_mapping_can_be_saved() {
+    let dir =
+        with_file("Tag,Uhrzeit,Anrufe,AHT,Site\n03/04/2026,09:00,100,3,a\n03/04/2026,09:30,60,3,a\n03/04/2026,10:00,70,3,b\n");
+    let refusal = run(&dir, "staff ./in.csv --no-simulation --where Site=a").ends(3, &["Tag, Uhrzeit, Anrufe, AHT, Site"]).err;
+    let commands: Vec<&str> = refusal.lines().filter_map(|line| line.strip_prefix("  tidegate ")).collect();
+    assert_eq!(commands.len(), 2, "the order of day and month is the user's choice: {refusal}");
+    let first = json_of(&dir, &format!("{} --save-mapping ./map.toml", commands[0]));
+    assert_eq!(
+        json!([each(&first["intervals"], "agents"), first["intervals"][0]["start"]]),
+        json!([[14, 9], "2026-04-03T09:00:00"])
+    );
+    assert_eq!(json_of(&dir, "staff ./in.csv --no-simulation --mapping ./map.toml"), first);
+    let other = json_of(&dir, "staff ./in.csv --no-simulation --mapping ./map.toml --dates mdy");
+    assert_eq!(other["intervals"][0]["start"], "2026-03-04T09:00:00");
+    run(&dir, "staff ./in.csv --mapping ./in.csv").ends(3, &["is not a mapping"]);
+    run(&dir, "staff ./in.csv --mapping ./map.toml --save-mapping ./in.csv").ends(3, &["choose another name"]);
+}
+
+#[test]
+fn a_roster_has_a_row_for_each_shift_with_its_breaks() {
+    let roster = "Name,Start,End,Break 1,Lunch,Lunch (min),Break 2\nAnn,0:00,8:00,2:00,4:00,60,06:00-06:10\nBo,OFF,,,,,\nCy,08:00,24:00,,12:00,30,-\n";
+    let (dir, scenario) = (with_file(roster), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/planner/round-the-clock-24h.toml"));
+    let ran =
+        run(&dir, &format!("plan {scenario} --roster ./in.csv --json")).ends(1, &["Break 1 has no end or length, so it lasts 15"]);
+    let scored: Value = serde_json::from_str(&ran.out).expect("JSON");
+    assert_eq!(scored["people"], 2);
+    assert_near(&scored["hours"][0], 24.0 - (15.0 + 60.0 + 10.0 + 30.0) / 60.0, 1e-9);
+    for (wrong, message) in [("Di,8:00,12:00,13:00,,,\n", "in.csv:5: Break 1"), ("Cy,09:00,10:00,,,,\n", "in.csv:5: ")] {
+        fs::write(dir.path().join("in.csv"), format!("{roster}{wrong}")).expect("written");
+        run(&dir, &format!("plan {scenario} --roster ./in.csv")).ends(3, &[message]);
+    }
+}
+
+#[test]
+fn asa_and_abandonment_are_targets_by_themselves() {
+    let dir = with_file("start,calls,aht\n2026-03-02 09:00,100,180\n2026-03-02 09:30,100,180\n2026-03-02 10:00,100,180\n");
+    // Erlang C at 10 Erlangs: 12 agents wait 40.4 s, and 13 wait 17.1 s.
+    let found = json_of(&dir, "staff ./in.csv --max-asa 30 --no-simulation");
+    assert_eq!(numbers(&found["intervals"], "agents"), [13.0; 3]);
+    assert_near(&found["intervals"][0]["asa_s"], 17.1, 0.1);
+    assert_eq!(json_of(&dir, "staff ./in.csv --max-asa 30 --target 80/20 --no-simulation")["intervals"][0]["agents"], 14);
+    let found = json_of(&dir, "staff ./in.csv --max-abandon 10% --patience 2min");
+    assert!(numbers(&found["intervals"], "abandonment").iter().all(|share| (0.03..=0.1).contains(share)), "{found}");
+    assert!(numbers(&found["intervals"], "agents").iter().all(|agents| (10.0..=12.0).contains(agents)), "{found}");
+    run(&dir, "staff ./in.csv --max-abandon 5%").ends(3, &["--patience"]);
+}
+
+#[test]
+fn mail_is_spread_over_the_opening_hours_with_its_backlog() {
+    let dir = with_file(&daily("2026-03-02", 7, |_| 400));
+    let line = "staff ./in.csv --aht 6min --deferred --target 90/16h --open Mon-Fri09:00-17:00";
+    let found = json_of(&dir, line);
+    // 2,800 mails are 280 hours of work, which seven agents do in the week's 40 hours.
+    let (agents, total) = (numbers(&found["intervals"], "agents"), &found["totals"]["simulated"]);
+    assert_eq!(json!([agents.len(), found["intervals"][0]["start"], found["weeks"]]), json!([80, "2026-03-02T09:00:00", 1.0]));
+    assert_near(&found["offered"], 2_800.0, 1e-6);
+    assert_near(&total["agent_hours"], 300.0, 25.0);
+    assert!(total["service_level"].as_f64() >= Some(0.9) && total["peak_agents"].as_u64() <= Some(14), "{total}");
+    let with_backlog = json_of(&dir, &format!("{line} --backlog 800 --backlog-days 2"));
+    assert_near(&with_backlog["totals"]["simulated"]["agent_hours"], 385.0, 30.0);
+    run(&dir, "staff ./in.csv --aht 6min --deferred --target 90/16h").ends(3, &["--open"]);
+    run(&dir, &line.replace("16h", "16")).ends(3, &["90/4h"]);
+
+    let dir = with_file(&daily("2026-03-02", 28, |_| 400));
+    let line = line.replace("staff", "capacity --weeks 3");
+    let weeks = &json_of(&dir, &format!("{line} --backlog 2000 --backlog-weeks 2"))["weeks"];
+    assert_eq!(numbers(weeks, "contacts").iter().map(|contacts| contacts.round()).collect::<Vec<_>>(), [3_800.0, 3_800.0, 2_800.0]);
+    assert_near(&weeks[2]["agent_hours"], 300.0, 21.0);
+}
+
+#[test]
+fn a_calendar_closes_holidays_and_opens_make_up_days() {
+    let dir = with_file(&daily("2026-07-20", 56, |day| if day.weekday() < 5 { 900 } else { 0 }));
+    let found = json_of(&dir, "forecast ./in.csv --holidays cn --days 28");
+    let days = found["series"][0]["days"].as_array().expect("days");
+    let on = |date: &str| &days.iter().find(|day| day["date"] == date).expect("a day")["expected"];
+    for (date, expected) in
+        [("2026-09-19", 0.0), ("2026-09-20", 900.0), ("2026-09-25", 0.0), ("2026-10-07", 0.0), ("2026-10-10", 900.0)]
+    {
+        assert_near(on(date), expected, 1.0);
+    }
+    assert!(found["notes"][0].as_str().expect("a note").contains("mid-autumn, national-day"), "{}", found["notes"]);
+
+    let is_holiday = |day: DayNumber| ["2025-11-27", "2025-12-25"].contains(&day.date().as_str());
+    let dir = with_file(&daily("2025-11-03", 84, |day| if is_holiday(day) { 90 } else { 900 }));
+    let weeks = &json_of(&dir, "capacity ./in.csv --holidays us --aht 300 --open-hours 10 --begin 2026-11-23 --weeks 1")["weeks"];
+    assert_eq!(weeks[0]["events"], json!(["thanksgiving"]));
+    assert_near(&weeks[0]["contacts"], 6.0 * 900.0 + 90.0, 10.0);
+}
+
+#[test]
+fn agent_states_replace_the_inferred_shifts() {
+    let (mut calls, mut states) = ("time,wait,handle,agent\n".to_owned(), "Agent,Status,Timestamp\n".to_owned());
+    for day in 2..=4 {
+        (9..12).for_each(|hour| writeln!(calls, "2026-03-0{day} {hour:02}:10:07,0,200,Ann").expect("a string"));
+        for (time, state) in [("08:00", "Available"), ("10:30", "Coaching"), ("11:00", "Chatting"), ("12:00", "Offline")] {
+            writeln!(states, "Ann,{state},2026-03-0{day} {time}").expect("a string");
+        }
+    }
+    let dir = with_file(&calls);
+    fs::write(dir.path().join("states.csv"), &states).expect("written");
+    let fitted = json_of(&dir, "calibrate ./in.csv --agent-states ./states.csv --available Chatting");
+    assert_eq!(json!([fitted["presence"]["span_h"]["value"], fitted["presence"]["break_share"]]), json!([4.0, 0.125]));
+    assert!(fitted["input"][0]["assumed"][0].as_str().expect("an assumption").ends_with("Coaching"), "{}", fitted["input"]);
+    fs::write(dir.path().join("states.csv"), states.replace("Ann", "Bo")).expect("written");
+    run(&dir, "calibrate ./in.csv --agent-states ./states.csv").ends(3, &["cover none of the contacts"]);
+}
