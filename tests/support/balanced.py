@@ -51,7 +51,11 @@ def write_configurations(home, original, ports):
         cluster = re.sub(r'= "(node\d\.(crt|key)|cluster\.secret)"', lambda found: f'= "{home / found[1]}"', table + rest)
         cluster = re.sub(r"127\.0\.0\.1:900(\d)", lambda found: f"127.0.0.1:{ports[int(found[1])]}", cluster)
         file = (original.parent if original else home) / f"balanced{number}.toml"
-        file.write_text(f"{original.read_text() if original else demo}\n{cluster}")
+        text = original.read_text() if original else demo
+        if not re.search(r"(?m)^\[\[admin", text):
+            # Each node would generate a token of its own.
+            text += f'\n[[admin]]\nname = "operations"\nscope = "admin"\ntoken_file = "{home / "admin.token"}"\n'
+        file.write_text(f"{text}\n{cluster}")
         files.append(file)
     return files
 
@@ -115,7 +119,7 @@ async def serve(arguments, listen, directory, original):
     host, port = listen.rsplit(":", 1)
     server = await asyncio.start_server(lambda reader, writer: forward(reader, writer, ports), host, int(port), limit=1 << 20)
     line = json.loads(lines[0].replace(f"127.0.0.1:{ports[0]}", f"{host}:{server.sockets[0].getsockname()[1]}"))
-    if not original:
+    if not original or "admin.token" in (original.parent / "balanced1.toml").read_text().removeprefix(original.read_text()):
         line["admin_token"] = (home / "admin.token").read_text().strip()
     print(json.dumps(line), flush=True)
     return max([await node.wait() for node in nodes])

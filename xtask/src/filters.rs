@@ -15,7 +15,7 @@ pub const BROWSER: &str = "package(tidegate-browser)";
 /// Tests that only use a node's address. The others read its directory, its metrics or its audit log, which each node has for itself.
 pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
     (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)) \
-    - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|when_the_token_expires|while_nothing_is_decided|over_kills/) \
+    - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|people_sign_in|when_the_token_expires|while_nothing_is_decided/) \
     - test(/^settings::(people_and_answers|every_tab)/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";

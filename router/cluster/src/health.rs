@@ -125,6 +125,8 @@ pub(super) struct Other {
     pub leads: bool,
     pub ready: bool,
     pub vitals: Vitals,
+    /// No majority agrees on the time, this voter's clock is far from this node's, and it is the closer one to the cluster's time.
+    pub has_better_clock: bool,
 }
 
 /// See the module head.
@@ -171,6 +173,7 @@ impl Judge {
             (Fitness::Apart | Fitness::Stranded, false) => Fitness::Back,
             (Fitness::Back, false) if self.lasted < LONG => Fitness::Back,
             _ if sight.has_wrong_clock && ready().count() >= majority => Fitness::WrongClock,
+            _ if ready().any(|other| other.has_better_clock) => Fitness::WrongClock,
             _ if limps => Fitness::Limping,
             _ => Fitness::Fit,
         };
@@ -208,7 +211,8 @@ mod tests {
     impl Follower {
         fn new() -> Self {
             let vitals = Vitals::default();
-            let other = |node| Other { node: NodeId(node), answers: 0, leads: node == 1, ready: true, vitals };
+            let other =
+                |node| Other { node: NodeId(node), answers: 0, leads: node == 1, ready: true, vitals, has_better_clock: false };
             Self(
                 Judge::default(),
                 Sight {

@@ -31,6 +31,7 @@ mod monitor;
 mod moves;
 mod peers;
 mod placement;
+mod responses;
 mod routing_table;
 mod site;
 mod snapshots;
@@ -220,6 +221,7 @@ struct Inner {
     events: OnceLock<Events>,
     texts: OnceLock<Box<dyn Texts>>,
     adopt: OnceLock<Adopt>,
+    responses: responses::Keeper,
     peers: Mutex<Peers>,
     clocks: Arc<clock::Clocks>,
     /// Waiting to be sent.
@@ -275,6 +277,7 @@ impl Cluster {
             events: OnceLock::new(),
             texts: OnceLock::new(),
             adopt: OnceLock::new(),
+            responses: OnceLock::new(),
             peers: Mutex::default(),
             depot: stores::Depot::default(),
             helm: leader_term::Helm::default(),

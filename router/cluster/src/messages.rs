@@ -40,6 +40,8 @@ pub(super) enum Question {
     Connected(TenantId, ConversationId),
     /// Show these to whoever is connected to you.
     Hints(Hints),
+    /// Keep the API's response to a write, for a retry that reaches you.
+    Response(String),
 }
 
 /// Something about a conversation or a desk that any node may have to show.

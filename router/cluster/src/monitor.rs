@@ -102,8 +102,15 @@ impl Cluster {
     fn sight(&self) -> Sight {
         let (me, status, has_lease) = (self.inner.me, self.inner.group.status(), self.inner.group.has_lease());
         let now = Timestamp(tidegate_store::wall_ms());
+        let agreed = self.agreed_time();
         let has_wrong_clock =
-            self.agreed_time().is_some_and(|agreed| now.since(*agreed.end()).max(agreed.start().since(now)) > CLOCK_ERROR_MAX);
+            agreed.as_ref().is_some_and(|agreed| now.since(*agreed.end()).max(agreed.start().since(now)) > CLOCK_ERROR_MAX);
+        let is_tied = agreed.is_some_and(|agreed| agreed.end().since(*agreed.start()) > CLOCK_ERROR_MAX);
+        let tiebreaker = self.inner.cell.get().filter(|_| is_tied).map(CellHandle::real_time);
+        let is_better = |skew_ms: i64| {
+            skew_ms.unsigned_abs() > CLOCK_ERROR_MAX.0
+                && tiebreaker.is_some_and(|time| now.shifted(skew_ms).0.abs_diff(time.0) < now.0.abs_diff(time.0))
+        };
         let follows = |cell: &&CellHandle| self.inner.caught_up.load(Ordering::Acquire) && cell.why_void().is_none();
         let own = self.inner.cell.get().filter(follows).map(|cell| cell.applied().0);
         let (voters, peers) = (status.voters, self.inner.peers.lock());
@@ -111,7 +118,8 @@ impl Cluster {
         let applied = own.zip(leader.map(|leader| leader.news.applied));
         let other = |node: &NodeId| {
             let (answers, news) = peers.get(node).map(|peer| (peer.answers, peer.news.clone())).unwrap_or_default();
-            Other { node: *node, answers, leads: news.log_time.is_some(), ready: news.ready, vitals: news.vitals }
+            let has_better_clock = peers.get(node).is_some_and(|peer| is_better(peer.skew_ms));
+            Other { node: *node, answers, leads: news.log_time.is_some(), ready: news.ready, vitals: news.vitals, has_better_clock }
         };
         let others = voters.iter().filter(|node| **node != me).map(other).collect();
         Sight { has_lease, votes: voters.contains(&me), vitals: self.inner.lookout.vitals(), applied, has_wrong_clock, others }

@@ -40,7 +40,7 @@ pub(super) struct Peer {
     round_trips: VecDeque<Duration>,
     pub news: News,
     /// How far its wall clock is ahead of this node's.
-    skew_ms: i64,
+    pub skew_ms: i64,
     untold: Vec<Digested>,
 }
 
@@ -324,6 +324,12 @@ impl Cluster {
                 }
                 Answer::Noted
             }
+            Question::Response(response) => {
+                if let Some(keep) = self.inner.responses.get() {
+                    keep(&response);
+                }
+                Answer::Noted
+            }
             Question::Moved(tenant, seat) => {
                 self.inner.site.moved.lock().insert((tenant, seat));
                 Answer::Noted
@@ -364,7 +370,7 @@ impl Service for Desk {
         let cluster = self.0.clone();
         Box::pin(async move {
             let question = read(&request.body)?;
-            if matches!(question, Question::News(_) | Question::Hints(_)) {
+            if matches!(question, Question::News(_) | Question::Hints(_) | Question::Response(_)) {
                 return Ok(write(&cluster.answer(from, question)));
             }
             // The text of a policy may have to come from the disk.

@@ -148,6 +148,29 @@ async fn a_request_for_a_token_makes_one_wherever_it_is_repeated() {
     assert_eq!(tokens.as_array().map(Vec::len), Some(1), "{tokens}");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_retry_at_another_node_gets_the_first_response_and_undoes_nothing() {
+    let stand = settled(Stand::new());
+    let bearer = format!("Bearer {}", std::fs::read_to_string(stand.token_file()).expect("a token").trim());
+    let write = async |at: usize, method: &str, path: &str, key: &str, body: &serde_json::Value| {
+        let headers = [("authorization", &*bearer), ("content-type", "application/json"), ("idempotency-key", key)];
+        let path = format!("/v1/tenants/1/{path}");
+        soon("a write", send(&stand.node(at).base(), method, &path, &headers, body.to_string().into_bytes())).await
+    };
+    let [older, newer] = ["Ada", "Ada Park"].map(|name| json!({ "name": name }));
+    let first = write(0, "PUT", "agents/77", "k1", &older).await;
+    assert_eq!((first.0, write(0, "PUT", "agents/77", "k2", &newer).await.0), (200, 200), "{}", first.1);
+    assert_eq!(write(1, "PUT", "agents/77", "k1", &older).await, first);
+    assert_eq!(stand.get(2, "/v1/tenants/1/agents/77")["name"], "Ada Park");
+    assert_eq!(write(2, "PUT", "agents/77", "k1", &newer).await.0, 422);
+
+    assert_eq!(write(0, "POST", "contacts", "k3", &json!({ "account": 1, "reference": "r1" })).await.0, 201);
+    let reason = json!({ "reason": "duplicate" });
+    let first = write(1, "POST", "contacts/1/cancel", "k4", &reason).await;
+    assert_eq!(first.0, 200, "{}", first.1);
+    assert_eq!(write(2, "POST", "contacts/1/cancel", "k4", &reason).await, first);
+}
+
 #[test]
 fn the_first_administrators_link_works_at_every_node_and_only_once() {
     let stand = settled(Stand::new());

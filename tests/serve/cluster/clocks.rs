@@ -20,7 +20,9 @@ async fn a_leader_with_a_fast_clock_sets_no_time_and_rejoins_once_it_is_correcte
     shift(&file, 40 * DAY_S);
     stand.restart(fast);
     stand.restart(behind);
-    let time = stand.status(stand.leader())["cell"]["log_time_ms"].take();
+    // Two clocks are no majority. The one that is closer to the cluster's time counts.
+    stand.until(fast, "it to yield to the better clock", |status| status["cluster"]["unfit"].to_string().contains("clock"));
+    let time = stand.until(behind, "it to serve", |status| status["ready"] == true)["cell"]["log_time_ms"].take();
     assert!(is_now(&time), "{time}");
 
     stand.restart(third);

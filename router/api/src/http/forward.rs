@@ -102,6 +102,12 @@ pub(super) fn answer_others(inner: &Arc<Inner>) {
     for cluster in inner.cells.all().iter().filter_map(NodeHandle::cluster) {
         let api = Arc::downgrade(inner);
         cluster.answer_webhooks_with(move |wish| Box::pin(answer(Weak::clone(&api), wish)));
+        let api = Arc::downgrade(inner);
+        cluster.keep_responses_with(move |text| {
+            if let Some(inner) = api.upgrade() {
+                super::idempotency::keep_shared(text, |tenant| Api { inner }.answers(tenant));
+            }
+        });
     }
 }
 

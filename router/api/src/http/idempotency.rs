@@ -147,7 +147,32 @@ pub(super) enum Claim {
 pub(super) struct Held {
     table: Answers,
     name: [u8; 32],
+    request: [u8; 32],
     finished: bool,
+}
+
+/// A kept answer as it goes to other nodes: the tenant of the caller's token, key, request, status, `ETag` and body.
+type Shared = (Option<TenantId>, [u8; 32], [u8; 32], u16, Option<String>, serde_json::Value);
+
+impl Claim {
+    /// What turns this write's answer into a text for [`keep_shared`]; nothing without a key, or for a repeat.
+    pub(super) fn sharing(&self, tenant: Option<TenantId>) -> Option<impl FnOnce(&Answer) -> String + use<>> {
+        let Self::First(Held { name, request, .. }) = *self else { return None };
+        Some(move |answer: &Answer| {
+            serde_json::json!((tenant, name, request, answer.status.as_u16(), &answer.etag, &answer.body)).to_string()
+        })
+    }
+}
+
+/// Keeps another node's answer, unless its key is known here.
+pub(super) fn keep_shared(text: &str, answers: impl FnOnce(Option<TenantId>) -> Answers) {
+    let Ok((tenant, name, request, status, etag, body)) = serde_json::from_str::<Shared>(text) else { return };
+    let (answers, answer) = (answers(tenant), StatusCode::from_u16(status).ok().map(|status| Answer { status, etag, body }));
+    let mut table = answers.0.lock();
+    if answer.is_some() && !table.rows.contains_key(&name) && table.make_room() {
+        table.rows.insert(name, Row { request, answer });
+        table.finished.push_back((Instant::now(), name));
+    }
 }
 
 /// The key of a request, if it names one.
@@ -212,7 +237,7 @@ impl Answers {
                     return Err(Problem::of("busy", "too many writes are in progress").after(Millis(1_000)));
                 }
                 table.rows.insert(name, Row { request, answer: None });
-                Ok(Claim::First(Held { table: self.clone(), name, finished: false }))
+                Ok(Claim::First(Held { table: self.clone(), name, request, finished: false }))
             }
         }
     }

@@ -71,7 +71,7 @@ pub(super) async fn write(
     let text = text(&headers, body).await?;
     let claim =
         api.answers(grant.tenant).claim(&headers, &grant.name, &format!("{}/policy?{dry_run}", tenant.0), text.as_bytes())?;
-    once(claim, activate(&api, tenant, text, (expected, dry_run), &grant.name)).await
+    once(&api, &grant, claim, activate(&api, tenant, text, (expected, dry_run), &grant.name)).await
 }
 
 async fn text(headers: &HeaderMap, body: Body) -> Result<String, Problem> {

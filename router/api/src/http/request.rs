@@ -127,27 +127,34 @@ impl Ready {
     where
         F: Future<Output = Result<Answer, Problem>>,
     {
-        once(self.api.answers(self.grant.tenant).claim(&self.headers, &self.grant.name, path, &self.body)?, act).await
+        let claim = self.api.answers(self.grant.tenant).claim(&self.headers, &self.grant.name, path, &self.body)?;
+        once(&self.api, &self.grant, claim, act).await
     }
 
-    /// As [`Self::once`], by a key that was read.
+    /// As [`Self::once`], by a key that was read. Other nodes are not told: the act must be one that the log recognises.
     pub(super) async fn once_by<F>(&self, key: Key, act: F) -> Result<Response, Problem>
     where
         F: Future<Output = Result<Answer, Problem>>,
     {
-        once(self.api.answers(self.grant.tenant).claim_key(key, &self.headers, &self.body)?, act).await
+        let claim = self.api.answers(self.grant.tenant).claim_key(key, &self.headers, &self.body)?;
+        told(claim, act).await.map(|(answer, is_repeat)| shown(answer, is_repeat))
     }
 }
 
-/// Answers a write with what was kept for its key, or does it and keeps the answer.
-pub(super) async fn once<F>(claim: Claim, act: F) -> Result<Response, Problem>
+/// Answers a write with what was kept for its key, or does it and keeps the answer at every node.
+pub(super) async fn once<F>(api: &Api, grant: &AdminGrant, claim: Claim, act: F) -> Result<Response, Problem>
 where
     F: Future<Output = Result<Answer, Problem>>,
 {
-    told(claim, act).await.map(|(answer, is_repeat)| shown(answer, is_repeat))
+    let sharing = claim.sharing(grant.tenant);
+    let (answer, is_repeat) = told(claim, act).await?;
+    if let Some((text, cluster)) = sharing.zip(api.cells().all()[0].cluster()) {
+        cluster.share_response(text(&answer)).await;
+    }
+    Ok(shown(answer, is_repeat))
 }
 
-/// As [`once`], with whether the answer is an old one.
+/// As [`once`] at this node alone, with whether the answer is an old one.
 pub(super) async fn told<F>(claim: Claim, act: F) -> Result<(Answer, bool), Problem>
 where
     F: Future<Output = Result<Answer, Problem>>,

@@ -209,7 +209,9 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         submit_task(&ready, tenant, key, (account, conversation, CustomerId::NONE), action, &TaskData::None).await?;
         Ok(changed(contact, conversation, Vec::new()))
     };
-    ready.once_by(key, act).await
+    // Until the history has the contact, another node could not find it for a retry.
+    let claim = api.answers(ready.grant.tenant).claim_key(key, &ready.headers, &ready.body)?;
+    super::request::once(api, &ready.grant, claim, act).await
 }
 
 /// The contact may have been created or changed at another node a moment ago.

@@ -246,7 +246,7 @@ async fn remove(Path((tenant, name)): Path<(String, String)>, asked: Asked) -> R
         Ok((changes, Answer::of(StatusCode::OK, queue)))
     };
     let claim = asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &format!("{}/queues/{name}", tenant.0), &[])?;
-    once(claim, edit(&asked.api, tenant, &grant.name, "the policy needs this queue; without it, ", plan)).await
+    once(&asked.api, &grant, claim, edit(&asked.api, tenant, &grant.name, "the policy needs this queue; without it, ", plan)).await
 }
 
 fn check(expected: IfActive, queue: Option<&Value>) -> Result<(), Problem> {

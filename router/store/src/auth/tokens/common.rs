@@ -4,7 +4,7 @@
 //! come in, every node ends with the same one. A revoked token stays revoked, of two secrets the later counts, and the last use is the last
 //! one anywhere. A version here is a digest of the row: it tells that two differ, not which is newer.
 
-use super::{DEAD_KEPT_MS, Row, Share, Tokens};
+use super::{Before, DEAD_KEPT_MS, Row, Share, Tokens};
 use crate::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -24,8 +24,16 @@ impl Row {
             if (self.changed_ms, &self.hash) >= (other.changed_ms, &other.hash) { (self, other) } else { (other, self) };
         let used = |row: &Self| row.last_used_ms.load(Ordering::Relaxed);
         let revoked_ms = [later.revoked_ms, earlier.revoked_ms].into_iter().flatten().min();
-        let before = later.before.clone().filter(|_| revoked_ms.is_none());
+        let before = later.twin(earlier).or_else(|| later.before.clone()).filter(|_| revoked_ms.is_none());
         Self { revoked_ms, before, last_used_ms: AtomicU64::new(used(later).max(used(earlier))), ..later.copy() }
+    }
+
+    /// One request that reached two nodes at once has made one token with two secrets. Either may be the one that its sender kept.
+    fn twin(&self, earlier: &Self) -> Option<Before> {
+        let unrotated = [self, earlier].into_iter().filter(|row| row.changed_ms == row.created_ms);
+        let hashes = unrotated.flat_map(|row| [Some(&row.hash), row.before.as_ref().map(|before| &before.hash)]).flatten();
+        let hash = hashes.filter(|hash| **hash != self.hash && self.changed_ms == self.created_ms).max()?;
+        Some(Before { hash: hash.clone(), until_ms: self.expires_ms })
     }
 
     fn object(&self) -> Option<Object> {
@@ -165,6 +173,20 @@ mod tests {
                 .all(|node| node.table.check(&rotated.text).is_none() && node.table.list()[0].revoked_ms.is_some())
         );
         assert_eq!(one.table.digests(), other.table.digests());
+    }
+
+    #[test]
+    fn both_secrets_of_a_token_that_two_nodes_created_at_once_work_until_it_is_rotated() {
+        let (one, other) = (Node::new(), Node::new());
+        let id = one.table.id_of_request(&[7; 32], 1_000);
+        let texts = [&one, &other].map(|node| node.table.create_as(&new("shop"), Some(id.clone())).expect("made").text);
+        one.hears(&other);
+        other.hears(&one);
+        assert!([&one, &other].iter().all(|node| texts.iter().all(|text| node.table.check(text).is_some())));
+        assert_eq!(one.table.digests(), other.table.digests());
+        one.table.rotate(&id, 0).expect("rotated");
+        other.hears(&one);
+        assert!(texts.iter().all(|text| other.table.check(text).is_none()));
     }
 
     #[test]
