@@ -125,7 +125,7 @@ pub(super) struct Other {
     pub leads: bool,
     pub ready: bool,
     pub vitals: Vitals,
-    /// No majority agrees on the time, this voter's clock is far from this node's, and it is the closer one to the cluster's time.
+    /// Its clock is far from this node's, and the majority's time or, failing that, the cluster's speaks against this node.
     pub has_better_clock: bool,
 }
 

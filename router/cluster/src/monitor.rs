@@ -109,7 +109,8 @@ impl Cluster {
         let tiebreaker = self.inner.cell.get().filter(|_| is_tied).map(CellHandle::real_time);
         let is_better = |skew_ms: i64| {
             skew_ms.unsigned_abs() > CLOCK_ERROR_MAX.0
-                && tiebreaker.is_some_and(|time| now.shifted(skew_ms).0.abs_diff(time.0) < now.0.abs_diff(time.0))
+                && (has_wrong_clock
+                    || tiebreaker.is_some_and(|time| now.shifted(skew_ms).0.abs_diff(time.0) < now.0.abs_diff(time.0)))
         };
         let follows = |cell: &&CellHandle| self.inner.caught_up.load(Ordering::Acquire) && cell.why_void().is_none();
         let own = self.inner.cell.get().filter(follows).map(|cell| cell.applied().0);

@@ -27,6 +27,8 @@ const ANSWER_IN_TIME: Duration = Duration::from_millis(500);
 const ROUND_TRIPS: usize = 8;
 /// A node that was not heard for so long is gone, as far as its seats are concerned.
 pub(super) const SILENCE: Duration = Duration::from_secs(2);
+/// Less than a writer of a token or document waits for a node before it goes on without it.
+const IN_TOUCH: Duration = Duration::from_millis(750);
 /// Digests that wait to be told to one peer; whoever is further behind hears later ones.
 const DIGESTS_MAX: usize = 4_096;
 
@@ -85,6 +87,10 @@ impl Peer {
     /// Whether it was heard lately.
     pub fn is_there(&self) -> bool {
         self.heard.is_some_and(|at| at.elapsed() <= SILENCE)
+    }
+
+    fn is_in_touch(&self) -> bool {
+        self.heard.is_some_and(|at| at.elapsed() <= IN_TOUCH)
     }
 }
 
@@ -208,8 +214,14 @@ impl Cluster {
             i64::try_from(news.wall_ms).unwrap_or(i64::MAX).saturating_sub(i64::try_from(tidegate_store::wall_ms()).unwrap_or(0));
         let mut peers = self.inner.peers.lock();
         let peer = peers.entry(from).or_default();
+        self.inner.depot.gaps.fetch_add(u64::from(!peer.is_in_touch()), Ordering::AcqRel);
         (peer.heard, peer.skew_ms) = (Some(Instant::now()), skew_ms);
         peer.news = News { digests: Vec::new(), ..news };
+    }
+
+    /// Whether a peer was heard so lately that this node cannot have missed a write of its since.
+    pub(super) fn is_in_touch(&self, peer: NodeId) -> bool {
+        self.inner.peers.lock().get(&peer).is_some_and(Peer::is_in_touch)
     }
 
     /// Asks another node something small.

@@ -1,7 +1,7 @@
 //! Makes the nodes of a cluster answer alike: a request waits until its node has what any other node has acknowledged.
 
 use axum::extract::{Request, State};
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use std::time::Duration;
@@ -9,9 +9,12 @@ use tidegate_model::Millis;
 use tidegate_model::port::PortError;
 use tidegate_router::cluster::Cluster;
 use tidegate_router::http::Problem;
+use tokio::time::timeout;
 
 /// Paths that read a tenant's state without naming a position in it.
-const PATHS: [&str; 6] = ["/v1/tenants", "/v1/users", "/v1/desk/", "/v1/auth/", "/v1/voice/", "/v1/web/files"];
+const PATHS: [&str; 7] = ["/v1/tenants", "/v1/users", "/v1/tokens", "/v1/desk/", "/v1/auth/", "/v1/voice/", "/v1/web/files"];
+/// Paths whose writes give access. On an old copy of a user or token, they would undo its removal.
+const GRANTS: [&str; 5] = ["/v1/users", "/v1/tokens", "/v1/auth/password", "/v1/auth/invitation", "/v1/auth/oidc/callback"];
 /// After this, as during an election, the node answers from what it has.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -19,11 +22,20 @@ pub(super) async fn catch_up(State(cluster): State<Cluster>, request: Request, n
     if !PATHS.iter().any(|path| request.uri().path().starts_with(path)) {
         return next.run(request).await;
     }
-    let is_current = tokio::time::timeout(WAIT_MAX, cluster.catch_up_all()).await == Ok(Ok(()));
+    let (path, method) = (request.uri().path(), request.method());
+    let is_write = ![Method::GET, Method::DELETE].contains(method) || path.ends_with("/callback");
+    let grants = is_write && GRANTS.iter().any(|start| path.starts_with(start));
+    let all = async { cluster.catch_up_all().await.is_ok() && cluster.catch_up_on_documents(false).await };
+    let users = async { !grants || timeout(WAIT_MAX, cluster.catch_up_on_documents(true)).await == Ok(true) };
+    let (is_current, may_run) = tokio::join!(timeout(WAIT_MAX, all), users);
+    let busy = || Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) }).into_response();
+    if !may_run {
+        return busy();
+    }
     let response = next.run(request).await;
     // A node that is behind cannot know that something does not exist.
-    if response.status() == StatusCode::NOT_FOUND && !is_current {
-        return Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) }).into_response();
+    if response.status() == StatusCode::NOT_FOUND && is_current != Ok(true) {
+        return busy();
     }
     response
 }

@@ -30,6 +30,11 @@ async fn a_leader_with_a_fast_clock_sets_no_time_and_rejoins_once_it_is_correcte
     let status =
         stand.until(fast, "it to leave the load balancer", |status| status["cluster"]["unfit"].to_string().contains("clock"));
     assert_eq!((&status["ready"], &status["cell"]["clock_offset_ms"]), (&false.into(), &0.into()));
+    // It stays out while the last reading of a node that has died still counts.
+    stand.kill(third);
+    stand.until(fast, "a voter to be missed", |_| stand.metrics(fast).contains("\ntidegate_cluster_silent_nodes 1\n"));
+    assert_eq!(stand.status(fast)["ready"], false);
+    stand.restart(third);
     stand.kill(fast);
     shift(&file, 0);
     stand.restart(fast);

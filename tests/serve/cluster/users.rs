@@ -4,6 +4,7 @@ use super::stand::Stand;
 use crate::serve::access::link;
 use crate::serve::talk::meet;
 use crate::serve::workplace::{PASSWORD, accept, ask, get, invite, ok, sign_in, text};
+use crate::support::node::signal;
 use crate::support::sip::until;
 use serde_json::{Value, json};
 
@@ -39,4 +40,26 @@ async fn what_one_node_is_told_holds_on_all_and_on_one_that_was_away() {
     stand.kill(other);
     assert_eq!(ask(stand.node(leader), &admin, "PUT", "users/kim", json!({ "role": "admin" })).status, 503);
     assert_eq!(get(stand.node(leader), &admin, "users")["users"], json!([]));
+}
+
+#[test]
+fn a_node_that_stood_still_brings_no_removed_user_back() {
+    let stand = Stand::new();
+    let leader = stand.leader();
+    let away = (leader + 1) % 3;
+    let admin = std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();
+    ok(stand.node(leader), &admin, "PUT", "users/sam", json!({ "role": "admin" }));
+    assert_eq!(accept(stand.node(away), &invite(stand.node(leader), &admin, "sam")).status, 200);
+    signal("STOP", &stand.node(away).pid());
+    // These writes each wait a second for the node, so that it is away long enough to miss the removal.
+    stand.until(leader, "a voter to be missed", |_| stand.metrics(leader).contains("\ntidegate_cluster_silent_nodes 1\n"));
+    (0..3).for_each(|_| drop(ok(stand.node(leader), &admin, "PUT", "~/replies/hi", json!({ "title": "Hello", "text": "Hello!" }))));
+    ok(stand.node(leader), &admin, "DELETE", "users/sam", Value::Null);
+    signal("CONT", &stand.node(away).pid());
+    let answer = until("an answer", || Some(sign_in(stand.node(away), "sam", PASSWORD)).filter(|answer| answer.status != 503));
+    answer.problem(401, "sign-in-refused");
+    let invited = until("an answer", || {
+        Some(ask(stand.node(away), &admin, "POST", "users/sam/invitation", json!({})).status).filter(|status| *status != 503)
+    });
+    assert_eq!((invited, &get(stand.node(away), &admin, "users")["users"]), (404, &json!([])));
 }

@@ -137,6 +137,10 @@ pub(crate) struct Depot {
     compared: AtomicU64,
     /// How many of the shelves of tokens and documents have not been compared with a majority's since the start.
     stale_grants: AtomicU32,
+    /// How often another node was heard again after so long that this one may have missed a write of its.
+    pub(crate) gaps: AtomicU64,
+    /// Requests queue here, so that a crowd of them copies once.
+    copied: tokio::sync::Mutex<tokens::Copied>,
     /// Held while a term is looked at and what it allows is done.
     gate: Mutex<()>,
     /// Counts notes and parts of webhooks, so that the last one stays.
@@ -157,6 +161,8 @@ impl Default for Depot {
             current: AtomicBool::new(false),
             compared: AtomicU64::new(0),
             stale_grants: AtomicU32::new(0),
+            gaps: AtomicU64::new(0),
+            copied: tokio::sync::Mutex::default(),
             gate: Mutex::default(),
             noted: AtomicU32::new(0),
             settling: Settling::default(),

@@ -9,7 +9,17 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use tidegate_model::NodeId;
 use tidegate_store::auth::{Tokens, token_name};
+use tokio::time::Instant;
+
+/// The last copy of tokens and documents that a request waited for.
+#[derive(Default)]
+pub(super) struct Copied {
+    began: Option<Instant>,
+    /// The depot's `gaps` at that time.
+    gaps: u64,
+}
 
 #[doc(hidden)]
 impl Cluster {
@@ -40,16 +50,41 @@ impl Cluster {
         });
     }
 
+    /// Resolves once this node has every token and document that was acknowledged before the call; false without a majority.
+    /// Unless `always`, it asks the others only if it has been out of touch with one of them.
+    pub async fn catch_up_on_documents(&self, always: bool) -> bool {
+        let (called, depot) = (Instant::now(), &self.inner.depot);
+        let mut last = depot.copied.lock().await;
+        let is_leader_heard = self.leader_elsewhere().is_none_or(|leader| self.is_in_touch(leader));
+        let (began, gaps) = (Instant::now(), depot.gaps.load(Ordering::Acquire));
+        if last.began.is_some_and(|began| began > called) || !always && is_leader_heard && last.gaps == gaps {
+            return true;
+        }
+        let copy = |kind| async move { depot.shelf(kind).is_none() || self.copy_from(kind, None).await };
+        let is_copied = tokio::join!(copy(Kind::Tokens), copy(Kind::Documents)) == (true, true);
+        if is_copied {
+            *last = Copied { began: Some(began), gaps };
+        }
+        is_copied
+    }
+
     async fn copy_from_majority(&self, kind: Kind) -> bool {
+        // After a restore, the empty nodes are a majority too, and only the leader has anything.
+        let Some(leader) = self.inner.group.status().leader else { return false };
+        self.copy_from(kind, Some(leader).filter(|leader| *leader != self.inner.me)).await
+    }
+
+    /// Copies one shelf from a majority, and from `first` before that.
+    async fn copy_from(&self, kind: Kind, first: Option<NodeId>) -> bool {
         let (voters, majority) = self.voters();
         let copy = move |peer, kind| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
         // A node of the first release has tokens, but no documents.
         let copy_all = move |peer| async move {
             copy(peer, kind).await.is_some() || (kind == Kind::Documents && copy(peer, Kind::Tokens).await.is_some())
         };
-        // After a restore, the empty nodes are a majority too, and only the leader has anything.
-        let Some(leader) = self.inner.group.status().leader else { return false };
-        if leader != self.inner.me && !copy_all(leader).await {
+        if let Some(first) = first
+            && !copy_all(first).await
+        {
             return false;
         }
         let peers = self.other_voting().into_iter().filter(|peer| voters.contains(peer));
