@@ -64,7 +64,9 @@ fn a_log_without_waits_is_of_calls_unless_something_says_chat() {
     assert_near(&staffed["totals"]["erlang_c"]["agent_hours"], 83.0, 1.0);
     assert!(staffed["input"][0]["assumed"].to_string().contains("one contact at a time"), "{}", staffed["input"]);
     for (arguments, is_chat) in [("@calls-without-wait.csv", false), ("@calls-without-wait.csv --chat", true), ("./in.csv", true)] {
-        assert_eq!(json_of(&dir, &format!("calibrate {arguments}"))["slow_down"].is_object(), is_chat, "{arguments}");
+        // These are calls, so as chats they would go faster in company; no such curve is given.
+        let fitted = json_of(&dir, &format!("calibrate {arguments}")).to_string();
+        assert_eq!((fitted.contains("not as chats do"), fitted.contains("use --chat")), (is_chat, !is_chat), "{arguments}");
     }
 }
 

@@ -51,7 +51,7 @@ fn shifts_that_miss_the_targets_fail_in_every_output_with_the_true_shortfall() {
     let page = path(&dir, "plan.html");
     let text = tidegate(["plan", &file, "--report", &page]).ends(1, &["the shifts are not confirmed"]).out;
     assert!(text.starts_with("247: the shifts FAIL to meet the targets"), "{text}");
-    assert!(text.contains("day 1 00:00 to day 1 06:00") && text.contains("plan exactly 24h or whole weeks"), "{text}");
+    assert!(text.contains("2026-03-02 00:00 to 2026-03-02 06:00") && text.contains("plan exactly 24h or whole weeks"), "{text}");
     let page = fs::read_to_string(page).expect("the page");
     assert!(
         page.contains("The shifts are NOT CONFIRMED") && !page.contains("meets the targets") && page.contains("agents too few")

@@ -156,3 +156,121 @@ fn agent_states_replace_the_inferred_shifts() {
     fs::write(dir.path().join("states.csv"), states.replace("Ann", "Bo")).expect("written");
     run(&dir, "calibrate ./in.csv --agent-states ./states.csv").ends(3, &["cover none of the contacts"]);
 }
+
+/// Days in March on which each of six agents takes a contact of 400 s every ten minutes.
+fn call_log(days: std::ops::Range<u32>, row: impl Fn(u32) -> (&'static str, String)) -> String {
+    let mut text = "time,wait,handle,channel,agent\n".to_owned();
+    for (day, n) in days.flat_map(|day| (0..144).map(move |n| (day, n))) {
+        let (second, (channel, agent)) = (n * 100 + 7, row(n % 6));
+        writeln!(
+            text,
+            "2026-03-{day:02} {}:{:02}:{:02},{},{},{channel},{agent}",
+            9 + second / 3_600,
+            second / 60 % 60,
+            second % 60,
+            n % 5,
+            390 + n % 21
+        )
+        .expect("a string");
+    }
+    text
+}
+
+#[test]
+fn calls_do_not_become_chats_by_repeated_rows_shared_names_or_company() {
+    let plain = |agent: u32| ("", format!("a{agent}"));
+    let hours = |dir: &tempfile::TempDir, more: &str| {
+        json_of(dir, &format!("staff ./in.csv --no-simulation {more}"))["totals"]["erlang_c"]["agent_hours"].clone()
+    };
+    let dir = with_file(&call_log(2..16, plain));
+    let expected = hours(&dir, "");
+    fs::write(dir.path().join("again.csv"), call_log(9..16, plain)).expect("written");
+    assert_eq!(hours(&dir, "./again.csv"), expected);
+    assert!(run(&dir, "capacity ./in.csv ./again.csv --weeks 1").ends(0, &[]).out.contains("left out: 1008 (the same as"));
+    let unnamed = with_file(&call_log(2..16, |agent| if agent < 3 { ("", "Unknown".into()) } else { plain(agent) }));
+    assert_eq!(hours(&unnamed, ""), expected);
+    let mixed = with_file(&call_log(2..16, |agent| (if agent < 3 { "Voice" } else { "Chat" }, plain(agent).1)));
+    run(&mixed, "staff ./in.csv").ends(3, &["one kind of channel", "--where channel=Voice", "--where channel=Chat"]);
+    run(&mixed, "forecast ./in.csv").ends(0, &[]);
+}
+
+#[test]
+fn each_channel_of_a_queue_is_staffed_by_itself_on_the_local_clock() {
+    let rows = ["14:00Z,voice", "14:00Z,chat", "14:30Z,voice", "14:30Z,chat"].map(|row| format!("2026-11-09T{row},100,180\n"));
+    let dir = with_file(&format!("start,channel,calls,aht\n{}", rows.concat()));
+    let found = json_of(&dir, "staff ./in.csv --no-simulation --zone America/New_York");
+    assert_eq!(each(&found["intervals"], "queue"), json!(["all/chat", "all/chat", "all/voice", "all/voice"]));
+    assert_eq!(found["intervals"][0]["start"], "2026-11-09T09:00:00-05:00");
+    assert!(json_of(&dir, "staff ./in.csv --no-simulation")["input"].to_string().contains("times stay in UTC"));
+    run(&dir, "staff ./in.csv --concurrency 3").ends(3, &["--where"]);
+}
+
+#[test]
+fn a_history_with_an_ended_queue_a_missing_week_or_monthly_totals_is_not_taken_at_face_value() {
+    let contacts = |text: &str| {
+        json_of(&with_file(text), "capacity ./in.csv --weeks 1 --aht 300 --open-hours 8")["weeks"][0]["contacts"].clone()
+    };
+    let named =
+        |queue: &str, first| daily(first, 28, |_| 800).lines().skip(1).map(|row| format!("{row},{queue}\n")).collect::<String>();
+    assert_near(
+        &contacts(&format!("date,calls,queue\n{}{}", named("Old", "2026-03-02"), named("New", "2026-03-30"))),
+        5_600.0,
+        1.0,
+    );
+    let weeks = [2..16, 23..30].map(|days| call_log(days, |agent| ("", format!("a{agent}"))));
+    assert_near(&contacts(&weeks.concat()), 7.0 * 144.0, 1.0);
+    let monthly: String = (1..=12).map(|month| format!("2026-{month:02}-01,30000\n")).collect();
+    run(&with_file(&format!("date,calls\n{monthly}")), "capacity ./in.csv --aht 300 --interval 1440")
+        .ends(3, &["a week or more apart"]);
+}
+
+/// Twelve weeks from Monday 2 March 2026, with 100 calls in each half hour for which `is_open(day, half_hour)`.
+fn half_hours(is_open: impl Fn(i64, i64) -> bool) -> String {
+    let first = DayNumber::of_date("2026-03-02").expect("a date");
+    let open = (0..84).flat_map(|day| (0..48).map(move |half| (day, half))).filter(|(day, half)| is_open(*day, *half));
+    let row =
+        |(day, half): (i64, i64)| format!("{} {:02}:{:02},100,300\n", DayNumber(first.0 + day).date(), half / 2, half % 2 * 30);
+    format!("Interval,Calls,AHT\n{}", open.map(row).collect::<String>())
+}
+
+#[test]
+fn intervals_that_are_regularly_missing_are_closed() {
+    let weekdays = |day: i64, half: i64| day % 7 < 5 && (16..40).contains(&half);
+    let short_saturdays = half_hours(|day, half| weekdays(day, half) || day % 7 == 5 && (16..24).contains(&half));
+    let ended_saturdays = half_hours(|day, half| weekdays(day, half) || day % 7 == 5 && day < 28 && (16..40).contains(&half));
+    let one_outage = half_hours(|day, half| weekdays(day, half) && (day, half / 4) != (78, 6));
+    for (text, week, is_assumed) in
+        [(short_saturdays, 12_800.0, true), (ended_saturdays, 12_000.0, true), (one_outage, 12_000.0, false)]
+    {
+        let found = json_of(&with_file(&text), "forecast ./in.csv --days 7");
+        assert_near(&numbers(&found["series"][0]["days"], "expected").iter().sum::<f64>().into(), week, 120.0);
+        assert_eq!(found["input"].to_string().contains("had no contacts"), is_assumed);
+    }
+}
+
+#[test]
+fn hourly_rows_among_half_hourly_ones_are_refused() {
+    let dir = with_file(&half_hours(|day, half| (16..32).contains(&half) && (day < 56 || half % 2 == 0)));
+    for command in ["forecast ./in.csv", "staff ./in.csv --no-simulation"] {
+        run(&dir, command).ends(3, &["60 min, 30 min", "--interval"]);
+    }
+}
+
+#[test]
+fn after_call_work_is_part_of_the_handle_time_or_its_absence_is_named() {
+    let staffed = |header: &str| {
+        let rows = format!("Interval,Calls,Avg Talk Time,{header}\n2026-09-14 09:00,100,240,60\n2026-09-14 09:30,100,240,60\n");
+        json_of(&with_file(&rows), "staff ./in.csv --no-simulation")
+    };
+    for header in ["ACW", "After Call Work", "话后处理时长", "Hold Time"] {
+        assert_near(&staffed(header)["totals"]["erlang_c"]["agent_hours"], 21.0, 0.0);
+    }
+    assert!(staffed("Mean ACW per call")["input"].to_string().contains("does not include “Mean ACW per call”"));
+
+    let call = |day: u32| {
+        format!("2026-03-{day:02} 09:00:10,2026-03-{day:02} 09:00:20,2026-03-{day:02} 09:04:20,2026-03-{day:02} 09:05:20\n")
+    };
+    let header = "Enqueue timestamp,Connected to agent timestamp,Disconnect timestamp,ACW end timestamp";
+    let dir = with_file(&format!("{header}\n{}", (2..30).map(call).collect::<String>()));
+    assert_near(&json_of(&dir, "capacity ./in.csv --weeks 1")["queues"][0]["aht_s"], 300.0, 0.5);
+}

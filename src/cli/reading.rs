@@ -187,7 +187,20 @@ impl IntervalFile {
         };
         let (columns, table, zone) = (self.columns.clone(), self.table.clone(), self.zone.clone());
         let (rows, findings, skip_bad) = (self.rows.clone(), self.faults, self.skip_bad);
-        Ok(CallLog { format: None, map, columns, table, rows, chat: false, zone, hour, findings, strict: false, skip_bad })
+        Ok(CallLog {
+            format: None,
+            map,
+            columns,
+            table,
+            rows,
+            chat: false,
+            zone,
+            hour,
+            findings,
+            strict: false,
+            skip_bad,
+            is_history: false,
+        })
     }
 }
 
@@ -232,13 +245,16 @@ pub struct CallLog {
     /// Skip invalid rows even if they are more than 2 % of the log.
     #[arg(long, conflicts_with = "strict")]
     pub skip_bad: bool,
+    /// Whether only volumes are counted, so that channels may be mixed.
+    #[arg(skip)]
+    pub is_history: bool,
 }
 
 impl CallLog {
     /// The same for the reader of tables.
     pub fn options(&self) -> Options {
         let mut options = self.rows.options(&self.table);
-        (options.columns, options.chat) = (self.columns.clone(), self.chat);
+        (options.columns, options.chat, options.one_channel) = (self.columns.clone(), self.chat, !self.is_history);
         options
     }
 

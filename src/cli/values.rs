@@ -1,7 +1,12 @@
 //! Values as planners write them: `80/20`, `180` for seconds, and `30` for 30 %.
 
+use clap::builder::ArgPredicate;
 use tidegate_exchange::table::PLAUSIBLE_HANDLE_S;
 use tidegate_sim::erlang::units::{self, Goal, UnitError};
+
+/// The options that take away the default of `--target`.
+pub const OTHER_TARGETS: [(&str, ArgPredicate, Option<&str>); 2] =
+    [("max_asa", ArgPredicate::IsPresent, None), ("max_abandon", ArgPredicate::IsPresent, None)];
 
 fn is_bare(text: &str) -> bool {
     text.trim().parse::<f64>().is_ok_and(f64::is_finite)

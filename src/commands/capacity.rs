@@ -40,8 +40,8 @@ pub struct Capacity {
     /// First day of the plan; defaults to the Monday after the history. Only earlier data is used.
     #[arg(long, value_name = "DATE", value_parser = date)]
     begin: Option<DayNumber>,
-    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds [default: 80/20, unless there is another target].
-    #[arg(long, value_parser = values::target)]
+    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds. Another target replaces the default.
+    #[arg(long, default_value = "80/20", default_value_ifs = values::OTHER_TARGETS, value_parser = values::target)]
     target: Option<Goal>,
     /// Maximum average speed of answer (ASA), such as 30 (seconds) or 2min.
     #[arg(long, value_name = "TIME", value_parser = values::seconds)]
@@ -150,7 +150,8 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
         let what = lang.say("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名");
         return Err(Failure::Input(anyhow!("{}: {what}", path.display())));
     }
-    let (history, input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
+    let (mut history, mut input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
+    history::keep_live(&mut history, &mut input);
     let mut events = args.events.as_deref().map(|path| read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
     let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
     let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
@@ -200,9 +201,8 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
 }
 
 fn assumptions(args: &Capacity) -> Assumptions {
-    let usual = args.max_asa.or(args.max_abandon).is_none().then_some((0.8, 20.0));
     let mut given = Assumptions::default();
-    given.service_level = args.target.map(|target| (target.share, target.within_s)).or(usual);
+    given.service_level = args.target.map(|target| (target.share, target.within_s));
     (given.max_asa_s, given.max_abandonment, given.max_occupancy) = (args.max_asa, args.max_abandon, args.max_occupancy);
     (given.aht_s, given.patience_s) = (args.aht, args.patience);
     (given.open_hours, given.open) = (args.open_hours, args.open.clone());

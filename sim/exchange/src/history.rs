@@ -3,11 +3,15 @@
 //! A queue with several channels is several series. Of two equal hours of an autumn night the mean counts, since days of a forecast have 24 hours.
 //! What cannot be history is refused like any other mistake of the file, with its line.
 
+mod closed;
+
+pub use closed::fill_closed;
+
 use crate::intake::{Refusal, Sink};
 use crate::problem::{Complaint, Problem};
 use crate::row::{IntervalRow, Label, Measure};
 use std::collections::BTreeMap;
-use tidegate_sim::calibrate::At;
+use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::series::Series;
 
 const DAY_S: u32 = 86_400;
@@ -63,6 +67,14 @@ impl History {
         });
         series.collect()
     }
+}
+
+/// Takes out the queues whose rows end more than two weeks before the history does, and returns their names with their last days.
+pub fn remove_ended(history: &mut Vec<(Series, Handled)>) -> Vec<(String, DayNumber)> {
+    let last = |series: &Series| series.days.keys().next_back().copied().unwrap_or(DayNumber(0));
+    let end = history.iter().map(|(series, _)| last(series).0).max().unwrap_or(0);
+    let ended = history.extract_if(.., |(series, _)| last(series).0 < end - 14);
+    ended.map(|(series, _)| (series.id.clone(), last(&series))).collect()
 }
 
 impl Queue {

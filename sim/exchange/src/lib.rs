@@ -31,6 +31,7 @@ pub mod columns;
 pub mod table;
 
 pub mod calls;
+mod channel;
 mod contact_history;
 pub mod history;
 pub mod intervals;
@@ -41,6 +42,7 @@ pub mod states;
 mod totals;
 mod vendor;
 
+pub use channel::Channel;
 pub use contact_history::ContactHistory;
 pub use kind::{Kind, kind};
 pub use remedy::{Remedies, remedies};

@@ -191,6 +191,19 @@ problems! {
         "一个队列，但其来量是其他队列之和", "请用 --where COLUMN!=NAME 排除，或将其改名";
     /// A filter that no row meets.
     NoMatch: "no_match", "a row that meets every condition", "correct the values in --where", "符合全部条件的行", "请更正 --where 中的值";
+    /// A call log of channels that are staffed in different ways.
+    Channels: "several_channels", "one kind of channel, because calls, chats and e-mail are handled differently", "choose one with --where",
+        "同一类渠道，因为电话、在线会话和邮件的处理方式不同", "请用 --where 选择其一";
+    /// Rows that are a week or more apart.
+    Coarse: "weekly_or_monthly", "volumes by day or by a shorter interval, but these rows are a week or more apart", "export the volumes by day",
+        "按天或更短时段的来量，但这些行相隔一周以上", "请按天导出来量";
+    /// Rows that are regularly further apart than the file's others.
+    Steps: "mixed_steps", "one step between the rows, but these have a longer one than the others",
+        "export one interval length, add a column of lengths, or give --interval if the rows between had no contacts",
+        "各行间隔一致，但这些行的间隔比其他行长", "请按同一时段长度导出、添加时段长度列；若其间的时段没有会话，请给出 --interval";
+    /// A break of which only the length is known.
+    BreakStart: "no_break_start", "a column with the time at which this break starts", "add it, or delete this column and give --shrinkage",
+        "该小休开始时间的列", "请补上该列，或删除此列并给出 --shrinkage";
     /// A break outside its shift.
     Break: "break_outside_shift", "a break within the shift", "correct the break or the shift", "位于班次之内的小休", "请更正小休或班次";
     /// An agent-state log without a state in which agents take contacts.

@@ -26,8 +26,12 @@ pub struct Remedies {
     pub ways: Vec<Vec<Setting>>,
 }
 
-/// Looks for options with which the file can be read as intervals or as a call log.
-pub fn remedies(source: &mut Source, reading: &Reading, options: &Options) -> Remedies {
+/// Looks for options with which a file that was refused for `fault` can be read as intervals or as a call log.
+pub fn remedies(fault: &Fault, source: &mut Source, reading: &Reading, options: &Options) -> Remedies {
+    if fault.problem == Problem::Channels {
+        let ways = fault.found.split(", ").map(|name| vec![("where", format!("{}={name}", fault.field))]);
+        return Remedies { columns: Vec::new(), ways: ways.collect() };
+    }
     let mut search = Search { source, reading, options, tries: 0, ways: Vec::new() };
     search.from(Vec::new());
     let columns =

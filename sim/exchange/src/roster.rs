@@ -20,7 +20,7 @@ const START: &[&str] = &["start", "start time", "shift start", "from", "shift", 
 const END: &[&str] = &["end", "end time", "shift end", "finish", "until", "to", "结束", "结束时间", "下班", "下班时间"];
 const DATE: &[&str] = &["date", "day", "日期"];
 /// What stands in place of a shift's start on a day off.
-const OFF: &str = "off dayoff rest leave holiday vacation pto sick 休 休息 休假 请假";
+const OFF: &str = "off dayoff rest leave holiday vacation pto sick absent cancelled 病假 缺勤 休 休息 休假 请假";
 
 /// What the scenario says where the file does not.
 #[derive(Clone, Debug, Default)]
@@ -74,6 +74,9 @@ pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_m
     let agent = table.require(AGENT)?;
     let group = if defaults.group.is_some() { table.column(GROUP)? } else { Some(table.require(GROUP)?) };
     let (times, activity) = (Times::find(&mut table, defaults)?, table.column(ACTIVITY)?);
+    if let Some(status) = table.column(&["status", "状态"])? {
+        table.leave_out(status, note!("off or absent", "休息或缺勤"), |text| listed(OFF, &key(text)));
+    }
     let breaks = breaks::find(&mut table)?;
     table.compare_spellings(agent);
     let (mut text, mut lines, mut line) = ("agent,group,activity,start,end\n".to_owned(), Vec::new(), 2);

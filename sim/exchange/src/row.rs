@@ -174,6 +174,15 @@ impl IntervalRow {
         self.amount(Measure::Offered).or(self.amount(Measure::Handled).map(of_outcomes))
     }
 
+    /// Gives a row with a total handle time the contacts that it belongs to, if they can be told from the abandoned ones.
+    pub(crate) fn infer_handled(&mut self) {
+        if let (None, Some(offered), Some(abandoned), Some(_)) =
+            (self.amount(Measure::Handled), self.amount(Measure::Offered), self.amount(Measure::Abandoned), self.handle())
+        {
+            self.set(Measure::Handled, Amount::from_f64(offered.as_f64() - abandoned.as_f64()).ok());
+        }
+    }
+
     /// How many contacts the handle time belongs to: the handled where they are known, else the offered.
     pub fn worked_on(&self) -> Option<Amount> {
         self.amount(Measure::Handled).or(self.amount(Measure::Offered))
@@ -194,5 +203,17 @@ impl IntervalRow {
         self.labels.iter_mut().for_each(String::clear);
         self.amounts = Default::default();
         (self.shrinkage, self.variation) = (None, [None; 2]);
+    }
+}
+
+/// Names each row's series: its queue, or `queue/channel` if the queue has several channels among `rows`.
+pub fn series_names(rows: &[IntervalRow]) -> impl Fn(&IntervalRow) -> String + use<> {
+    let mut channels = std::collections::BTreeMap::new();
+    let differs = |row: &&IntervalRow| {
+        channels.entry(row.queue().to_owned()).or_insert_with(|| row.label(Label::Channel).to_owned()) != row.label(Label::Channel)
+    };
+    let mixed: std::collections::BTreeSet<String> = rows.iter().filter(differs).map(|row| row.queue().to_owned()).collect();
+    move |row| {
+        if mixed.contains(row.queue()) { format!("{}/{}", row.queue(), row.label(Label::Channel)) } else { row.queue().to_owned() }
     }
 }

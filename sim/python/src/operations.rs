@@ -7,7 +7,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::row::{IntervalRow, series_names};
 use tidegate_plan::exchange::write_roster;
 use tidegate_plan::{Effort, Question, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
@@ -169,11 +169,12 @@ fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Resu
     }
     table.ignore_handle_times(options.aht_s.is_some());
     let rows = table.rows()?;
+    let name = series_names(&rows);
     let has_offsets = rows.iter().any(|row| row.start.offset_s != 0);
     let interval = |row: &IntervalRow| {
         let (offered, aht_s) = volume(row)?;
         let mut interval = staff::Interval::new(row.start.utc_s, row.interval_s, offered, aht_s);
-        interval.queue = row.queue().to_owned();
+        interval.queue = name(row);
         interval.utc_offset_s = has_offsets.then_some(row.start.offset_s);
         interval.shrinkage = row.shrinkage();
         [interval.day_cv, interval.interval_cv] = row.variation().map(Option::unwrap_or_default);
@@ -189,7 +190,6 @@ fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Ve
     let events = request.past.events(&history, begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into(), table)?;
     let mut rows = Vec::new();
     for (series, handled) in history.into_iter().take_while(|_| !crew.stopped()) {
-        let last = series.days.keys().next_back().copied().unwrap_or(last);
         let (first, days) = (begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into());
         let question = ahead::Question {
             series: &series,

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use std::io::Cursor;
-use tidegate_exchange::history::{Handled, History};
+use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::intake::{Reading, Sink};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;
@@ -57,7 +57,7 @@ impl Table {
         options.dates = hints.dates.as_deref().map(str::parse).transpose().context("dates")?;
         options.decimal = hints.is_frame.then_some(Decimal::Point);
         options.unit = hints.unit.as_deref().map(str::parse).transpose().context("unit")?;
-        options.only_workload = true;
+        (options.only_workload, options.one_channel) = (true, true);
         options.map.clone_from(&hints.columns);
         Ok(Self { source: Source::new(Cursor::new(bytes), &hints.name), options, hints, states: None, notes: Vec::new() })
     }
@@ -108,10 +108,25 @@ impl Table {
     pub fn history(&mut self) -> Result<Vec<(Series, Handled)>> {
         if self.is_call_log()? {
             let mut history = ContactHistory::new(self.interval_s()?).context("the interval must divide a day")?;
-            return self.read_calls(&mut history).map(|_| history.into_series());
+            self.options.one_channel = false;
+            self.read_calls(&mut history)?;
+            let gaps = history.gaps().into_iter();
+            self.notes
+                .extend(gaps.map(|(first, last)| format!("assumed: {} to {} is missing from the log", first.date(), last.date())));
+            return Ok(history.into_series());
         }
         let mut history = History::default();
-        self.read_into(&mut history).map(|()| history.into_series())
+        self.read_into(&mut history)?;
+        let mut series = history.into_series();
+        if fill_closed(&mut series) {
+            self.notes.push(
+                "assumed: intervals that are missing on most days of their weekday, or for four weeks in a row, had no contacts"
+                    .to_owned(),
+            );
+        }
+        let ended = remove_ended(&mut series).into_iter();
+        self.notes.extend(ended.map(|(queue, last)| format!("left out: {queue}, which has no rows after {}", last.date())));
+        Ok(series)
     }
 
     /// The interval by which a call log is counted.

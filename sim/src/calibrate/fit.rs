@@ -175,7 +175,9 @@ pub(super) fn fitted(
         return Err(CalibrateError::UnrelatedStates);
     }
     let special = arrivals::special_days(&all);
-    let slow_down = if tally.is_one_at_a_time { None } else { tally.trails.fit() };
+    let curve = if tally.is_one_at_a_time { None } else { tally.trails.fit() };
+    // Contacts that end far sooner in company are repeated rows or a shared name, not chats.
+    let slow_down = curve.filter(|curve| curve.levels.iter().all(|level| level.slower.value >= 0.5));
     let worked = slow_down.as_ref().map(|curve| {
         let mut works: BTreeMap<ClassId, Lengths> = BTreeMap::new();
         for (tag, ms) in tally.trails.work(curve) {
@@ -374,7 +376,12 @@ fn unidentified(of: &Calibration, tally: &Tally) -> Vec<Unidentified> {
     if tally.is_one_at_a_time {
         say(
             "slow-down by concurrency",
-            "the log has no waits, so it does not show when services began; use --chat if these are chats".to_owned(),
+            "the log is of calls, or has no waits to show when services began; use --chat if these are chats".to_owned(),
+        );
+    } else if of.slow_down.is_none() && tally.trails.shared() >= MIN_SHARED {
+        say(
+            "slow-down by concurrency",
+            "contacts overlap, but not as chats do; check for repeated rows and shared agent names".to_owned(),
         );
     } else if of.slow_down.is_none() {
         let share = tally.trails.shared() * 100.0;

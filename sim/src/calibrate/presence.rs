@@ -1,9 +1,9 @@
 //! Agents' presence, read off their services: from the first to the end of the last, gaps that cannot be idleness as breaks, and
 //! the time they were away although somebody waited whom they could have served.
 //!
-//! A gap of more than ten minutes between two services is a break when as many contacts asked in it, of classes that this agent
-//! serves, as agents were there: whoever is there and idle has had his turn by then, if the longest idle is next. A long gap in a
-//! quiet night is idleness. Shorter pauses are on no roster, so they count as hidden idle time.
+//! A gap between two services is a break when as many contacts asked in it, of classes that this agent serves, as agents were
+//! there: whoever is there and idle has had his turn by then, if the longest idle is next. A long gap in a quiet night is
+//! idleness.
 //!
 //! A record of contacts has no sign-ins. An agent sits idle before the first service and after the last, and around each break;
 //! since when and until when, the turns of the others say ([`shifts`]).
@@ -22,8 +22,8 @@ use super::stats::{Estimate, mean_and_variance};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A gap between services up to this is never taken for a break: ten minutes.
-pub const SHORTEST_BREAK_MS: u64 = 10 * 60_000;
+/// A gap between services up to this is never a break: two minutes.
+pub const SHORTEST_BREAK_MS: u64 = 2 * 60_000;
 /// A service may begin so much after the wait is over, or before the contact asked: clocks of a record differ.
 pub(super) const PICK_UP_MS: i64 = 2_000;
 /// Services of a class in a day without which an agent is not taken to serve it.

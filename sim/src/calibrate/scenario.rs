@@ -13,7 +13,7 @@ use super::handle::{Family, Handle};
 use super::idle::HiddenIdle;
 use super::patience::Patience;
 use super::presence::{self, DayServices, logged_shifts};
-use super::states::DayStates;
+use super::states::{DayStates, at_work};
 use crate::kernel::{Purpose, Streams};
 use crate::scenario::{
     Arrivals, AtEnd, ClockTime, Demand, Group, Part, Pause, Profile, Scenario, Shift, Span, Spread, Staffing, StepsAway,
@@ -144,9 +144,11 @@ pub(super) fn logged_day(
             let handle_factor = demands.iter().filter(|_| told).map(|demand| (demand.clone(), factor)).collect();
             let from = shift.present.from.since(midnight);
             let until = shift.present.until.since(midnight).min(DAY_MS as u64);
-            let overrun_ms = overrun_ms(&shift, &services.services[&shift.agent]);
+            let own = &services.services[&shift.agent];
+            let logged_work_ms = at_work(states, shift.agent, own).map(|_| at_work_ms(&shift, own));
             let pause = |pause: &Service| {
-                let after_ms = pause.from.since(shift.present.from).saturating_sub(overrun_ms);
+                let early_ms = logged_work_ms.map_or(0, |at_work_ms| overrun_ms(*pause, own, at_work_ms));
+                let after_ms = pause.from.since(shift.present.from).saturating_sub(early_ms);
                 let lasts_ms = pause.until.since(shift.present.from) - after_ms;
                 Pause { after: span(after_ms as f64 / 1_000.0), lasts: span(lasts_ms as f64 / 1_000.0), stagger: Span::ZERO }
             };
@@ -189,17 +191,25 @@ pub(super) fn logged_day(
     Ok(whole(&format!("{date} as recorded"), policy, demand, group))
 }
 
-/// How long the agent is still busy, on average, at a random time of the shift.
+/// How long before a logged break the simulated agent has to stop taking contacts, to be away for as long on average.
 ///
-/// A recorded break began when a contact was over. A simulated one begins by the clock and the contact runs on into it, so the
-/// agent has to stop taking contacts this much earlier to be away for as long.
-fn overrun_ms(shift: &presence::Shift, services: &[(Service, ClassId)]) -> u64 {
-    let at_work_ms = shift.present.length_ms().saturating_sub(shift.breaks.iter().map(|pause| pause.length_ms()).sum());
+/// A logged break began when a contact was over. A simulated one begins by the clock, and the contact runs on into it, at most
+/// to its end.
+fn overrun_ms(pause: Service, services: &[(Service, ClassId)], at_work_ms: f64) -> u64 {
+    // The mean of what is left of a contact at a random time, up to a limit.
+    let left_ms = |limit: f64| {
+        let each = |ms: f64| ms.min(limit) * (ms - ms.min(limit) / 2.0);
+        services.iter().map(|(service, _)| each(service.length_ms() as f64)).sum::<f64>() / at_work_ms
+    };
+    (0..8).fold(0.0, |overrun, _| left_ms(pause.length_ms() as f64 + overrun)) as u64
+}
+
+/// The agent's time at work, times the contacts that it had at once while it had any.
+fn at_work_ms(shift: &presence::Shift, services: &[(Service, ClassId)]) -> f64 {
+    let present_ms = shift.present.length_ms().saturating_sub(shift.breaks.iter().map(|pause| pause.length_ms()).sum());
     let busy = presence::joined(services.iter().map(|(service, _)| (service.from.0, service.until.0)).collect());
-    let busy_ms: f64 = busy.iter().map(|(from, until)| (until - from) as f64).sum();
-    let lengths = || services.iter().map(|(service, _)| service.length_ms() as f64);
-    let rest_ms = lengths().map(|ms| ms * ms / 2.0).sum::<f64>() / lengths().sum::<f64>().max(1.0);
-    (rest_ms * busy_ms / at_work_ms.max(1) as f64) as u64
+    let served_ms: u64 = services.iter().map(|(service, _)| service.length_ms()).sum();
+    (present_ms as f64 * served_ms as f64 / busy.iter().map(|(from, until)| until - from).sum::<i64>().max(1) as f64).max(1.0)
 }
 
 /// What each agent can serve. Of an agent's services of the day, so many of a class were to be expected by its share of all; who

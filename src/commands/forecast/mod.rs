@@ -165,7 +165,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {
         let answer = answer.get(&series.id);
-        let ahead = ahead(args, series, &events, answer, days, &streams, lang)?;
+        let ahead = ahead(args, series, &events, answer, (first, days), &streams, lang)?;
         let aht = AhtModel::fit(handled, series.step_s, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
         forecasts.push(Forecasted { series, judged: judged(args, series, &events, answer, &streams), ahead, aht });
         hint(series, &forecasts[forecasts.len() - 1].ahead, args.sparse, lang);
@@ -193,10 +193,13 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
 
 /// The history's series, those that were asked for.
 fn series(args: &Forecast, lang: Lang) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
-    let (all, input) = match Client::of(&args.node, args.tenant, lang)? {
+    let (mut all, mut input) = match Client::of(&args.node, args.tenant, lang)? {
         Some(client) => (node::read(&client, args, lang)?, Input::default()),
         None => history::read_with_aht(&args.history, &args.read, false, lang)?,
     };
+    if args.queues.is_empty() {
+        history::keep_live(&mut all, &mut input);
+    }
     for name in &args.queues {
         if !all.iter().any(|(series, _)| series.id == *name) {
             let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
@@ -232,12 +235,10 @@ fn ahead(
     series: &Series,
     events: &Events,
     answer: Option<&Moments>,
-    days: usize,
+    (first, days): (DayNumber, usize),
     streams: &Streams,
     lang: Lang,
 ) -> Result<Ahead, Failure> {
-    let last = series.days.keys().next_back().copied().unwrap_or(DayNumber(0));
-    let first = args.begin.unwrap_or(DayNumber(if args.today { last.0 } else { last.0 + 1 }));
     let paths = args.samples as usize;
     let question = Question { series, events, first, days, begun: args.today, answer, paths, streams };
     Ahead::of(&question).map_err(|error| {

@@ -147,14 +147,14 @@ fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn Write) -> std::io::Result<()> {
     let Some(made) = &solution.shifts else { return Ok(()) };
     writeln!(out, "\n{}", lang.say("shifts", "班次"))?;
-    let clock = |min: u64| text::clock(scenario, min as f64 * 60.0);
+    let period =
+        |from_min: u64, lasts_min: u64| text::period(scenario, from_min as f64 * 60.0, (from_min + lasts_min) as f64 * 60.0);
     for shift in &made.cover.shifts {
-        let breaks: Vec<String> =
-            shift.breaks.iter().map(|b| text::period(&clock(b.from_min), &clock(b.from_min + b.lasts_min))).collect();
+        let breaks: Vec<String> = shift.breaks.iter().map(|b| period(b.from_min, b.lasts_min)).collect();
         let breaks =
             if breaks.is_empty() { String::new() } else { format!("  {} {}", lang.say("break", "小休"), breaks.join(", ")) };
         let group = &scenario.group[shift.group].name;
-        let span = text::period(&clock(shift.from_min), &clock(shift.from_min + shift.lasts_min));
+        let span = period(shift.from_min, shift.lasts_min);
         writeln!(out, "  {:>4} × {group}, {}: {span}{breaks}", shift.agents, shift.kind)?;
     }
     for group in &made.cover.groups {

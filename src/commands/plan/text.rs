@@ -82,16 +82,17 @@ fn by_interval(scenario: &Scenario, plan: &Planned, cell: impl Fn(usize, usize) 
     line(plan, "", |g| plan.groups[g].name.clone(), out)?;
     let intervals: Vec<usize> = (0..plan.groups.first().map_or(0, |group| group.agents.len())).collect();
     intervals.chunk_by(|a, b| (0..plan.groups.len()).all(|g| cell(g, *a) == cell(g, *b))).try_for_each(|alike| {
-        let at = |interval: usize| clock(scenario, (interval as f64 * plan.interval_s).min(scenario.length.seconds()));
-        line(plan, &period(&at(alike[0]), &at(alike[0] + alike.len())), |g| cell(g, alike[0]), out)
+        let at = |interval: usize| (interval as f64 * plan.interval_s).min(scenario.length.seconds());
+        line(plan, &period(scenario, at(alike[0]), at(alike[0] + alike.len())), |g| cell(g, alike[0]), out)
     })
 }
 
-/// Two times of [`clock`]. The end's date is left out where it is the start's.
-pub fn period(from: &str, until: &str) -> String {
-    match from.split_once(' ').zip(until.split_once(' ')) {
-        Some(((first, _), (last, time))) if first == last => format!("{from}-{time}"),
-        Some(_) => format!("{from} to {until}"),
+/// From one time after the start to another. The end has no date if that is within a day.
+pub fn period(scenario: &Scenario, from_s: f64, until_s: f64) -> String {
+    let (from, until) = (clock(scenario, from_s), clock(scenario, until_s));
+    match until.split_once(' ') {
+        Some((_, time)) if until_s - from_s < 86_400.0 => format!("{from}-{time}"),
+        Some(_) => format!("{from} – {until}"),
         None => format!("{from}-{until}"),
     }
 }
@@ -99,7 +100,9 @@ pub fn period(from: &str, until: &str) -> String {
 fn line(plan: &Planned, label: &str, cell: impl Fn(usize) -> String, out: &mut dyn Write) -> Result<()> {
     write!(out, "  {}", left(label, 15))?;
     for (g, group) in plan.groups.iter().enumerate() {
-        write!(out, "  {}", right(&cell(g), group.name.chars().count().max(14)))?;
+        // A label with a date takes its room from the first column.
+        let taken = if g == 0 { label.chars().count().saturating_sub(15) } else { 0 };
+        write!(out, "  {}", right(&cell(g), group.name.chars().count().max(14).saturating_sub(taken)))?;
     }
     writeln!(out)
 }

@@ -8,9 +8,9 @@ use tidegate_exchange::table::Understood;
 use tidegate_report::html::visible;
 use tidegate_sim::calibrate::read::ReadReport;
 
-/// The files of one command.
+/// The files of one command, and what was assumed about them together, in English and Chinese.
 #[derive(Debug, Default)]
-pub struct Input(Vec<File>);
+pub struct Input(Vec<File>, Vec<[String; 2]>);
 
 #[derive(Debug)]
 struct File {
@@ -35,6 +35,10 @@ impl Input {
 
     pub fn add_calls(&mut self, name: String, report: &ReadReport, understood: Understood) {
         self.0.push(File { name, rows: report.rows, used: report.contacts, invalid: report.rejected, understood });
+    }
+
+    pub fn assume(&mut self, english: String, chinese: String) {
+        self.1.push([english, chinese]);
     }
 
     pub fn add_whole(&mut self, name: String, rows: u64, understood: Understood) {
@@ -62,6 +66,9 @@ impl Input {
             let assumed = file.understood.assumed(lang.language()).into_iter();
             lines.extend(assumed.map(|assumption| format!("  {}{assumption}", lang.say("assumed: ", "假定："))));
         }
+        lines.extend(
+            self.1.iter().map(|[en, zh]| if lang == Lang::En { format!("  assumed: {en}") } else { format!("  假定：{zh}") }),
+        );
         lines.iter().map(|line| visible(line)).collect()
     }
 
@@ -81,7 +88,8 @@ impl Input {
         let file = |file: &File| {
             let left_out: Value =
                 file.left_out(Lang::En).into_iter().map(|(why, rows)| json!({ "reason": why, "rows": rows })).collect();
-            let assumed = file.understood.assumed(Lang::En.language());
+            let mut assumed = file.understood.assumed(Lang::En.language());
+            assumed.extend(self.1.iter().map(|[english, _]| english.clone()));
             json!({ "file": file.name, "rows": file.rows, "used": file.used, "left_out": left_out, "assumed": assumed })
         };
         result["input"] = self.0.iter().map(file).collect();

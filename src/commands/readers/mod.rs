@@ -188,8 +188,11 @@ impl Readers {
             understood.lines(lang.language()).iter().for_each(|line| self.says(line));
             input.add_whole(path.display().to_string(), rows, understood);
         }
+        // One for all files, so that it finds the rows that they share.
+        let options = log.options();
         let read = |path: &PathBuf| {
-            let (name, (report, understood)) = (path.display().to_string(), self.call_log(path, log, sink, watch, lang)?);
+            let (name, (report, understood)) =
+                (path.display().to_string(), self.call_log(path, (log, &options), sink, watch, lang)?);
             input.add_calls(name.clone(), &report, understood);
             Ok((name, report))
         };
@@ -237,7 +240,7 @@ impl Readers {
     fn call_log(
         &self,
         path: &Path,
-        log: &CallLog,
+        (log, options): (&CallLog, &Options),
         sink: &mut impl read::Sink,
         watch: &mut Watch,
         lang: Lang,
@@ -267,7 +270,7 @@ impl Readers {
             return read::read_bank_from(bytes, &shown, limits, sink).map(plain).map_err(input);
         }
         let mut source = Source::new(BufReader::new(bytes), &shown);
-        let read = calls::read(&mut source, &log.options(), &log.map, &zone, limits, sink);
+        let read = calls::read(&mut source, options, &log.map, &zone, limits, sink);
         let (report, understood) = read.map_err(|error| {
             let mut options = log.options();
             options.map = calls::mapped_columns(&log.map);

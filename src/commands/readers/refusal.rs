@@ -14,7 +14,7 @@ const COLUMNS_SHOWN: usize = 60;
 
 pub fn refused(error: ReadError, source: &mut Source, reading: &Reading, options: &Options, lang: Lang) -> Failure {
     let ReadError::Fault(fault) = &error else { return told(error, lang) };
-    let Remedies { columns, ways, .. } = remedies(source, reading, options);
+    let Remedies { columns, ways, .. } = remedies(fault, source, reading, options);
     let mut lines = vec![fault.told(lang.language())];
     if matches!(fault.problem, Problem::Header | Problem::Mapping | Problem::Column | Problem::Which) && !columns.is_empty() {
         let more = if columns.len() > COLUMNS_SHOWN { ", …" } else { "" };

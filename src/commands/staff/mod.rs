@@ -20,9 +20,9 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::PathBuf;
 use table::View;
-use tidegate_exchange::Kind;
 use tidegate_exchange::intervals::UNDATED;
-use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::row::{IntervalRow, Label, series_names};
+use tidegate_exchange::{Channel, Kind};
 use tidegate_plan::OpeningHours;
 use tidegate_plan::staff::{self, Deferred, Interval, Method, Options, StaffError, Staffed};
 use tidegate_sim::calibrate::{Calibration, DayNumber, Tally, calibrate};
@@ -35,8 +35,8 @@ pub struct Staff {
     /// Volumes and AHT by interval, or a call log: CSV, TSV, XLSX or Parquet.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds [default: 80/20, unless there is another target].
-    #[arg(long, value_parser = values::target)]
+    /// Service level target for every interval: 80/20 is 80 % answered within 20 seconds. Another target replaces the default.
+    #[arg(long, default_value = "80/20", default_value_ifs = values::OTHER_TARGETS, value_parser = values::target)]
     target: Option<Goal>,
     /// Maximum average speed of answer (ASA), such as 30 (seconds) or 2min.
     #[arg(long, value_name = "TIME", value_parser = values::seconds)]
@@ -142,6 +142,13 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
                 Lang::Zh => format!("记录中坐席有 {share} % 的班次时间在小休；请计入 --shrinkage。"),
             });
         }
+        if fitted.slow_down.is_some() && args.concurrency.is_none() && args.slow_down.is_empty() {
+            let warning = lang.say(
+                "Agents' contacts overlap in the log, so they are taken for chats. For calls, give --concurrency 1.",
+                "记录中坐席的会话有重叠，因此按在线会话处理。如果是电话，请给出 --concurrency 1。",
+            );
+            notes.push(warning.to_owned());
+        }
         if !staff::shows_daily_variation(&fitted) {
             let warning = lang.say(
                 "The log is too short to show how volumes vary from day to day, so the plan has no margin for that; two weeks are enough.",
@@ -184,7 +191,7 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
 
 fn options(args: &Staff) -> Options {
     let mut options = args.target.map_or_else(Options::default, |target| Options::new(target.share, target.within_s));
-    options.ignore_service_level = args.target.is_none() && args.max_asa.or(args.max_abandon).is_some();
+    options.ignore_service_level = args.target.is_none();
     (options.max_asa_s, options.max_abandonment) = (args.max_asa, args.max_abandon);
     if args.deferred {
         let deferred = options.deferred.insert(Deferred::default());
@@ -266,7 +273,7 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
             lang.say("--agent-states needs a call log, not volumes by interval", "--agent-states 需要通话记录，而不是分时段来量");
         return Err(Failure::Input(anyhow!(words)));
     }
-    let (mut rows, input) = readers::intervals(&args.files, &args.read, args.aht.is_some(), lang)?;
+    let (mut rows, mut input) = readers::intervals(&args.files, &args.read, args.aht.is_some(), lang)?;
     let queues: BTreeSet<&str> = rows.iter().map(IntervalRow::queue).collect();
     if let Some(unknown) = args.queue.iter().find(|name| !queues.contains(name.as_str())) {
         let known = queues.iter().take(20).copied().collect::<Vec<_>>().join(", ");
@@ -276,6 +283,21 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         )));
     }
     rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
+    let channels: BTreeSet<Channel> = rows.iter().filter_map(|row| Channel::of(row.label(Label::Channel))).collect();
+    let is_concurrent = args.concurrency.is_some_and(|chats| chats > 1) || args.slow_down.len() > 1;
+    if channels.contains(&Channel::Voice) && (is_concurrent || args.deferred) {
+        return Err(Failure::Input(anyhow!(lang.say(
+            "the file has calls, which can neither overlap nor wait; choose the other channel's rows with --where",
+            "文件中含有电话，而电话既不能并发也不能延后；请用 --where 筛选其他渠道的行"
+        ))));
+    }
+    if channels.iter().any(|channel| *channel != Channel::Voice) && !is_concurrent && !args.deferred {
+        input.assume(
+            "chats and e-mail are handled like calls; see --concurrency and --deferred".into(),
+            "在线会话和邮件按电话的方式处理；见 --concurrency 和 --deferred".into(),
+        );
+    }
+    let name = series_names(&rows);
     // Without a zone or an offset, times are those of a wall clock.
     let has_offsets = args.read.zone.is_some() || rows.iter().any(|row| row.start.offset_s != 0);
     let interval = |row: &IntervalRow| {
@@ -286,7 +308,7 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         let worked = row.handle().zip(row.worked_on()).filter(|(_, contacts)| contacts.as_f64() > 0.0);
         let aht_s = worked.map(|(seconds, contacts)| seconds.as_f64() / contacts.as_f64());
         let mut interval = Interval::new(row.start.utc_s, row.interval_s, offered.as_f64(), aht_s);
-        interval.queue = row.queue().to_owned();
+        interval.queue = name(row);
         interval.utc_offset_s = has_offsets.then_some(row.start.offset_s);
         interval.shrinkage = row.shrinkage();
         [interval.day_cv, interval.interval_cv] = row.variation().map(Option::unwrap_or_default);

@@ -1,10 +1,11 @@
 //! Which column of a call log is what, by our own names and common English and Chinese headers.
 
+use crate::Channel;
 use crate::problem::{Fault, Problem};
 use crate::table::cell::flag;
 use crate::table::names::{key, listed};
 use crate::table::when::When;
-use crate::table::{Name, Table, note};
+use crate::table::{Name, Table, handle_parts, note};
 use crate::vendor::{self, Vendor};
 use jiff::civil::Time;
 use tidegate_sim::calibrate::read::Mapping;
@@ -31,6 +32,7 @@ const ANSWERED: [&str; 2] = [
 ];
 const ENDED: [&str; 2] =
     ["ended", "end endtime endedat callend hangupat hanguptime disconnecttime disconnecttimestamp 结束时间 挂断时间 挂机时间"];
+const WRAP_ENDED: [&str; 1] = ["acwend acwendtime acwendtimestamp aftercontactworkendtimestamp wrapupend wrapupendtime"];
 const WAIT: [&str; 4] = [
     "waits",
     "wait waited waittime waitingtime waitduration queuetime queueduration queuewaittime timeinqueue totalqueue \
@@ -44,18 +46,15 @@ const TALK: [&str; 3] = [
     "talk talktime talkduration totaltalk avgtalkduration billsec agentinteractionduration 通话 通话时长 通话时间",
     "duration callduration calllength 时长",
 ];
-const HOLD: [&str; 2] = ["holds", "hold holdtime holdduration totalhold 保持时长"];
-const WRAP: [&str; 2] = [
-    "wraps",
-    "wrap wraptime wrapup wrapuptime acw acwtime totalacw aftercallwork aftercallworktime aftercontactworkduration 话后处理时长 后处理时长 整理时长",
-];
+const HOLD: [&str; 2] = ["holds", handle_parts::HOLD];
+const WRAP: [&str; 2] = ["wraps", handle_parts::WRAP];
 const AGENT: [&str; 2] =
-    ["agent", "agentid agentname rep operator answeredby usersinteracted 坐席 座席 坐席工号 坐席姓名 工号 客服"];
+    ["agent", "agentid agentname rep operator answeredby users usersinteracted 坐席 座席 坐席工号 坐席姓名 工号 客服"];
 const CUSTOMER: [&str; 2] =
     ["customer", "customerid caller callerid callernumber ani phone phonenumber 客户 主叫 主叫号码 来电号码"];
 const PRIORITY: [&str; 2] = ["priority", "优先级"];
 const CHANNEL: &str = "channel channeltype media mediatype 渠道";
-const CHATS: &str = "chat webchat livechat message messaging sms whatsapp wechat 在线 在线客服 聊天 微信";
+const ID: &str = "id callid contactid conversationid interactionid sessionid uniqueid ticketid 编号 通话id 会话id 工单号";
 /// Headers that only a list of contacts has, whatever its times are.
 const CREATED: &str = "createdat created opened 创建时间";
 
@@ -113,11 +112,16 @@ pub(super) struct Columns {
     /// The whole handle time, or talk, hold and wrap-up.
     pub handle: [Option<usize>; 3],
     pub ended: Option<usize>,
+    /// The end of after-call work, in a log that gives times and no handle time.
+    pub wrap_ended: Option<usize>,
     pub agent: Option<usize>,
     pub customer: Option<usize>,
     pub priority: Option<usize>,
-    /// A channel column says that most contacts are chats.
-    pub is_chat: bool,
+    pub channel: Option<usize>,
+    /// The kind of channel that most contacts have.
+    pub usual_channel: Option<Channel>,
+    /// A column tells contacts apart.
+    pub has_id: bool,
 }
 
 type Fits<'a> = &'a dyn Fn(&Table<'_>, usize) -> bool;
@@ -155,7 +159,8 @@ impl Columns {
         let answered = pick(table, "answered", &ANSWERED, false, is_time)?;
         let ended = pick(table, "ended", &ENDED, false, is_time)?;
         let wait = pick(table, "wait_s", &WAIT, true, is_length)?;
-        let mut handle = [pick(table, "handle_s", &HANDLE, true, is_length)?, None, None];
+        let whole = pick(table, "handle_s", &HANDLE, true, is_length)?;
+        let mut handle = [whole, None, None];
         if handle[0].is_none() {
             // “Duration” may include the wait, so the times of answer and end come first.
             let tiers = if answered.and(ended).is_some() { &TALK[..2] } else { &TALK[..] };
@@ -165,6 +170,11 @@ impl Columns {
                 handle[2] = pick(table, "wrap_s", &WRAP, true, is_length)?;
             }
         }
+        let has_only_times = handle[0].is_none() && answered.is_some();
+        let wrap_ended = if has_only_times { table.pick("end of wrap-up", &WRAP_ENDED, false, is_time)? } else { None };
+        if whole.or(handle[2]).or(wrap_ended).is_none() {
+            table.name_unused_wrap_up();
+        }
         let vendor = Vendor::recognise(table);
         table.set_unit(handle.into_iter().chain([wait]).flatten(), vendor.map(|vendor| vendor.unit));
         let when = When::find(table, "time", &TIME, None)?.ok_or_else(|| table.header_fault("time", Problem::Mapping))?;
@@ -173,6 +183,8 @@ impl Columns {
         if !when.is_dated() || all_midnight {
             return Err(table.header_fault(if all_midnight { "time" } else { "date" }, Problem::Mapping));
         }
+        let names_channels = |table: &Table<'_>, at: usize| table.sample().any(|row| Channel::of(row.found(at)).is_some());
+        let channel = table.pick("channel", &[CHANNEL], false, &names_channels)?;
         let columns = Self {
             when,
             outcome,
@@ -181,12 +193,16 @@ impl Columns {
             answered,
             handle,
             ended,
+            wrap_ended,
             class: pick(table, "class", &CLASS, false, is_name)?,
             agent: pick(table, "agent", &AGENT, false, is_name)?,
             customer: pick(table, "customer", &CUSTOMER, false, is_name)?,
             priority: pick(table, "priority", &PRIORITY, false, is_name)?,
-            is_chat: (0..table.names().len())
-                .any(|at| table.names()[at].is_in(CHANNEL) && table.mostly(at, |row| listed(CHATS, &key(row.found(at))))),
+            channel,
+            usual_channel: [Channel::Voice, Channel::Chat]
+                .into_iter()
+                .find(|kind| channel.is_some_and(|at| table.mostly(at, |row| Channel::of(row.found(at)) == Some(*kind)))),
+            has_id: table.names().iter().any(|name| name.is_in(ID)),
         };
         columns.class.into_iter().chain(columns.agent).for_each(|at| table.compare_spellings(at));
         if !columns.shows_outcome() {

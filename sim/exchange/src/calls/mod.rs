@@ -5,9 +5,12 @@
 
 mod asterisk;
 mod headers;
+mod repeats;
 
 pub(crate) use headers::is_known;
+pub(crate) use repeats::Seen;
 
+use crate::Channel;
 use crate::dialect::headers::has_volumes;
 use crate::intake::ReadError;
 use crate::moment::Written;
@@ -17,6 +20,7 @@ use crate::table::names::{key, listed};
 use crate::table::{Options, Row, Source, Table, Understood, dates, note};
 use headers::Columns;
 use jiff::SignedDuration;
+use std::collections::BTreeMap;
 use tidegate_sim::calibrate::read::{
     ContactRows, Finding, Limits, Mapping, ReadReport, Sink, Zone, is_bank_header, read_bank_from,
 };
@@ -25,6 +29,11 @@ use tidegate_sim::calibrate::read::{
 const ROLES: [&str; 10] = ["time", "class", "outcome", "wait_s", "answered", "handle_s", "ended", "agent", "customer", "priority"];
 /// What else `--map` can name.
 const MAPPED: [&str; 4] = ["date", "talk_s", "hold_s", "wrap_s"];
+
+/// Names that many agents, or none, may stand behind.
+const NO_AGENT: &str = "unknown unassigned none system anonymous 未知 未分配 系统";
+/// A kind of channel with fewer of a log's contacts than this share changes little.
+const MINOR_CHANNEL: f64 = 0.02;
 
 /// One contact as text: timestamps with the year first, durations in seconds, empty where unknown.
 #[derive(Clone, Debug, Default)]
@@ -42,6 +51,12 @@ struct Contact {
 }
 
 impl Contact {
+    /// Whether two real contacts would hardly be equal in all of this.
+    fn is_distinctive(&self) -> bool {
+        let has_length = !matches!(self.handle_s.as_str(), "" | "0") || !self.ended.is_empty();
+        has_length && !(self.agent.is_empty() && self.customer.is_empty())
+    }
+
     /// In the order of [`ROLES`].
     fn fields(self) -> [String; 10] {
         let Self { time, class, outcome, wait_s, answered, handle_s, ended, agent, customer, priority } = self;
@@ -91,7 +106,9 @@ pub fn read(
         return Err(fault.into());
     }
     // Without waits, a contact seems to begin when it arrives, and so overlaps the agent's previous one.
-    if !(columns.has_waits() || columns.is_chat || options.chat) {
+    if columns.usual_channel == Some(Channel::Voice) && !options.chat {
+        sink.one_at_a_time();
+    } else if !(columns.has_waits() || columns.usual_channel == Some(Channel::Chat) || options.chat) {
         sink.one_at_a_time();
         if columns.agent.is_some() {
             table.assume(note!("agents handle one contact at a time", "坐席每次只接待一个会话"));
@@ -101,17 +118,35 @@ pub fn read(
     let named: Vec<(&str, &str)> = ROLES.into_iter().zip(names.iter().map(String::as_str)).collect();
     let mut contacts = ContactRows::new(&file, &named, mapping, zone, limits);
     let mut reader = Reader { columns, mapping, placeholders: 0 };
-    let mut instant = 0;
+    let (mut instant, mut repeated, mut follows_repeat) = (0, 0, false);
+    let mut channels: BTreeMap<Channel, (String, u64)> = BTreeMap::new();
     while !contacts.is_full() {
         let Some(row) = table.next_row()? else { break };
         match reader.contact(&row) {
-            Ok(Some(contact)) => contacts.row(&contact.fields(), row.line(), sink)?,
+            Ok(Some(contact)) => {
+                follows_repeat = options.seen.repeats(&row) && (columns.has_id || follows_repeat || contact.is_distinctive());
+                if follows_repeat {
+                    repeated += 1;
+                    continue;
+                }
+                if let Some((kind, name)) = columns.channel.and_then(|at| Some((Channel::of(row.found(at))?, row.found(at)))) {
+                    channels.entry(kind).or_insert_with(|| (name.to_owned(), 0)).1 += 1;
+                }
+                contacts.row(&contact.fields(), row.line(), sink)?;
+            }
             Ok(None) => instant += 1,
             Err(fault) => contacts.reject(finding(fault, row.line())),
         }
     }
     table.count_left_out(note!("zero seconds long, with no wait and no result", "时长为零，且没有等待和结果"), instant);
-    (0..instant + table.excluded()).for_each(|_| contacts.ignore());
+    table.count_left_out(note!("the same as an earlier row", "与之前的某行完全相同"), repeated);
+    let all: u64 = channels.values().map(|(_, rows)| rows).sum();
+    let major: Vec<&str> =
+        channels.values().filter(|(_, rows)| *rows as f64 > MINOR_CHANNEL * all as f64).map(|(name, _)| name.as_str()).collect();
+    if let Some(at) = columns.channel.filter(|_| options.one_channel && major.len() > 1) {
+        return Err(Fault::new(&file, table.place(), &table.names()[at].text, &major.join(", "), Problem::Channels).into());
+    }
+    (0..instant + repeated + table.excluded()).for_each(|_| contacts.ignore());
     if reader.placeholders > 0 {
         let count = reader.placeholders;
         table
@@ -214,8 +249,15 @@ impl Reader<'_> {
             customer: self.name(row, columns.customer).unwrap_or_default(),
             priority: self.name(row, columns.priority).unwrap_or_default(),
         };
+        let wrap_ended = self.timestamp(row, columns.wrap_ended, start)?;
+        if !wrap_ended.is_empty() && !contact.answered.is_empty() {
+            contact.ended = wrap_ended;
+        }
         if listed("anonymous unknown restricted private withheld 匿名 未知", &contact.customer.to_lowercase()) {
             contact.customer.clear();
+        }
+        if listed(NO_AGENT, &key(&contact.agent)) {
+            contact.agent.clear();
         }
         let is_unstated = contact.outcome.is_empty() || columns.yes_is_served == Some(false) && self.is("served", &contact.outcome);
         let has_not_waited = contact.wait_s == "0" || contact.wait_s.is_empty() && contact.ended.is_empty();

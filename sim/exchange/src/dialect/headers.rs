@@ -4,6 +4,7 @@ use super::{Column, Dialect, GENERIC, OTHER_NAMES, Role};
 use crate::moment;
 use crate::problem::{Fault, Problem};
 use crate::row::{Label, Measure};
+use crate::table::handle_parts::{HOLD, WRAP};
 use crate::table::names::key;
 use crate::table::when::{When, slot_minutes};
 use crate::table::{Name, Options, Table, dates};
@@ -68,7 +69,8 @@ const COMMON: &[(Role, &str, &str, &str)] = &[
     (
         Role::AverageWrap,
         "average wrap_s",
-        "averageacw avgacw avgacwtime averagewraptime avgwraptime avgwrap averagewrapuptime avgwrapuptime averageaftercallwork averageaftercontactworktime \
+        "averageacw avgacw avgacwtime averagewraptime avgwraptime avgwrap averagewrapuptime avgwrapuptime averageaftercallwork averageaftercontactworktime avgaftercallwork avgaftercallworktime averageaftercallworktime \
+         averageacwtime avgwrapup averagewrapup avgaftercontactworktime \
          平均话后处理时长 平均后处理时长 平均整理时长",
         "",
     ),
@@ -142,8 +144,8 @@ pub(crate) struct Columns {
     /// The columns of [`VARIATION`].
     pub variation: [Option<usize>; 2],
     pub vendor: Option<Vendor>,
-    /// The handled contacts only weight an average, so an unreadable number of them is left empty.
-    pub is_handled_optional: bool,
+    /// Neither the volume nor the AHT rests on the handled and abandoned contacts, so an unreadable number of them is left empty.
+    pub are_outcomes_optional: bool,
 }
 
 impl Columns {
@@ -179,9 +181,7 @@ impl Columns {
             };
             let is_label = matches!(role, Role::Label(_));
             let is_needed = match role {
-                Role::Measure(Measure::Offered | Measure::Handled) => true,
-                // Without the offered contacts, they are the handled and the abandoned ones.
-                Role::Measure(Measure::Abandoned) => !options.only_workload || !has(Role::Measure(Measure::Offered)),
+                Role::Measure(Measure::Offered | Measure::Handled | Measure::Abandoned) => true,
                 _ if role.is_handle_time() => !options.without_handle_times,
                 Role::Measure(_) => !options.only_workload,
                 _ => true,
@@ -191,6 +191,23 @@ impl Columns {
                 && let Some(at) = table.pick(name, &tiers[..if repeats { 1 } else { 3 }], !is_label, &fits)?
             {
                 roles.push((at, Column { name, role: *role, required: *role == Role::Label(Label::Queue) }));
+            }
+        }
+        let has = |roles: &[(usize, Column)], wanted: &[Role]| roles.iter().any(|(_, column)| wanted.contains(&column.role));
+        let is_whole = has(&roles, &[Role::AverageHandle, Role::HandleTotal, Role::Measure(Measure::Handle)]);
+        if dialect == Dialect::Generic && !is_whole && has(&roles, &[Role::AverageTalk, Role::Measure(Measure::Talk)]) {
+            // A bare “Hold” or “ACW” is an average or a total, as the talk time is.
+            for (average, total, headers) in [(Role::AverageHold, Measure::Hold, HOLD), (Role::AverageWrap, Measure::Wrap, WRAP)] {
+                let role = if has(&roles, &[Role::AverageTalk]) { average } else { Role::Measure(total) };
+                let name = ROLES.iter().find(|(known, ..)| *known == role).map_or("", |(_, name, _)| name);
+                if !has(&roles, &[average, Role::Measure(total)])
+                    && let Some(at) = table.pick(name, &[headers], true, &|table, at| table.has_durations(at))?
+                {
+                    roles.push((at, Column { name, role, required: false }));
+                }
+            }
+            if !has(&roles, &[Role::AverageWrap, Role::Measure(Measure::Wrap)]) {
+                table.name_unused_wrap_up();
             }
         }
         roles.sort_by_key(|(at, _)| *at);
@@ -203,10 +220,10 @@ impl Columns {
         let durations = roles.iter().filter(|(_, column)| column.role.is_duration() && !column.role.is_length());
         table.set_unit(durations.map(|(at, _)| *at), vendor.map(|vendor| vendor.unit));
         let has = |is: fn(Role) -> bool| roles.iter().any(|(_, column)| is(column.role));
-        let is_handled_optional =
+        let are_outcomes_optional =
             options.only_workload && has(|role| role == Role::Measure(Measure::Offered)) && !has(Role::is_total_time);
         if dialect != Dialect::Generic {
-            return Ok(Self { roles, when: None, shrinkage, variation, vendor, is_handled_optional });
+            return Ok(Self { roles, when: None, shrinkage, variation, vendor, are_outcomes_optional });
         }
         let when = When::find(table, "interval_start", &START, interval_s)?;
         let when = when.ok_or_else(|| table.header_fault("interval_start", Problem::Header))?;
@@ -215,7 +232,7 @@ impl Columns {
             return Err(table.header_fault("offered", Problem::Header));
         }
         vendor::leave_out_other_rows(table);
-        let columns = Self { roles, when: Some(when), shrinkage, variation, vendor, is_handled_optional };
+        let columns = Self { roles, when: Some(when), shrinkage, variation, vendor, are_outcomes_optional };
         columns.check_handle_times(table)?;
         Ok(columns)
     }

@@ -14,6 +14,7 @@
 
 pub(crate) mod headers;
 pub(crate) mod parse;
+mod steps;
 pub(crate) mod write;
 
 use crate::row::{Label, Measure};

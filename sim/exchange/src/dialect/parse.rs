@@ -28,6 +28,11 @@ pub(crate) struct Parser {
     columns: Columns,
     clock: Clock,
     length_s: Option<u32>,
+    /// If that length is only the usual step.
+    steps: Option<super::steps::Steps>,
+    is_for_planner: bool,
+    /// For a planner: the zone to whose clock all times are converted.
+    local: Option<Zone>,
     key: String,
     /// The last zone that a row named, and its rules if it is known.
     named: (String, Option<Zone>),
@@ -61,7 +66,17 @@ impl Parser {
         wall_clock: bool,
     ) -> Result<Self, Fault> {
         let (clock, length_s) = (Clock::new(reading.zone.clone(), reading.hour), dialect.layout().length_s.or(reading.interval_s));
-        let mut parser = Self { dialect, columns, clock, length_s, key: String::new(), named: Default::default() };
+        let mut parser = Self {
+            dialect,
+            columns,
+            clock,
+            length_s,
+            steps: None,
+            is_for_planner: wall_clock,
+            local: reading.zone.clone().filter(|_| wall_clock),
+            key: String::new(),
+            named: Default::default(),
+        };
         if parser.columns.when.is_some_and(|when| !when.is_dated()) {
             if !wall_clock {
                 return Err(table.header_fault("date", Problem::Header));
@@ -80,9 +95,21 @@ impl Parser {
         if wall_clock && parser.clock.zone.is_none() && times.iter().any(is_local) {
             parser.clock.zone = "+00:00".parse().ok();
         }
+        let is_universal = |times: &Times| matches!(times.start(), Some(Written::Exact(moment)) if moment.offset_s == 0);
+        if wall_clock && reading.zone.is_none() && times.iter().any(is_universal) {
+            table.assume(note!(
+                "times stay in UTC; --zone converts them to local time",
+                "时间保持为 UTC；可用 --zone 转换为本地时间"
+            ));
+        }
         let is_length = |role| matches!(role, Role::LengthSeconds | Role::LengthMinutes | Role::LengthWord | Role::EndCompact);
-        if parser.length_s.is_none() && parser.column(is_length).is_none() && times.iter().all(|times| times.length_s.is_none()) {
+        let lacks_length = parser.column(is_length).is_none() && times.iter().all(|times| times.length_s.is_none());
+        if wall_clock && lacks_length && matches!(commonest_step_s(&times), (2.., step_s) if step_s >= 7 * i64::from(DAY_S)) {
+            return Err(table.header_fault("interval_start", Problem::Coarse));
+        }
+        if parser.length_s.is_none() && lacks_length {
             parser.length_s = usual_step_s(&times);
+            parser.steps = wall_clock.then(Default::default);
             if let Some(minutes) = parser.length_s.map(|seconds| seconds / 60) {
                 table.note(note!(
                     "intervals are {minutes} minutes long, the usual step between rows (see --interval)",
@@ -140,8 +167,10 @@ impl Parser {
                 averages.push((at, column, measure));
                 continue;
             }
-            if column.role == Role::Measure(Measure::Handled) && self.columns.is_handled_optional {
-                row.set(Measure::Handled, cells.decimal(at).ok().and_then(|number| Amount::parse(&number).ok()));
+            if let (Role::Measure(count @ (Measure::Handled | Measure::Abandoned)), true) =
+                (column.role, self.columns.are_outcomes_optional)
+            {
+                row.set(count, cells.decimal(at).ok().and_then(|number| Amount::parse(&number).ok()));
                 continue;
             }
             let text = cells.raw(at).map_err(wrong)?;
@@ -182,9 +211,19 @@ impl Parser {
             let amount = number.and_then(|number| number.map(Amount::from_f64).transpose().map_err(problem_of));
             *cv = amount.map_err(|problem| Complaint::new(problem, "", cells.found(at)).at(at))?;
         }
+        if self.is_for_planner {
+            row.infer_handled();
+        }
         Order::key(row, &mut self.key);
         let times = self.times(cells)?;
         self.interval(&times, row)?;
+        if let Some(zone) = self.local.as_ref().filter(|_| row.interval_s < DAY_S - 3_600) {
+            row.start = zone.at(row.start.utc_s);
+        }
+        if let Some(step_s) = self.steps.as_mut().and_then(|steps| steps.longer(&self.key, row)) {
+            let found = format!("{} min, {} min", step_s / 60, row.interval_s / 60);
+            return Err(Complaint::new(Problem::Steps, "interval_start", &found));
+        }
         // Averages of an import are of the handled where it has them, of a forecast of all who come.
         for (at, column, measure) in averages {
             let wrong = |problem| Complaint::new(problem, column.name, cells.found(at)).at(at);
@@ -300,13 +339,19 @@ impl Parser {
 
 /// The most frequent step between the rows' starts, the shortest among equals, if an interval can be that long.
 fn usual_step_s(times: &[Times]) -> Option<u32> {
+    let (_, step) = commonest_step_s(times);
+    u32::try_from(step).ok().filter(|step| (60..=DAY_S).contains(step) && DAY_S.is_multiple_of(*step) && step.is_multiple_of(60))
+}
+
+/// How often that step occurs, and its length.
+fn commonest_step_s(times: &[Times]) -> (usize, i64) {
     let seconds = |written| match written {
         Written::Exact(moment) => moment.utc_s,
         Written::Local(local) => dates::with_offset(local, 0).utc_s,
     };
     let starts: BTreeSet<i64> = times.iter().filter_map(Times::start).map(seconds).collect();
-    let (_, Reverse(step)) = commonest(starts.iter().zip(starts.iter().skip(1)).map(|(one, next)| Reverse(next - one)));
-    u32::try_from(step).ok().filter(|step| (60..=DAY_S).contains(step) && DAY_S.is_multiple_of(*step) && step.is_multiple_of(60))
+    let (count, Reverse(step)) = commonest(starts.iter().zip(starts.iter().skip(1)).map(|(one, next)| Reverse(next - one)));
+    (count, step)
 }
 
 impl Role {

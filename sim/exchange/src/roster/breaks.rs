@@ -6,8 +6,8 @@ use crate::table::{Name, Row, Table, note};
 
 const MEALS: [&str; 6] = ["lunch", "meal", "dinner", "午餐", "午休", "用餐"];
 const RESTS: [&str; 3] = ["break", "小休", "休息"];
-const STARTS: [&str; 7] = ["starttime", "start", "from", "time", "开始时间", "开始", "时间"];
-const ENDS: [&str; 6] = ["endtime", "end", "until", "to", "结束时间", "结束"];
+const STARTS: [&str; 9] = ["starttime", "start", "begin", "from", "out", "time", "开始时间", "开始", "时间"];
+const ENDS: [&str; 8] = ["endtime", "end", "until", "to", "in", "back", "结束时间", "结束"];
 const LENGTHS: [&str; 4] = ["length", "duration", "minutes", "时长"];
 const DAY_S: u32 = 86_400;
 
@@ -31,13 +31,14 @@ pub(super) fn find(table: &mut Table<'_>) -> Result<Vec<Break>, Fault> {
     for at in columns {
         let Name { stem, unit, .. } = table.names()[at].clone();
         let before = |words: &[&str]| words.iter().find_map(|word| stem.strip_suffix(word));
-        let name = before(&ENDS).or(before(&LENGTHS)).or(before(&STARTS)).unwrap_or(&stem);
+        // The longest ending counts: “begin” is no “in”.
+        let name = [&ENDS[..], &LENGTHS, &STARTS].into_iter().filter_map(before).min_by_key(|name| name.len()).unwrap_or(&stem);
         let place = breaks.iter().position(|one| one.name == name).unwrap_or_else(|| {
             breaks.push(Break { name: name.to_owned(), ..Break::default() });
             breaks.len() - 1
         });
         let one = &mut breaks[place];
-        let (column, part) = match (before(&ENDS), before(&LENGTHS).is_some() || unit.is_some()) {
+        let (column, part) = match (before(&ENDS).filter(|own| *own == name), before(&LENGTHS).is_some() || unit.is_some()) {
             (Some(_), _) => (&mut one.end, "end"),
             (_, true) => (&mut one.length, "length"),
             _ => (&mut one.start, "start"),
@@ -46,7 +47,15 @@ pub(super) fn find(table: &mut Table<'_>) -> Result<Vec<Break>, Fault> {
         table.assign(at, &format!("break {part}"));
     }
     for one in &breaks {
-        let start = one.start.ok_or_else(|| table.header_fault(&format!("{} start", one.name), Problem::Column))?;
+        let start = one.start.ok_or_else(|| {
+            Fault::new(
+                table.file(),
+                table.place(),
+                &table.names()[one.end.or(one.length).unwrap_or_default()].text,
+                "",
+                Problem::BreakStart,
+            )
+        })?;
         if one.end.or(one.length).is_none() && table.sample().any(|row| row.time_ms(start).is_ok()) {
             let (name, minutes) = (table.names()[start].text.clone(), one.usual_s() / 60);
             table.assume(note!(

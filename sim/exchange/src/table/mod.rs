@@ -7,6 +7,7 @@
 pub(crate) mod cell;
 pub(crate) mod dates;
 mod filter;
+pub(crate) mod handle_parts;
 mod layout;
 pub(crate) mod names;
 pub(crate) mod notes;

@@ -38,6 +38,9 @@ pub struct Options {
     pub unit: Option<Unit>,
     /// Agents in a call log may have several contacts at once, even if the log has no waits to show it.
     pub chat: bool,
+    /// The caller treats all contacts of a call log alike, so a log of several kinds of channel is refused.
+    pub one_channel: bool,
+    pub(crate) seen: crate::calls::Seen,
 }
 
 impl Options {

@@ -18,6 +18,11 @@ pub(super) struct Wide {
     columns: Vec<usize>,
 }
 
+/// A spreadsheet's number for a day from 2009 to 2064.
+fn serial(cell: &Cell) -> Option<u32> {
+    cell.text.parse().ok().filter(|day| (40_000..60_000).contains(day))
+}
+
 fn across(cell: &Cell) -> Option<&'static str> {
     let has_no_time = || !dates::timestamp(&cell.text, None).is_ok_and(|written| written.clock().time() != Time::midnight());
     if dates::time_ms(&cell.text).is_some() || dates::range_ms(&cell.text).is_some() {
@@ -25,7 +30,7 @@ fn across(cell: &Cell) -> Option<&'static str> {
     } else if dates::weekday(&cell.text).is_some() {
         Some("weekday")
     } else {
-        (is_date(cell) && has_no_time()).then_some("date")
+        (is_date(cell) && has_no_time() || serial(cell).is_some()).then_some("date")
     }
 }
 
@@ -45,7 +50,11 @@ impl Wide {
                         !cell.text.is_empty() && !listed(SUMS, &key(&cell.text))
                     }
             };
-            if columns.len() >= 2 && !line.cells.iter().enumerate().any(is_other) {
+            let days: Vec<u32> = line.cells.iter().filter_map(serial).collect();
+            if columns.len() >= 2
+                && days.windows(2).all(|pair| (pair[0] + 1..pair[0] + 4).contains(&pair[1]))
+                && !line.cells.iter().enumerate().any(is_other)
+            {
                 // Dates below a row of weekdays say more.
                 found = Some(Self { header, across: kind, columns });
             } else if found.is_some() || line.filled().count() > 2 {
@@ -53,8 +62,9 @@ impl Wide {
             }
         }
         // A title may name two dates too, but no numbers stand below them.
-        let is_number =
-            |line: &Line, at: &usize| line.cells.get(*at).is_some_and(|cell| layout::is_value(cell) && across(cell).is_none());
+        let is_number = |line: &Line, at: &usize| {
+            line.cells.get(*at).is_some_and(|cell| layout::is_value(cell) && (across(cell).is_none() || serial(cell).is_some()))
+        };
         found.filter(|wide: &Self| {
             ordinary.is_none_or(|at| at == wide.header)
                 && top[wide.header + 1..].iter().any(|line| wide.columns.iter().any(|at| is_number(line, at)))

@@ -270,7 +270,7 @@ impl<'a> FittedPool<'a> {
         for level in fitted.slow_down.iter().flat_map(|curve| curve.levels.iter().skip(1)) {
             // The chat formula needs an agent with one more chat to finish no fewer of them.
             let below = slow_down.len() as f64;
-            slow_down.push(level.slower.value.min(slow_down[slow_down.len() - 1] * (below + 0.999) / below));
+            slow_down.push(level.slower.value.max(1.0).min(slow_down[slow_down.len() - 1] * (below + 0.999) / below));
         }
         Self { fitted, patience_s: patience_s.map(|mean| mean.min(DURATION_MAX_S)), slow_down }
     }

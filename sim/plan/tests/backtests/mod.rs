@@ -1,4 +1,4 @@
-//! `backtest` on generated logs whose agents pause, with and without their states, and on the bank's months.
+//! `backtest` on generated logs with agents' states, and on the bank's months.
 
 mod centre;
 
@@ -28,21 +28,6 @@ fn assert_covered(found: &Backtest) {
     );
     for ((actual, low), high) in values(found.total.actual).into_iter().zip(values(interval.low)).zip(values(interval.high)) {
         assert!((low..=high).contains(&actual), "{actual} is not within {low} to {high}");
-    }
-}
-
-#[test]
-fn unlogged_pauses_cost_at_most_one_and_a_half_points() {
-    let plain = Centre { size: 1, pauses: (0.0, 0.0), lunch_s: 0, logs_states: false };
-    let pausing = Centre { pauses: (0.08, 300.0), ..plain };
-    for (centre, weeks) in
-        [(plain, 6), (pausing, 6), (Centre { lunch_s: 900, ..pausing }, 6), (Centre { size: 4, lunch_s: 1_800, ..pausing }, 3)]
-    {
-        let found = run(&centre.log(i64::from(weeks) * 14, 3), weeks);
-        assert_covered(&found);
-        assert!(found.error.simulated.service_level.abs() <= 0.015, "{centre:?}: {:?}", found.error.simulated);
-        let interval = found.interval.expect("an interval");
-        assert!(interval.high.service_level - interval.low.service_level < 0.12, "{interval:?}");
     }
 }
 

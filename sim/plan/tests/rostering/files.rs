@@ -51,7 +51,7 @@ fn spells_make_shifts_and_come_back_as_they_were() {
     let written = write_roster(&scenario, &roster).expect("it has moments");
     assert_eq!(read_roster(&scenario, "again", &written), Ok(roster.clone()));
     let breaches = roster.breaches(&scenario);
-    assert!(breaches.len() == 2 && breaches[0].contains("120 min of rest before day 1 14:00"), "{breaches:?}");
+    assert!(breaches.len() == 2 && breaches[0].contains("120 min of rest before 2026-11-11 14:00"), "{breaches:?}");
     assert!(breaches[1].contains("2 shifts in seven days"), "{breaches:?}");
 }
 
