@@ -112,6 +112,7 @@ def backtest(
     def rows(of: Row) -> list[Row]:
         return [{"metric": metric} | {model: _value(of, model, metric) for model in _MODELS} for metric in _METRICS]
 
-    summary = [row | {end: _value(result, "interval", end, row["metric"]) for end in ("low", "high")} for row in rows(result["total"])]
+    ends = ("low", "high")
+    summary = [row | {end: _value(result, "interval", end, row["metric"]) for end in ends} for row in rows(result["total"])]
     days = [{"date": day["date"], "offered": day["offered"]} | row for day in result["days"] for row in rows(day)]
     return Backtest(to_frame(summary, list(summary[0]), library), to_frame(days, list(days[0]), library), result)

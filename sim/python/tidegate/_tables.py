@@ -178,7 +178,8 @@ def forecast(
 ) -> Frame:
     """Volume and AHT by interval for the days after a history, with the volume's quantiles. ``staff`` takes the result.
 
-    ``events`` maps past and future dates to names, and ``holidays`` adds a country's. With ``sparse``, a missing row means no contacts.
+    ``events`` maps past and future dates to names, and ``holidays`` adds a country's.
+    With ``sparse``, a missing row means no contacts.
     """
     library = choose(frames, history)
     data, hints = read_table(history, interval_s, dates, columns, unit)
