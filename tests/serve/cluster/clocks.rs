@@ -31,10 +31,14 @@ async fn a_leader_with_a_fast_clock_sets_no_time_and_rejoins_once_it_is_correcte
         stand.until(fast, "it to leave the load balancer", |status| status["cluster"]["unfit"].to_string().contains("clock"));
     assert_eq!((&status["ready"], &status["cell"]["clock_offset_ms"]), (&false.into(), &0.into()));
     // It stays out while the last reading of a node that has died still counts.
-    stand.kill(third);
+    let leads = |at: usize| stand.metrics(at).contains("\ntidegate_cluster_leads 1\n");
+    stand.until(third, "a node with a right clock to lead", |status| status["ready"] == true && (leads(behind) || leads(third)));
+    stand.until(fast, "it to hear both", |_| stand.metrics(fast).contains("\ntidegate_cluster_silent_nodes 0\n"));
+    let follower = if leads(third) { behind } else { third };
+    stand.kill(follower);
     stand.until(fast, "a voter to be missed", |_| stand.metrics(fast).contains("\ntidegate_cluster_silent_nodes 1\n"));
     assert_eq!(stand.status(fast)["ready"], false);
-    stand.restart(third);
+    stand.restart(follower);
     stand.kill(fast);
     shift(&file, 0);
     stand.restart(fast);

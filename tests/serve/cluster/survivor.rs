@@ -54,10 +54,13 @@ fn a_stopped_gateway_is_not_ready_is_no_lost_voter_and_keeps_nobody_from_startin
     stand.leader();
     let gateway = stand.add_gateway();
     let address = format!("address = \"{}\"", stand.node(gateway).address());
+    stand.until(0, "the gateway to be shown as ready", |status| status["cluster"]["nodes"][gateway]["ready"] == true);
     stand.kill(gateway);
     stand.until(0, "the gateway to be shown as gone", |status| status["cluster"]["nodes"][gateway]["ready"] == false);
-    let metrics = stand.metrics(0);
-    assert!(metrics.contains("\ntidegate_cluster_silent_nodes 1\n") && metrics.contains("\ntidegate_cluster_silent_voters 0\n"));
+    stand.until(0, "one silent node that is no voter", |_| {
+        let metrics = stand.metrics(0);
+        metrics.contains("\ntidegate_cluster_silent_nodes 1\n") && metrics.contains("\ntidegate_cluster_silent_voters 0\n")
+    });
 
     // A label of more than 63 letters fails without a query.
     let unknown = format!("address = \"{}.invalid:7400\"", "x".repeat(64));
