@@ -116,6 +116,8 @@ async def serve(arguments, listen, directory, original):
         return 1
     for number, port in enumerate(ports, 1):
         await wait_until_ready(port, directory / f"balanced{number}")
+    # A new cluster is ready a moment before its AI agents have signed in.
+    await asyncio.sleep(2)
     host, port = listen.rsplit(":", 1)
     server = await asyncio.start_server(lambda reader, writer: forward(reader, writer, ports), host, int(port), limit=1 << 20)
     line = json.loads(lines[0].replace(f"127.0.0.1:{ports[0]}", f"{host}:{server.sockets[0].getsockname()[1]}"))
