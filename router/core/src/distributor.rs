@@ -15,6 +15,7 @@ mod callbacks;
 mod routing;
 
 use crate::liveness::{self, Agents, Holds, Request};
+use crate::policy::WholePolicy;
 use crate::policy::capacity::{Capacity, Doing, Held};
 use crate::policy::peak::{Peak, Queues};
 use crate::policy::plan::{self, LenderPlan, Plan};
@@ -27,7 +28,7 @@ use thiserror::Error;
 use tidegate_matcher::market::{
     Choice, Exclusions, LaneId, Market, MarketLimits, Place, SeatSlot, Selected, Skill, TicketSlot, TicketSpec,
 };
-use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy};
+use tidegate_model::policy::{AI_SKILL, AgentProfile};
 use tidegate_model::{ClassName, ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
 
 /// A kind of request: queue, class, weight and extra skills, with its lanes.
@@ -153,16 +154,16 @@ impl Agents for Distributor {
 }
 
 impl Distributor {
-    /// An empty distributor under this policy.
+    /// An empty distributor under this policy. Its peak plans are switched off, and measure expected waits from `now` on.
     ///
     /// # Errors
     /// The policy's first fault.
-    pub fn new(limits: MarketLimits, policy: Policy) -> Result<Self, PolicyFault> {
+    pub fn with_policy(limits: MarketLimits, policy: WholePolicy, now: Timestamp) -> Result<Self, PolicyFault> {
         let plan = Plan::compile([0; 32], policy)?;
         let mut market = Market::new(limits);
         plan.set_rules(&mut market);
         let mut peak = Peak::default();
-        peak.replace(Vec::new(), &plan, Timestamp(0));
+        peak.replace(plan.policy.peak_plans.clone(), &plan, now);
         let queue_lengths = alloc::vec![0; plan.queues.len()];
         let (kinds, standing, desks, seat_units, ai_agents, exclusions, holds, looks, watches, rounds) = Default::default();
         Ok(Self {
@@ -562,7 +563,7 @@ impl Distributor {
             if self.ai_agents.contains(&seat) {
                 self.market.ticket_exclude(ticket, seat);
             } else {
-                self.exclusions.add(&mut self.market, ticket, seat, false, now, self.plan.options.exclude_for);
+                self.exclusions.add(&mut self.market, ticket, seat, false, now, self.plan.policy.options.exclude_for);
                 self.review(ticket, now);
             }
         }

@@ -3,18 +3,33 @@
 //! offered = exits + open. `open` is split by the one owner role that each open contact has, so "unowned" has no column: a
 //! contact without an owner cannot be written down. The counters move in the same commit as the state that they count.
 
+pub use crate::compat::{EXITS, exit_place, exit_slugs};
+use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_model::record::Exit;
 
-/// Number of exits.
-pub const EXITS: usize = 9;
+/// Contacts that left, by the name of their exit. Later releases may add names.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ExitTotals(pub(crate) Vec<(&'static str, u64)>);
+
+impl ExitTotals {
+    /// The contacts that left by this exit, such as `served`; 0 for an unknown name.
+    pub fn get(&self, exit: &str) -> u64 {
+        self.iter().find(|(name, _)| *name == exit).map_or(0, |(_, count)| count)
+    }
+
+    /// Every exit with its count, which may be 0.
+    pub fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.0.iter().copied()
+    }
+}
 
 /// Contacts by where they are and how they left.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Ledger {
     /// Contacts that came in, refused ones included.
     pub offered: u64,
-    /// Contacts that left, by exit; the order is that of [`exit_slugs`].
+    /// Contacts that left, by exit; the order is that of [`exit_slugs`]. Cancelled contacts are among the refused here, but not in
+    /// [`ExitTotals`].
     pub exits: [u64; EXITS],
     /// With a bot.
     pub with_bot: u64,
@@ -32,38 +47,6 @@ pub struct Ledger {
     pub duplicates: u64,
     /// Poisoned steps.
     pub poisoned: u64,
-}
-
-/// Short names of the exits, in the ledger's order.
-pub const fn exit_slugs() -> [&'static str; EXITS] {
-    [
-        "served",
-        "abandoned_waiting",
-        "abandoned_with_bot",
-        "customer_left",
-        "timed_out",
-        "callback_declined",
-        "callback_not_reached",
-        "refused",
-        "failed",
-    ]
-}
-
-/// Place of an exit in [`Ledger::exits`].
-pub const fn exit_place(exit: Exit) -> usize {
-    match exit {
-        Exit::Served => 0,
-        Exit::AbandonedWaiting => 1,
-        Exit::AbandonedWithBot => 2,
-        Exit::CustomerLeft => 3,
-        Exit::TimedOut => 4,
-        Exit::CallbackDeclined => 5,
-        Exit::CallbackNotReached => 6,
-        // The number of exits is part of the public API, so these two share a place.
-        Exit::Refused(_) | Exit::Cancelled(_) => 7,
-        // `Failed`, and any exit that a later version of the model adds before this one knows it.
-        _ => 8,
-    }
 }
 
 impl Ledger {

@@ -15,13 +15,6 @@ use crate::policy::capacity::{Capacity, Held};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{LaneId, Market, SeatSlot};
 
-/// First version of the deciding code with these rules.
-pub(crate) const SINCE: u32 = 7;
-/// First version in which a declined contact is an agent's last resort.
-pub(crate) const LAST_RESORT_SINCE: u32 = 9;
-/// First version in which expected waits use [`least_wait`].
-pub(crate) const STAFFING_SINCE: u32 = 9;
-
 /// What the rules need to know about signed-in agents.
 pub(crate) trait Agents {
     fn market(&self) -> &Market;

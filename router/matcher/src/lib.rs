@@ -16,8 +16,15 @@ extern crate alloc;
 extern crate std;
 
 // The market.
+mod compat;
 pub mod market;
 pub mod room;
+
+/// Shared with other Tidegate crates only; not covered by the compatibility promise.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::market::scoring::Scoring;
+}
 
 // The edges.
 #[cfg(all(feature = "std", target_os = "linux"))]

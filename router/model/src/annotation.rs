@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 /// First version of the deciding code that takes annotations. Older nodes cannot read these entries, so check before logging one.
-pub const ANNOTATIONS_SINCE: u32 = 7;
+pub const ANNOTATIONS_SINCE: u32 = crate::internal::since::ANNOTATIONS;
 
 /// A kind of annotation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

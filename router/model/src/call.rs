@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 /// First version of the deciding code that takes calls. Older nodes cannot read these entries, so check before logging one.
-pub const CALLS_SINCE: u32 = 7;
+pub const CALLS_SINCE: u32 = crate::internal::since::CALLS;
 
 /// What happened to a call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

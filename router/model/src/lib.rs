@@ -18,6 +18,7 @@ pub mod annotation;
 pub mod bucket;
 pub mod call;
 pub mod codec;
+mod compat;
 pub mod fair;
 pub mod file;
 pub mod hours;
@@ -41,6 +42,10 @@ pub mod survey;
 pub mod task;
 pub mod time;
 pub mod wire;
+
+/// Shared with other Tidegate crates only; not covered by the compatibility promise.
+#[doc(hidden)]
+pub mod internal;
 
 pub use ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, NodeId, OfferId,

@@ -5,6 +5,7 @@
 //! milliseconds and every coefficient an integer: slopes are Q16 (65,536 = one millisecond of score a millisecond waited),
 //! other score terms are milliseconds of virtual wait shifted left by 16.
 
+pub use crate::compat::RANDOM_LEVEL_WEIGHT;
 use crate::hours::Hours;
 use crate::name::Level;
 use crate::survey::Questions;
@@ -19,12 +20,6 @@ pub const ONE_Q16: i64 = 65_536;
 pub const SLOPE_MAX_Q16: i64 = 1 << 24;
 /// Waits are capped here in the score: 2^31 ms, some 24 days.
 pub const WAIT_CAP_MS: u64 = 1 << 31;
-
-/// As the level weight of [`Selection::LongestIdle`], which weighs no levels: choose at random among seats of equal score.
-///
-/// [`Selection`] and [`Policy`] are exhaustive and cannot grow, so `selection = "random"` is stored in this way. Use
-/// [`Policy::is_random`] and [`Policy::select_at_random`].
-pub const RANDOM_LEVEL_WEIGHT: i64 = i64::MIN;
 
 /// Which seat an arriving contact gets among the eligible ones. For a random choice see [`Policy::select_at_random`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -264,7 +259,7 @@ pub struct OrderRule {
     pub reopens: u8,
 }
 
-/// A policy as a whole.
+/// The basic settings of a policy. `tidegate_core::policy::WholePolicy` holds these and all later ones.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Policy {
     /// The policy's name.
@@ -307,19 +302,6 @@ pub struct Policy {
     pub surveys: Vec<SurveyRule>,
     /// Kinds of orders.
     pub orders: Vec<OrderRule>,
-}
-
-impl Policy {
-    /// Whether an arriving contact gets a random one of the seats with the highest score.
-    pub const fn is_random(&self) -> bool {
-        self.level_weight_ms == RANDOM_LEVEL_WEIGHT && matches!(self.selection, Selection::LongestIdle)
-    }
-
-    /// Makes the choice random. Set both `selection` and `level_weight_ms` to undo it. Needs version 7 of the deciding code.
-    pub const fn select_at_random(&mut self) {
-        self.selection = Selection::LongestIdle;
-        self.level_weight_ms = RANDOM_LEVEL_WEIGHT;
-    }
 }
 
 /// What the roster says of an agent.

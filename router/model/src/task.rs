@@ -9,7 +9,7 @@ use crate::{ClassName, ContactId, Level, QueueName, ReasonName, SeatId, SkillNam
 use alloc::vec::Vec;
 
 /// First version of the deciding code that takes tasks. Older nodes cannot read these entries, so check before logging one.
-pub const TASKS_SINCE: u32 = 8;
+pub const TASKS_SINCE: u32 = crate::internal::since::TASKS;
 /// Most preferred agents of one contact.
 pub const PREFERRED_AGENTS_MAX: usize = 20;
 /// The highest score of a preferred agent.

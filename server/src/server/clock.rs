@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_core::tenant::CLOCK_OFFSET_SINCE;
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::{Millis, TenantId, Term};
 use tidegate_router::log_time::ClockSource;
@@ -108,7 +108,7 @@ impl Corrections {
 async fn tell(node: &NodeHandle, tenant: TenantId, offset_ms: i64) -> bool {
     match node.query(tenant, |machine| (machine.version(), machine.clock_offset_ms())).await {
         Ok((_, known_ms)) if !differ(known_ms, offset_ms) => true,
-        Ok((CLOCK_OFFSET_SINCE.., _)) => {
+        Ok((since::CLOCK_OFFSET.., _)) => {
             matches!(node.submit(tenant, &Input::Admin(Admin::Clock { offset_ms })).await, Ok(Outcome::Done { .. }))
         }
         _ => false,

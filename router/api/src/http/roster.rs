@@ -21,11 +21,12 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
-use tidegate_core::tenant::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE, AccessChange, SeatAccess};
+use tidegate_core::tenant::{ACCOUNT_REMOVAL, AccessChange, SeatAccess};
 use tidegate_core::{AccountView, AgentView, payload};
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::internal::since;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
@@ -94,8 +95,8 @@ pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: As
     if api.is_configured_account(tenant, account) {
         return Err(Problem::of("account-in-use", "the configuration file lists this account"));
     }
-    if node.query(tenant, |machine| machine.version()).await.map_err(port)? < ACCOUNT_REMOVAL_SINCE {
-        let detail = format!("removing accounts needs routing logic version {ACCOUNT_REMOVAL_SINCE}; upgrade every node");
+    if node.query(tenant, |machine| machine.version()).await.map_err(port)? < since::ACCOUNT_REMOVAL {
+        let detail = format!("removing accounts needs routing logic version {}; upgrade every node", since::ACCOUNT_REMOVAL);
         return Err(Problem::of("contradictory", detail));
     }
     match node.submit(tenant, &Input::Admin(Admin::Account { account, profile: ACCOUNT_REMOVAL })).await.map_err(port)? {

@@ -85,8 +85,7 @@ impl Router {
 
     /// Replaces the policy. Waiting contacts keep their place.
     pub fn set_policy(&mut self, text: &str) -> Result<(), Error> {
-        let (parsed, options, peak_plans) = policy::parse_with_peak_plans("policy", text)?;
-        let plan = policy::encode_with_peak_plans(&parsed, options, &peak_plans);
+        let plan = policy::WholePolicy::parse("policy", text)?.encode(self.tenant.version());
         // The hash only labels decisions here, so it need not be cryptographic.
         let mut hash = [0; 32];
         hash[..8].copy_from_slice(&symbol(text).to_le_bytes());

@@ -4,15 +4,16 @@
 //! step a queue, names without collision of symbols, overflow without a circle, and the premise of "nobody starves" (every queue
 //! has an overdue tier or an explicit end, or all slopes are equal). It knows rows by name and no text.
 
+use super::WholePolicy;
 use super::capacity;
-use super::plan::{Plan, QueuePlan, rule_of};
+use super::plan::{Plan, QueuePlan};
 use super::text::who::ALTERNATIVES_MAX;
 use super::{routing, wait};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use thiserror::Error;
-use tidegate_matcher::market::{BoundsError, PREFERENCES_MAX, PREFERENCES_MAX_MS, WEIGHT_MAX_MS, check_bounds, check_rule};
+use tidegate_matcher::market::{BoundsError, PREFERENCES_MAX, PREFERENCES_MAX_MS, WEIGHT_MAX_MS};
 use tidegate_model::hours::{DAY_MINUTES, Hours};
 use tidegate_model::limits::{NAME_BYTES_MAX, STEPS_MAX};
 use tidegate_model::policy::{Closed, Order, Policy, Queue, Requirement, SLOPE_MAX_Q16, Step};
@@ -129,19 +130,14 @@ fn requirements(field: &str, list: &[Requirement], skills: &BTreeSet<&str>) -> R
 ///
 /// # Errors
 /// The first [`PolicyFault`], with its field.
-pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
+pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
+    let policy = settings.base();
     names("policy", core::iter::once(&policy.name))?;
     names("skill", policy.skills.iter())?;
     names("class", policy.classes.iter().map(|c| &c.name))?;
     names("hours", policy.hours.iter().map(|h| &h.name))?;
     names("queue", policy.queues.iter().map(|q| &q.name))?;
-    names(
-        "queue.replaces",
-        policy
-            .queues
-            .iter()
-            .flat_map(|q| core::iter::once(&q.name).chain(q.replaces.iter().filter(|name| !routing::is_entry(name)))),
-    )?;
+    names("queue.replaces", policy.queues.iter().flat_map(|q| core::iter::once(&q.name).chain(&q.replaces)))?;
     names("tag", policy.tags.iter().map(|t| &t.tag))?;
     names("refuse.tag", policy.refusals.iter().map(|r| &r.tag))?;
     if policy.queues.is_empty() {
@@ -157,7 +153,7 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     if policy.affinity_ms < 0 {
         return Err(fault("affinity".into(), alloc::format!("expected at least 0, found {}", policy.affinity_ms)));
     }
-    check_rule(&rule_of(policy)).map_err(|error| {
+    settings.scoring().check().map_err(|error| {
         let field = match error {
             BoundsError::IdleSlope(_) => "idle_slope",
             BoundsError::Affinity(_) => "affinity",
@@ -191,7 +187,7 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
     let mut acyclic = BTreeSet::new();
     for queue in &policy.queues {
         check_queue(queue, &whole)?;
-        routing::check(queue, policy, &whole.skills)?;
+        routing::check(queue, settings, &whole.skills)?;
         check_overflow(queue, &whole, &mut acyclic)?;
     }
     for refusal in &policy.refusals {
@@ -226,7 +222,9 @@ pub fn check(policy: &Policy) -> Result<(), PolicyFault> {
             return Err(fault(at("percent"), "expected 0 to 100"));
         }
     }
-    check_scores(policy)
+    check_scores(settings)?;
+    span("exclude_for".into(), settings.options().exclude_for, Millis(0))?;
+    super::peak::check(settings.peak_plans(), policy)
 }
 
 fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
@@ -402,14 +400,15 @@ fn is_surely_bounded(queue: &QueuePlan, class_slope_q16: i64) -> bool {
 
 /// The market's own proof for every lane that may come of it, so that nothing passes here that it would refuse where nothing may
 /// fail.
-fn check_scores(policy: &Policy) -> Result<(), PolicyFault> {
-    let plan = Plan::of_checked([0; 32], policy.clone());
-    let rule = rule_of(policy);
+fn check_scores(settings: &WholePolicy) -> Result<(), PolicyFault> {
+    let (policy, scoring) = (settings.base(), settings.scoring());
+    let plan = Plan::of_checked([0; 32], settings.clone());
     let steepest = plan.classes.iter().map(|class| class.slope_q16).max().unwrap_or(1);
     for (q, queue) in policy.queues.iter().enumerate().filter(|(q, _)| !is_surely_bounded(&plan.queues[*q], steepest)) {
         for class in 0..plan.classes.len() {
             for (weight_ms, slope_q16) in wait::terms(&plan.queues[q], plan.classes[class]) {
-                check_bounds(&rule, weight_ms, slope_q16, 0)
+                scoring
+                    .check_bounds(weight_ms, slope_q16, 0)
                     .map_err(|error| fault(alloc::format!("queue \"{}\".weight", queue.name), error))?;
             }
         }

@@ -1,12 +1,9 @@
-//! Policy settings that are newer than [`Policy`](tidegate_model::policy::Policy).
-//!
-//! Callers construct `Policy` field by field, so it cannot grow. Newer settings travel beside it: from the file
-//! ([`super::parse_with_options`]) into the log entry ([`super::encode_with_options`]) and the snapshot. A policy that leaves them
-//! at their defaults is encoded as before, so older releases still read it.
+//! The options of a [`WholePolicy`](super::WholePolicy). Old payloads hold this struct as it is, so a new setting does not go here.
 
 use super::check::SPAN_MAX;
 use serde::{Deserialize, Serialize};
 use tidegate_model::Millis;
+use tidegate_model::internal::since;
 
 /// Settings of a policy file that need version 7 of the deciding code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -28,7 +25,7 @@ impl Default for Options {
 
 impl Options {
     /// First version of the deciding code that accepts other options than the defaults.
-    pub const SINCE: u32 = crate::liveness::SINCE;
+    pub const SINCE: u32 = since::POLICY_OPTIONS;
 
     /// Whether every value is in its range.
     pub(crate) fn is_valid(&self) -> bool {

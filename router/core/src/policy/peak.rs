@@ -272,7 +272,7 @@ impl Peak {
     /// The expected wait in a queue that is open and has room.
     fn wait_in_target(&self, queues: &Queues<'_>, to: u16, now: Timestamp) -> Option<Millis> {
         let target = &queues.plan.queues[usize::from(to)];
-        let admits = target.is_open(&queues.plan.policy, now) && queues.length(to) < target.length_max;
+        let admits = target.is_open(queues.plan.policy.base(), now) && queues.length(to) < target.length_max;
         admits.then(|| self.wait(queues, to, now)).flatten()
     }
 

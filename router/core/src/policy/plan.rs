@@ -1,16 +1,17 @@
 //! A compiled policy: names become places, rules become look-ups.
 //!
-//! Compilation is pure and follows [`check`], which has refused by field whatever would break a premise that the machine rests
+//! Compilation is pure and follows [`WholePolicy::check`], which has refused by field whatever would break a premise that the machine rests
 //! on. What a wait means under a plan stands in [`super::wait`]; what a request meets at the door of a queue stands here.
 
 use super::capacity::Capacity;
-use super::check::{PolicyFault, check};
+use super::check::PolicyFault;
 use super::places::Places;
-use super::{Options, QueueRouting, StepRouting};
+use super::{Options, QueueRouting, StepRouting, WholePolicy};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use tidegate_matcher::market::{Clause, Market, Need, Preference, Rule, Skill};
+use tidegate_matcher::internal::Scoring;
+use tidegate_matcher::market::{Clause, Market, Need, Preference, Skill};
 use tidegate_model::hours::Hours;
 use tidegate_model::policy::{Alternative, Closed, Order, Policy, Requirement, SkipIf, Step};
 use tidegate_model::survey::Questions;
@@ -99,8 +100,8 @@ pub(crate) struct OrderPlan {
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub(crate) hash: [u8; 32],
-    pub(crate) policy: Policy,
-    pub(crate) options: Options,
+    pub(crate) policy: WholePolicy,
+    pub(crate) released: crate::compat::ReleasedPolicy,
     /// Whether any queue has [`QueueRouting`] settings.
     pub(crate) has_routing: bool,
     pub(crate) queues: Vec<QueuePlan>,
@@ -136,8 +137,8 @@ impl Plan {
     }
 
     pub(crate) fn set_options(&mut self, options: Options) {
-        self.options = options;
-        let counted = self.policy.hours.iter().filter(|_| options.deadlines_in_opening_hours);
+        self.policy.set_options(options);
+        let counted = self.policy.base.hours.iter().filter(|_| options.deadlines_in_opening_hours);
         let clocks: Vec<_> = counted.cloned().map(Arc::new).collect();
         for queue in &mut self.queues {
             queue.clock = queue.hours.filter(|_| queue.closed == Closed::Wait).and_then(|at| clocks.get(usize::from(at)).cloned());
@@ -146,24 +147,26 @@ impl Plan {
 
     /// Gives the market the policy's rule, and those of the queues that differ from it.
     pub(crate) fn set_rules(&self, market: &mut Market) {
-        let rule = rule_of(&self.policy);
-        let own = self.policy.queues.iter().filter_map(|q| Some((QueueName::of(&q.name), QueueRouting::of(q).rule(&self.policy)?)));
-        market.set_rule(rule);
-        market.set_queue_rules(own.filter(|(_, own)| *own != (rule.selection, rule.level_weight_ms)).collect());
+        let (policy, scoring) = (&self.policy, self.policy.scoring());
+        let own = |name: &str| Some((QueueName::of(name), policy.scoring_by(policy.routing(name).selection?)));
+        let own = policy.base.queues.iter().filter_map(|queue| own(&queue.name));
+        scoring.apply(market);
+        Scoring::apply_to_queues(own.filter(|(_, own)| *own != scoring).collect(), market);
     }
 
     /// Compiles; O(policy).
-    pub(crate) fn compile(hash: [u8; 32], policy: Policy) -> Result<Self, PolicyFault> {
-        check(&policy)?;
+    pub(crate) fn compile(hash: [u8; 32], policy: WholePolicy) -> Result<Self, PolicyFault> {
+        policy.check()?;
         Ok(Self::of_checked(hash, policy))
     }
 
     /// The plan of a policy whose names are known to be there.
-    pub(super) fn of_checked(hash: [u8; 32], policy: Policy) -> Self {
-        let capacity = Capacity::of(&policy);
-        let places = Places::of(&policy);
-        let queue = |q| {
-            let plan = queue_plan(q, &policy, &places);
+    pub(super) fn of_checked(hash: [u8; 32], whole: WholePolicy) -> Self {
+        let policy = whole.base();
+        let capacity = Capacity::of(policy);
+        let places = Places::of(policy);
+        let queue = |q: &tidegate_model::policy::Queue| {
+            let plan = queue_plan(q, whole.routing(&q.name), policy, &places);
             QueuePlan { marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)), ..plan }
         };
         let queues = policy.queues.iter().map(queue).collect();
@@ -180,9 +183,9 @@ impl Plan {
         let refusals = policy.refusals.iter().map(|r| (TagName::of(&r.tag), ReasonName::of(&r.reason))).collect();
         let surveys = policy.surveys.iter().map(|s| (s.queue.as_deref().map(QueueName::of), s.questions, s.percent)).collect();
         let (default_queue, default_class, tags, orders) = (0, 0, Vec::new(), Vec::new());
-        let options = Options::default();
         let mut plan = Self {
-            has_routing: policy.queues.iter().any(QueueRouting::is_set),
+            has_routing: policy.queues.iter().any(|queue| whole.routing.contains_key(&queue.name)),
+            released: (&whole).into(),
             hash,
             queues,
             classes,
@@ -194,13 +197,14 @@ impl Plan {
             tags,
             surveys,
             orders,
-            policy,
-            options,
+            policy: whole,
         };
-        plan.default_queue = plan.queue(QueueName::of(&plan.policy.default_queue)).unwrap_or(0);
-        plan.default_class = plan.class(ClassName::of(&plan.policy.default_class)).unwrap_or(0);
+        plan.set_options(plan.policy.options());
+        plan.default_queue = plan.queue(QueueName::of(&plan.policy.base.default_queue)).unwrap_or(0);
+        plan.default_class = plan.class(ClassName::of(&plan.policy.base.default_class)).unwrap_or(0);
         plan.tags = plan
             .policy
+            .base
             .tags
             .iter()
             .map(|t| {
@@ -218,7 +222,7 @@ impl Plan {
             escalates_to: o.escalates_to.as_deref().map_or(QueueName::NONE, QueueName::of),
             reopens: o.reopens,
         };
-        plan.orders = plan.policy.orders.iter().map(order).collect();
+        plan.orders = plan.policy.base.orders.iter().map(order).collect();
         plan
     }
 
@@ -268,7 +272,7 @@ impl Plan {
     pub(crate) fn door(&self, mut queue: u16, at: Timestamp, length: impl Fn(u16) -> u32) -> Result<u16, ReasonName> {
         loop {
             let q = &self.queues[usize::from(queue)];
-            let open = q.is_open(&self.policy, at);
+            let open = q.is_open(self.policy.base(), at);
             let full = length(queue) >= q.length_max;
             match (q.overflow, q.closed) {
                 (_, Closed::Refuse) if !open => return Err(CLOSED),
@@ -311,11 +315,10 @@ pub(crate) fn skills(requirements: &[Requirement]) -> Vec<Skill> {
     requirements.iter().map(|r| Skill { skill: SkillName::of(&r.skill), level: r.level }).collect()
 }
 
-fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &Places) -> QueuePlan {
+fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, policy: &Policy, places: &Places) -> QueuePlan {
     let place = |name: &String| places.queues.get(&QueueName::of(name).0).copied();
     let clause = |a: &Alternative| Clause::new(skills(&a.requires), skills(&a.without));
     let need = |any_of: &[Alternative]| Need::any(any_of.iter().map(clause).collect()).unwrap_or_default();
-    let routing = QueueRouting::of(queue);
     let step = |s: &Step| StepPlan {
         name: tidegate_model::name::symbol(&s.name),
         need: need(&s.any_of),
@@ -351,16 +354,5 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, policy: &Policy, places: &P
         marked_as: None,
         callback_attempts: queue.callback_attempts,
         callback_again_after: queue.callback_again_after,
-    }
-}
-
-/// The score's settings as the market takes them.
-pub(crate) fn rule_of(policy: &Policy) -> Rule {
-    Rule {
-        selection: policy.selection,
-        idle_slope_q16: policy.idle_slope_q16,
-        level_weight_ms: policy.level_weight_ms,
-        affinity_ms: policy.affinity_ms,
-        share_weight_ms: policy.share_weight_ms,
     }
 }

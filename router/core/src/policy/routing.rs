@@ -1,18 +1,12 @@
 //! Settings of queues and steps that need version 8 of the routing logic: [`QueueRouting`] and [`StepRouting`].
-//!
-//! [`Queue`] is exhaustive and cannot gain a field, and planners pass policies around as plain values. So these settings are held in
-//! one reserved entry of `Queue::replaces`, and follow the policy into every copy, log entry and snapshot. The entry is longer than
-//! any name, so an older release refuses the policy. Only this module knows that form.
 
+use super::WholePolicy;
 use super::check::{PolicyFault, fault, span};
-use super::plan::rule_of;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
-use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_matcher::market::{Rule, check_rule};
-use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{Policy, Queue, RANDOM_LEVEL_WEIGHT, Selection};
+use tidegate_model::internal::since;
+use tidegate_model::policy::{Queue, Selection};
 use tidegate_model::{Level, Millis, SkillName};
 
 /// Most agents to whom a contact is offered at once.
@@ -20,8 +14,6 @@ pub const OFFERS_AT_ONCE_MAX: u8 = 50;
 /// The key of `relax` that means every skill.
 pub(super) const EVERY_SKILL: &str = "*";
 pub(super) const DEFAULT_LEVEL_WEIGHT: Millis = Millis(60_000);
-/// Begins the entry and names its format: postcard, one character per byte, padded with zeros.
-const MARK: &str = "\0routing1:";
 
 /// How a queue chooses among free agents.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -71,54 +63,13 @@ pub struct QueueRouting {
     pub steps: BTreeMap<String, StepRouting>,
 }
 
-/// Whether an entry of `Queue::replaces` holds settings instead of a name.
-pub(super) fn is_entry(name: &str) -> bool {
-    name.len() > NAME_BYTES_MAX && name.starts_with(MARK)
-}
-
 impl QueueRouting {
     /// First version of the routing logic that accepts other settings than the defaults.
-    pub const SINCE: u32 = 8;
-
-    /// The settings of a queue of a checked policy.
-    pub fn of(queue: &Queue) -> Self {
-        Self::read(queue).unwrap_or_default()
-    }
-
-    /// Whether a queue has any.
-    pub fn is_set(queue: &Queue) -> bool {
-        queue.replaces.iter().any(|name| is_entry(name))
-    }
-
-    fn read(queue: &Queue) -> Option<Self> {
-        let Some(entry) = queue.replaces.iter().find(|name| is_entry(name)) else { return Some(Self::default()) };
-        let bytes: Option<Vec<u8>> = entry[MARK.len()..].chars().map(|c| u8::try_from(c).ok()).collect();
-        postcard::from_bytes(&bytes?).ok()
-    }
-
-    /// Makes them the settings of a queue.
-    pub fn store(mut self, queue: &mut Queue) {
-        queue.replaces.retain(|name| !is_entry(name));
-        self.steps.retain(|_, step| *step != StepRouting::default());
-        if self != Self::default() {
-            let mut bytes = postcard::to_extend(&self, Vec::from(MARK)).unwrap_or_default();
-            bytes.resize(bytes.len().max(NAME_BYTES_MAX + 1), 0);
-            queue.replaces.push(bytes.into_iter().map(char::from).collect());
-        }
-    }
+    pub const SINCE: u32 = since::QUEUE_ROUTING;
 
     /// What is left at this step of a skill that a contact asks for; none once it is dropped.
     pub fn needed_level(&self, queue: &Queue, step: usize, skill: SkillName, level: Level) -> Option<Level> {
         relaxed(queue.steps.iter().take(step + 1).filter_map(|step| self.steps.get(&step.name)), skill, level)
-    }
-
-    /// Selection and level weight for the matcher.
-    pub(super) fn rule(&self, policy: &Policy) -> Option<(Selection, i64)> {
-        Some(match self.selection? {
-            QueueSelection::Random => (Selection::LongestIdle, RANDOM_LEVEL_WEIGHT),
-            QueueSelection::By(selection) if policy.is_random() => (selection, DEFAULT_LEVEL_WEIGHT.0 as i64),
-            QueueSelection::By(selection) => (selection, policy.level_weight_ms),
-        })
     }
 }
 
@@ -128,11 +79,11 @@ pub(super) fn relaxed<'a>(steps: impl Iterator<Item = &'a StepRouting>, skill: S
     caps.map(|(_, cap)| *cap).min().map_or(Some(level), |cap| (cap > Level(0)).then_some(cap.min(level)))
 }
 
-pub(super) fn check(queue: &Queue, policy: &Policy, skills: &BTreeSet<&str>) -> Result<(), PolicyFault> {
+pub(super) fn check(queue: &Queue, policy: &WholePolicy, skills: &BTreeSet<&str>) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
-    let routing = QueueRouting::read(queue).ok_or_else(|| fault(at("replaces"), "a name is too long"))?;
-    if let Some((selection, level_weight_ms)) = routing.rule(policy) {
-        check_rule(&Rule { selection, level_weight_ms, ..rule_of(policy) }).map_err(|error| fault(at("selection"), error))?;
+    let routing = policy.routing(&queue.name);
+    if let Some(selection) = routing.selection {
+        policy.scoring_by(selection).check().map_err(|error| fault(at("selection"), error))?;
     }
     if let Some(count) = routing.offer_to.filter(|count| !(1..=OFFERS_AT_ONCE_MAX).contains(count)) {
         return Err(fault(at("offer_to"), alloc::format!("expected 1 to {OFFERS_AT_ONCE_MAX}, found {count}")));

@@ -6,6 +6,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
+use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Life, Output, Parked, SeatNotice};
 use tidegate_model::record::Face;
 use tidegate_model::{AccountId, ContactId, ConversationId, SeatId, Timestamp};
@@ -142,7 +143,7 @@ impl Auditor {
                 // A supervisor may fill a seat, not overfill it. Before version 3 the contact had nothing of what was parked for it.
                 let made = core::mem::take(&mut self.making_room);
                 self.version = record.version;
-                let full = if record.version < 3 { *used + made } else { *used };
+                let full = if record.version < since::PARKED_UNITS { *used + made } else { *used };
                 let most = if record.face == Face::Assigned { UNITS.saturating_sub(full) } else { u32::MAX };
                 let weight = weight.min(most);
                 *used += weight;
@@ -189,7 +190,7 @@ impl Auditor {
             // A guest has a unit where one is free, and nothing of the contact.
             SeatNotice::Invited { offer, .. } => {
                 let used = self.used.entry(seat).or_default();
-                let units = 1.min(UNITS.saturating_sub(if self.version < 3 { *used + made } else { *used }));
+                let units = 1.min(UNITS.saturating_sub(if self.version < since::PARKED_UNITS { *used + made } else { *used }));
                 *used += units;
                 self.guests.insert(offer.0);
                 if self.claims.insert(offer.0, (seat, units)).is_some() {

@@ -6,13 +6,14 @@
 //!
 //! Whoever cannot be answered is passed over rightly: it counts answers, too, from the rows that open and what became of them.
 
-use crate::{SEM_VERSION, liveness, payload};
+use crate::{SEM_VERSION, payload};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, EffectResult, InboundAct, Input, SeatAct, TransferTo};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Effect, Item, Life, Output, Progress, Rescind, SeatNotice};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Face;
@@ -64,7 +65,7 @@ impl Answers {
         match input {
             Input::Admin(Admin::Version(version)) => {
                 self.counts |= (4..=SEM_VERSION).contains(version);
-                self.exclusions_lapse |= (liveness::SINCE..=SEM_VERSION).contains(version);
+                self.exclusions_lapse |= (since::LIVENESS..=SEM_VERSION).contains(version);
             }
             Input::Admin(Admin::Account { account, profile }) => {
                 let most = payload::read_account(profile).and_then(|profile| profile.answers);

@@ -10,10 +10,11 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::SeatId;
+use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Refusal};
 
 /// First version of the deciding code that can disable and remove agents.
-pub const ACCESS_SINCE: u32 = 7;
+pub const ACCESS_SINCE: u32 = since::ACCESS;
 /// First byte of the payload. Profiles count their versions up from 1.
 const PAYLOAD_TAG: u8 = 0x80;
 
@@ -60,7 +61,7 @@ pub struct SeatAccess {
 
 /// The records of a tenant.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct AccessTable(BTreeMap<SeatId, SeatAccess>);
+pub(super) struct AccessTable(pub(super) BTreeMap<SeatId, SeatAccess>);
 
 impl AccessTable {
     /// Appends the table to a snapshot's records. An empty one takes no bytes.
@@ -94,7 +95,7 @@ impl Tenant {
 
     /// `None` when the payload is not an access change.
     pub(super) fn plan_access(&self, id: SeatId, payload: &[u8]) -> Option<Result<AccessChange, Refusal>> {
-        let (change, removals) = AccessChange::read(payload).filter(|_| self.version >= ACCESS_SINCE)?;
+        let (change, removals) = AccessChange::read(payload).filter(|_| self.version >= since::ACCESS)?;
         let access = self.seat_access(id);
         let seat = self.seat_slot(id).and_then(|slot| self.seats.get(slot)).filter(|_| access.removals == removals);
         Some(match seat {
@@ -177,7 +178,7 @@ mod tests {
 
     #[test]
     fn removal_frees_the_place_and_a_repeat_spares_the_next_agent() {
-        let mut tenant = tenant(ACCESS_SINCE);
+        let mut tenant = tenant(since::ACCESS);
         assert_eq!(sign_in(&mut tenant), None);
         assert_eq!(change(&mut tenant, AccessChange::Remove, 0), Some(Refusal::Unfit));
         assert_eq!(change(&mut tenant, AccessChange::Disable, 0), None);
@@ -197,7 +198,7 @@ mod tests {
 
     #[test]
     fn earlier_versions_refuse_the_payload() {
-        let mut tenant = tenant(ACCESS_SINCE - 1);
+        let mut tenant = tenant(since::ACCESS - 1);
         assert_eq!(change(&mut tenant, AccessChange::Disable, 0), Some(Refusal::Malformed));
         assert_eq!(sign_in(&mut tenant), None);
     }

@@ -5,8 +5,6 @@ use super::state::Owner;
 use tidegate_model::AccountId;
 use tidegate_model::output::{Effect, Refusal};
 
-/// First version of the deciding code that can remove accounts. Earlier ones refuse the payload as malformed.
-pub const ACCOUNT_REMOVAL_SINCE: u32 = 9;
 /// The payload. Profiles count their versions up from 1.
 pub const ACCOUNT_REMOVAL: &[u8] = &[0x80];
 

@@ -3,18 +3,17 @@
 //! A policy becomes active in its own entry; contacts that wait are carried over in fuelled steps behind it, before any later
 //! input of the tenant is looked at.
 
-use super::names::NAMES_SINCE;
 use super::state::{ACCOUNTS_MAX, Account, NOWHERE, Seat, Step};
-use super::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE, Delta, PEAK_PLANS_SINCE, Tenant};
+use super::{ACCOUNT_REMOVAL, Delta, Tenant};
 use crate::payload;
 use crate::policy::capacity::UNITS_MAX;
 use crate::policy::plan::Plan;
-use crate::policy::{PeakPlan, QueueRouting};
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::check_cost;
 use tidegate_model::input::Admin;
+use tidegate_model::internal::since;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use tidegate_model::output::{LimitKind, Outcome, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile};
@@ -22,7 +21,7 @@ use tidegate_model::{AccountId, ContactId, Level, Millis, QueueName, SeatId, Ski
 
 #[derive(Debug)]
 pub(super) enum Change {
-    Policy(Box<Plan>, Vec<PeakPlan>),
+    Policy(Box<Plan>),
     PeakPlan { plan: usize, lasts: Millis },
     Agent { seat: SeatId, profile: AgentProfile },
     Access { seat: SeatId, change: super::AccessChange },
@@ -48,10 +47,10 @@ impl Tenant {
             Admin::Account { account, profile } => self.plan_account(*account, profile),
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
-            Admin::Names { names } if self.version >= NAMES_SINCE => plan_names(names),
-            Admin::PeakPlan { name, lasts } if self.version >= PEAK_PLANS_SINCE => self.plan_peak_switch(*name, *lasts),
+            Admin::Names { names } if self.version >= since::NAMES => plan_names(names),
+            Admin::PeakPlan { name, lasts } if self.version >= since::PEAK_PLANS => self.plan_peak_switch(*name, *lasts),
             // A century either way keeps the calendar's arithmetic in range.
-            Admin::Clock { offset_ms } if self.version >= super::CLOCK_OFFSET_SINCE && offset_ms.unsigned_abs() < 1 << 42 => {
+            Admin::Clock { offset_ms } if self.version >= since::CLOCK_OFFSET && offset_ms.unsigned_abs() < 1 << 42 => {
                 Ok(Change::Clock { offset_ms: *offset_ms })
             }
             _ => Err(Refusal::Malformed),
@@ -60,10 +59,8 @@ impl Tenant {
     }
 
     fn plan_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Result<Change, Refusal> {
-        let (plan, peak_plans) = self.compile_policy(hash, bytes).ok_or(Refusal::Malformed)?;
-        if (plan.policy.is_random() && self.version < 7) || (plan.has_routing && self.version < QueueRouting::SINCE) {
-            return Err(Refusal::Malformed);
-        }
+        let policy = payload::read_policy_at(bytes, self.version).ok_or(Refusal::Malformed)?;
+        let plan = Plan::compile(hash, policy).map_err(|_| Refusal::Malformed)?;
         // Payloads of the first version sent such contacts to the default queue, and logs of then are decided so.
         let first = bytes.first() == Some(&1);
         let named = self.plan.iter().flat_map(|p| &p.queues).zip(&self.queue_lengths);
@@ -73,7 +70,7 @@ impl Tenant {
         if !self.swap_lanes_fit(&plan) {
             return Err(Refusal::Limit(LimitKind::Lanes));
         }
-        Ok(Change::Policy(Box::new(plan), peak_plans))
+        Ok(Change::Policy(Box::new(plan)))
     }
 
     fn plan_agent(&self, seat: SeatId, bytes: &[u8]) -> Result<Change, Refusal> {
@@ -97,7 +94,7 @@ impl Tenant {
     }
 
     fn plan_account(&self, account: AccountId, bytes: &[u8]) -> Result<Change, Refusal> {
-        if bytes == ACCOUNT_REMOVAL && self.version >= ACCOUNT_REMOVAL_SINCE {
+        if bytes == ACCOUNT_REMOVAL && self.version >= since::ACCOUNT_REMOVAL {
             return self.plan_account_removal(account).map(|()| Change::RemoveAccount(account));
         }
         let profile = payload::read_account(bytes).ok_or(Refusal::Malformed)?;
@@ -123,8 +120,8 @@ impl Tenant {
 
     pub(super) fn commit_admin(&mut self, change: Change) -> Outcome {
         match change {
-            Change::Policy(plan, peak_plans) => {
-                self.peak.replace(peak_plans, &plan, self.at);
+            Change::Policy(plan) => {
+                self.peak.replace(plan.policy.peak_plans.clone(), &plan, self.at);
                 self.activate(plan);
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),

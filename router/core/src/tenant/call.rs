@@ -8,12 +8,10 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ConversationId, NodeId, SeatId};
-
-/// First version of the deciding code in which a call takes the whole agent.
-pub(super) const WHOLE_AGENT_SINCE: u32 = 9;
 
 /// The node of each call in progress. Such a conversation stays in memory.
 #[derive(Clone, Debug, Default)]
@@ -60,7 +58,7 @@ impl Tenant {
         let is_call =
             |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.stage != Stage::WrapUp && self.is_call(e.conversation));
         let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty();
-        has_calls && self.version >= WHOLE_AGENT_SINCE && seat.engaged.iter().any(is_call) && !seat.is_ai()
+        has_calls && self.version >= since::WHOLE_AGENT && seat.engaged.iter().any(is_call) && !seat.is_ai()
     }
 
     /// A person has joined this conversation. If it has a live call, they cannot answer their other offers, and must not miss them.
@@ -76,7 +74,7 @@ impl Tenant {
 
     /// A conversation has become a call, or is one no longer: its agents' room has changed.
     pub(super) fn call_changed(&mut self, slot: u32) {
-        let Some(view) = self.call_at(slot).filter(|_| self.version >= WHOLE_AGENT_SINCE) else { return };
+        let Some(view) = self.call_at(slot).filter(|_| self.version >= since::WHOLE_AGENT) else { return };
         for agent in view.agents {
             if let Some(seat) = self.seat_slot(agent.seat) {
                 if agent.has_accepted {

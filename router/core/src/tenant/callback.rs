@@ -12,6 +12,7 @@ use super::inbound::Asked;
 use super::state::{NOWHERE, Owner, Step};
 use super::{Delta, Tenant, matching};
 use serde::{Deserialize, Serialize};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Rescind};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
@@ -91,7 +92,7 @@ impl Tenant {
     /// What the customer's provider counts of answers to him has changed: by `count`, from what it was.
     pub(super) fn count_answers(&mut self, slot: u32, count: impl Fn(u16) -> u16) {
         let account = self.conversations.get(slot).map(|c| c.account);
-        if self.version < 4 || !account.is_some_and(|account| self.beside.answers.contains_key(&account)) {
+        if self.version < since::ANSWER_LIMITS || !account.is_some_and(|account| self.beside.answers.contains_key(&account)) {
             return;
         }
         let answered = self.beside.answered.entry(slot).or_default();

@@ -11,6 +11,7 @@ use crate::policy::capacity::{Capacity, Doing, Held};
 use crate::timers::Timed;
 use alloc::vec::Vec;
 use tidegate_matcher::market::SeatSlot;
+use tidegate_model::internal::since;
 use tidegate_model::output::{Parked, SeatNotice};
 use tidegate_model::{QueueName, SeatId, Timestamp};
 
@@ -64,7 +65,7 @@ impl Tenant {
     pub(super) fn left_for(&self, seat: u32, queue: QueueName, units: u16) -> u16 {
         let Some(seat) = self.seats.get(seat) else { return 0 };
         let free = seat.units.saturating_sub(self.units_taken(seat));
-        if self.version < 3 {
+        if self.version < since::PARKED_UNITS {
             return free;
         }
         // With it there, others may be parked: theirs are free.
@@ -136,7 +137,7 @@ impl Tenant {
         };
         let before = free(self);
         self.settle_room(slot);
-        if self.version >= super::call::WHOLE_AGENT_SINCE && free(self) > before {
+        if self.version >= since::WHOLE_AGENT && free(self) > before {
             self.steps.push_back(Step::FindContact { seat: slot });
         }
     }

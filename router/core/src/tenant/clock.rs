@@ -7,9 +7,6 @@ use super::state::Owner;
 use alloc::vec::Vec;
 use tidegate_model::output::Chain;
 
-/// First version of the deciding code that takes [`Admin::Clock`](tidegate_model::input::Admin::Clock).
-pub const CLOCK_OFFSET_SINCE: u32 = 9;
-
 impl Tenant {
     /// What is added to log time to get the real time; negative while log time is ahead.
     pub fn clock_offset_ms(&self) -> i64 {

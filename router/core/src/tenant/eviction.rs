@@ -6,15 +6,12 @@
 use super::Tenant;
 use super::state::{Conversation, Owner};
 use tidegate_model::Millis;
+use tidegate_model::internal::since;
 use tidegate_model::name::mix;
 use tidegate_model::output::{LimitKind, Refusal};
 
-/// The version of the deciding code from which idle conversations are evicted.
-const EVICTION_SINCE: u32 = 7;
 /// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
 const IDLE_MIN: Millis = Millis(600_000);
-/// The version from which a conversation that was active more recently goes too, if the alternative is to refuse a customer.
-const EARLY_EVICTION_SINCE: u32 = 9;
 /// Time for its last items to reach the transcript, from which it gets its numbers when it comes back.
 const EARLY_IDLE_MIN: Millis = Millis(2_000);
 /// A prime above any table's size. Neighbouring slots are of the same age, so the second search spreads over the table.
@@ -31,7 +28,7 @@ impl Tenant {
             return Ok(None);
         }
         let search = |since: u32, idle_min, stride| self.longest_idle(idle_min, stride).filter(|_| self.version >= since);
-        let found = search(EVICTION_SINCE, IDLE_MIN, 1).or_else(|| search(EARLY_EVICTION_SINCE, EARLY_IDLE_MIN, STRIDE));
+        let found = search(since::EVICTION, IDLE_MIN, 1).or_else(|| search(since::EARLY_EVICTION, EARLY_IDLE_MIN, STRIDE));
         found.map(Some).ok_or(Refusal::Limit(LimitKind::Conversations))
     }
 

@@ -6,8 +6,8 @@ use super::Tenant;
 use super::inbound::Asked;
 use super::state::Conversation;
 use tidegate_model::input::{ContactRequest, FirstOwner};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Progress, Refusal};
-use tidegate_model::task::TASKS_SINCE;
 use tidegate_model::{Millis, Timestamp};
 
 /// Unless the queue sets `follow_up_within`.
@@ -23,7 +23,7 @@ pub(super) struct Opening {
 impl Tenant {
     /// Call when a contact has ended.
     pub(super) fn await_follow_up(&mut self, slot: u32, was_served: bool) {
-        if let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= TASKS_SINCE) {
+        if let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= since::TASKS) {
             let within = self.plan.as_ref().and_then(|plan| plan.queues.get(usize::from(c.queue))?.follow_up_within);
             c.reserved_until = if was_served { self.at + within.unwrap_or(FOLLOW_UP_WITHIN) } else { Timestamp::NEVER };
         }
@@ -37,7 +37,7 @@ impl Tenant {
         resolve: impl Fn(&ContactRequest, bool) -> Result<Asked, Refusal>,
     ) -> Result<Opening, Refusal> {
         let recent =
-            resident.filter(|c| self.version >= TASKS_SINCE && c.reserved_until != Timestamp::NEVER && self.at < c.reserved_until);
+            resident.filter(|c| self.version >= since::TASKS && c.reserved_until != Timestamp::NEVER && self.at < c.reserved_until);
         let same = recent.map(|c| ContactRequest {
             queue: c.queue_name,
             class: c.class_name,

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::identity::{Evidence, LINKED_MAX, PROOFS_MAX, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, LimitKind, Outcome, Refusal};
 use tidegate_model::{AccountId, ContactId, ConversationId, EventId, IdentityId, SeatId};
 
@@ -194,7 +195,7 @@ enum What {
 impl Tenant {
     pub(super) fn plan_identity(&self, inbound: &Inbound<'_>, content: u32) -> Delta {
         let Inbound { event, conversation, account, .. } = *inbound;
-        if matches!(inbound.act, InboundAct::Prove { by: Evidence::Email, .. }) && self.version < tidegate_model::mail::MAIL_SINCE {
+        if matches!(inbound.act, InboundAct::Prove { by: Evidence::Email, .. }) && self.version < since::MAIL {
             return Delta::Refuse(Refusal::Malformed);
         }
         match self.beside.identities.plan(inbound, self.limits.customers) {
@@ -265,7 +266,7 @@ impl Tenant {
 
     /// A contact that waits for anybody waits for this seat, no longer than if that had been known when it came.
     fn prefer(&mut self, slot: u32, seat: SeatId) {
-        let Some(preferred_for) = self.plan.as_ref().map(|plan| plan.policy.preferred_for) else { return };
+        let Some(preferred_for) = self.plan.as_ref().map(|plan| plan.policy.base.preferred_for) else { return };
         let Some(reserved) = self.reserve_seat(seat, None) else { return };
         let Some(lane) = self.lane_of(slot) else { return };
         let at = self.at;

@@ -14,16 +14,15 @@ use crate::policy::plan::Plan;
 use crate::policy::wait;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
-use tidegate_model::annotation::{ANNOTATIONS_SINCE, Annotation};
-use tidegate_model::call::CALLS_SINCE;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
-use tidegate_model::mail::{MAIL_SINCE, Origin};
+use tidegate_model::internal::since;
+use tidegate_model::mail::Origin;
 use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
 use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::survey::Word;
-use tidegate_model::task::TASKS_SINCE;
 use tidegate_model::{
     AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp,
 };
@@ -161,7 +160,7 @@ impl Tenant {
                     Ok(Act::Say { item })
                 }
             }
-            InboundAct::Mail { origin, request, retry_minutes, .. } if self.version >= MAIL_SINCE => {
+            InboundAct::Mail { origin, request, retry_minutes, .. } if self.version >= since::MAIL => {
                 let begins = match origin {
                     Origin::Agent if self.seat_slot(request.preferred).is_none() => Err(Refusal::UnknownSeat),
                     Origin::Agent if self.effects.room() == 0 => Err(Refusal::Limit(LimitKind::Effects)),
@@ -172,17 +171,17 @@ impl Tenant {
                 };
                 begins.map(|begins| Act::Mail { origin: *origin, agent: request.preferred, retry_minutes: *retry_minutes, begins })
             }
-            InboundAct::Call(call) if self.version >= CALLS_SINCE => {
+            InboundAct::Call(call) if self.version >= since::CALLS => {
                 self.plan_call(inbound.conversation, call, || asked(&ContactRequest::default(), false)).map(Act::Call)
             }
-            InboundAct::Recording { is_voicemail, .. } if self.version >= CALLS_SINCE => {
+            InboundAct::Recording { is_voicemail, .. } if self.version >= since::CALLS => {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
-            InboundAct::Task(task) if self.version >= TASKS_SINCE => {
+            InboundAct::Task(task) if self.version >= since::TASKS => {
                 self.plan_task(plan, (account, resident), task, asked).map(Act::Task)
             }
             InboundAct::Address { .. } => Ok(Act::Address),
-            InboundAct::Annotate { kind, .. } if self.version >= ANNOTATIONS_SINCE => Ok(Act::Annotate(*kind)),
+            InboundAct::Annotate { kind, .. } if self.version >= since::ANNOTATIONS => Ok(Act::Annotate(*kind)),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
             InboundAct::Answer { .. } if resident.is_none() && inbound.known_n == 0 => Err(Refusal::NotOpen),
             InboundAct::Answer { contact, word } => Ok(Act::Answer { contact: *contact, word: *word }),
@@ -227,7 +226,7 @@ impl Tenant {
         let Inbound { event, conversation, account, known_n, .. } = *inbound;
         let late = match inbound.act {
             InboundAct::LateMessage { by, .. } => by,
-            InboundAct::File { late_s, .. } if self.version >= 5 => Millis(u64::from(late_s) * 1_000),
+            InboundAct::File { late_s, .. } if self.version >= since::LATE_FILES => Millis(u64::from(late_s) * 1_000),
             _ => Millis(0),
         };
         Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, evicts, act })
@@ -278,12 +277,12 @@ impl Tenant {
     }
 
     fn last_seat_of(&self, plan: &Plan, customer: CustomerId) -> SeatId {
-        if customer.is_none() || plan.policy.last_seat_within == Millis(0) {
+        if customer.is_none() || plan.policy.base.last_seat_within == Millis(0) {
             return SeatId::NONE;
         }
         let slot = self.customer_index.find(u128::from(customer.0), |s| self.customers.get(s).is_some_and(|c| c.id == customer));
         match slot.and_then(|s| self.customers.get(s)) {
-            Some(known) if self.at.since(known.served_at) <= plan.policy.last_seat_within => known.seat,
+            Some(known) if self.at.since(known.served_at) <= plan.policy.base.last_seat_within => known.seat,
             _ => SeatId::NONE,
         }
     }
@@ -453,7 +452,7 @@ impl Tenant {
         self.join_lane_set(slot, lane_set);
         let Some(plan) = &self.plan else { return };
         let (queue, class) = (&plan.queues[usize::from(asked.queue)], plan.classes[usize::from(asked.class)]);
-        let preferred_for = plan.policy.preferred_for;
+        let preferred_for = plan.policy.base.preferred_for;
         let name = queue.name;
         self.leave_owner(slot);
         let reserved = self.reserve_seat(asked.preferred, excluded);
@@ -533,7 +532,7 @@ impl Tenant {
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // A contact that silence ended would take its thread along in the same entry. Whoever writes in that moment was numbered without the
         // item above, and two items of his thread would have one number.
-        if version >= 2 {
+        if version >= since::IDLE_AFTER_EXIT {
             c.last_event_at = at;
         }
         let some = |t: Timestamp| (t != Timestamp::NEVER).then_some(t);
@@ -560,6 +559,7 @@ impl Tenant {
         let (customer, seat, served) = (c.customer, c.seat, exit == Exit::Served);
         self.customer_index.prefetch(u128::from(customer.0));
         self.ledger.exits[crate::ledger::exit_place(exit)] += 1;
+        self.cancelled += u64::from(matches!(exit, Exit::Cancelled(_)) && self.version >= since::CANCELLED_TOTAL);
         self.emit(Output::Contact(record));
         self.await_follow_up(slot, served);
         if self.is_order(slot) {
@@ -783,6 +783,6 @@ pub(super) fn is_direct(plan: &Plan, request: &ContactRequest) -> bool {
 pub(super) fn idle_close_after(plan: &Plan, c: &Conversation) -> Millis {
     match c.owner {
         Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside => plan.classes[usize::from(c.class)].idle_close_after,
-        Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.idle_close_after,
+        Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.base.idle_close_after,
     }
 }

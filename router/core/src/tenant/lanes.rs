@@ -12,10 +12,9 @@ use crate::policy::wait;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{LaneId, LaneSpec};
+use tidegate_model::internal::since;
 use tidegate_model::limits::STEPS_MAX;
 
-/// The first version that frees lanes.
-const SINCE: u32 = 7;
 /// Most lanes of one set.
 const SET_LANES_MAX: u32 = 2 * STEPS_MAX as u32;
 /// One lane in this many is withheld from requests with extra skills,
@@ -38,7 +37,8 @@ impl Tenant {
 
     /// Free lanes that this request may not take. Customers choose their extra skills, and must not lock out everybody else.
     pub(super) fn lanes_withheld_from(&self, plan: &Plan, asked: &Asked) -> usize {
-        let skills = asked.extra.iter().map(|(skill, _)| *skill).filter(|skill| !skill.is_none() && self.version >= SINCE);
+        let skills =
+            asked.extra.iter().map(|(skill, _)| *skill).filter(|skill| !skill.is_none() && self.version >= since::FREED_LANES);
         let one_in = skills.map(|skill| if plan.declares_skill(skill) { WITHHELD_FROM_SKILLS } else { WITHHELD_FROM_UNDECLARED });
         one_in.min().map_or(0, |one_in| (self.limits.lanes / one_in) as usize)
     }
@@ -59,7 +59,7 @@ impl Tenant {
     /// Counts one more contact of `set`; whether it is the only one.
     #[inline]
     pub(super) fn count_lane_contact(&mut self, set: u32) -> bool {
-        let Some(set) = self.lane_sets.get_mut(set as usize).filter(|_| self.version >= SINCE) else { return false };
+        let Some(set) = self.lane_sets.get_mut(set as usize).filter(|_| self.version >= since::FREED_LANES) else { return false };
         set.contacts += 1;
         set.contacts == 1
     }
@@ -67,7 +67,7 @@ impl Tenant {
     /// The contact has ended, or cannot return to its queue.
     #[inline]
     pub(super) fn leave_lane_set(&mut self, slot: u32) {
-        let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= SINCE) else { return };
+        let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= since::FREED_LANES) else { return };
         let at = core::mem::replace(&mut c.lane_set, NOWHERE);
         let Some(set) = self.lane_sets.get_mut(at as usize) else { return };
         set.contacts -= 1;
@@ -91,7 +91,7 @@ impl Tenant {
 
     /// Frees every set without contacts. O(sets).
     pub(super) fn free_empty_lanes(&mut self) {
-        if self.version < SINCE {
+        if self.version < since::FREED_LANES {
             return;
         }
         for at in 0..self.lane_sets.len() {
@@ -112,7 +112,7 @@ impl Tenant {
     /// Call after the version was raised from `before`. Earlier versions left references in conversations whose contact had ended,
     /// and never freed a set. O(conversations), once in a tenant's life.
     pub(super) fn upgrade_lanes(&mut self, before: u32) {
-        if before >= SINCE || self.version < SINCE {
+        if before >= since::FREED_LANES || self.version < since::FREED_LANES {
             return;
         }
         for slot in 0..self.conversations.end() {
@@ -145,7 +145,7 @@ impl Tenant {
             _ => None,
         });
         let carried = self.conversations.iter().take_while(|(slot, _)| cursor.is_none_or(|cursor| *slot < cursor));
-        for (_, c) in carried.filter(|_| self.version >= SINCE) {
+        for (_, c) in carried.filter(|_| self.version >= since::FREED_LANES) {
             if let Some(count) = counts.get_mut(c.lane_set as usize) {
                 *count += 1;
             }
@@ -160,7 +160,7 @@ impl Tenant {
             &new.queues[usize::from(new.heir(old.queues[usize::from(set.queue)].name).unwrap_or(new.default_queue))]
         };
         let free = self.market.lanes_free() as usize;
-        if self.version < SINCE {
+        if self.version < since::FREED_LANES {
             return self.lane_sets.iter().map(|set| queue(set).steps.len() * 2).sum::<usize>() <= free;
         }
         let lanes = |set: &LaneSet| set.lanes.concat();

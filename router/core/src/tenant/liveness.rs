@@ -3,15 +3,14 @@
 use super::matching::Change as Matched;
 use super::state::{NOWHERE, Owner, Seat, Step};
 use super::{Delta, Tenant};
-use crate::liveness::{self, Agents, Exclusions, Holds};
-use crate::payload;
+use crate::liveness::{Agents, Exclusions, Holds};
+use crate::policy::Options;
 use crate::policy::capacity::{Capacity, Held};
-use crate::policy::plan::Plan;
-use crate::policy::{Options, PeakPlan};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{Choice, Market, SeatSlot, TicketSlot};
+use tidegate_model::internal::since;
 use tidegate_model::{SeatId, Timestamp};
 
 /// Conversations that one step of an upgrade looks at.
@@ -69,21 +68,12 @@ impl Agents for Tenant {
 impl Tenant {
     /// Whether the tenant's version has these rules.
     pub(super) const fn keeps_live(&self) -> bool {
-        self.version >= liveness::SINCE
+        self.version >= since::LIVENESS
     }
 
     /// The options of the active policy.
     pub fn policy_options(&self) -> Options {
-        self.plan.as_ref().map_or_else(Options::default, |plan| plan.options)
-    }
-
-    /// The plan in a policy entry, if the tenant's version can use it.
-    pub(super) fn compile_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Option<(Plan, Vec<PeakPlan>)> {
-        let (policy, options, peak_plans) = payload::read_policy_with_peak_plans(bytes)?;
-        let mut plan = Plan::compile(hash, policy).ok()?;
-        plan.set_options(options);
-        let has_plans_too_early = !peak_plans.is_empty() && self.version < super::PEAK_PLANS_SINCE;
-        ((self.keeps_live() || options == Options::default()) && !has_plans_too_early).then_some((plan, peak_plans))
+        self.plan.as_ref().map_or_else(Options::default, |plan| plan.policy.options)
     }
 
     fn seat_in(&self, market: SeatSlot) -> Option<(u32, &Seat)> {
@@ -135,7 +125,7 @@ impl Tenant {
     }
 
     const fn has_last_resorts(&self) -> bool {
-        self.version >= liveness::LAST_RESORT_SINCE
+        self.version >= since::LAST_RESORT
     }
 
     /// When a waiting ticket's exclusions need their next review.

@@ -41,6 +41,7 @@ mod routing;
 mod seat;
 mod shift;
 mod snapshot;
+mod snapshot_old;
 mod state;
 mod task;
 mod timing;
@@ -48,9 +49,8 @@ mod views;
 
 pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 #[doc(hidden)]
-pub use accounts::{ACCOUNT_REMOVAL, ACCOUNT_REMOVAL_SINCE};
+pub use accounts::ACCOUNT_REMOVAL;
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
-pub use clock::CLOCK_OFFSET_SINCE;
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
 pub use names::NAMES_SINCE;
@@ -80,6 +80,7 @@ use tidegate_matcher::market::{CROWD, Market, MarketLimits};
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::codec;
 use tidegate_model::input::Input;
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Chain, LimitKind, Outcome, Output, Refusal, Swift};
 use tidegate_model::record::Exit;
@@ -103,7 +104,7 @@ pub struct Tenant {
     /// Log time and entry of the step being worked off.
     at: Timestamp,
     pub(crate) seq: Seq,
-    plan: Option<Box<Plan>>,
+    pub(crate) plan: Option<Box<Plan>>,
     /// The policy and lanes that a swap in progress carries contacts away from.
     previous: Option<Box<(Plan, Vec<LaneSet>)>>,
     accounts: Vec<Account>,
@@ -131,6 +132,8 @@ pub struct Tenant {
     next_offer: u64,
     next_effect: u64,
     ledger: Ledger,
+    /// Cancelled contacts, for which the released ledger has no place of their own.
+    cancelled: u64,
     held_back: HeldBack,
     beside: Beside,
     liveness: liveness::Liveness,
@@ -224,6 +227,7 @@ impl Tenant {
             next_offer: 1,
             next_effect: 1,
             ledger: Ledger::default(),
+            cancelled: 0,
             held_back: HeldBack::default(),
             beside: Beside::default(),
             liveness: liveness::Liveness::default(),
@@ -255,7 +259,7 @@ impl Tenant {
     /// Decides by this version from now on: see [`crate::SEM_VERSION`].
     fn decide_by(&mut self, version: u32) {
         self.version = version;
-        self.market.set_crowd(if version < 3 { 2_048 } else { CROWD });
+        self.market.set_crowd(if version < since::EARLY_RANK_WALK { 2_048 } else { CROWD });
     }
 
     fn timer_room(limits: &Limits) -> usize {
@@ -650,7 +654,7 @@ impl Tenant {
         let Some(output) = self.outputs.back() else { return };
         let decision = if let Output::Decision(record) = output { Some(record) } else { None };
         self.decision_count += u64::from(decision.is_some());
-        if self.version < 4 {
+        if self.version < since::OUTPUT_DIGESTS {
             output.fold(&mut self.output_chain);
             decision.into_iter().for_each(|record| record.fold(&mut self.decision_chain));
         } else {

@@ -10,11 +10,12 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
+use tidegate_model::internal::since;
 use tidegate_model::name::{symbol, written_symbol};
 use tidegate_model::{ConversationId, Level, QueueName, SkillName};
 
 /// The first version of the deciding code that keeps names and accepts `Admin::Names`.
-pub const NAMES_SINCE: u32 = 7;
+pub const NAMES_SINCE: u32 = since::NAMES;
 /// New names between two sweeps.
 const RECENT_MAX: usize = 1_024;
 
@@ -60,7 +61,7 @@ impl Tenant {
     /// The symbol of a name in a profile, whose text is kept. The `#…` form in which a symbol is shown means that symbol.
     pub(super) fn intern(&mut self, text: &str) -> u64 {
         let own = symbol(text);
-        if self.version < NAMES_SINCE {
+        if self.version < since::NAMES {
             return own;
         }
         let declares = |plan: &Plan| plan.declares_skill(SkillName(own)) || plan.queue(QueueName(own)).is_some();

@@ -8,6 +8,7 @@
 use super::{Delta, Tenant};
 use tidegate_model::codec::{self};
 use tidegate_model::input::{EffectResult, EffectResults};
+use tidegate_model::internal::since;
 use tidegate_model::limits::EFFECT_RESULTS_MAX;
 use tidegate_model::output::{Effect, Item, Refusal};
 use tidegate_model::policy::Delivery;
@@ -41,7 +42,7 @@ impl Tenant {
         let row = self.effects.get((id.0 & 0xff_ffff) as u32).filter(|row| row.id == id);
         let Some(Effect::Deliver { account, conversation, n, .. }) = row.map(|row| row.effect) else { return };
         self.close_effect(id);
-        if self.version < 2 {
+        if self.version < since::DELIVERY_ITEMS {
             return;
         }
         let slot = self.conversation_slot(conversation);

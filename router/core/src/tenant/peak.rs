@@ -11,12 +11,13 @@ use crate::policy::peak::Queues;
 use crate::policy::plan::Plan;
 use crate::policy::{PeakOffer, PeakPlan};
 use alloc::vec::Vec;
+use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Chain, Item, Refusal};
 use tidegate_model::{Millis, QueueName, ReasonName, SeatId, Timestamp};
 
 /// First version of the deciding code that has peak plans.
-pub const PEAK_PLANS_SINCE: u32 = 7;
+pub const PEAK_PLANS_SINCE: u32 = since::PEAK_PLANS;
 
 impl Tenant {
     /// The peak plans of the active policy.
@@ -46,7 +47,7 @@ impl Tenant {
 
     fn with_queues<T>(&self, plan: &Plan, asked: &Asked, decide: impl FnOnce(&Queues<'_>) -> T) -> T {
         let request = Request { class: asked.class, weight: asked.weight, skills: &asked.extra };
-        let knows_staff = self.version >= liveness::STAFFING_SINCE;
+        let knows_staff = self.version >= since::STAFFED_WAITS;
         let least_wait = |queue| if knows_staff { liveness::least_wait(self, plan, queue, request) } else { Some(Millis(0)) };
         decide(&Queues { plan, lengths: &self.queue_lengths, least_wait: &least_wait })
     }

@@ -18,6 +18,7 @@ use alloc::vec::Vec;
 use core::mem::{replace, take};
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::{Admin, Input, MoveAct};
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{LimitKind, Moved, Outcome, Output, Refusal};
 use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
@@ -25,7 +26,7 @@ use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
 /// Moves of one tenant at most.
 pub const MOVES_MAX: usize = 1_000;
 /// From this version of the deciding code on a tenant can be exported: older releases do not read a move's entries.
-pub const MOVES_SINCE: u32 = 6;
+pub const MOVES_SINCE: u32 = since::MOVES;
 
 const DONE: Outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
 const REPEATED: Outcome = Outcome::Duplicate { n: 0 };
@@ -131,7 +132,7 @@ impl Tenant {
             Some(made) if made.to == new.to => return REPEATED,
             Some(_) => return Outcome::Conflict,
             None if self.abode() != Abode::Here => return Outcome::Refused(Refusal::Elsewhere),
-            None if !is_next || number > MOVES_MAX || self.version < MOVES_SINCE => return Outcome::Refused(Refusal::Malformed),
+            None if !is_next || number > MOVES_MAX || self.version < since::MOVES => return Outcome::Refused(Refusal::Malformed),
             None => {}
         }
         if !self.steps.is_empty() || !self.backlog.is_empty() {

@@ -3,17 +3,16 @@
 use super::Tenant;
 use super::matching::Change;
 use super::state::{Conversation, Engagement, Owner, Stage, Step};
-use crate::fields::{Fields, Malformed};
+use crate::fields::Malformed;
 use crate::routing::{Rounds, Verdict, Watches, steps};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::SeatId;
+use tidegate_model::internal::since;
+use tidegate_model::output::Progress;
 use tidegate_model::output::{Chain, Rescind};
-
-/// First version of the deciding code in which a disconnected agent's offer goes to a free colleague.
-const PASSES_ON_OFFERS_SINCE: u32 = 9;
 
 /// The state of these rules.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -37,8 +36,8 @@ impl Routing {
 }
 
 impl Tenant {
-    pub(super) fn read_routing(&mut self, rest: &mut Fields<'_>) -> Result<(), Malformed> {
-        self.routing = rest.next()?;
+    pub(super) fn restore_routing(&mut self, routing: Routing) -> Result<(), Malformed> {
+        self.routing = routing;
         let mut named = self.routing.watches.tickets().chain(self.routing.rounds.tickets());
         if named.all(|ticket| self.market.ticket_contact(ticket).is_some()) { Ok(()) } else { Err(Malformed) }
     }
@@ -72,7 +71,7 @@ impl Tenant {
 
     /// Takes back the offers that a disconnected agent cannot see and a free colleague could take. The others wait for the agent.
     pub(super) fn pass_on_offers(&mut self, seat: u32) {
-        let engaged = self.seats.get(seat).filter(|_| self.version >= PASSES_ON_OFFERS_SINCE).map(|seat| seat.engaged.clone());
+        let engaged = self.seats.get(seat).filter(|_| self.version >= since::PASSED_ON_OFFERS).map(|seat| seat.engaged.clone());
         for offer in engaged.into_iter().flatten() {
             let own = self.engagements.get(offer).filter(|e| e.stage == Stage::Offered && self.guest_role(offer).is_none());
             let ticket = own.and_then(|e| self.conversations.get(e.conversation)).map(|c| TicketSlot(c.ticket));
@@ -115,6 +114,10 @@ impl Tenant {
     pub(super) fn win_round(&mut self, winner: u32) {
         let Some(conversation) = self.engagements.get(winner).map(|e| e.conversation) else { return };
         for loser in self.round_of(conversation).filter(|offer| *offer != winner).collect::<Vec<_>>() {
+            let lost = self.engagements.get(loser).and_then(|e| Some((self.seats.get(e.seat)?.id, e.id)));
+            if let Some((seat, offer)) = lost.filter(|_| self.version >= since::TAKEN_OFFERS) {
+                self.report_engagement(loser, Progress::OfferTaken { seat, offer });
+            }
             self.rescind(loser, Rescind::TimedOut);
         }
     }

@@ -13,17 +13,13 @@ use crate::policy::capacity::UNITS_MAX;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
-use tidegate_model::mail::{MAIL_SINCE, Origin};
+use tidegate_model::internal::since;
+use tidegate_model::mail::Origin;
 use tidegate_model::output::{
     Chain, HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, Rescind, Role, SeatNotice,
 };
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
-
-/// First version of the deciding code in which transfers obey opening hours and queue limits.
-const TRANSFER_RULES_SINCE: u32 = 9;
-/// First version in which an agent who pauses and then misses an offer stays paused.
-const PAUSE_STAYS_SINCE: u32 = 9;
 
 #[derive(Debug)]
 pub(super) struct Change {
@@ -119,7 +115,7 @@ impl Tenant {
             }
             SeatAct::Send { claim, .. } | SeatAct::SendFile { claim, .. } | SeatAct::SendMail { claim, .. } => {
                 let content = match act {
-                    SeatAct::SendMail { .. } if self.version < MAIL_SINCE => return Err(Refusal::Malformed),
+                    SeatAct::SendMail { .. } if self.version < since::MAIL => return Err(Refusal::Malformed),
                     SeatAct::SendMail { .. } => Content::Mail,
                     SeatAct::SendFile { .. } => Content::File,
                     _ => Content::Text,
@@ -209,7 +205,7 @@ impl Tenant {
             TransferTo::Queue(name) => {
                 let named = plan.queue(name).ok_or(Refusal::UnknownQueue)?;
                 let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
-                let entered = if self.version < TRANSFER_RULES_SINCE { Ok(named) } else { plan.door(named, self.at, length) };
+                let entered = if self.version < since::TRANSFER_RULES { Ok(named) } else { plan.door(named, self.at, length) };
                 (entered.map_err(Refusal::Rule)?, SeatId::NONE)
             }
             TransferTo::Seat(seat) => {
@@ -489,7 +485,7 @@ impl Tenant {
             self.looks_on(engagement.seat);
         }
         let has_paused = self.seats.get(engagement.seat).is_some_and(|seat| matches!(seat.presence, Presence::Paused { .. }));
-        if why == Rescind::Expired && !(has_paused && self.version >= PAUSE_STAYS_SINCE) {
+        if why == Rescind::Expired && !(has_paused && self.version >= since::PAUSE_STAYS) {
             self.present(engagement.seat, Presence::NotResponding);
         }
     }

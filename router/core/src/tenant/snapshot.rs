@@ -1,50 +1,52 @@
 //! Snapshot and restore of a whole tenant: everything that decides, free lists, heap and unfinished work included.
 //!
-//! One version byte, the length of the records, the records (postcard), then the market's own flat encoding. Look-up tables
-//! are rebuilt. The gate is restore-then-continue equals continue: an equal digest at restore proved too little when the shape
+//! One format byte, then [tagged sections](crate::sections); new state takes the next tag. Formats 2 to 9 are in `snapshot_old.rs`.
+//! Look-up tables are rebuilt. The gate is restore-then-continue equals continue: an equal digest at restore proved too little when the shape
 //! of this machine was first measured (free slots' order, held tickets and the timers' order were forgotten unseen).
 
 use super::Tenant;
-use super::beside::{Beside, Unbounded, Uncounted, Unordered, Unproved};
+use super::beside::Beside;
 use super::residence::Residence;
 use super::state::NOWHERE;
 use crate::SEM_VERSION;
 use crate::fields::{Fields, Malformed};
 use crate::guard::Guard;
-use crate::payload::{v1, v2};
+use crate::payload;
+use crate::policy::WholePolicy;
 use crate::policy::plan::Plan;
+use crate::sections::{self, Reader, Writer};
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tidegate_matcher::market::Market;
 use tidegate_model::TenantId;
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
-use tidegate_model::policy::Policy;
 
-/// Version 8 followed by the policy's options and the state of `liveness`. Written for tenants that decide by version 7 or later.
-const VERSION_LIVENESS: u8 = 9;
-/// Version 7 with a residence behind the records. Only what has to do with a move is written so: the release before reads all else.
-const VERSION_MOVED: u8 = 8;
-const VERSION: u8 = 7;
-/// Version 6 counted no answers.
-const VERSION_UNCOUNTED: u8 = 6;
-/// Version 5 did not know how long customers can be answered.
-const VERSION_UNBOUNDED: u8 = 5;
-/// Version 4 held policies of the second payload version and no orders.
-const VERSION_UNORDERED: u8 = 4;
-/// Version 3 knew no identities.
-const VERSION_UNPROVED: u8 = 3;
-/// Version 2 held policies of the first payload version and nothing beside the records; it is still read.
-const VERSION_FIRST_POLICIES: u8 = 2;
+const FORMAT: u8 = 10;
+
+const RECORDS: u8 = 1;
+const MARKET: u8 = 2;
+const RESIDENCE: u8 = 3;
+const LIVENESS: u8 = 4;
+const NAMES: u8 = 5;
+const ACCESS: u8 = 6;
+const MAILBOXES: u8 = 7;
+const CALLS: u8 = 8;
+const PEAK: u8 = 9;
+const ROUTING: u8 = 10;
+const CLOCK_OFFSET: u8 = 11;
+const CANCELLED: u8 = 12;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
 pub enum RestoreError {
     /// Another version of the format.
-    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 9")]
+    #[error("tenant snapshot has format version {0}; this release reads versions 2 to 10")]
     Version(u8),
     /// Decided by a newer release.
     #[error(
@@ -70,12 +72,76 @@ impl Tenant {
     /// If outputs are waiting to be polled: they would be lost.
     pub fn snapshot(&self, out: &mut Vec<u8>) {
         assert!(self.outputs.is_empty(), "drain the outputs before a snapshot");
-        // In the order of `read`.
+        // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
+        out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
+        if self.version < since::SECTIONS {
+            return self.snapshot_old(out);
+        }
+        out.push(FORMAT);
+        let mut sections = Writer(out);
+        sections.bytes(RECORDS, |out| self.write_records(out, |plan| plan.policy.encode(since::SECTIONS)));
+        sections.bytes(MARKET, |out| self.market.encode(out));
+        sections.value_if(self.residence != Residence::default(), RESIDENCE, &self.residence);
+        sections.value(LIVENESS, &self.liveness);
+        sections.value(NAMES, &self.names);
+        sections.value_if(!self.access.0.is_empty(), ACCESS, &self.access.0);
+        sections.value_if(!self.mailboxes.0.is_empty(), MAILBOXES, &self.mailboxes.0);
+        sections.value_if(!self.calls.0.is_empty(), CALLS, &self.calls.0);
+        sections.value_if(!self.peak.is_empty(), PEAK, &self.peak);
+        sections.value_if(!self.routing.is_empty(), ROUTING, &self.routing);
+        sections.value_if(self.clock_offset_ms != 0, CLOCK_OFFSET, &self.clock_offset_ms);
+        sections.value_if(self.cancelled != 0, CANCELLED, &self.cancelled);
+        sections.end();
+    }
+
+    /// Reads a snapshot. O(state).
+    ///
+    /// # Errors
+    /// [`RestoreError`] for anything that is not a whole snapshot in a known format; never panics.
+    pub fn restore(bytes: &[u8], guard: Guard) -> Result<Self, RestoreError> {
+        let unreadable = RestoreError::Unreadable;
+        let (&format, rest) = bytes.split_first().ok_or(unreadable("empty"))?;
+        if format != FORMAT {
+            return Self::restore_old(format, rest, guard);
+        }
+        let mut sections = Reader(rest);
+        let mut required = |tag| sections.bytes(tag).ok().flatten().ok_or(unreadable("cut short"));
+        let (mut records, market) = (Fields(required(RECORDS)?), required(MARKET)?);
+        let market = Market::decode(market).map_err(|_| unreadable("market"))?;
+        let mut t = Self::read::<Vec<u8>, Beside>(&mut records, market, guard, |bytes| payload::read_stored_policy(&bytes))?;
+        t.residence = sections.value_or_default(RESIDENCE)?;
+        t.restore_liveness(sections.value(LIVENESS)?.ok_or(Malformed)?)?;
+        t.names = sections.value(NAMES)?.ok_or(Malformed)?;
+        t.access.0 = sections.value_or_default(ACCESS)?;
+        t.mailboxes.0 = sections.value_or_default(MAILBOXES)?;
+        t.calls.0 = sections.value_or_default(CALLS)?;
+        t.peak = sections.value_or_default(PEAK)?;
+        t.peak.index();
+        t.restore_routing(sections.value_or_default(ROUTING)?)?;
+        t.set_clock_offset(sections.value_or_default(CLOCK_OFFSET)?);
+        t.cancelled = sections.value_or_default(CANCELLED)?;
+        sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
+        if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
+    }
+
+    pub(super) fn restore_liveness(&mut self, liveness: super::liveness::Liveness) -> Result<(), RestoreError> {
+        self.liveness = liveness;
+        self.liveness.exclusions.index();
+        let mut named = self.liveness.exclusions.tickets().chain(self.liveness.holds.tickets());
+        if named.all(|ticket| self.market.ticket_contact(ticket).is_some()) {
+            Ok(())
+        } else {
+            Err(RestoreError::Unreadable("ticket"))
+        }
+    }
+
+    /// The records that every format has, in the order of [`Self::read`]. `policy` gives a plan's policy as the format stores it.
+    pub(super) fn write_records<'t, P: Serialize>(&'t self, out: &mut Vec<u8>, policy: impl Fn(&'t Plan) -> P) {
         let records = (
             (self.id, self.limits, self.version),
             (self.now, self.at, self.seq),
-            self.plan.as_ref().map(|plan| (plan.hash, &plan.policy)),
-            self.previous.as_deref().map(|(plan, sets)| ((plan.hash, &plan.policy), sets)),
+            self.plan.as_ref().map(|plan| (plan.hash, policy(plan))),
+            self.previous.as_deref().map(|(plan, sets)| ((plan.hash, policy(plan)), sets)),
             &self.accounts,
             (&self.conversations, &self.seats, &self.engagements, &self.effects, &self.customers),
             (self.customer_hand, &self.lane_sets, &self.queue_lengths),
@@ -87,83 +153,23 @@ impl Tenant {
             (&self.dirty_conversations, &self.dirty_seats, &self.dirty_engagements),
             &self.beside,
         );
-        // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
-        out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
-        let has_moved = self.residence != Residence::default();
-        let version = match (self.keeps_live(), has_moved) {
-            (true, _) => VERSION_LIVENESS,
-            (false, true) => VERSION_MOVED,
-            (false, false) => VERSION,
-        };
-        out.push(version);
-        let length_at = out.len();
-        out.extend_from_slice(&[0; 8]);
-        let mut bytes = postcard::to_extend(&records, core::mem::take(out)).unwrap_or_default();
-        if version >= VERSION_MOVED {
-            bytes = postcard::to_extend(&self.residence, bytes).unwrap_or_default();
-        }
-        if version >= VERSION_LIVENESS {
-            bytes = postcard::to_extend(&(self.policy_options(), &self.liveness, &self.names), bytes).unwrap_or_default();
-        }
-        bytes = self.append_optional_parts(bytes);
-        let length = (bytes.len() - length_at - 8) as u64;
-        bytes[length_at..length_at + 8].copy_from_slice(&length.to_le_bytes());
-        self.market.encode(&mut bytes);
-        *out = bytes;
+        sections::append(out, &records);
     }
 
-    /// Reads a snapshot. O(state).
-    ///
-    /// # Errors
-    /// [`RestoreError`] for anything that is not a whole snapshot of this version; never panics.
-    pub fn restore(bytes: &[u8], guard: Guard) -> Result<Self, RestoreError> {
-        let unreadable = RestoreError::Unreadable;
-        let (&version, rest) = bytes.split_first().ok_or(unreadable("empty"))?;
-        if !(VERSION_FIRST_POLICIES..=VERSION_LIVENESS).contains(&version) {
-            return Err(RestoreError::Version(version));
-        }
-        let (length, rest) = rest.split_first_chunk::<8>().ok_or(unreadable("cut short"))?;
-        let length = usize::try_from(u64::from_le_bytes(*length)).map_err(|_| unreadable("length"))?;
-        let (records, market) = rest.split_at_checked(length).ok_or(unreadable("cut short"))?;
-        let market = Market::decode(market).map_err(|_| unreadable("market"))?;
-        let read = match version {
-            VERSION | VERSION_MOVED | VERSION_LIVENESS => Self::read::<Policy, Beside>,
-            VERSION_UNCOUNTED => Self::read::<Policy, Uncounted>,
-            VERSION_UNBOUNDED => Self::read::<Policy, Unbounded>,
-            VERSION_UNORDERED => Self::read::<v2::Policy, Unordered>,
-            VERSION_UNPROVED => Self::read::<v2::Policy, Unproved>,
-            _ => Self::read::<v1::Policy, ()>,
-        };
-        let mut fields = Fields(records);
-        let mut tenant = read(&mut fields, market, guard)?;
-        if version >= VERSION_MOVED {
-            tenant.residence = fields.next()?;
-        }
-        if version >= VERSION_LIVENESS {
-            let options;
-            (options, tenant.liveness, tenant.names) = fields.next()?;
-            tenant.liveness.exclusions.index();
-            if let Some(plan) = &mut tenant.plan {
-                plan.options = options;
-            }
-            let mut named = tenant.liveness.exclusions.tickets().chain(tenant.liveness.holds.tickets());
-            if named.any(|ticket| tenant.market.ticket_contact(ticket).is_none()) {
-                return Err(unreadable("ticket"));
-            }
-        }
-        tenant.read_optional_parts(&mut fields)?;
-        Ok(tenant)
-    }
-
-    /// `P` and `B` are policies and what stands beside the records, as the snapshot's version has them.
-    fn read<P: DeserializeOwned + Into<Policy>, B: DeserializeOwned + Into<Beside>>(
+    /// `P` and `B` are policies and what stands beside the records, as the snapshot's format has them.
+    pub(super) fn read<P: DeserializeOwned, B: DeserializeOwned + Into<Beside>>(
         fields: &mut Fields<'_>,
         market: Market,
         guard: Guard,
+        whole: fn(P) -> Option<WholePolicy>,
     ) -> Result<Self, RestoreError> {
-        let compile =
-            |(hash, policy): ([u8; 32], P)| Plan::compile(hash, policy.into()).map_err(|_| RestoreError::Unreadable("policy"));
+        let compile = |(hash, policy): ([u8; 32], P)| {
+            whole(policy).and_then(|policy| Plan::compile(hash, policy).ok()).ok_or(RestoreError::Unreadable("policy"))
+        };
         let (id, limits, version): (TenantId, Limits, u32) = fields.next()?;
+        if version > SEM_VERSION {
+            return Err(RestoreError::TooNew(version));
+        }
         limits.check().map_err(RestoreError::Unreadable)?;
         let mut t = Self::new(id, limits, guard);
         (t.now, t.at, t.seq) = fields.next()?;
@@ -190,9 +196,6 @@ impl Tenant {
         t.dirty_seats.reserve(t.limits.seats);
         t.dirty_engagements.reserve(t.limits.engagements);
         t.market = market;
-        if version > SEM_VERSION {
-            return Err(RestoreError::TooNew(version));
-        }
         t.decide_by(version);
         t.rebuild()?;
         Ok(t)

@@ -7,9 +7,10 @@ use crate::policy::plan::Plan;
 use alloc::vec::Vec;
 use tidegate_matcher::market::TicketSlot;
 use tidegate_model::input::{ContactRequest, FirstOwner};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Item, LimitKind, Output, Progress, Refusal, Rescind};
 use tidegate_model::record::Exit;
-use tidegate_model::task::{Skills, TASKS_SINCE, Task, TaskAction};
+use tidegate_model::task::{Skills, Task, TaskAction};
 use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
 
 /// `data` is the transcript item that holds the caller's data.
@@ -176,14 +177,14 @@ impl Tenant {
 
     /// Reports the progress of a conversation's open contact.
     pub(super) fn report(&mut self, slot: u32, progress: Progress) {
-        if let Some(c) = self.conversations.get(slot).filter(|_| self.version >= TASKS_SINCE) {
+        if let Some(c) = self.conversations.get(slot).filter(|_| self.version >= since::TASKS) {
             self.emit(Output::Progress { conversation: c.id, contact: c.contact, at: self.at, progress });
         }
     }
 
     /// Reports the progress of an offer's or claim's contact, which may have ended.
     pub(super) fn report_engagement(&mut self, slot: u32, progress: Progress) {
-        if let Some(e) = self.engagements.get(slot).filter(|_| self.version >= TASKS_SINCE) {
+        if let Some(e) = self.engagements.get(slot).filter(|_| self.version >= since::TASKS) {
             self.emit(Output::Progress { conversation: e.conversation_id, contact: e.contact, at: self.at, progress });
         }
     }

@@ -13,7 +13,7 @@ use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, EffectId, Level, Millis, OfferId, QueueName, SeatId, SkillName, Timestamp,
 };
 
-use crate::ledger::Ledger;
+use crate::ledger::{ExitTotals, Ledger};
 
 /// A queue as operators see it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -143,6 +143,11 @@ impl Tenant {
         self.seats.get(self.seat_slot(id)?).map(|seat| seat.name.as_str())
     }
 
+    /// Contacts that left, by exit. Those cancelled before version 9 of the deciding code count as refused.
+    pub fn exit_totals(&self) -> ExitTotals {
+        crate::compat::exit_totals(&self.ledger.exits, self.cancelled)
+    }
+
     /// The ledger.
     pub fn ledger(&self) -> Ledger {
         self.ledger
@@ -154,7 +159,7 @@ impl Tenant {
     }
 
     /// The active policy.
-    pub fn policy(&self) -> Option<&tidegate_model::policy::Policy> {
+    pub fn whole_policy(&self) -> Option<&crate::policy::WholePolicy> {
         self.plan.as_ref().map(|p| &p.policy)
     }
 

@@ -49,7 +49,7 @@ fn broken_snapshots_are_refused_and_never_panic() {
     let mut bytes = Vec::new();
     run.tenant.snapshot(&mut bytes);
     assert_eq!(Tenant::restore(&[], guard()).err(), Some(RestoreError::Unreadable("empty")));
-    assert_eq!(Tenant::restore(&[10, 0, 0], guard()).err(), Some(RestoreError::Version(10)));
+    assert_eq!(Tenant::restore(&[11, 0, 0], guard()).err(), Some(RestoreError::Version(11)));
     for cut in 0..200 {
         let end = bytes.len() * cut / 200;
         assert!(Tenant::restore(&bytes[..end], guard()).is_err(), "cut at {end} of {}", bytes.len());

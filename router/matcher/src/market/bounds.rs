@@ -7,8 +7,8 @@
 //! lanes of an old policy drain under a new one: the limits hold one by one, not for a combination. Nothing in the market
 //! saturates or wraps; whoever skips these checks meets an assertion, never a wrong decision.
 
-use super::Rule;
-use tidegate_model::policy::{RANDOM_LEVEL_WEIGHT, SLOPE_MAX_Q16, Selection};
+use super::scoring::Scoring;
+use tidegate_model::policy::{SLOPE_MAX_Q16, Selection};
 
 /// The term of the overdue tier: above every normal score.
 pub const OVERDUE: i64 = 1 << 58;
@@ -67,62 +67,56 @@ pub enum BoundsError {
     Requires(usize),
 }
 
-/// Proves that every score under `rule`, in a queue of this weight, for a class of this slope and for a step of `requires`
-/// skills, is exact and below the overdue tier, whatever seat (of a cost that [`check_cost`] admits) takes the contact.
-///
-/// # Errors
-/// The first limit that is passed, with the figure.
-pub fn check_bounds(rule: &Rule, queue_weight_ms: i64, slope_q16: i64, requires: usize) -> Result<(), BoundsError> {
-    if !(1..=SLOPE_MAX_Q16).contains(&slope_q16) {
-        return Err(BoundsError::Slope(slope_q16));
+impl Scoring {
+    /// Proves that every score under these terms, in a queue of this weight, for a class of this slope and for a step of `requires`
+    /// skills, is exact and below the overdue tier, whatever seat (of a cost that [`check_cost`] admits) takes the contact.
+    ///
+    /// # Errors
+    /// The first limit that is passed, with the figure.
+    pub fn check_bounds(&self, queue_weight_ms: i64, slope_q16: i64, requires: usize) -> Result<(), BoundsError> {
+        if !(1..=SLOPE_MAX_Q16).contains(&slope_q16) {
+            return Err(BoundsError::Slope(slope_q16));
+        }
+        if !(-WEIGHT_MAX_MS..=WEIGHT_MAX_MS).contains(&queue_weight_ms) {
+            return Err(BoundsError::QueueWeight(queue_weight_ms));
+        }
+        if requires > REQUIRES_MAX {
+            return Err(BoundsError::Requires(requires));
+        }
+        self.check()
     }
-    if !(-WEIGHT_MAX_MS..=WEIGHT_MAX_MS).contains(&queue_weight_ms) {
-        return Err(BoundsError::QueueWeight(queue_weight_ms));
+
+    /// The terms alone: [`Self::check_bounds`] without a queue and a class.
+    ///
+    /// # Errors
+    /// The first limit that is passed, with the figure.
+    pub fn check(&self) -> Result<(), BoundsError> {
+        if !(0..=SLOPE_MAX_Q16).contains(&self.idle_slope_q16) {
+            return Err(BoundsError::IdleSlope(self.idle_slope_q16));
+        }
+        if !(-AFFINITY_MAX_MS..=AFFINITY_MAX_MS).contains(&self.affinity_ms) {
+            return Err(BoundsError::Affinity(self.affinity_ms));
+        }
+        if !(0..=SHARE_WEIGHT_MAX_MS).contains(&self.share_weight_ms) {
+            return Err(BoundsError::ShareWeight(self.share_weight_ms));
+        }
+        if self.level_weight_ms < 0 {
+            return Err(BoundsError::LevelWeight(self.level_weight_ms));
+        }
+        let most = level_units_max(self.selection);
+        if most > 0 && self.level_weight_ms > LEVEL_SCORE_MAX_MS / most {
+            return Err(BoundsError::LevelScore { weight_ms: self.level_weight_ms, most });
+        }
+        Ok(())
     }
-    if requires > REQUIRES_MAX {
-        return Err(BoundsError::Requires(requires));
-    }
-    check_rule(rule)
 }
 
-/// Proves that the cost of a seat is one that [`check_bounds`] reckons with.
+/// Proves that the cost of a seat is one that [`check_bounds`](super::check_bounds) reckons with.
 ///
 /// # Errors
 /// [`BoundsError::Cost`].
 pub fn check_cost(cost_ms: i64) -> Result<(), BoundsError> {
     if (-COST_MAX_MS..=COST_MAX_MS).contains(&cost_ms) { Ok(()) } else { Err(BoundsError::Cost(cost_ms)) }
-}
-
-/// The rule's own terms: [`check_bounds`] without a queue and a class.
-///
-/// # Errors
-/// The first limit that is passed, with the figure.
-pub fn check_rule(rule: &Rule) -> Result<(), BoundsError> {
-    if !(0..=SLOPE_MAX_Q16).contains(&rule.idle_slope_q16) {
-        return Err(BoundsError::IdleSlope(rule.idle_slope_q16));
-    }
-    if !(-AFFINITY_MAX_MS..=AFFINITY_MAX_MS).contains(&rule.affinity_ms) {
-        return Err(BoundsError::Affinity(rule.affinity_ms));
-    }
-    if !(0..=SHARE_WEIGHT_MAX_MS).contains(&rule.share_weight_ms) {
-        return Err(BoundsError::ShareWeight(rule.share_weight_ms));
-    }
-    if rule.level_weight_ms < 0 && !rule.is_random() {
-        return Err(BoundsError::LevelWeight(rule.level_weight_ms));
-    }
-    let most = level_units_max(rule.selection);
-    if most > 0 && rule.level_weight_ms > LEVEL_SCORE_MAX_MS / most {
-        return Err(BoundsError::LevelScore { weight_ms: rule.level_weight_ms, most });
-    }
-    Ok(())
-}
-
-impl Rule {
-    /// Whether seats of equal score are chosen at random: see [`RANDOM_LEVEL_WEIGHT`].
-    #[inline]
-    pub const fn is_random(&self) -> bool {
-        self.level_weight_ms == RANDOM_LEVEL_WEIGHT && matches!(self.selection, Selection::LongestIdle)
-    }
 }
 
 /// The most that a level weight may multiply. A level is a byte: whoever reads a roster keeps it to ten, the proof does

@@ -78,7 +78,7 @@ impl Market {
 
     fn write(&self, out: &mut impl Sink) {
         let l = &self.limits;
-        let r = &self.rule;
+        let r = &self.released_rule;
         let format = if self.audiences.is_empty() && self.queue_rules.by_queue.is_empty() { FORMAT } else { FORMAT_ROUTING };
         for word in [format, u64::from(l.tickets), u64::from(l.seats), u64::from(l.lanes), u64::from(l.classes)] {
             out.word(word);
@@ -158,7 +158,8 @@ impl Market {
 
     fn write_routing(&self, out: &mut impl Sink) {
         let score = |score: Option<u8>| score.map_or(NONE, u64::from);
-        write_rows(out, self.queue_rules.by_queue.iter().map(|(queue, rule)| [queue.0, rule.0 as u64, rule.1 as u64]));
+        let rules = self.queue_rules.by_queue.iter().map(|(queue, own)| (queue, Rule::from(*own)));
+        write_rows(out, rules.map(|(queue, rule)| [queue.0, rule.selection as u64, rule.level_weight_ms as u64]));
         write_rows(out, self.queue_rules.places.iter().map(|(seat, places)| [u64::from(*seat), places.0 as u64, places.1 as u64]));
         out.word(self.audiences.len() as u64);
         for (ticket, audience) in &self.audiences {
@@ -173,8 +174,9 @@ impl Market {
     fn read_routing(&mut self, r: &mut Reader<'_>) -> Result<(), DecodeError> {
         for _ in 0..r.count(3)? {
             let (queue, selection, level_weight_ms) = (QueueName(r.word()?), r.selection()?, r.word()? as i64);
-            r.check(check_rule(&Rule { selection, level_weight_ms, ..self.rule }).is_ok())?;
-            self.queue_rules.by_queue.insert(queue, (selection, level_weight_ms));
+            let rule = Rule { selection, level_weight_ms, ..self.released_rule };
+            r.check(check_rule(&rule).is_ok())?;
+            self.queue_rules.by_queue.insert(queue, rule.into());
         }
         self.settle_second_order();
         for _ in 0..r.count(3)? {
@@ -206,14 +208,15 @@ impl Market {
         }
         let limits = MarketLimits { tickets: r.u32()?, seats: r.u32()?, lanes: r.u32()?, classes: r.u32()? };
         let mut market = Self::new(limits);
-        market.rule = Rule {
+        market.released_rule = Rule {
             selection: r.selection()?,
             idle_slope_q16: r.word()? as i64,
             level_weight_ms: r.word()? as i64,
             affinity_ms: r.word()? as i64,
             share_weight_ms: if format == FORMAT_ONE_CLAUSE { 0 } else { r.word()? as i64 },
         };
-        r.check(check_rule(&market.rule).is_ok())?;
+        market.rule = market.released_rule.into();
+        r.check(market.rule.check().is_ok())?;
         market.clock = Timestamp(r.word()?);
         market.next_place = r.word()?;
         r.check(market.next_place > 0 && market.next_place < 1 << 62)?;

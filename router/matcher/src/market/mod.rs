@@ -28,6 +28,7 @@ mod pick;
 mod queue_rules;
 mod random;
 mod ranks;
+pub(crate) mod scoring;
 mod seats;
 mod select;
 mod set;
@@ -36,10 +37,11 @@ mod types;
 mod views;
 mod walk;
 
+pub use crate::compat::{check_bounds, check_rule};
 pub use audience::{Audience, Route};
 pub use bounds::{
     AFFINITY_MAX_MS, BoundsError, COST_MAX_MS, LEVEL_SCORE_MAX_MS, OVERDUE, PREFERENCES_MAX, PREFERENCES_MAX_MS, REQUIRES_MAX,
-    SHARE_WEIGHT_MAX_MS, WEIGHT_MAX_MS, check_bounds, check_cost, check_rule, level_units_max,
+    SHARE_WEIGHT_MAX_MS, WEIGHT_MAX_MS, check_cost, level_units_max,
 };
 pub use codec::DecodeError;
 pub use explain::{Bar, Candidate, Change, Field};
@@ -77,7 +79,9 @@ const TIME_MAX_MS: u64 = 1 << 60;
 #[derive(Clone, Debug)]
 pub struct Market {
     limits: MarketLimits,
-    rule: Rule,
+    rule: scoring::Scoring,
+    /// The same, for [`Self::rule`] to lend.
+    pub(crate) released_rule: Rule,
     /// Latest moment seen: idle times never run against places.
     clock: Timestamp,
     /// The next idle place; 0 is "never had one".
@@ -152,7 +156,8 @@ impl Market {
     pub fn new(limits: MarketLimits) -> Self {
         let mut market = Self {
             limits: MarketLimits { lanes: limits.lanes.min(u32::from(u16::MAX)), ..limits },
-            rule: Rule::default(),
+            rule: scoring::Scoring::default(),
+            released_rule: Rule::default(),
             clock: Timestamp(0),
             next_place: 1,
             seats: Vec::new(),
@@ -240,22 +245,6 @@ impl Market {
             ("class lanes", self.eligible.room()),
             ("lanes", self.lanes.capacity()),
         ]
-    }
-
-    /// Sets the score's settings; tickets and seats stay as they are.
-    ///
-    /// # Panics
-    /// If the rule is out of its bounds ([`check_rule`]).
-    pub fn set_rule(&mut self, rule: Rule) {
-        assert_eq!(check_rule(&rule), Ok(()), "the rule was not checked");
-        self.rule = rule;
-        self.settle_second_order();
-        self.count_queues();
-    }
-
-    /// The score's settings.
-    pub const fn rule(&self) -> &Rule {
-        &self.rule
     }
 
     /// What the market may hold.

@@ -3,7 +3,8 @@
 //! Idle seats are ordered either by idle time or, under round robin, by their last offer. While a queue needs the other of these
 //! orders, each seat has a second place.
 
-use super::{LaneId, Market, Place, Rule, SeatSlot, TicketSlot, check_rule, signed_ms};
+use super::scoring::Scoring;
+use super::{LaneId, Market, Place, SeatSlot, TicketSlot, signed_ms};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use tidegate_model::policy::Selection;
@@ -12,28 +13,16 @@ use tidegate_model::{QueueName, Timestamp};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct QueueRules {
-    /// Selection and level weight.
-    pub by_queue: BTreeMap<QueueName, (Selection, i64)>,
+    /// Only their choice of a seat counts.
+    pub by_queue: BTreeMap<QueueName, Scoring>,
     pub needs_second_order: bool,
     /// By seat: its second place, and the one before its latest offer (0 for none). Other seats have their first place twice.
     pub places: BTreeMap<u32, (i64, i64)>,
 }
 
 impl Market {
-    /// Gives these queues their own selection and level weight, and all others those of the [`Rule`].
-    ///
-    /// # Panics
-    /// If one is out of its bounds ([`check_rule`]).
-    pub fn set_queue_rules(&mut self, rules: BTreeMap<QueueName, (Selection, i64)>) {
-        for &(selection, level_weight_ms) in rules.values() {
-            assert_eq!(check_rule(&Rule { selection, level_weight_ms, ..self.rule }), Ok(()), "the rule was not checked");
-        }
-        self.queue_rules.by_queue = rules;
-        self.settle_second_order();
-    }
-
     pub(super) fn settle_second_order(&mut self) {
-        self.queue_rules.needs_second_order = self.queue_rules.by_queue.values().any(|rule| self.is_second_order(rule.0));
+        self.queue_rules.needs_second_order = self.queue_rules.by_queue.values().any(|rule| self.is_second_order(rule.selection));
         if !self.queue_rules.needs_second_order {
             self.queue_rules.places.clear();
         }
@@ -44,9 +33,9 @@ impl Market {
     }
 
     /// The rule of the lane's queue, if it has one.
-    pub(super) fn own_rule(&self, lane: LaneId) -> Option<Rule> {
-        let &(selection, level_weight_ms) = self.queue_rules.by_queue.get(&self.lane_specs[usize::from(lane.0)].spec.queue)?;
-        Some(Rule { selection, level_weight_ms, ..self.rule })
+    pub(super) fn own_rule(&self, lane: LaneId) -> Option<Scoring> {
+        let own = self.queue_rules.by_queue.get(&self.lane_specs[usize::from(lane.0)].spec.queue)?;
+        Some(self.rule.choosing_as(own))
     }
 
     /// Call before a seat takes units (`None`) or gets them back.
@@ -67,7 +56,7 @@ impl Market {
     /// A seat's terms for a ticket in this lane, and its rank among equal scores, by the queue's rule.
     pub(super) fn rate_seat(&self, t: TicketSlot, lane: LaneId, s: SeatSlot, now: Timestamp) -> (Terms, i64) {
         let (seat, l, rule) = (self.live_seat(s), usize::from(lane.0), self.own_rule(lane).unwrap_or(self.rule));
-        let base = |rule: &Rule| {
+        let base = |rule: &Scoring| {
             let levels = || self.lane_specs[l].spec.requires.levels(&self.classes[seat.class as usize].skills);
             match rule.selection {
                 Selection::BestSkilled => (rule.level_weight_ms << 16) * levels(),
@@ -81,7 +70,7 @@ impl Market {
             terms.base += base(&rule) - base(&self.rule);
         }
         let second = self.queue_rules.places.get(&s.0).filter(|_| self.is_second_order(rule.selection));
-        (terms, if rule.is_random() { self.draw(t, s, now) } else { second.map_or(seat.link.key, |places| places.0) })
+        (terms, if rule.is_random { self.draw(t, s, now) } else { second.map_or(seat.link.key, |places| places.0) })
     }
 
     /// The terms of a pair that meets by this lane.
@@ -96,7 +85,7 @@ impl Market {
     /// The lane's idle seats that could be first or second: two of each line, or all if the rule does not follow the lines.
     pub(super) fn contenders(&self, t: TicketSlot, lane: LaneId) -> Vec<SeatSlot> {
         let (l, rule) = (usize::from(lane.0), self.own_rule(lane).unwrap_or(self.rule));
-        let depth = if rule.is_random() || self.is_second_order(rule.selection) { usize::MAX } else { 2 };
+        let depth = if rule.is_random || self.is_second_order(rule.selection) { usize::MAX } else { 2 };
         let mut seats = Vec::new();
         let mut visit = |classes: &[u32]| {
             for &class in classes.iter().filter(|class| !self.is_kept_back(l, **class)) {

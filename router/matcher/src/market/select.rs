@@ -199,7 +199,7 @@ impl Market {
     /// The seat for a waiting ticket by its lane and the market's rule alone.
     #[inline(always)]
     pub(super) fn select_in_lane(&self, t: TicketSlot, now: Timestamp) -> Selected {
-        if self.rule.is_random() {
+        if self.rule.is_random {
             return self.select_at_random(t, now);
         }
         let lane = usize::from(self.tickets[t.0 as usize].lane.0);

@@ -55,6 +55,13 @@ pub enum Progress {
         /// The code.
         code: ReasonName,
     },
+    /// A colleague accepted it first, so this offer is about to be withdrawn. From version 9 of the deciding code.
+    OfferTaken {
+        /// Who loses the offer.
+        seat: SeatId,
+        /// The offer.
+        offer: OfferId,
+    },
 }
 
 impl Progress {
@@ -65,6 +72,7 @@ impl Progress {
             Self::FollowUp { account, class, seat } => [3, account.0.into(), class.0, seat.0],
             Self::Declined { seat, offer, reason } => [4, seat.0, offer.0, reason.0],
             Self::Disposition { seat, claim, code } => [5, seat.0, claim.0, code.0],
+            Self::OfferTaken { seat, offer } => [6, seat.0, offer.0, 0],
         };
         words.into_iter().for_each(|word| chain.word(word));
         if let Self::Updated { skills, .. } = self {

@@ -37,7 +37,8 @@ pub(crate) mod who;
 pub(super) use faults::{Declared, Faults};
 pub use faults::{FileFault, FileFaults};
 
-use super::check::{PolicyFault, SPAN_MAX, check};
+use super::WholePolicy;
+use super::check::{PolicyFault, SPAN_MAX};
 use super::desk::{self, RawDesk};
 use super::nearest::nearest;
 use super::{Options, PeakPlan};
@@ -140,40 +141,11 @@ struct RawRefusal {
     reason: String,
 }
 
-/// Reads and checks a policy file. `file` is only named in errors. To activate the file, use [`parse_with_peak_plans`]: this function
-/// checks the [`Options`] and the peak plans but does not return them.
+/// As [`WholePolicy::parse`], with the `[desk]` table.
 ///
 /// # Errors
-/// Every fault found, with line, column, field and remedy.
-pub fn parse(file: &str, text: &str) -> Result<Policy, FileFaults> {
-    parse_whole(file, text).map(|(policy, _)| policy)
-}
-
-/// As [`parse`], with what the `[desk]` table says, defaults filled in.
-///
-/// # Errors
-/// As [`parse`].
-pub fn parse_whole(file: &str, text: &str) -> Result<(Policy, Desk), FileFaults> {
-    parse_all(file, text).map(|(policy, _, _, desk)| (policy, desk))
-}
-
-/// As [`parse`], with the settings that [`Policy`] has no field for.
-///
-/// # Errors
-/// As [`parse`].
-pub fn parse_with_options(file: &str, text: &str) -> Result<(Policy, Options), FileFaults> {
-    parse_all(file, text).map(|(policy, options, ..)| (policy, options))
-}
-
-/// As [`parse_with_options`], with the peak plans.
-///
-/// # Errors
-/// As [`parse`].
-pub fn parse_with_peak_plans(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>), FileFaults> {
-    parse_all(file, text).map(|(policy, options, plans, _)| (policy, options, plans))
-}
-
-fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>, Desk), FileFaults> {
+/// As [`WholePolicy::parse`].
+pub fn parse_with_desk(file: &str, text: &str) -> Result<(WholePolicy, Desk), FileFaults> {
     let mut faults = Faults::new(file, text);
     if text.len() > POLICY_TEXT_BYTES_MAX {
         let problem = alloc::format!("the file has {} bytes; the limit is {POLICY_TEXT_BYTES_MAX}", text.len());
@@ -196,14 +168,14 @@ fn parse_all(file: &str, text: &str) -> Result<(Policy, Options, Vec<PeakPlan>, 
     let options = options(&raw, &mut faults);
     let queues: Declared<'_> = queue_names.iter().map(String::as_str).collect();
     let plans: Vec<PeakPlan> = raw.peak_plan.iter().map(|plan| peak::build(plan, &queues, &mut faults)).collect();
-    let policy = build(raw, &mut faults);
-    let checked = if faults.found.is_empty() { check(&policy).and_then(|()| super::peak::check(&plans, &policy)) } else { Ok(()) };
+    let policy = WholePolicy { options, peak_plans: plans, ..build(&raw, &mut faults) };
+    let checked = if faults.found.is_empty() { policy.check() } else { Ok(()) };
     if let Err(PolicyFault { field, problem }) = checked {
         let offset = super::place::offset_of(text, &field);
         faults.add(offset, &field, problem, String::new());
     }
     if faults.found.is_empty() {
-        return Ok((policy, options, plans, desk));
+        return Ok((policy, desk));
     }
     faults.found.sort_by_key(|e| (e.line, e.column));
     Err(FileFaults(faults.found))
@@ -234,7 +206,7 @@ const SELECTIONS: [(&str, Selection); 6] = [
     ("random", Selection::LongestIdle),
 ];
 
-fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
+fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> WholePolicy {
     let is_random = raw.selection.as_ref().is_some_and(|selection| selection.get_ref() == "random");
     if let Some(weight) = raw.level_weight.as_ref().filter(|_| is_random) {
         faults.add(weight.span().start, "level_weight", "has no effect with selection = \"random\"".into(), "remove it".into());
@@ -252,15 +224,12 @@ fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
         queue: known("tag.queue", t.queue.as_ref(), &names.queues, faults),
         class: known("tag.class", t.class.as_ref(), &class_names, faults),
     };
-    Policy {
+    let base = Policy {
         selection: faults.one_of("selection", raw.selection.as_ref(), &SELECTIONS, Selection::LongestIdle),
         order: faults.one_of("order", raw.order.as_ref(), &[("wait", Order::Wait), ("promise", Order::Promise)], Order::Wait),
         share_weight_ms: faults.span("share_weight", raw.share_weight.as_ref(), Millis(0)).0 as i64,
         idle_slope_q16: faults.slope("idle_slope", raw.idle_slope.as_ref(), 0),
-        level_weight_ms: match is_random {
-            true => tidegate_model::policy::RANDOM_LEVEL_WEIGHT,
-            false => faults.span("level_weight", raw.level_weight.as_ref(), super::routing::DEFAULT_LEVEL_WEIGHT).0 as i64,
-        },
+        level_weight_ms: faults.span("level_weight", raw.level_weight.as_ref(), super::routing::DEFAULT_LEVEL_WEIGHT).0 as i64,
         affinity_ms: faults.span("affinity", raw.affinity.as_ref(), Millis(0)).0 as i64,
         preferred_for: faults.span("preferred_for", raw.preferred_for.as_ref(), Millis(30_000)),
         last_seat_within: faults.span("last_seat_within", raw.last_seat_within.as_ref(), Millis(0)),
@@ -276,7 +245,12 @@ fn build(raw: RawPolicy, faults: &mut Faults<'_>) -> Policy {
         refusals: raw.refuse.iter().map(|r| Refusal { tag: r.tag.clone(), reason: r.reason.clone() }).collect(),
         skills: raw.skills.clone(),
         name: raw.name.clone(),
+    };
+    let mut policy = WholePolicy { is_random, ..WholePolicy::with_base(base) };
+    for queue in &raw.queue {
+        policy.set_routing(queue.name.get_ref(), queue::routing(queue, &names, faults));
     }
+    policy
 }
 
 fn class(raw: &RawClass, faults: &mut Faults<'_>) -> Class {

@@ -137,7 +137,7 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
         });
     }
     let closed = [("refuse", Closed::Refuse), ("wait", Closed::Wait), ("overflow", Closed::Overflow)];
-    let mut queue = Queue {
+    Queue {
         name: raw.name.get_ref().clone(),
         weight_ms: faults.signed("queue.weight", raw.weight.as_ref()),
         steps,
@@ -164,9 +164,7 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
         quiet_keeps_percent: quiet_keeps(raw, faults),
         callback_attempts: raw.callback_attempts.unwrap_or(3),
         callback_again_after: faults.span("queue.callback_again_after", raw.callback_again_after.as_ref(), Millis(1_800_000)),
-    };
-    routing(raw, names, faults).store(&mut queue);
-    queue
+    }
 }
 
 const SKIPS: [(&str, (SkipIf, Option<Unavailable>)); 4] = [
@@ -176,7 +174,7 @@ const SKIPS: [(&str, (SkipIf, Option<Unavailable>)); 4] = [
     ("no-free-agent", (SkipIf::Never, Some(Unavailable::NoFreeAgent))),
 ];
 
-fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) -> QueueRouting {
+pub(super) fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) -> QueueRouting {
     for skill in raw.step.iter().flat_map(|step| step.relax.keys()).filter(|skill| skill.get_ref() != EVERY_SKILL) {
         known("queue.step.relax", Some(skill), &names.skills, faults);
     }

@@ -1,0 +1,3 @@
+//! Items that Tidegate's crates share only with each other.
+
+pub mod since;

@@ -1,0 +1,71 @@
+//! The first version of the deciding code that has each behaviour.
+//!
+//! A released version never changes: 6 and below are in `bff9ba36`, 7 and 8 in `101e0dad`. A new behaviour gets a row here, and the
+//! code asks `version >= since::ROW`.
+
+/// A conversation stays in memory for the whole idle time after its contact has left.
+pub const IDLE_AFTER_EXIT: u32 = 2;
+/// A message that did not reach the customer, or may not have, is a transcript item.
+pub const DELIVERY_ITEMS: u32 = 2;
+/// A supervisor's assignment and an invitation may also take the units of parked contacts.
+pub const PARKED_UNITS: u32 = 3;
+/// A contact walks ranks among more than 256 supply classes instead of 2,048, which changes its counted work.
+pub const EARLY_RANK_WALK: u32 = 3;
+/// A contact whose provider takes no more answers is not offered until the customer writes again.
+pub const ANSWER_LIMITS: u32 = 4;
+/// The digest of outputs is a chain of their own digests.
+pub const OUTPUT_DIGESTS: u32 = 4;
+/// A file that was overtaken on its way says by how much, as a text does.
+pub const LATE_FILES: u32 = 5;
+/// A tenant can be exported, and imported into another log.
+pub const MOVES: u32 = 6;
+/// No contact waits for ever beside a ready agent: exclusions lapse, a transfer reaches the colleague that it names, capacity
+/// is held for overdue contacts that need several units, and inactivity does not end a waiting contact.
+pub const LIVENESS: u32 = 7;
+/// Policies may set `exclude_for`, deadlines in opening hours and a random selection.
+pub const POLICY_OPTIONS: u32 = 7;
+/// Policies may have peak plans.
+pub const PEAK_PLANS: u32 = 7;
+/// Unused lanes are freed.
+pub const FREED_LANES: u32 = 7;
+/// An idle conversation is evicted before a new one is refused.
+pub const EVICTION: u32 = 7;
+/// Agents can be disabled and removed.
+pub const ACCESS: u32 = 7;
+/// A tenant remembers the names behind its symbols.
+pub const NAMES: u32 = 7;
+/// E-mail is an input.
+pub const MAIL: u32 = 7;
+/// Events and recordings of calls are inputs.
+pub const CALLS: u32 = 7;
+/// Annotations are inputs.
+pub const ANNOTATIONS: u32 = 7;
+/// Contacts can be tasks, with preferred agents, and can be changed or cancelled. Steps, dispositions and decline reasons are
+/// outputs. A message just after the end of a contact returns to its queue, class and agent.
+pub const TASKS: u32 = 8;
+/// Queues may have their own selection, simultaneous offers, overflow by expected wait and skipped steps.
+pub const QUEUE_ROUTING: u32 = 8;
+/// Accounts can be removed.
+pub const ACCOUNT_REMOVAL: u32 = 9;
+/// A full tenant evicts a conversation that has been idle for only seconds.
+pub const EARLY_EVICTION: u32 = 9;
+/// An agent who declines a contact gets other waiting contacts first.
+pub const LAST_RESORT: u32 = 9;
+/// Expected waits take into account whether an agent is ready.
+pub const STAFFED_WAITS: u32 = 9;
+/// Transfers obey opening hours and queue limits.
+pub const TRANSFER_RULES: u32 = 9;
+/// A call or a callback takes the whole agent.
+pub const WHOLE_AGENT: u32 = 9;
+/// A missed offer ends no pause.
+pub const PAUSE_STAYS: u32 = 9;
+/// Opening hours follow a corrected clock.
+pub const CLOCK_OFFSET: u32 = 9;
+/// An offer to a disconnected agent goes to a free colleague.
+pub const PASSED_ON_OFFERS: u32 = 9;
+/// Policy payloads and snapshots are made of tagged sections.
+pub const SECTIONS: u32 = 9;
+/// Cancelled contacts are counted apart from refused ones.
+pub const CANCELLED_TOTAL: u32 = 9;
+/// An output says that an offer was lost to a colleague.
+pub const TAKEN_OFFERS: u32 = 9;
