@@ -9,7 +9,8 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
-use tidegate_core::ledger::exit_slugs;
+use tidegate_core::internal::exit_totals;
+use tidegate_model::record::Exit;
 use tidegate_sim::twin::Keep;
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
@@ -23,8 +24,13 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
         .tenants
         .iter()
         .map(|(id, t)| {
-            let exits: serde_json::Map<_, _> =
-                exit_slugs().iter().zip(t.ledger.exits).map(|(slug, n)| ((*slug).to_owned(), json!(n))).collect();
+            let cancelled = t.contacts.iter().filter(|record| matches!(record.exit, Exit::Cancelled(_))).count();
+            let exits = exit_totals(&t.ledger.exits, cancelled as u64);
+            let exits: serde_json::Map<_, _> = exits
+                .iter()
+                .filter(|(name, count)| *name != "cancelled" || *count > 0)
+                .map(|(name, count)| (name.to_owned(), json!(count)))
+                .collect();
             json!({
                 "tenant": id.0,
                 "inputs": t.inputs,

@@ -37,6 +37,14 @@ pub fn payloads(data: &[u8]) {
     if let Some(profile) = payload::read_account(data) {
         assert_eq!(payload::read_account(&payload::account(&profile)), Some(profile), "an account's profile changes on its way");
     }
+    if let Some(read) = policy::WholePolicy::decode(data).filter(|read| read.check().is_ok()) {
+        // The tagged format may be a few bytes longer than the input.
+        let again = read.encode(tidegate_core::SEM_VERSION);
+        assert!(
+            again.len() > payload::PAYLOAD_BYTES_MAX || policy::WholePolicy::decode(&again) == Some(read),
+            "a policy changes on its way"
+        );
+    }
     if let Some(read) = payload::read_policy(data) {
         // Judged, whatever it is: an entry may carry anything.
         let _verdict = policy::check(&read);

@@ -12,7 +12,7 @@ use metrics_exporter_prometheus::PrometheusBuilder;
 use tidegate_cell::cell::Intake;
 use tidegate_cluster::Cluster;
 use tidegate_core::Ledger;
-use tidegate_core::ledger::exit_slugs;
+use tidegate_core::ledger::ExitTotals;
 use tidegate_core::tenant::SeatView;
 use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
@@ -27,6 +27,7 @@ use tokio::time::Instant;
 struct TenantFigures {
     id: TenantId,
     ledger: Ledger,
+    exits: ExitTotals,
     pressure: Vec<(&'static str, u64, u64)>,
     queues: Vec<(String, u32, u32)>,
     conversations: u32,
@@ -104,6 +105,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
             TenantFigures {
                 id,
                 ledger: machine.ledger(),
+                exits: machine.exit_totals(),
                 pressure: machine.pressure(),
                 queues,
                 conversations: machine.conversations(),
@@ -423,7 +425,7 @@ fn ledger(figures: &TenantFigures) {
     let ledger = &figures.ledger;
     describe_counter!("tidegate_contacts_offered_total", "Contacts offered, including refused ones");
     counter!("tidegate_contacts_offered_total", "tenant" => tenant.clone()).absolute(ledger.offered);
-    for (exit, count) in exit_slugs().into_iter().zip(ledger.exits) {
+    for (exit, count) in figures.exits.iter() {
         counter!("tidegate_contacts_exited_total", "tenant" => tenant.clone(), "exit" => exit).absolute(count);
     }
     for (owner, count) in [

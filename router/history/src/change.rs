@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use tidegate_cell::cell::Step;
 use tidegate_cell::transcript::body_of;
 use tidegate_core::payload;
+use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Moved, Outcome, Output, SeatNotice};
@@ -122,7 +123,7 @@ fn accepted(input: Input<'_>) -> Option<What> {
             Some(What::Symbols(names.split(|byte| *byte == 0xff).map(|name| String::from_utf8_lossy(name).into()).collect()))
         }
         Input::Admin(Admin::Clock { offset_ms }) => Some(What::Clock(offset_ms)),
-        Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(&payload::read_policy_with_peak_plans(plan)?.0)),
+        Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(WholePolicy::decode(plan)?.base())),
         _ => None,
     }
 }

@@ -16,7 +16,6 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_cell::cell::Intake;
 use tidegate_cluster::{CELLS_MAX, MoveError};
-use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::MOVES_MAX;
 use tidegate_http::Problem;
 use tidegate_model::ids::{CellId, TenantId};
@@ -298,12 +297,19 @@ fn hex_id(node: tidegate_model::NodeId) -> String {
 
 pub(super) async fn tenant(node: &NodeHandle, id: TenantId, until: Instant) -> Value {
     let view = node.glance(id, until, |machine| {
-        (machine.ledger(), machine.pressure(), machine.policy_hash(), machine.version(), machine.conversations())
+        (
+            machine.ledger(),
+            machine.exit_totals(),
+            machine.pressure(),
+            machine.policy_hash(),
+            machine.version(),
+            machine.conversations(),
+        )
     });
-    let Some((ledger, pressure, policy, version, conversations)) = view.await else {
+    let Some((ledger, exits, pressure, policy, version, conversations)) = view.await else {
         return json!({ "tenant": id.0, "unavailable": true });
     };
-    let exits: BTreeMap<_, _> = exit_slugs().into_iter().zip(ledger.exits).collect();
+    let exits: BTreeMap<_, _> = exits.iter().collect();
     let pressure: BTreeMap<_, _> =
         pressure.into_iter().map(|(name, used, limit)| (name, json!({ "used": used, "limit": limit }))).collect();
     json!({

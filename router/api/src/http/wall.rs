@@ -19,7 +19,6 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
-use tidegate_core::ledger::exit_slugs;
 use tidegate_core::tenant::{QueueView, SeatView};
 use tidegate_http::Problem;
 use tidegate_model::fair::FAIREST_PPM;
@@ -115,9 +114,10 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
     let log_time = only.map_or(cells.first(), |tenant| cells.of(tenant)).cell().log_time();
     let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.residents()).collect();
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
-    let (mut offered, mut waiting, mut in_service, mut exits) = (0, 0, 0, [0_u64; 16]);
+    let (mut offered, mut waiting, mut in_service) = (0, 0, 0);
+    let (mut served, mut abandoned, mut left) = (0, 0, 0);
     let (mut evenness, mut classes, mut findings) = (Evenness::default(), Vec::new(), Vec::new());
-    let (slugs, mut refused) = (exit_slugs(), [0_u64; REFUSALS.len()]);
+    let mut refused = [0_u64; REFUSALS.len()];
     for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
         let node = cells.of(*tenant);
         let question = node.query(*tenant, |machine| {
@@ -126,9 +126,9 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
             let names = super::roster::names(machine);
             let rows = machine.queues().into_iter();
             let rows: Vec<_> = rows.map(|view| (names.get(&view.queue).cloned().unwrap_or_default(), view)).collect();
-            (machine.seats(), rows, machine.ledger(), named)
+            (machine.seats(), rows, machine.ledger(), machine.exit_totals(), named)
         });
-        let Ok((seats, rows, ledger, named)) = question.await else { continue };
+        let Ok((seats, rows, ledger, exits, named)) = question.await else { continue };
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
@@ -152,14 +152,14 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         offered += ledger.offered;
         waiting += ledger.waiting;
         in_service += ledger.in_service;
-        exits.iter_mut().zip(ledger.exits).for_each(|(sum, one)| *sum += one);
+        // As a queue's: who had an agent, and who left waiting for one.
+        served += exits.get("served") + exits.get("customer_left");
+        abandoned += exits.get("abandoned_waiting");
+        left += ledger.exited();
     }
     // The worst first, and of those the newest.
     findings.sort_by_key(|(found, _)| std::cmp::Reverse((found.gravity, found.last)));
     let findings: Vec<Value> = findings.into_iter().take(FINDINGS_SHOWN).map(|(_, row)| row).collect();
-    // As a queue's: who had an agent, and who left waiting for one.
-    let of = |wanted: &str| slugs.iter().zip(exits).filter(|(slug, _)| **slug == wanted).map(|(_, n)| n).sum::<u64>();
-    let (served, abandoned) = (of("served") + of("customer_left"), of("abandoned_waiting"));
     json!({
         "at": log_time.0,
         "log_time": log_time.0,
@@ -180,7 +180,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         "findings": findings,
         "totals": {
             "offered": offered, "waiting": waiting, "in_service": in_service,
-            "served": served, "abandoned": abandoned, "left": exits.iter().sum::<u64>(),
+            "served": served, "abandoned": abandoned, "left": left,
         },
     })
 }

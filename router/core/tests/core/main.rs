@@ -39,6 +39,7 @@ mod policy_text;
 mod random;
 mod repeats;
 mod restore;
+mod sections;
 mod stranded;
 mod swap;
 mod tasks;

@@ -10,7 +10,7 @@ use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::{SEM_VERSION, Tenant, policy};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::limits::Limits;
-use tidegate_model::output::{Outcome, Output, Refusal, Rescind};
+use tidegate_model::output::{Outcome, Output, Progress, Refusal, Rescind};
 use tidegate_model::record::Exit;
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{ClassName, ConversationId, Millis, QueueName, ReasonName, SeatId, Seq, codec};
@@ -57,6 +57,11 @@ fn the_first_to_accept_wins_and_the_others_keep_their_place() {
     let late = floor.offer_of(1);
     let claim = floor.accept(2);
     assert_eq!([floor.rescinded(1), floor.rescinded(3)], [[Rescind::TimedOut]; 2]);
+    let taken = floor.outputs.iter().filter_map(|output| match output {
+        Output::Progress { progress: Progress::OfferTaken { seat, .. }, .. } => Some(seat.0),
+        _ => None,
+    });
+    assert_eq!(taken.collect::<Vec<_>>(), [1, 3]);
     assert_eq!(floor.seat(1, SeatAct::Accept { offer: late }), Outcome::Refused(Refusal::OfferGone));
     floor.seat(2, SeatAct::End { claim });
     assert_eq!(floor.exits().iter().map(|record| (record.seat, record.offers)).collect::<Vec<_>>(), [(SeatId(2), 3)]);

@@ -104,7 +104,7 @@ impl NodeHandle {
             None => None,
         };
         let routes = text.as_deref().map(policy::routes);
-        let whole = text.and_then(|text| policy::parse_whole("policy", &text).ok());
+        let whole = text.and_then(|text| tidegate_core::internal::parse_with_desk("policy", &text).ok());
         Some(Shared {
             hash,
             read_at: Instant::now(),

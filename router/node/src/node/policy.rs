@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cluster::{Condition, Texts};
-use tidegate_core::policy::{self, FileFault, FileFaults, Options};
+use tidegate_core::policy::{FileFault, FileFaults, WholePolicy};
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Outcome;
@@ -232,8 +232,7 @@ impl NodeHandle {
             under_way.push(tenant);
             Activation { texts, tenant }
         };
-        let (parsed, options, peak_plans) =
-            policy::parse_with_peak_plans(&source.file, &source.text).map_err(ActivateError::Invalid)?;
+        let parsed = WholePolicy::parse(&source.file, &source.text).map_err(ActivateError::Invalid)?;
         let hash = *blake3::hash(source.text.as_bytes()).as_bytes();
         let active = self.policy_hash(tenant).await.map_err(ActivateError::Port)?;
         let holds = match expected {
@@ -245,16 +244,10 @@ impl NodeHandle {
         if !holds {
             return Err(ActivateError::Changed { active });
         }
-        if let Some(queue) = parsed.queues.iter().find(|queue| policy::QueueRouting::is_set(queue)) {
-            self.await_options(tenant, &source.file, &format!("queue \"{}\"", queue.name), policy::QueueRouting::SINCE).await?;
-        } else if options != Options::default() {
-            self.await_options(tenant, &source.file, "exclude_for", Options::SINCE).await?;
-        } else if parsed.is_random() {
-            self.await_options(tenant, &source.file, "selection", Options::SINCE).await?;
-        } else if !peak_plans.is_empty() {
-            self.await_options(tenant, &source.file, "peak_plan", Options::SINCE).await?;
+        if let Some((since, field)) = parsed.newest_setting() {
+            self.await_options(tenant, &source.file, &field, since).await?;
         }
-        let checked = ActivePolicy { hash, name: parsed.name.clone(), activated: !dry_run };
+        let checked = ActivePolicy { hash, name: parsed.base().name.clone(), activated: !dry_run };
         if dry_run {
             return Ok(checked);
         }
@@ -265,7 +258,7 @@ impl NodeHandle {
         }
         // Kept first: an active policy whose text was lost in a crash between the two could not be shown.
         let _kept = self.inner.runtime.spawn_blocking(move || node.inner.texts.keep(hash, &text)).await;
-        let plan = policy::encode_with_peak_plans(&parsed, options, &peak_plans);
+        let plan = parsed.encode(self.query(tenant, |machine| machine.version()).await.map_err(ActivateError::Port)?);
         match self.log_policy(tenant, expected, &Input::Admin(Admin::Policy { hash, plan: &plan })).await {
             Ok(Outcome::Conflict) => {
                 Err(ActivateError::Changed { active: self.policy_hash(tenant).await.map_err(ActivateError::Port)? })

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 use tidegate_cell::cell::{Passage, PassageTap};
 use tidegate_model::input::Input;
-use tidegate_model::output::{Item, Output, Rescind, SeatNotice};
+use tidegate_model::output::{Item, Output, Progress, Rescind, SeatNotice};
 use tidegate_model::record::Exit;
 use tidegate_model::{AccountId, ClaimId, ContactId, ConversationId, EventId, OfferId, QueueName, SeatId, Seq, TenantId, codec};
 use tokio::sync::mpsc;
@@ -35,6 +35,7 @@ pub(super) enum What {
     Queued { conversation: ConversationId, queue: QueueName },
     Offered { conversation: ConversationId, seat: SeatId, offer: OfferId, queue: QueueName },
     Withdrawn { seat: SeatId, offer: OfferId, why: Rescind },
+    Taken { seat: SeatId, offer: OfferId },
     Assigned { conversation: ConversationId, seat: SeatId, claim: ClaimId },
     Transferred { conversation: ConversationId },
     Ended { conversation: ConversationId, exit: Exit },
@@ -114,6 +115,7 @@ fn of(output: &Output, entry: &[u8]) -> Option<What> {
             SeatNotice::Assigned { claim, conversation, .. } => What::Assigned { conversation, seat, claim },
             _ => return None,
         },
+        Output::Progress { progress: Progress::OfferTaken { seat, offer }, .. } => What::Taken { seat, offer },
         Output::Contact(record) => What::Ended { conversation: record.conversation, exit: record.exit },
         Output::Poisoned { contact, .. } if !contact.is_none() => What::Poisoned { contact },
         Output::PolicyActive { .. } | Output::Moved(tidegate_model::output::Moved::Came) => What::PolicyChanged,

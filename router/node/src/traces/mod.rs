@@ -49,6 +49,7 @@ use tidegate_cell::cell::CellHandle;
 use tidegate_cell::cell::PassageTap;
 use tidegate_cell::gauge::Gauges;
 use tidegate_core::Tenant;
+use tidegate_core::internal::latest_seq;
 use tidegate_model::{AccountId, EventId, TenantId};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinHandle;
@@ -238,10 +239,11 @@ impl Keeper {
         for tenant in tenants {
             let mut from = Some(0);
             while let Some(slot) = from {
-                let asked = self.ask(tenant, move |machine| machine.open_contacts(slot, SLOTS_A_QUESTION)).await;
-                let Some((rows, next)) = asked else { break };
+                let asked =
+                    self.ask(tenant, move |machine| (machine.open_contacts(slot, SLOTS_A_QUESTION), latest_seq(machine))).await;
+                let Some(((rows, next), read_at)) = asked else { break };
                 for row in &rows {
-                    self.book.resume(tenant, row);
+                    self.book.resume(tenant, row, read_at);
                 }
                 from = next;
             }

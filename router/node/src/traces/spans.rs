@@ -93,6 +93,10 @@ struct Open {
     link: Option<SpanContext>,
     /// It was open when this node started, or when facts were lost: its beginning is told in log time.
     is_resumed: bool,
+    /// The latest entry that the machine had handled when it told of this contact. Facts up to it may still be on their way.
+    read_at: Seq,
+    /// Acceptances that the machine had counted by then, less those whose facts have come since.
+    earlier_segments: u16,
     /// The root has ended.
     is_told: bool,
     is_poisoned: bool,
@@ -153,7 +157,7 @@ impl Book {
     }
 
     /// Follows a contact that the machine says is open, unless it is followed. Its beginning is log time's.
-    pub fn resume(&mut self, tenant: TenantId, row: &OpenContact) {
+    pub fn resume(&mut self, tenant: TenantId, row: &OpenContact, read_at: Seq) {
         if self.open.contains_key(&(tenant, row.conversation)) {
             return;
         }
@@ -165,6 +169,7 @@ impl Book {
         open.queue = row.queue;
         open.is_resumed = true;
         open.offers = u64::from(row.offers);
+        (open.read_at, open.earlier_segments) = (read_at, row.segments);
         open.is_told = row.segments > 0;
         open.segment = u32::from(row.segments) + u32::from(!matches!(row.stage, OpenStage::Served(_)));
         open.cursor = row.requested_at.and_then(of).unwrap_or(began).max(began);
@@ -212,6 +217,8 @@ impl Book {
             segment: 1,
             link: None,
             is_resumed: false,
+            read_at: Seq(0),
+            earlier_segments: 0,
             is_told: false,
             is_poisoned: false,
         };
@@ -242,7 +249,7 @@ impl Book {
                 }
                 return;
             }
-            What::Withdrawn { offer, .. } => match self.offers.remove(&(tenant, offer)) {
+            What::Withdrawn { offer, .. } | What::Taken { offer, .. } => match self.offers.remove(&(tenant, offer)) {
                 Some(conversation) => conversation,
                 None => return,
             },
@@ -312,7 +319,7 @@ impl Open {
             What::Offered { seat, offer, queue, .. } => {
                 self.queue = queue;
                 // The machine told of this very offer when the contact was taken up again: it counts once.
-                let is_known = matches!(self.stage, Stage::Offered { offer: known, .. } if known == offer);
+                let is_known = seq <= self.read_at || matches!(self.stage, Stage::Offered { offer: known, .. } if known == offer);
                 self.offers -= u64::from(is_known && self.offers > 0);
                 if self.out.is_empty() {
                     self.wait(pen, times.decided);
@@ -326,7 +333,17 @@ impl Open {
                 self.offer(pen, times.decided, outcome(why), seat);
                 self.stage = Stage::Waiting;
             }
+            What::Taken { seat, offer } => {
+                self.turn_to(offer, seat);
+                self.offer(pen, times.decided, ("rescinded", Some("taken")), seat);
+                self.stage = Stage::Waiting;
+            }
             What::Assigned { seat, claim, .. } => {
+                if seq <= self.read_at {
+                    // If this was the first acceptance, nobody has sent the root.
+                    self.earlier_segments = self.earlier_segments.saturating_sub(1);
+                    self.is_told &= self.earlier_segments > 0;
+                }
                 self.turn_to(claim.offer(), seat);
                 self.offer(pen, times.received, ("accepted", None), seat);
                 let mut accept = Draft::of(Part::Accept, self.offers, times.durable);
@@ -566,8 +583,8 @@ mod tests {
         assert_eq!((told.book.len(), told.book.unfollowed), (0, 1));
         assert!(told.hears(10, What::Queued { conversation: TALK, queue: QueueName::of("sales") }).is_empty(), "nobody follows it");
         let row = row(9, OpenStage::Waiting);
-        told.book.resume(TENANT, &row);
-        told.book.resume(TENANT, &row);
+        told.book.resume(TENANT, &row, Seq(0));
+        told.book.resume(TENANT, &row, Seq(0));
         assert_eq!(told.book.len(), 1);
         let accepted = What::Assigned { conversation: TALK, seat: SeatId(4), claim: ClaimId(9) };
         assert_eq!(told.hears(20, accepted), ["offer", "accept", "contact"]);
@@ -586,7 +603,7 @@ mod tests {
     #[test]
     fn an_offer_of_which_the_machine_told_first_counts_once() {
         let mut told = Told::new(8);
-        told.book.resume(TENANT, &row(9, OpenStage::Waiting));
+        told.book.resume(TENANT, &row(9, OpenStage::Waiting), Seq(0));
         let offered = What::Offered { conversation: TALK, seat: SeatId(4), offer: OfferId(9), queue: QueueName::of("sales") };
         assert_eq!(told.hears(10, offered), ["wait"]);
         told.hears(20, What::Assigned { conversation: TALK, seat: SeatId(4), claim: ClaimId(9) });
@@ -597,6 +614,18 @@ mod tests {
     }
 
     #[test]
+    fn a_contact_accepted_before_the_machine_was_asked_still_gets_its_root() {
+        for (segments, last) in [(1, "contact"), (2, "accept")] {
+            let mut told = Told::new(8);
+            told.book.resume(TENANT, &OpenContact { segments, ..row(0, OpenStage::Served(SeatId(4))) }, Seq(2));
+            told.hears(10, What::Offered { conversation: TALK, seat: SeatId(4), offer: OfferId(9), queue: QueueName::of("sales") });
+            let spans = told.hears(20, What::Assigned { conversation: TALK, seat: SeatId(4), claim: ClaimId(9) });
+            assert_eq!(spans.last(), Some(&last), "only the first acceptance ends the root");
+            assert_eq!(told.book.open[&(TENANT, TALK)].offers, 2, "as the machine counts them");
+        }
+    }
+
+    #[test]
     fn simultaneous_offers_have_one_wait_and_a_span_each() {
         let (mut told, queue) = (Told::new(8), QueueName::of("sales"));
         told.begins(0, 7);
@@ -604,7 +633,9 @@ mod tests {
         let offered = |n| What::Offered { conversation: TALK, seat: SeatId(n), offer: OfferId(n), queue };
         assert_eq!(told.hears(20, offered(1)), ["wait"]);
         assert!(told.hears(20, offered(2)).is_empty());
-        assert_eq!(told.hears(30, What::Withdrawn { seat: SeatId(2), offer: OfferId(2), why: Rescind::TimedOut }), ["offer"]);
+        assert_eq!(told.hears(30, What::Taken { seat: SeatId(2), offer: OfferId(2) }), ["offer"]);
+        assert!(told.spans.last().is_some_and(|span| span.attributes.contains(&KeyValue::new("tidegate.offer.reason", "taken"))));
+        assert!(told.hears(30, What::Withdrawn { seat: SeatId(2), offer: OfferId(2), why: Rescind::TimedOut }).is_empty());
         assert_eq!(told.hears(30, What::Assigned { conversation: TALK, seat: SeatId(1), claim: ClaimId(1) })[0], "offer");
         assert!(told.book.offers.is_empty());
     }

@@ -9,13 +9,15 @@ use super::fact::{Event, EventNo, Fact};
 use std::collections::HashMap;
 use tidegate_core::Tenant;
 use tidegate_model::output::{Item, Life, Moved, Output, Progress, SeatNotice};
-use tidegate_model::{ContactId, ConversationId, Seq, TenantId, Timestamp};
+use tidegate_model::{ContactId, ConversationId, OfferId, Seq, TenantId, Timestamp};
 
 /// See the module head.
 #[derive(Debug, Default)]
 pub struct Deriver {
     /// By tenant and number of the offer, which is its claim's, too.
     open: HashMap<(TenantId, u64), (ContactId, ConversationId)>,
+    /// The offer that the next withdrawal loses to a colleague.
+    taken: Option<OfferId>,
     /// Whether decisions are events.
     decisions: bool,
 }
@@ -24,7 +26,7 @@ impl Deriver {
     /// One that knows of no open offer.
     #[must_use]
     pub fn new(decisions: bool) -> Self {
-        Self { open: HashMap::new(), decisions }
+        Self { open: HashMap::new(), taken: None, decisions }
     }
 
     /// Learns a restored machine's open offers and claims. O(seats).
@@ -81,6 +83,10 @@ impl Deriver {
                     Progress::Declined { seat, offer, reason } => {
                         Fact::OfferDeclined { conversation, contact, seat, offer, reason }
                     }
+                    Progress::OfferTaken { offer, .. } => {
+                        self.taken = Some(offer);
+                        return None;
+                    }
                     Progress::Disposition { seat, claim, code } if !code.is_none() => {
                         Fact::Disposition { conversation, contact, seat, claim, code }
                     }
@@ -103,7 +109,11 @@ impl Deriver {
                 }
                 SeatNotice::Rescinded { offer, why } => {
                     let (contact, conversation) = self.open.remove(&(tenant, offer.0)).unwrap_or_default();
-                    Fact::OfferWithdrawn { conversation, contact, seat, offer, why }
+                    if self.taken.take() == Some(offer) {
+                        Fact::OfferTaken { conversation, contact, seat, offer }
+                    } else {
+                        Fact::OfferWithdrawn { conversation, contact, seat, offer, why }
+                    }
                 }
                 SeatNotice::Assigned { claim, contact, conversation } => {
                     self.open.insert((tenant, claim.0), (contact, conversation));

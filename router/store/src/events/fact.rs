@@ -326,6 +326,18 @@ pub enum Fact {
         /// The code.
         code: ReasonName,
     },
+    /// The offer was withdrawn because a colleague accepted the contact first. It has the type of [`Self::OfferWithdrawn`].
+    #[non_exhaustive]
+    OfferTaken {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// From whom.
+        seat: SeatId,
+        /// The offer.
+        offer: OfferId,
+    },
 }
 
 /// The first 21 of [`EVENT_TYPES`]. Its length is part of the public API, so it cannot grow.
@@ -380,7 +392,7 @@ impl Fact {
             Self::ContactBegan { .. } => 2,
             Self::ContactQueued { .. } => 3,
             Self::ContactOffered { .. } => 4,
-            Self::OfferWithdrawn { .. } => 5,
+            Self::OfferWithdrawn { .. } | Self::OfferTaken { .. } => 5,
             Self::ContactAssigned { .. } => 6,
             Self::ContactTransferred { .. } => 7,
             Self::ContactEnded(_) => 8,
@@ -422,6 +434,7 @@ impl Fact {
             | Self::MessageFromAgent { conversation, .. }
             | Self::ContactEscalated { conversation, .. }
             | Self::ContactUpdated { conversation, .. }
+            | Self::OfferTaken { conversation, .. }
             | Self::OfferDeclined { conversation, .. }
             | Self::Disposition { conversation, .. }
             | Self::WrapUp { conversation, .. }

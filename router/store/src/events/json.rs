@@ -102,6 +102,9 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         Fact::OfferWithdrawn { contact, seat, offer, why, .. } => json!({
             "contact": id(contact.0), "seat": id(seat.0), "offer": id(offer.0), "why": withdrawn(why),
         }),
+        Fact::OfferTaken { contact, seat, offer, .. } => {
+            json!({ "contact": id(contact.0), "seat": id(seat.0), "offer": id(offer.0), "why": "taken" })
+        }
         Fact::ContactAssigned { contact, seat, claim, .. } => {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0) })
         }
