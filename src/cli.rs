@@ -1,11 +1,12 @@
 //! Arguments. The doc comments are the English help; the Chinese help is in `l10n/zh/help.ftl`.
+//!
+//! The list of commands is in `commands::root`, so that nothing here depends on a command.
 
 pub mod calibrate;
 mod cluster;
-mod help;
 mod history;
 pub mod intervals;
-mod mapping;
+pub mod mapping;
 pub mod plan;
 pub mod reading;
 mod tune;
@@ -13,132 +14,15 @@ pub mod values;
 
 pub use calibrate::Calibrate;
 pub use cluster::{Asked, Cluster, Listed, Waits};
-pub use help::{documented, parse};
 pub use history::{DateOrTime, RunningNode};
 pub use intervals::{Convert, Intervals};
 pub use plan::Plan;
 pub use reading::{IntervalFile, TextEncoding};
 pub use tune::Tune;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tidegate_sim::scenario::Span;
-
-/// Tidegate (潮闸): a contact router and contact-centre simulator that share one routing engine.
-#[derive(Debug, Parser)]
-#[command(name = "tidegate", version, propagate_version = true, arg_required_else_help = true)]
-pub struct Cli {
-    /// Language of help, errors and reports.
-    #[arg(long, global = true, value_enum, env = "TIDEGATE_LANG", default_value = "en")]
-    pub lang: crate::say::Lang,
-    #[command(subcommand)]
-    pub command: Command,
-}
-
-impl Cli {
-    /// Finds the wrong use that clap cannot express.
-    fn checked(self) -> Result<Self, clap::Error> {
-        let problem = match &self.command {
-            Command::Forecast(args) => match (&args.node.at, args.read.from) {
-                (None, Some(reading::Origin::Start(_))) => "a date in --from needs --at",
-                (Some(_), Some(reading::Origin::Dialect(_))) => "with --at, --from takes a date",
-                _ => return Ok(self),
-            },
-            _ => return Ok(self),
-        };
-        Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, format!("{problem}\n")))
-    }
-}
-
-/// What to do.
-#[derive(Debug, Subcommand)]
-pub enum Command {
-    /// Play a day of contact-centre traffic through a live node and verify the result.
-    Demo(Demo),
-    /// Start a node: router, web chat, agent desk and admin API.
-    Serve(Serve),
-    /// Rehearse a peak: play a scenario against live nodes on all channels, and check every contact.
-    Drill(crate::commands::drill::Drill),
-    /// Find the agents needed in each interval, from a forecast or a call log.
-    Staff(crate::commands::staff::Staff),
-    /// Check the simulator and Erlang C and A against your own call log.
-    Backtest(crate::commands::backtest::Backtest),
-    /// Simulate a scenario: service level, waits and occupancy, with confidence intervals.
-    Simulate(Simulate),
-    /// Find the staffing and shifts that meet a scenario's service targets.
-    Plan(Plan),
-    /// Combine the results of `simulate --shard` runs.
-    Merge(Merge),
-    /// Compare policies or scenarios on identical traffic.
-    Compare(Compare),
-    /// Optimise a routing policy's parameters for a scenario.
-    Tune(Tune),
-    /// Replay a stopped node's log to verify it, or to try another policy.
-    Replay(Replay),
-    /// Explain how a contact was routed, and why.
-    Explain(Explain),
-    /// Permanently erase a customer's messages.
-    Erase(crate::commands::erase::Erase),
-    /// Back up a node's data directory, even while the node runs.
-    Backup(crate::commands::backup::Backup),
-    /// Verify a backup and restore it into a new data directory.
-    Restore(crate::commands::backup::Restore),
-    /// Report on a running node's queues, agents or channels for a range of dates.
-    Report(crate::commands::report::Report),
-    /// Check a node's conversations against quality rules.
-    Review(Review),
-    /// Report service level, resolution and survey results from a node's history or log.
-    Outcomes(crate::commands::outcomes::Outcomes),
-    /// Check and test the FAQ that an AI agent answers from.
-    #[command(subcommand)]
-    Answers(Answers),
-    /// Fit arrival rates, handle times and patience to your contact records.
-    Calibrate(Calibrate),
-    /// Forecast contact volume by interval from history.
-    Forecast(crate::commands::forecast::Forecast),
-    /// Plan weekly FTE and hiring for up to 18 months.
-    Capacity(crate::commands::capacity::Capacity),
-    /// Convert interval files: Genesys, Calabrio, NICE IEX, Amazon Connect and others.
-    #[command(subcommand)]
-    Intervals(Intervals),
-    /// Create or convert an Excel planning workbook.
-    #[command(subcommand)]
-    Workbook(Workbook),
-    /// Verify, inspect or export a stopped node's log.
-    #[command(subcommand)]
-    Journal(Journal),
-    /// Create a cluster, check its status, and add, remove or drain nodes.
-    #[command(subcommand)]
-    Cluster(Cluster),
-    /// Check or explain a configuration, or print an example or the schema.
-    #[command(subcommand)]
-    Config(Config),
-    /// Test the e-mail channel's connections.
-    #[command(subcommand)]
-    Mail(crate::commands::mail::Mail),
-    /// Export the HTTP API's OpenAPI document and error reference.
-    #[command(subcommand)]
-    Api(Api),
-    /// Verify or print the audit log of administrative actions.
-    #[command(subcommand)]
-    Audit(Audit),
-    /// Run a WeChat platform simulator, for testing without an account.
-    WechatSim(crate::commands::wechat_sim::WechatSim),
-    /// Calculate staffing and waits for one queue with Erlang B, C or A.
-    Erlang(crate::commands::erlang::Erlang),
-    /// List the built-in example scenarios, or print one.
-    Example(crate::commands::example::Example),
-    /// Print a shell's completion script.
-    Completions {
-        /// The shell.
-        shell: clap_complete::Shell,
-    },
-    /// Write a man page for every command.
-    Man {
-        /// Output directory, such as ~/.local/share/man/man1; it is created if needed.
-        dir: PathBuf,
-    },
-}
 
 /// `tidegate api`.
 #[derive(Debug, Subcommand)]

@@ -80,7 +80,7 @@ fn argument(facts: &mut Facts, subject: &str, arg: &Arg) {
 
 #[test]
 fn released_commands_and_flags_still_work() {
-    command_line(crate::cli::Cli::command()).assert_compatible("cli");
+    command_line(crate::commands::Cli::command()).assert_compatible("cli");
 }
 
 #[test]

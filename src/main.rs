@@ -8,11 +8,11 @@
 #[macro_use]
 mod print;
 
+mod beside;
 mod cli;
 mod commands;
 #[cfg(test)]
 mod compat_tests;
-mod demo;
 mod failure;
 mod l10n;
 mod logs;
@@ -35,7 +35,7 @@ fn main() -> ExitCode {
     // grow (`--bench burst`). Small pages cost a fifth more a decision at a million conversations (`--bench apply`). Where the
     // kernel does not know the setting nothing is lost but that.
     let _large_pages_stay = rustix::thread::disable_transparent_huge_pages(true);
-    let (lang, parsed) = cli::parse();
+    let (lang, parsed) = commands::parse();
     let done = parsed.and_then(|(cli, mapping)| {
         commands::run(cli, std::env::vars_os())?;
         mapping.map_or(Ok(()), |mapping| mapping.save())

@@ -3,7 +3,7 @@
 //!
 //! Nothing is drawn or judged here: `tidegate-report` writes pages and takes results back out of them.
 
-use crate::commands::intervals::Beside;
+use crate::beside::Beside;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};

@@ -3,7 +3,6 @@
 //! The child has a process of its own, as the real platform has, and speaks to the node over sockets alone. It ends with the node,
 //! however that ends: its standard input closes then.
 
-use crate::commands::wechat_sim::{AES_KEY, APP_ID, SECRET, TOKEN};
 use anyhow::{Context, anyhow};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -15,6 +14,15 @@ use tidegate_model::AccountId;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_server::channels::providers::{WeChat, limit_replies};
 use tidegate_server::config::Checked;
+
+/// Secrets of a stand-in that nobody configured: good for trying out, and for nothing else.
+pub const TOKEN: &str = "standin";
+/// See [`TOKEN`].
+pub const AES_KEY: &str = "c3RhbmQtaW46IGZvciB0cnlpbmcgb3V0LCBubyBrZXk";
+/// See [`TOKEN`].
+pub const APP_ID: &str = "wxstandin000000000";
+/// See [`TOKEN`].
+pub const SECRET: &str = "standin-secret";
 
 /// Name of the account that it plays.
 const NAME: &str = "wechat";

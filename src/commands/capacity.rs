@@ -3,9 +3,10 @@
 use super::columns::aligned;
 use super::forecast::inputs::{add_holidays, read_events};
 use super::forecast::{date, history, text};
+use super::print_json;
 use super::readers::Input;
 use super::staff::files::Format;
-use super::{intervals, print_json};
+use crate::beside::Beside;
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -323,7 +324,7 @@ fn write(path: &Path, weeks: &[Week], input: &Input, notes: &[String], lang: Lan
             return Err(Failure::Input(anyhow!("{}: {what}", path.display())));
         }
     };
-    let beside = intervals::Beside::new(path)?;
+    let beside = Beside::new(path)?;
     beside.create()?.write_all(&bytes).with_context(|| format!("{} cannot be written", path.display()))?;
     beside.take_place()
 }

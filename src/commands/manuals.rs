@@ -1,6 +1,6 @@
 //! `tidegate completions` and `tidegate man`: shell completions and man pages, generated from the help in either language.
 
-use crate::cli;
+use super::help;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::Context;
@@ -13,13 +13,13 @@ use std::path::Path;
 pub fn completions(shell: Shell, lang: Lang) -> Result<(), Failure> {
     // The generator panics if it cannot write, as into a closed pipe.
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut cli::documented(lang), "tidegate", &mut script);
+    clap_complete::generate(shell, &mut help::documented(lang), "tidegate", &mut script);
     super::heard(std::io::stdout().lock().write_all(&script))
 }
 
 pub fn man(dir: &Path, lang: Lang) -> Result<(), Failure> {
     std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
-    Ok(write_pages(&cli::documented(lang), dir)?)
+    Ok(write_pages(&help::documented(lang), dir)?)
 }
 
 fn write_pages(command: &Command, dir: &Path) -> anyhow::Result<()> {

@@ -19,6 +19,7 @@ pub mod erlang;
 pub mod example;
 mod explain;
 pub mod forecast;
+mod help;
 mod history;
 pub mod intervals;
 mod journal;
@@ -33,6 +34,7 @@ mod recorded;
 mod replay;
 pub mod report;
 pub mod review;
+mod root;
 mod said;
 mod serve;
 mod simulate;
@@ -41,10 +43,13 @@ mod tune;
 pub mod wechat_sim;
 mod workbook;
 
-use crate::cli::{Cli, Command};
+pub use help::parse;
+pub use root::Cli;
+
 use crate::failure::Failure;
 use crate::logs::Logs;
 use crate::say::Lang;
+use root::Command;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::Path;
@@ -64,7 +69,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     }
     Logs::start("", LogFormat::Text);
     match cli.command {
-        Command::Demo(args) => demo::run(&args, lang),
+        Command::Demo(args) => demo::command(&args, lang),
         Command::Drill(args) => drill::run(&args, lang),
         Command::Serve(_) => Ok(()),
         Command::Staff(args) => staff::run(&args, lang),

@@ -2,8 +2,8 @@
 
 use super::columns::{aligned, printable};
 use super::history::{Client, Period, parse};
-use super::intervals::Beside;
 use super::print_json;
+use crate::beside::Beside;
 use crate::cli::{Asked, DateOrTime};
 use crate::failure::Failure;
 use crate::say::Lang;

@@ -6,6 +6,7 @@
 use super::{print_json, runtime};
 use crate::failure::Failure;
 use crate::say::Lang;
+use crate::standin::{AES_KEY, APP_ID, SECRET, TOKEN};
 use anyhow::{Context, anyhow};
 use clap::{Args, ValueEnum};
 use serde_json::json;
@@ -17,15 +18,6 @@ use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin, http, script};
 use tidegate_server::config::HttpSettings;
 use tidegate_server::listener::{self, Admission};
-
-/// Secrets of a stand-in that nobody configured: good for trying out, and for nothing else.
-pub const TOKEN: &str = "standin";
-/// See [`TOKEN`].
-pub const AES_KEY: &str = "c3RhbmQtaW46IGZvciB0cnlpbmcgb3V0LCBubyBrZXk";
-/// See [`TOKEN`].
-pub const APP_ID: &str = "wxstandin000000000";
-/// See [`TOKEN`].
-pub const SECRET: &str = "standin-secret";
 
 /// `tidegate wechat-sim`.
 #[derive(Debug, Args)]

@@ -2,7 +2,8 @@
 //!
 //! Results are written beside the workbook and take its place when they are whole; its other sheets stay the same bytes.
 
-use super::intervals::{Beside, told};
+use super::intervals::told;
+use crate::beside::Beside;
 use crate::cli::Workbook;
 use crate::failure::Failure;
 use crate::say::Lang;

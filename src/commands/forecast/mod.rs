@@ -11,7 +11,8 @@ pub mod text;
 
 use super::history::Client;
 use super::readers::Input;
-use super::{intervals, plan, print_json, simulate};
+use super::{plan, print_json, simulate};
+use crate::beside::Beside;
 use crate::cli::reading::dialect_or_date;
 use crate::cli::{IntervalFile, RunningNode};
 use crate::failure::Failure;
@@ -324,7 +325,7 @@ fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], l
     if path.canonicalize().is_ok_and(|own| args.history.iter().any(|input| input.canonicalize().is_ok_and(|input| input == own))) {
         return refuse("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名");
     }
-    let beside = intervals::Beside::new(path)?;
+    let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
     let mut to = csv::Writer::from_writer(beside.create()?);
     to.write_record(["queue", "interval_start", "interval_s", "offered", "aht_s", "day_cv", "interval_cv"]).with_context(failed)?;
@@ -353,7 +354,7 @@ fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], l
 }
 
 fn sample_days(path: &Path, forecasts: &[Forecasted<'_>]) -> Result<(), Failure> {
-    let beside = intervals::Beside::new(path)?;
+    let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
     let mut to = BufWriter::new(beside.create()?);
     write_paths(forecasts.iter().map(|forecast| (forecast.series, &forecast.ahead.paths)), &mut to).with_context(failed)?;

@@ -2,8 +2,8 @@
 
 use super::page;
 use super::table::{Cell, View};
+use crate::beside::Beside;
 use crate::commands::heard;
-use crate::commands::intervals::Beside;
 use crate::failure::Failure;
 use anyhow::Context;
 use rust_xlsxwriter::{ExcelDateTime, Workbook, Worksheet, XlsxError};

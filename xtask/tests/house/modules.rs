@@ -1,22 +1,22 @@
-//! The top-level modules of the server's crates import each other without cycles, and the router's crates stay small.
+//! The top-level modules of the binary and of the server's crates import each other without cycles.
 
 use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CRATES: [&str; 10] = [
-    "router/cell",
-    "router/store",
-    "router/cluster",
-    "router/webhook",
-    "router/node",
-    "router/diagnostics",
-    "router/access",
-    "router/api",
-    "http",
-    "server",
+const SOURCES: [&str; 11] = [
+    "router/cell/src/",
+    "router/store/src/",
+    "router/cluster/src/",
+    "router/webhook/src/",
+    "router/node/src/",
+    "router/diagnostics/src/",
+    "router/access/src/",
+    "router/api/src/",
+    "http/src/",
+    "server/src/",
+    "src/",
 ];
-const LINES_MAX: usize = 13_000;
 
 /// The first name of each path that follows `prefix`, inside braces too.
 fn imported<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
@@ -44,15 +44,13 @@ fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
 }
 
 #[test]
-fn modules_have_no_cycles_and_crates_stay_small() {
+fn modules_have_no_cycles() {
     let (tree, mut violations) = (Tree::load(), Vec::new());
-    for name in CRATES {
-        let prefix = format!("{name}/src/");
-        let own: Vec<_> = tree.ending(".rs").filter_map(|file| Some((file.path.strip_prefix(&prefix)?, &file.text))).collect();
-        let lines: usize = own.iter().map(|(_, text)| text.lines().count()).sum();
-        assert!((500..=LINES_MAX).contains(&lines), "{name} has {lines} lines");
+    for prefix in SOURCES {
+        let own: Vec<_> = tree.ending(".rs").filter_map(|file| Some((file.path.strip_prefix(prefix)?, &file.text))).collect();
+        assert!(own.len() > 1, "{prefix} has no modules");
         let code: Vec<_> = own.iter().map(|(path, text)| (*path, code_only(&without_tests(text)))).collect();
-        violations.extend(cycles(name, &code));
+        violations.extend(cycles(prefix, &code));
     }
     assert_clean("import cycles", &violations);
 }

@@ -21,6 +21,7 @@ mod voice;
 
 pub use plan::Plan;
 
+use super::runtime;
 use crate::cli::Demo;
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -59,6 +60,22 @@ const START: Timestamp = Timestamp(86_400_000);
 const LEAD: Duration = Duration::from_millis(1_500);
 /// How long everything may take to come to rest after the script has ended, in wall time.
 const REST: Duration = Duration::from_secs(30);
+
+/// Runs `tidegate demo`.
+pub fn command(args: &Demo, lang: Lang) -> Result<(), Failure> {
+    if args.ai {
+        return runtime()?.block_on(talks::run(args, lang));
+    }
+    let plan = Plan::read(args, lang).map_err(Failure::Input)?;
+    let runtime = runtime()?;
+    if let Some(file) = &args.node {
+        return runtime.block_on(cluster::node(args, &plan, file, args.since));
+    }
+    match args.cluster {
+        Some(nodes) => runtime.block_on(cluster::run(args, plan, nodes, lang)),
+        None => runtime.block_on(run(args, plan, lang)),
+    }
+}
 
 /// Plays the plan and judges it.
 pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {

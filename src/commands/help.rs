@@ -4,7 +4,7 @@
 //! message `common` has the arguments that many commands share.
 
 use super::Cli;
-use super::mapping::{self, Unsaved};
+use crate::cli::mapping::{self, Unsaved};
 use crate::failure::Failure;
 use crate::l10n::{self, Catalog};
 use crate::say::Lang;

@@ -38,7 +38,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 /// The rules that all conversations are held against.
-const RULES: &str = include_str!("../../../examples/review/rules.toml");
+const RULES: &str = include_str!("../../../../examples/review/rules.toml");
 
 /// Plays all stories at once and judges them.
 pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
