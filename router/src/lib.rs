@@ -17,3 +17,10 @@ pub mod auth {
     pub use tidegate_api::oidc::*;
     pub use tidegate_store::auth::*;
 }
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use tidegate_cell::internal::CellBuilder;
+    pub use tidegate_node::internal::NodeBuilder;
+}

@@ -16,7 +16,8 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
 use tidegate_router::cluster::{ClusterConfig, Transport};
-use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle};
+use tidegate_router::internal::NodeBuilder;
+use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinSet;
@@ -95,14 +96,14 @@ impl Service for OnRuntime {
 }
 
 /// Starts the node's transport and its cells on it; `dir` is its data directory.
-pub async fn join(membership: &Membership, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, Link)> {
+pub async fn join(membership: &Membership, cells: Vec<(NodeBuilder, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, Link)> {
     let (first, _) = cells.first().context("a node without a cell")?;
     let link = connect(membership).await?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
-    let mut cluster = ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
+    let mut cluster = ClusterConfig::for_cell(nodes, membership.me, entropy()?, first.cell());
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
-    let joined = Node::join_cells(cells, cluster, link.carrier.clone(), &Handle::current()).await;
+    let joined = NodeBuilder::join_cells(cells, cluster, link.carrier.clone(), &Handle::current()).await;
     Ok((joined.context("the node did not join its cluster")?, link))
 }
 

@@ -7,8 +7,15 @@
 #![forbid(unsafe_code)]
 
 pub mod cell;
+mod compat;
 pub mod gauge;
 pub mod log_time;
 mod ports;
 pub mod primitive;
 pub mod transcript;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cell::config::CellBuilder;
+}

@@ -18,6 +18,7 @@
 mod balance;
 mod catch_up;
 mod clock;
+mod compat;
 mod conditional;
 mod gateway;
 mod health;
@@ -78,7 +79,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tidegate_cell::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
+use tidegate_cell::cell::{CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
+use tidegate_cell::internal::CellBuilder;
 use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
 use tidegate_model::port::{PortError, TranscriptItem};
@@ -135,20 +137,20 @@ pub struct ClusterConfig {
 }
 
 impl ClusterConfig {
-    /// The place of node `me`, with a log that fits the cell: its segments, its retention, its longest batches. `entropy` is another number at
-    /// each start.
+    /// As [`Self::new`], for a cell's whole configuration.
+    #[doc(hidden)]
     #[must_use]
-    pub fn new(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellConfig) -> Self {
+    pub fn for_cell(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellBuilder) -> Self {
         let mut log = tidegate_replica::Config::new(me, entropy);
-        log.journal.segment_bytes = cell.segment_bytes;
-        log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes / 2);
-        log.retain = match cell.retain {
+        log.journal.segment_bytes = cell.segment_bytes();
+        log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes() / 2);
+        log.retain = match cell.retain() {
             Retain::All => tidegate_replica::Retain::All,
             Retain::Bytes(bytes) => tidegate_replica::Retain::Bytes(bytes),
         };
-        log.limits.parts = log.limits.parts.max(cell.batch_entries);
+        log.limits.parts = log.limits.parts.max(cell.batch_entries());
         // A batch may be longer than it should by its last entry.
-        log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes + 2 * ENTRY_BYTES_MAX);
+        log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes() + 2 * ENTRY_BYTES_MAX);
         Self { nodes, log, decides: SEM_VERSION, placement: None }
     }
 }
@@ -426,18 +428,18 @@ impl Cluster {
     /// Starts the cell on the replicated log; blocks.
     pub fn start_cell<D: Disk + Clone>(
         &self,
-        mut config: CellConfig,
+        config: CellBuilder,
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let Inner { me, site, group, clocks, .. } = &*self.inner;
-        config.source = Arc::new(clock::Majority(config.source, Arc::clone(clocks)));
+        let source = Arc::new(clock::Majority(Arc::clone(config.source()), Arc::clone(clocks)));
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
         let (place, runtime) = ((*me, group.clone(), Arc::clone(clocks)), site.consensus.clone());
-        Cell::start_replica(config, *me, disk, sink, files, move |after| {
-            Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
-        })
+        config
+            .with_source(source)
+            .start_replica(*me, disk, sink, files, move |after| Ok(Box::new(Replicated::new(place, log_files, after, runtime)?)))
     }
 
     /// The cell and what stands around it are there: the node speaks to the others from now on.

@@ -9,6 +9,7 @@ mod retry;
 pub mod actors;
 pub mod admission;
 pub mod blobs;
+mod compat;
 mod gauges;
 pub mod node;
 pub mod queue_position;
@@ -18,3 +19,9 @@ pub mod statistics;
 pub mod traces;
 
 pub use tidegate_webhook as webhook;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::node::builder::NodeBuilder;
+}

@@ -17,7 +17,7 @@ use tidegate_model::TenantId;
 use tidegate_model::wire::ServiceId;
 use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
-use tidegate_router::node::{Archive, Cells, NodeConfig};
+use tidegate_router::node::{Archive, Cells};
 use tokio::task::JoinHandle;
 
 /// A node's history. Dropping it stops it in the background.
@@ -30,10 +30,9 @@ pub struct Running {
 
 impl Running {
     /// Makes the history that the cells will be started with.
-    pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: &mut [NodeConfig]) -> Self {
+    pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: usize) -> Self {
         let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
-        let history = History::new(settings, dir.clone(), cells.len(), secret, host.clone());
-        cells.iter_mut().zip(history.followers()).for_each(|(config, follower)| config.cell.set_follower(follower));
+        let history = History::new(settings, dir.clone(), cells, secret, host.clone());
         Self { history, host, dir, upkeep: None }
     }
 

@@ -10,16 +10,16 @@ use crate::{backup, cluster};
 use anyhow::Context;
 use futures_util::future::BoxFuture;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Channel;
 use tidegate_model::{CellId, Millis};
 use tidegate_router::actors::LiveConfig;
 use tidegate_router::auth::Role;
-use tidegate_router::cell::CellConfig;
 use tidegate_router::events::EventsConfig;
 use tidegate_router::http::RateLimits;
+use tidegate_router::internal::{CellBuilder, NodeBuilder};
 use tidegate_router::log_time::ClockSource;
-use tidegate_router::node::NodeConfig;
 use tidegate_router::webhook::WebhooksConfig;
 
 /// The most time between two batches of a busy log. Nobody on a network notices it, and it saves most syncs and wake-ups.
@@ -40,7 +40,7 @@ pub struct Builder {
     rates: RateLimits,
     tokens: Vec<(String, Role, String)>,
     set_log_level: Option<SetLogLevel>,
-    clock: Option<std::sync::Arc<dyn ClockSource>>,
+    clock: Option<Arc<dyn ClockSource>>,
 }
 
 impl Builder {
@@ -77,7 +77,7 @@ impl Builder {
 
     /// Another source of log time, so that tests need not wait for deadlines.
     #[doc(hidden)]
-    pub fn clock(self, clock: std::sync::Arc<dyn ClockSource>) -> Self {
+    pub fn clock(self, clock: Arc<dyn ClockSource>) -> Self {
         Self { clock: Some(clock), ..self }
     }
 
@@ -129,9 +129,9 @@ impl Builder {
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;
         let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
-        let mut parts = Parts {
+        let parts = Parts {
             listen: self.listen.unwrap_or_else(|| checked.listen.clone()),
-            cells: (1..=count).map(|cell| cell_of(&checked, dir, CellId(cell))).collect(),
+            cells: (1..=count).map(|cell| cell_of(&checked, dir, CellId(cell), self.clock.as_ref())).collect(),
             cluster: checked.cluster.clone(),
             sealed: true,
             registry: registry.clone(),
@@ -150,10 +150,6 @@ impl Builder {
             history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
-        for cell in parts.cells.iter_mut().map(|node| &mut node.cell) {
-            let source = self.clock.as_ref().unwrap_or(&cell.source).clone();
-            cell.source = std::sync::Arc::new(super::clock::Believed(source, checked.max_downtime));
-        }
         let mut server = Server::assemble(parts, dir).await?;
         super::clock::warn_if_behind(&server.cells);
         server.api.mark_for_drills(checked.drills.iter().copied());
@@ -165,7 +161,7 @@ impl Builder {
 }
 
 /// What one cell is started with.
-fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
+fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn ClockSource>>) -> NodeBuilder {
     let dir = data_dir::of(dir, cell);
     let tenants: Vec<_> = checked.tenants.iter().filter(|tenant| checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect();
     let events = EventsConfig {
@@ -174,24 +170,18 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId) -> NodeConfig {
         decisions: checked.events.decisions,
         ..EventsConfig::new(dir.join("events"))
     };
-    NodeConfig {
-        name: name_of(checked),
-        cell: CellConfig {
-            segment_bytes: checked.segment_bytes,
-            retain: checked.retain,
-            prefault_bytes: checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64,
-            company: BATCH_SPACING,
-            ..CellConfig::default()
-        },
-        live: LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() },
-        tenants,
-        push: Vec::new(),
-        policy_texts: Some(dir.join("policies")),
-        events: Some(events),
-        webhooks: Some(WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) }),
-        traces: checked.traces.clone(),
-        keys: None,
-    }
+    let webhooks = WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) };
+    let cell = CellBuilder::default()
+        .with_segment_bytes(checked.segment_bytes)
+        .with_retain(checked.retain)
+        .with_prefault_bytes(checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64)
+        .with_company(BATCH_SPACING);
+    let source = super::clock::Believed(clock.unwrap_or(cell.source()).clone(), checked.max_downtime);
+    NodeBuilder::new(name_of(checked), cell.with_source(Arc::new(source)), tenants)
+        .with_live(LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() })
+        .with_policy_texts(dir.join("policies"))
+        .with_events(events, webhooks)
+        .with_traces(checked.traces.clone())
 }
 
 /// The node's name in status and metrics.

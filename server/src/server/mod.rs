@@ -49,7 +49,8 @@ use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{self, Security, SignIn};
-use tidegate_router::node::{Cells, Node, NodeConfig, TenantConfig};
+use tidegate_router::internal::NodeBuilder;
+use tidegate_router::node::{Cells, TenantConfig};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 
@@ -67,7 +68,7 @@ pub struct Parts {
     /// Address to listen on.
     pub listen: String,
     /// The node's cells, the first one first; one without a cluster.
-    pub cells: Vec<NodeConfig>,
+    pub cells: Vec<NodeBuilder>,
     /// Its place among others, if it has one.
     pub cluster: Option<Membership>,
     /// Whether what people say is stored under keys, which lie beside the log.
@@ -150,11 +151,11 @@ impl Server {
     }
 
     async fn assemble_inner(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
-        let Parts { listen, mut cells, cluster, mut ai, reviews, secret, file, .. } = parts;
-        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
+        let Parts { listen, cells, cluster, mut ai, reviews, secret, file, .. } = parts;
+        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
         // First: the log holds a descriptor for each of its segments.
         listener::raise_open_file_limit();
-        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(|cell| cell.events.is_some()));
+        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(NodeBuilder::has_events));
         let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
         let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
         let names = NameTable::new(names_of(&configured));
@@ -166,7 +167,7 @@ impl Server {
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
-        let mut history = history::Running::new(parts.history, dir, &secret, &mut cells);
+        let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history.history).await?;
         let clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
@@ -381,30 +382,30 @@ impl Server {
 
 /// Starts the cells, each in its directory; with the way to the other nodes, where there are any.
 async fn start_cells(
-    configs: Vec<NodeConfig>,
+    configs: Vec<NodeBuilder>,
     membership: Option<&Membership>,
     sealed: bool,
     dir: &Path,
     history: &tidegate_history::History,
 ) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
-    for (cell, mut config) in (1..).map(CellId).zip(configs) {
+    for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.followers()) {
         let home = data_dir::of(dir, cell);
         std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
         let log = cluster::log_directory(&home, membership.is_some())?;
         let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
-        config.keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
-        if let Some(keys) = &config.keys {
+        let keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
+        if let Some(keys) = &keys {
             let history = history.clone();
             keys.on_destroy(Arc::new(move |tenant, conversations| history.note_erasure(tenant, conversations)));
         }
-        cells.push((config, disk));
+        cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(follower)), disk));
     }
     if let Some(membership) = membership {
         return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
     }
     let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
-    let node = Node::start(config, disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
+    let node = config.start(disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
     Ok((node.into(), None))
 }
 

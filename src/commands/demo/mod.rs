@@ -37,10 +37,10 @@ use std::time::Duration;
 use tidegate_model::limits::Limits;
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::auth::Role;
-use tidegate_router::cell::{CellConfig, Retain};
-use tidegate_router::live::LiveConfig;
+use tidegate_router::cell::Retain;
+use tidegate_router::internal::{CellBuilder, NodeBuilder};
 use tidegate_router::log_time::ClockMode;
-use tidegate_router::node::{NodeConfig, PolicyText, TenantConfig};
+use tidegate_router::node::{PolicyText, TenantConfig};
 use tidegate_server::Account;
 use tidegate_server::Server;
 use tidegate_server::channels::Accounts;
@@ -174,14 +174,12 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
     }
-    let cell = CellConfig {
-        clock: ClockMode::Scaled { start: START, speed: plan.speed },
+    let cell = CellBuilder::default()
+        .with_clock(ClockMode::Scaled { start: START, speed: plan.speed })
         // The whole log is replayed in the twin at the end: nothing of it may be given back.
-        retain: Retain::All,
-        keep_decisions: true,
-        segment_bytes: 16 << 20,
-        ..CellConfig::default()
-    };
+        .with_retain(Retain::All)
+        .with_keep_decisions(true)
+        .with_segment_bytes(16 << 20);
     let tenant = TenantConfig {
         id: TENANT,
         limits: Limits::SMALL,
@@ -189,18 +187,7 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
         policy: Some(PolicyText { file: bank::POLICY_FILE.into(), text: bank::POLICY_TEXT.into() }),
         agents: agents.into_iter().collect(),
     };
-    let node = NodeConfig {
-        name: "demo".into(),
-        cell,
-        live: LiveConfig::default(),
-        tenants: vec![tenant],
-        push: Vec::new(),
-        policy_texts: None,
-        events: None,
-        webhooks: None,
-        traces: None,
-        keys: None,
-    };
+    let node = NodeBuilder::new("demo".into(), cell, vec![tenant]);
     let mut accounts = Accounts::default();
     accounts.put::<Web>(
         Account { tenant: TENANT, account: customer::account(line.is_some()), name: customer::INBOX.into() },

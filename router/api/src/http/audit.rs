@@ -100,57 +100,7 @@ pub struct Act {
     pub need: Permission,
 }
 
-const fn act(method: &'static str, path: &'static str, action: &'static str, need: Permission) -> Act {
-    Act { method, path, action, need }
-}
-
-/// The audited routes of release 0.1. [`audited_routes`] gives the current ones.
-pub const ACTS: &[Act] = &[
-    act("POST", "/v1/drain", "node.drain", Permission::Drain),
-    act("POST", "/v1/cells/{cell}/lead", "cell.move", Permission::Drain),
-    act("PUT", "/v1/cells/{cell}/tenants/{tenant}", "tenant.move", Permission::Drain),
-    act("PUT", "/v1/tenants/{tenant}/policy", "policy.activate", Permission::WritePolicy),
-    act("PUT", "/v1/tenants/{tenant}/agents/{agent}", "agent.write", Permission::WriteRoster),
-    act("PUT", "/v1/tenants/{tenant}/accounts/{account}", "account.write", Permission::WriteAccounts),
-    act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/transcript", "transcript.read", Permission::ReadTranscripts),
-    act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/messages", "messages.read", Permission::ReadTranscripts),
-    act("GET", "/v1/tenants/{tenant}/conversations/{conversation}/identities", "identities.read", Permission::ReadTranscripts),
-    act("POST", "/v1/tenants/{tenant}/conversations/{conversation}/identities", "identity.prove", Permission::LinkCustomers),
-    act(
-        "DELETE",
-        "/v1/tenants/{tenant}/conversations/{conversation}/identities/{identity}",
-        "identity.take_back",
-        Permission::LinkCustomers,
-    ),
-    act("POST", "/v1/tenants/{tenant}/customers/{customer}/erase", "customer.erase", Permission::EraseCustomers),
-    act("POST", "/v1/tenants/{tenant}/conversations/{conversation}/erase", "conversation.erase", Permission::EraseCustomers),
-    act("POST", "/v1/tenants/{tenant}/seats/{seat}/commands", "seat.command", Permission::ActAtAnySeat),
-    act("POST", "/v1/tokens", "token.create", Permission::ManageTokens),
-    act("DELETE", "/v1/tokens/{id}", "token.revoke", Permission::ManageTokens),
-    act("POST", "/v1/tokens/{id}/rotate", "token.rotate", Permission::ManageTokens),
-    act("POST", "/v1/tenants/{tenant}/seats/{seat}/token", "seat_token.draw", Permission::IssueSeatTokens),
-    act("GET", "/v1/audit", "audit.read", Permission::ReadAudit),
-    act("POST", "/v1/tenants/{tenant}/webhooks", "webhook.create", Permission::ManageWebhooks),
-    act("PATCH", "/v1/tenants/{tenant}/webhooks/{id}", "webhook.change", Permission::ManageWebhooks),
-    act("DELETE", "/v1/tenants/{tenant}/webhooks/{id}", "webhook.remove", Permission::ManageWebhooks),
-    act("POST", "/v1/tenants/{tenant}/webhooks/{id}/rotate", "webhook.rotate", Permission::ManageWebhooks),
-    act("POST", "/v1/tenants/{tenant}/webhooks/{id}/rewind", "webhook.rewind", Permission::ManageWebhooks),
-    act("POST", "/v1/tenants/{tenant}/webhooks/{id}/test", "webhook.test", Permission::ManageWebhooks),
-    act("POST", "/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", "webhook.resend", Permission::ManageWebhooks),
-];
-
-/// The routes of release 0.1 that change something and are not audited, each with its reason.
-pub const UNRECORDED: &[(&str, &str, &str)] = &[
-    ("POST", "/v1/tenants/{tenant}/conversations", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/messages", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/request-agent", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/leave", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/call-back", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/conversations/{conversation}/answer", CUSTOMER),
-    ("POST", "/v1/tenants/{tenant}/policy/validate", "a policy is tried and nothing changes"),
-];
-
-pub(super) const CUSTOMER: &str =
+pub(crate) const CUSTOMER: &str =
     "a customer's act: it is an entry of the log and an item of the transcript, and a customer never waits for the audit";
 
 /// What a handler adds to the record of its act's outcome: names, ids and hashes.
@@ -198,7 +148,7 @@ pub fn audited_routes() -> Vec<Act> {
 }
 
 pub(super) fn act_of(op: &Op) -> Option<Act> {
-    Some(act(op.route.method, op.path, op.route.action?, op.route.need?))
+    Some(Act { method: op.route.method, path: op.path, action: op.route.action?, need: op.route.need? })
 }
 
 /// The middleware of one route: it gives the handler the declared permission, and audits the call.
@@ -340,6 +290,7 @@ fn tenant_of(act: &Act, path: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::compat::ACTS;
     use std::collections::BTreeSet;
 
     #[test]

@@ -9,7 +9,7 @@
 
 mod access;
 mod agents;
-mod audit;
+pub(crate) mod audit;
 mod checks;
 mod conditions;
 mod conversations;
@@ -45,8 +45,9 @@ mod webhooks;
 mod what_if;
 mod workplace;
 
+pub use crate::compat::{ACTS, UNRECORDED};
 pub use access::AccessError;
-pub use audit::{ACTS, Act, REFUSED_MAX, REFUSED_WINDOW, Security, UNRECORDED, audited_routes};
+pub use audit::{Act, REFUSED_MAX, REFUSED_WINDOW, Security, audited_routes};
 pub use checks::QUERY_BYTES_MAX;
 pub use conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX};
 pub use document::{openapi, openapi_text};

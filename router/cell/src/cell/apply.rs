@@ -8,7 +8,7 @@
 
 use super::admission::Door;
 use super::batch::{Carried, Committed};
-use super::config::{CellConfig, TenantSeed};
+use super::config::{CellBuilder, TenantSeed};
 use super::egress::{Decided, Egress, Run, Wanted};
 use super::ingress::Front;
 use super::leader_term::{self, Accession, Change, Step};
@@ -136,7 +136,7 @@ pub(crate) struct Begin {
 }
 
 impl Apply {
-    pub fn new(shared: Arc<Shared>, ends: Ends, state: Begin, config: &CellConfig) -> Self {
+    pub fn new(shared: Arc<Shared>, ends: Ends, state: Begin, config: &CellBuilder) -> Self {
         let Ends { steps, queries, egress } = ends;
         let Begin { machines, unanswered, last, on_disk, until, vault } = state;
         let mut doors = BTreeMap::new();

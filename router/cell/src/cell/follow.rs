@@ -4,13 +4,11 @@
 //! reads again through [`Rereader`]. The snapshotter keeps the log for that: it writes no new snapshot, and so removes no segment,
 //! until the follower has stored everything up to the newest one.
 
-use super::config::CellConfig;
 use super::machines::Machines;
 use super::recover::{RecoverError, Source, newest};
 use super::shared::Shared;
 use super::snapshots::NAME;
 use super::snapshotter::{DiskVault, Vault};
-use super::tap::{EntryTap, TapError};
 use crate::ports::Read;
 use crate::primitive::{Arc, Weak};
 use crate::transcript::Transcripts;
@@ -144,52 +142,5 @@ impl Shared {
     pub fn is_held_by_follower(&self) -> bool {
         let newest = self.snapshot.load(crate::primitive::atomic::Ordering::Acquire);
         self.follower.as_ref().is_some_and(|follower| follower.stored().0 < newest)
-    }
-}
-
-/// Carries a follower in [`CellConfig::events`], because that struct cannot gain a field without breaking its callers.
-struct Followed {
-    events: Option<Arc<dyn EntryTap>>,
-    follower: Arc<dyn Follower>,
-}
-
-impl CellConfig {
-    /// Gives the cell a follower. Set [`Self::events`] first.
-    #[doc(hidden)]
-    pub fn set_follower(&mut self, follower: Arc<dyn Follower>) {
-        let followed: Arc<dyn EntryTap> = Arc::new(Followed { events: self.events.take(), follower });
-        self.events = Some(followed);
-    }
-
-    /// What [`Self::set_follower`] was given.
-    #[doc(hidden)]
-    pub fn follower(&self) -> Option<Arc<dyn Follower>> {
-        self.events.as_ref()?.follower()
-    }
-}
-
-impl EntryTap for Followed {
-    fn replay_from(&self, seq: Seq, machines: &Machines) {
-        self.events.iter().for_each(|events| events.replay_from(seq, machines));
-    }
-
-    fn entry(&self, tenant: TenantId, seq: Seq, at: Timestamp, outputs: &[Output]) {
-        self.events.iter().for_each(|events| events.entry(tenant, seq, at, outputs));
-    }
-
-    fn replayed(&self, last: Seq) -> Result<(), TapError> {
-        self.events.iter().try_for_each(|events| events.replayed(last))
-    }
-
-    fn flush(&self) {
-        self.events.iter().for_each(|events| events.flush());
-    }
-
-    fn make_durable(&self, seq: Seq) -> Result<(), TapError> {
-        self.events.iter().try_for_each(|events| events.make_durable(seq))
-    }
-
-    fn follower(&self) -> Option<Arc<dyn Follower>> {
-        Some(Arc::clone(&self.follower))
     }
 }

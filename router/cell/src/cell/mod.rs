@@ -41,7 +41,7 @@ mod admission;
 mod apply;
 mod batch;
 mod batch_delay;
-mod config;
+pub(crate) mod config;
 mod divergence;
 mod egress;
 mod explain;
@@ -65,11 +65,12 @@ mod stages;
 mod start;
 mod tap;
 
+pub use crate::compat::{Cell, CellConfig};
 pub use crate::ports::{LogError, LogFiles, Old, Past, PastError, Read, Sealer};
 #[doc(hidden)]
 pub use admission::Stay;
 pub use batch::{BatchError, Committed};
-pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
+pub use config::{ConfigError, Retain, TENANTS_MAX, TenantSeed};
 pub use divergence::{Digested, OddOneOut};
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
 #[doc(hidden)]
@@ -84,7 +85,7 @@ pub use scrubber::Scrubbed;
 pub use single::SingleNode;
 pub use snapshots::StateError;
 pub use stages::{Stage, StageSummary, Stages};
-pub use start::{Cell, StartError};
+pub use start::StartError;
 pub use tap::{EntryTap, Passage, PassageTap, TapError};
 
 #[doc(hidden)]

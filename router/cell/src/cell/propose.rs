@@ -15,7 +15,7 @@ use super::LogError;
 use super::admission::Door;
 use super::batch::{Carried, Committed};
 use super::batch_delay::Pace;
-use super::config::CellConfig;
+use super::config::CellBuilder;
 use super::fair::Fair;
 use super::ingress::{Reply, Submission};
 use super::leader_term::{Accession, Step};
@@ -113,7 +113,7 @@ impl Proposer {
         (log, vault): (Box<dyn CellLog>, Arc<dyn Vault>),
         rings: [mpsc::Consumer<Submission>; 3],
         onward: spsc::Producer<Step>,
-        config: &CellConfig,
+        config: &CellBuilder,
         next: Seq,
         first: Option<Vec<Vec<u8>>>,
     ) -> Self {

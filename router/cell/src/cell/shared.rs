@@ -3,7 +3,7 @@
 //! No thread waits for another here. Each word has one writer, named at its field.
 
 use super::LogError;
-use super::config::CellConfig;
+use super::config::CellBuilder;
 use super::divergence::Judge;
 use super::explain::Question;
 use super::follow::Follower;
@@ -121,13 +121,13 @@ pub(crate) struct Parts {
 }
 
 impl Shared {
-    pub fn new(config: &CellConfig, parts: Parts) -> Self {
+    pub fn new(config: &CellBuilder, parts: Parts) -> Self {
         let waiting: Arc<[AtomicU64; 3]> = Arc::default();
         for (class, name) in ["proposer_seats", "proposer_customers", "proposer_effects"].into_iter().enumerate() {
             let waiting = waiting.clone();
             config.gauges.register(name, config.front as u64 + 1, move || Some(waiting[class].load(Ordering::Relaxed)));
         }
-        let follower = config.follower();
+        let follower = config.follower.clone();
         follower.iter().for_each(|follower| follower.begin(Seq(parts.committed)));
         let tail = parts.transcripts.clone();
         config.gauges.register("transcript_tail_bytes", config.tail_bytes as u64, move || Some(tail.tail().gauge().0));

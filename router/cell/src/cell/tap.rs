@@ -39,12 +39,6 @@ pub trait EntryTap: Send + Sync + 'static {
     /// # Errors
     /// Then no snapshot that reaches `seq` may be written.
     fn make_durable(&self, seq: Seq) -> Result<(), TapError>;
-
-    /// The read model that follows the log beside this tap.
-    #[doc(hidden)]
-    fn follower(&self) -> Option<crate::primitive::Arc<dyn super::Follower>> {
-        None
-    }
 }
 
 /// One entry, on its way out, with the moments of its way in.

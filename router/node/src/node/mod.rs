@@ -12,6 +12,7 @@
 mod accounts;
 mod archive;
 mod bootstrap;
+pub(crate) mod builder;
 mod catalogue;
 mod cells;
 mod delivery;
@@ -26,6 +27,7 @@ mod tasks;
 mod tenants;
 mod watchers;
 
+pub use crate::compat::{Node, NodeConfig};
 pub use accounts::AccountStatus;
 pub use bootstrap::{BootstrapError, TenantConfig};
 pub use cells::Cells;
@@ -39,29 +41,26 @@ pub use tenants::CreateTenantError;
 #[doc(hidden)]
 pub use {archive::Archive, events::News};
 
-use crate::actors::{Live, LiveConfig, LiveError, OutboxKey, PushChannel};
+use crate::actors::{Live, LiveError};
 use crate::admission::Admission;
-use crate::traces::{Leads, Traces, TracesConfig, TracesError};
-use crate::webhook::{HookError, Webhooks, WebhooksConfig};
+use crate::traces::{Leads, Traces, TracesError};
+use crate::webhook::{HookError, Webhooks};
 use arc_swap::ArcSwapOption;
+use builder::NodeBuilder;
 use policy::PolicyTexts;
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
-use tidegate_cell::cell::{
-    Cell, CellConfig, CellHandle, CellSink, DrainError, Drained, EntryTap, Intake, MemoryLog, RecoveryReport, StartError,
-    TenantSeed,
-};
+use tidegate_cell::cell::{CellHandle, CellSink, DrainError, Drained, EntryTap, Intake, RecoveryReport, StartError, TenantSeed};
 use tidegate_cell::gauge::Gauges;
+use tidegate_cell::internal::CellBuilder;
 use tidegate_cluster::{Cluster, JoinError, NotesError};
 use tidegate_core::Tenant;
-use tidegate_journal::Disk;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::Input;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_store::events::{Events, EventsConfig, EventsError};
+use tidegate_store::events::{Events, EventsError};
 use tidegate_store::keys::{KEYS_MAX, Keys};
 use tokio::time::{Instant, timeout_at};
 
@@ -72,31 +71,6 @@ const READS_MAX: usize = 1_024;
 pub const GLANCE: Duration = Duration::from_millis(500);
 /// How long a drain waits for providers that have not answered yet; what is open then is emitted again at the next start.
 const OUTBOX_GRACE: Duration = Duration::from_secs(15);
-
-/// What a node is told at its start.
-pub struct NodeConfig {
-    /// The node's name in status and metrics.
-    pub name: String,
-    /// The cell. Its list of tenants is filled from `tenants`.
-    pub cell: CellConfig,
-    /// The live halves.
-    pub live: LiveConfig,
-    /// Tenants.
-    pub tenants: Vec<TenantConfig>,
-    /// Ways out of push accounts; more can be registered later.
-    pub push: Vec<(OutboxKey, Arc<dyn PushChannel>)>,
-    /// Where the texts of activated policies are kept, by hash; in memory only without it.
-    pub policy_texts: Option<PathBuf>,
-    /// Platform events: their stream and webhooks. Without it there are none.
-    pub events: Option<EventsConfig>,
-    /// Webhooks out; they need events.
-    pub webhooks: Option<WebhooksConfig>,
-    /// Traces of contacts, sent to a collector. Without it there are none.
-    pub traces: Option<TracesConfig>,
-    /// Keys under which everything that people say is stored; without them it lies there as it was said. A node among others needs such as
-    /// were opened by [`Keys::open_shared`], one alone by [`Keys::open`].
-    pub keys: Option<Keys>,
-}
 
 /// Why a node did not start.
 #[derive(Debug, thiserror::Error)]
@@ -133,10 +107,6 @@ pub enum NodeError {
     #[error("the runtime stopped while the node was starting")]
     Runtime,
 }
-
-/// Starts nodes.
-#[derive(Debug, Clone, Copy)]
-pub struct Node;
 
 /// A running node's part in one cell; all of them are [`Cells`]. Cheap to clone; the last one to go closes the intake.
 #[derive(Clone)]
@@ -203,38 +173,13 @@ impl Drop for Inner {
     }
 }
 
-impl Node {
-    /// Starts a node on a disk and bootstraps its tenants; returns once it serves.
-    ///
-    /// # Errors
-    /// [`NodeError`], by cause. A node that did not start leaves no thread and no actor behind.
-    pub async fn start<D>(config: NodeConfig, disk: D, runtime: &tokio::runtime::Handle) -> Result<NodeHandle, NodeError>
-    where
-        D: Disk + Clone + Send + 'static,
-    {
-        start_with(config, runtime, None, Box::new(move |cell, sink| Cell::start(cell, disk, sink))).await
-    }
-
-    /// Starts a node without a disk: what is acknowledged is in this process and nowhere else.
-    ///
-    /// # Errors
-    /// As [`Self::start`].
-    pub async fn start_in_memory(
-        config: NodeConfig,
-        log: MemoryLog,
-        runtime: &tokio::runtime::Handle,
-    ) -> Result<NodeHandle, NodeError> {
-        start_with(config, runtime, None, Box::new(move |cell, sink| Cell::start_in_memory(cell, log, sink))).await
-    }
-}
-
 /// Starts a cell on its log; blocks.
-type StartCell = Box<dyn FnOnce(CellConfig, Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send>;
+type StartCell = Box<dyn FnOnce(CellBuilder, Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send>;
 
 /// Neither generic nor `async`, so that the actors are compiled once, here, and not in every crate that starts a node.
 #[inline(never)]
 fn start_with(
-    config: NodeConfig,
+    config: NodeBuilder,
     runtime: &tokio::runtime::Handle,
     member: Option<members::Member>,
     start_cell: StartCell,
@@ -242,13 +187,14 @@ fn start_with(
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
     let starting = runtime.spawn(async move {
-        let NodeConfig { name, mut cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
-        cell.tenants = tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect();
+        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
+        let mut cell =
+            cell.with_tenants(tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect());
         let (cluster, sealer, tenants) = match member {
             Some(members::Member { cluster, sealer, everybody }) => (Some(cluster), sealer, everybody),
             None => (None, None, tenants.into()),
         };
-        let gauges = cell.gauges.clone();
+        let gauges = cell.gauges().clone();
         if keys.as_ref().is_some_and(|keys| keys.is_shared() != cluster.is_some()) {
             return Err(NodeError::Keys);
         }
@@ -260,7 +206,7 @@ fn start_with(
             cluster.keep_keys(keys.clone(), &gauges);
         }
         if let Some(keys) = &keys {
-            cell.sealer = sealer.or_else(|| Some(Arc::new(keys.clone())));
+            cell = cell.with_sealer(sealer.unwrap_or_else(|| Arc::new(keys.clone())));
             let counted = keys.clone();
             gauges.register("keys", u64::from(KEYS_MAX), move || Some(counted.len()));
         }
@@ -279,16 +225,14 @@ fn start_with(
                     None => Arc::new(|| true),
                 };
                 let (traces, tap) = Traces::new(config, accounts.collect(), &gauges, leads)?;
-                cell.passages = Some(tap);
+                cell = cell.with_passages(tap);
                 Some(traces)
             }
             None => None,
         };
         let started = handle.spawn_blocking(move || {
-            let events = events.map(|config| Events::open(config, &cell.gauges)).transpose()?;
-            let follower = cell.follower();
-            cell.events = events.clone().map(|events| Arc::new(events) as Arc<dyn EntryTap>);
-            follower.into_iter().for_each(|follower| cell.set_follower(follower));
+            let events = events.map(|config| Events::open(config, cell.gauges())).transpose()?;
+            let cell = cell.with_events(events.clone().map(|events| Arc::new(events) as Arc<dyn EntryTap>));
             match start_cell(cell, sink) {
                 Ok((cell, recovery)) => Ok((cell, recovery, events)),
                 Err(error) => {

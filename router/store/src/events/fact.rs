@@ -328,9 +328,6 @@ pub enum Fact {
     },
 }
 
-/// The first 21 of [`EVENT_TYPES`]. Its length is part of the public API, so it cannot grow.
-pub const KINDS: [&str; 21] = *EVENT_TYPES.first_chunk().expect("types are only added");
-
 /// Every type of event, by name, in the order of [`Fact`].
 pub const EVENT_TYPES: &[&str] = &[
     "conversation.opened",
@@ -367,13 +364,7 @@ impl Fact {
         EVENT_TYPES[self.place()]
     }
 
-    /// Its place in [`KINDS`]. A newer type has that of `webhook.ping`, which readers ignore; use [`Self::name`] instead.
-    #[must_use]
-    pub const fn kind(&self) -> usize {
-        if self.place() < KINDS.len() { self.place() } else { Self::Ping.place() }
-    }
-
-    pub(super) const fn place(&self) -> usize {
+    pub(crate) const fn place(&self) -> usize {
         match self {
             Self::ConversationOpened { .. } => 0,
             Self::ConversationClosed { .. } => 1,

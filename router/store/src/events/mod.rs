@@ -25,8 +25,9 @@ mod record;
 mod store;
 mod writer;
 
+pub use crate::compat::KINDS;
 pub use derive::Deriver;
-pub use fact::{EVENT_TYPES, Event, EventNo, EventNoError, Fact, KINDS};
+pub use fact::{EVENT_TYPES, Event, EventNo, EventNoError, Fact};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
 #[doc(hidden)]
 pub use json::shown;

@@ -25,9 +25,8 @@ use stories::{End, STORIES, Story};
 use tidegate_answers::dialogue::LABELS;
 use tidegate_core::Ledger;
 use tidegate_core::ledger::exit_slugs;
-use tidegate_router::cell::{CellConfig, Retain};
-use tidegate_router::live::LiveConfig;
-use tidegate_router::node::NodeConfig;
+use tidegate_router::cell::Retain;
+use tidegate_router::internal::{CellBuilder, NodeBuilder};
 use tidegate_server::Server;
 use tidegate_server::ai::trust;
 use tidegate_server::config;
@@ -106,19 +105,8 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
 }
 
 fn floor_config(checked: config::Checked) -> anyhow::Result<Parts> {
-    let cell = CellConfig { keep_decisions: true, retain: Retain::All, segment_bytes: 4 << 20, ..CellConfig::default() };
-    let node = NodeConfig {
-        name: "demo".into(),
-        cell,
-        live: LiveConfig::default(),
-        tenants: checked.tenants,
-        push: Vec::new(),
-        policy_texts: None,
-        events: None,
-        webhooks: None,
-        traces: None,
-        keys: None,
-    };
+    let cell = CellBuilder::default().with_keep_decisions(true).with_retain(Retain::All).with_segment_bytes(4 << 20);
+    let node = NodeBuilder::new("demo".into(), cell, checked.tenants);
     let config::Checked { accounts, ai, reviews, files, .. } = checked;
     Ok(Parts {
         listen: "127.0.0.1:0".into(),
