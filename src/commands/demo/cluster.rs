@@ -43,9 +43,10 @@ pub async fn node(args: &Demo, plan: &Plan, file: &Path, since_ms: u64) -> Resul
     let checked = config::read_with(file, &Environment::new()).map_err(Failure::Input)?;
     let membership = checked.cluster.ok_or_else(|| anyhow!("{} has no [cluster] section", file.display()))?;
     let mut floor = floor_config(args, plan, None, None)?;
-    let cell = &mut floor.cells[0];
-    cell.name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    cell.cell.clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
+    let name = file.file_stem().unwrap_or_default().to_string_lossy();
+    let clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
+    floor.cells =
+        floor.cells.into_iter().map(|node| node.with_name(name.to_string()).map_cell(|cell| cell.with_clock(clock))).collect();
     (floor.listen, floor.secret, floor.admins) = (checked.listen, membership.secret.clone(), checked.tokens);
     floor.cluster = Some(membership);
     std::fs::create_dir_all(&checked.data_dir)

@@ -10,7 +10,7 @@ use super::shared::Shared;
 use super::snapshots::NAME;
 use super::snapshotter::{DiskVault, Vault};
 use crate::ports::Read;
-use crate::primitive::{Arc, Weak};
+use crate::primitive::Weak;
 use crate::transcript::Transcripts;
 use std::collections::HashMap;
 use tidegate_journal::{Disk, chain};

@@ -39,6 +39,11 @@ impl NodeBuilder {
         Self { cell: change(self.cell), ..self }
     }
 
+    /// The node's name in status and metrics.
+    pub fn with_name(self, name: String) -> Self {
+        Self { name, ..self }
+    }
+
     /// The actors' settings.
     pub fn with_live(self, live: LiveConfig) -> Self {
         Self { live, ..self }
