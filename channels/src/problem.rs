@@ -1,6 +1,7 @@
 //! Errors of the customer and desk protocols, the same on WebSocket, SSE and HTTP.
 //!
-//! This is the compact form that protocol machines pass around. `tidegate_http::Problem` writes it as RFC 9457 problem details.
+//! `tidegate_http::Problem` builds and writes every problem. This type adapts it for the released frames and protocol machines, whose
+//! signatures have other field types, and adds the wording for customers and agents.
 
 use crate::json::clip;
 use axum::response::{IntoResponse, Response};
@@ -50,11 +51,14 @@ impl Serialize for Problem {
 }
 
 impl Problem {
+    fn from_details(problem: tidegate_http::Problem) -> Self {
+        let tidegate_http::Problem { slug, status, title, detail, field, retry_after, more: _ } = problem;
+        Self { slug, title, status: status.as_u16(), detail, field: field.map(Into::into), retry_after }
+    }
+
     /// A problem of the table, without field. A slug without a row (a test looks for them) is a fault of ours: 500.
     pub fn of(slug: &'static str, detail: impl Into<Cow<'static, str>>) -> Self {
-        let row = table::find(slug);
-        let (title, status) = row.map_or(("Internal error", 500), |row| (row.title.en, row.status));
-        Self { slug, title, status, detail: detail.into(), field: None, retry_after: None }
+        Self::from_details(tidegate_http::Problem::of(slug, detail))
     }
 
     /// As [`Self::of`], for a slug that may have no row yet; where there is one, its title and status hold.
@@ -74,12 +78,12 @@ impl Problem {
 
     /// A field that is missing, of the wrong type, or out of its limit.
     pub fn field(field: &str, detail: impl Into<Cow<'static, str>>) -> Self {
-        Self::of("bad-field", detail).at(field)
+        Self::from_details(tidegate_http::Problem::field(field, detail))
     }
 
     /// A parameter of a path or query that is out of its form.
     pub fn parameter(name: &str, detail: impl Into<Cow<'static, str>>) -> Self {
-        Self::of("bad-parameter", detail).at(name)
+        Self::from_details(tidegate_http::Problem::parameter(name, detail))
     }
 
     /// A query parameter that is none of the `known` ones.
@@ -90,7 +94,7 @@ impl Problem {
 
     /// Not JSON, or not the object expected.
     pub fn malformed(detail: impl Into<Cow<'static, str>>) -> Self {
-        Self::of("malformed", detail)
+        Self::from_details(tidegate_http::Problem::malformed(detail))
     }
 
     /// Pressure: the client should wait.

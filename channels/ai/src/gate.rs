@@ -1,6 +1,6 @@
 //! How many questions a mind may be asked: a limiter that learns, and a breaker.
 //!
-//! The limiter holds questions at once between one and the slots (additive increase, multiplicative decrease: D. Chiu, R. Jain, 1989), requests a
+//! The limiter holds questions at once between one and the slots (an [`AdaptiveLimit`]), requests a
 //! minute, and tokens a minute ([`tidegate_model::allowance`], which the simulator's AI pools ask, too). After some
 //! faults in a row the breaker opens: nothing is asked until it has rested, and then one question, whose answer closes it. What a seat makes of
 //! that is in [`crate::machine`]: it is not ready while [`Gate::room`] is full, and no offer has a later number than the input that says so.
@@ -10,6 +10,7 @@ use std::time::Duration;
 use tidegate_model::allowance::Allowances;
 use tidegate_model::{Millis, Timestamp};
 use tidegate_model_client::gate::Breaker;
+use tidegate_model_client::internal::AdaptiveLimit;
 
 /// What bounds a mind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,8 +46,8 @@ pub enum Shut {
 #[derive(Clone, Debug)]
 pub struct Gate {
     limits: GateLimits,
-    /// Questions at once, learnt, in 256ths.
-    width: u32,
+    /// Questions at once, learnt.
+    width: AdaptiveLimit,
     asked: u16,
     allowed: Allowances,
     breaker: Breaker,
@@ -57,7 +58,7 @@ impl Gate {
     pub fn new(limits: GateLimits, now: Timestamp) -> Self {
         Self {
             limits,
-            width: u32::from(limits.slots.max(1)) << 8,
+            width: AdaptiveLimit::new(limits.slots.into(), limits.slots.into()),
             asked: 0,
             allowed: Allowances::new(limits.requests_per_minute, limits.tokens_per_minute, now),
             breaker: Breaker::default(),
@@ -75,7 +76,7 @@ impl Gate {
     }
 
     fn width(&self) -> u16 {
-        u16::try_from(self.width >> 8).unwrap_or(u16::MAX).clamp(1, self.limits.slots.max(1))
+        u16::try_from(self.width.get()).unwrap_or(u16::MAX)
     }
 
     /// Lets one question through; [`Self::answered`] or [`Self::failed`] must follow.
@@ -97,15 +98,14 @@ impl Gate {
     pub fn answered(&mut self, tokens: u32) {
         self.asked = self.asked.saturating_sub(1);
         self.breaker = Breaker::default();
-        let most = u32::from(self.limits.slots.max(1)) << 8;
-        self.width = (self.width + (1 << 16) / self.width.max(1)).min(most);
+        self.width.grow();
         self.allowed.answered(tokens);
     }
 
     /// No answer came. Returns whether that opened the breaker.
     pub fn failed(&mut self, now: Timestamp) -> bool {
         self.asked = self.asked.saturating_sub(1);
-        self.width = (self.width / 2).max(1 << 8);
+        self.width.shrink_to_tenths(5);
         let (was_open, rest) = (matches!(self.breaker, Breaker::Open { .. }), Duration::from_millis(self.limits.rest.0));
         self.breaker.leave_with(self.limits.faults_max.into(), rest..=rest, Duration::from_millis(now.0), true, Some(false));
         !was_open && matches!(self.breaker, Breaker::Open { .. })

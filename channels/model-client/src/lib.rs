@@ -45,3 +45,9 @@ pub mod standin;
 pub mod talk;
 pub mod tools;
 pub mod written;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::gate::limit::AdaptiveLimit;
+}

@@ -6,6 +6,7 @@
 
 mod breaker;
 mod budget;
+pub(crate) mod limit;
 mod pace;
 mod slots;
 

@@ -1,14 +1,14 @@
 //! How many requests at once: more while that goes well, fewer when the provider is late or says that it is too much.
 //!
-//! Additive increase, multiplicative decrease (Chiu and Jain 1989), as in TCP: one slot more for each round of answers while the slots are in
-//! use, three tenths fewer at a sign of overload, once for all requests that were under way then. Integers, thousandths of a slot. It refuses
-//! to know clocks and what an overload looks like.
+//! An [`AdaptiveLimit`] that grows only while the slots are in use, and loses three tenths at a sign of overload, once for all requests
+//! that were under way then.
+
+use super::limit::AdaptiveLimit;
 
 /// See the module head.
 #[derive(Clone, Copy, Debug)]
 pub struct Slots {
-    milli: u32,
-    max: u32,
+    limit: AdaptiveLimit,
     used: u32,
     /// Requests that have begun.
     begun: u64,
@@ -21,13 +21,12 @@ pub struct Slots {
 impl Slots {
     /// Begins with `first` slots, and never has more than `max`.
     pub fn new(first: u32, max: u32) -> Self {
-        let max = max.clamp(1, 100_000);
-        Self { milli: first.clamp(1, max) * 1_000, max, used: 0, begun: 0, cut_at: 0, full_at: 0 }
+        Self { limit: AdaptiveLimit::new(first, max), used: 0, begun: 0, cut_at: 0, full_at: 0 }
     }
 
     /// Slots there are.
     pub fn limit(&self) -> u32 {
-        self.milli / 1_000
+        self.limit.get()
     }
 
     /// Slots that are free.
@@ -48,9 +47,9 @@ impl Slots {
     pub fn leave(&mut self, number: u64, went_well: Option<bool>) {
         self.used = self.used.saturating_sub(1);
         match went_well {
-            Some(true) if number <= self.full_at => self.milli = (self.milli + 1_000_000 / self.milli).min(self.max * 1_000),
+            Some(true) if number <= self.full_at => self.limit.grow(),
             Some(false) if number > self.cut_at => {
-                self.milli = (self.milli / 10 * 7).max(1_000);
+                self.limit.shrink_to_tenths(7);
                 self.cut_at = self.begun;
             }
             _ => {}
