@@ -67,7 +67,7 @@ fn with_current_targets(directives: &str) -> String {
         let target = TARGETS.iter().fold(target.to_owned(), |target, (old, new)| target.replace(old, new));
         let current = match target.split_once("::").unwrap_or((&target, "")) {
             ("tidegate_router", "") => {
-                ["cell", "store", "cluster", "webhook", "node", "diagnostics", "api", "http"].map(str::to_owned).to_vec()
+                ["cell", "store", "cluster", "webhook", "node", "diagnostics", "people", "api", "http"].map(str::to_owned).to_vec()
             }
             ("tidegate_router", path) if path.starts_with("cluster") || path.starts_with("webhook") => vec![path.to_owned()],
             ("tidegate_router", path) => {

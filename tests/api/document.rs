@@ -124,9 +124,7 @@ fn every_slug_of_the_sources_has_its_row() {
 
 fn sources() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut dirs = ["router/api/src", "router/access/src", "router/store/src", "http/src", "channels/src"]
-        .map(|dir| root().join(dir))
-        .to_vec();
+    let mut dirs = ["router/api/src", "router/store/src", "http/src", "channels/src"].map(|dir| root().join(dir)).to_vec();
     while let Some(dir) = dirs.pop() {
         for entry in std::fs::read_dir(&dir).expect("a directory").map(|entry| entry.expect("an entry").path()) {
             if entry.is_dir() {

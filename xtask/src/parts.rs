@@ -167,7 +167,7 @@ pub const PARTS: &[Part] = &[
     seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents at full count"),
     seeds!("seeds-replica", 30, "replica rig wire", "replication and transport at full count"),
     seeds!("seeds-store", 15, "store cipher history", "the stores at full count, with five million keys"),
-    seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics access api", "the router at full count"),
+    seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router at full count"),
     long("seeds-node", 120, "tidegate server node api history drill email voice", "the end-to-end tests at full count", Nextest(|| filters::of_crates("tidegate server drill"), |mut nextest| nextest.run())),
     long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)),
     long("browser-deep", 15, "browser console channels", "the pages through 200 dropped connections", Nextest(|| BROWSER.into(), |mut nextest| nextest.run())),

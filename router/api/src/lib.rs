@@ -10,5 +10,5 @@ mod compat;
 mod golden_check_tests;
 pub mod http;
 
-pub use tidegate_access::oidc;
 pub use tidegate_diagnostics::{explain, metrics};
+pub use tidegate_people::oidc;

@@ -65,11 +65,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-store",
         ],
     ),
-    ("tidegate-access", &["tidegate-http", "tidegate-model", "tidegate-store"]),
+    ("tidegate-people", &["tidegate-core", "tidegate-http", "tidegate-model", "tidegate-node", "tidegate-store"]),
     (
         "tidegate-api",
         &[
-            "tidegate-access",
+            "tidegate-people",
             "tidegate-diagnostics",
             "tidegate-cell",
             "tidegate-cluster",

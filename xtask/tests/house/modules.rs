@@ -11,7 +11,7 @@ const SOURCES: [&str; 11] = [
     "router/webhook/src/",
     "router/node/src/",
     "router/diagnostics/src/",
-    "router/access/src/",
+    "router/people/src/",
     "router/api/src/",
     "http/src/",
     "server/src/",

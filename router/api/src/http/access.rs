@@ -1,10 +1,7 @@
 //! Who may use a seat: an agent's own token, and disabling and removing agents, for the API and for whoever applies a configuration.
-//!
-//! The tenant's log decides who may use a seat. Desk tokens carry the seat's generation, and every node closes its own desks when it
-//! sees the change. API tokens for the seat are revoked here.
 
+use super::errors::to_problem;
 use super::request::Asked;
-use super::workplace::AgentKey;
 use super::{Api, checks};
 use axum::Json;
 use axum::extract::Path;
@@ -13,9 +10,9 @@ use serde_json::{Value, json};
 use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
 use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
-use tidegate_model::input::{Admin, Input};
-use tidegate_model::output::{Outcome, Refusal};
+use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_people::internal::SeatError;
 use tidegate_store::auth::{AdminGrant, Permission, Role};
 
 /// Why an agent was not enabled, disabled or removed.
@@ -37,6 +34,17 @@ pub enum AccessError {
     /// The tenant refused the change.
     #[error("the change was refused: {0:?}")]
     Refused(Outcome),
+}
+
+impl AccessError {
+    pub(super) fn of(error: SeatError) -> Self {
+        match error {
+            SeatError::OldVersion => Self::OldVersion,
+            SeatError::UnknownAgent => Self::UnknownAgent,
+            SeatError::Port(error) => Self::Port(error),
+            SeatError::Refused(outcome) => Self::Refused(outcome),
+        }
+    }
 }
 
 impl From<AccessError> for Problem {
@@ -62,38 +70,7 @@ impl Api {
         removals: u32,
         change: AccessChange,
     ) -> Result<(), AccessError> {
-        if self.node(tenant).query(tenant, |machine| machine.version()).await.map_err(AccessError::Port)? < ACCESS_SINCE {
-            return Err(AccessError::OldVersion);
-        }
-        let log = async |change: AccessChange| {
-            let payload = change.payload(removals);
-            let submitted = self.node(tenant).submit(tenant, &Input::Admin(Admin::Agent { seat, profile: &payload }));
-            match submitted.await.map_err(AccessError::Port)? {
-                Outcome::Done { .. } => Ok(()),
-                Outcome::Refused(Refusal::UnknownSeat) => Err(AccessError::UnknownAgent),
-                outcome => Err(AccessError::Refused(outcome)),
-            }
-        };
-        if matches!(change, AccessChange::Enable | AccessChange::Revoke) {
-            return log(change).await;
-        }
-        log(AccessChange::Disable).await?;
-        self.revoke_seat_tokens(tenant, seat).await;
-        if change == AccessChange::Disable {
-            return Ok(());
-        }
-        match log(change).await {
-            // A cluster repeats an input whose answer was lost.
-            Err(AccessError::UnknownAgent) => {}
-            removed => removed?,
-        }
-        let agent = AgentKey { tenant, seat, removals };
-        if !self.agent_attributes(agent).is_empty()
-            && let Err(problem) = self.write_agent_attributes(agent, serde_json::Map::new()).await
-        {
-            tracing::warn!(%tenant, %seat, "a removed agent's attributes are hidden, but still stored: {}", problem.detail);
-        }
-        Ok(())
+        self.people().change_access(tenant, seat, removals, change).await.map_err(AccessError::of)
     }
 
     /// Admits a token that has `need` at the tenant, or the API or desk token of the seat's own agent.
@@ -120,26 +97,9 @@ impl Api {
         }
     }
 
-    async fn revoke_seat_tokens(&self, tenant: TenantId, seat: SeatId) {
-        let Some(security) = self.security() else { return };
-        let owner = (Some(tenant.0), Some(seat.to_string()));
-        for token in security.tokens.list() {
-            if token.revoked_ms.is_some() || (token.tenant, token.seat) != owner {
-                continue;
-            }
-            let (tokens, id) = (security.tokens.clone(), token.id.clone());
-            if matches!(tokio::task::spawn_blocking(move || tokens.revoke(&id)).await, Ok(Ok(_))) {
-                self.tell_of_token(&token.id).await;
-            } else {
-                tracing::error!(token = token.id, "the API token of a disabled agent could not be revoked");
-            }
-        }
-    }
-
     /// Who may use a seat, and whether the roster has it.
     pub(super) async fn seat_access(&self, tenant: TenantId, seat: SeatId) -> Result<(SeatAccess, bool), Problem> {
-        let found = self.node(tenant).query(tenant, move |machine| (machine.seat_access(seat), machine.agent_name(seat).is_some()));
-        found.await.map_err(|error| Problem::of_port(&error))
+        self.people().seat_access(tenant, seat).await.map_err(to_problem)
     }
 }
 
@@ -147,7 +107,7 @@ impl Api {
 pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked: Asked) -> Result<Json<Value>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let seat = SeatId(checks::id("agent", &agent)?);
-    let _editing = asked.api.editing(tenant).await;
+    let _editing = asked.api.people().editing(tenant).await;
     super::roster::check_condition(&asked.api, tenant, seat, &asked.headers).await?;
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;

@@ -3,10 +3,10 @@
 use super::checks::Query;
 use super::conditions::conditional;
 use super::conversations::PAGE_MAX;
+use super::errors::to_problem;
 use super::names::skill_of;
 use super::op::{Declare, Op, delete, get, put};
 use super::seats::PresenceWord;
-use super::workplace::{AgentKey, LOGIN_PATTERN, unknown_queue};
 use super::{Api, access, roster, seats, shape};
 use tidegate_core::tenant::SeatView;
 use tidegate_core::{AgentView, Tenant};
@@ -15,6 +15,7 @@ use tidegate_model::TenantId;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::SkillName;
 use tidegate_model::policy::{Queue, Requirement};
+use tidegate_people::internal::{AgentKey, Error, LOGIN_PATTERN};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::Ref;
 
@@ -41,7 +42,7 @@ pub(super) struct Filter {
 impl Filter {
     pub fn read(api: &Api, tenant: TenantId, query: &Query<'_>, default_max: u64) -> Result<Self, Problem> {
         let holders = |login: String| {
-            let mut all = api.logins();
+            let mut all = api.people().logins();
             all.retain(|agent, logins| agent.tenant == tenant && logins.iter().any(|own| own.eq_ignore_ascii_case(&login)));
             all.into_keys().collect()
         };
@@ -58,7 +59,8 @@ impl Filter {
     /// The size of the whole roster, and the page by id.
     pub fn page(&self, machine: &Tenant) -> Result<(usize, Vec<(SeatView, AgentView)>), Problem> {
         let find = |name: &String| machine.policy()?.queues.iter().find(|queue| queue.name == *name);
-        let queue = self.queue.as_ref().map(|name| find(name).ok_or_else(|| unknown_queue().at("queue"))).transpose()?;
+        let queue =
+            self.queue.as_ref().map(|name| find(name).ok_or_else(|| to_problem(Error::UnknownQueue).at("queue"))).transpose()?;
         let mut seats = machine.seats();
         let total = seats.len();
         seats.retain(|view| {

@@ -1,25 +1,24 @@
 //! Conditional writes: the ETag of a resource, and `If-Match` and `If-None-Match` against it.
 
+use super::errors::to_problem;
 use super::op::Op;
 use super::{policy, shape};
 use axum::http::HeaderMap;
 use tidegate_http::Problem;
-use tidegate_node::node::IfActive;
+use tidegate_people::internal::{Precondition, Revision};
 
-/// Identifies one state of a resource.
+/// A resource's revision, as HTTP writes it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Etag(blake3::Hash);
+pub(super) struct Etag(pub(super) Revision);
 
 impl Etag {
     pub(super) fn of(state: &impl serde::Serialize) -> Self {
-        let mut state = serde_json::json!(state);
-        state.sort_all_objects();
-        Self(blake3::hash(state.to_string().as_bytes()))
+        Self(Revision::of(state))
     }
 
     /// As in a header, with its quotes.
     pub(super) fn text(self) -> String {
-        format!("\"{}\"", self.0.to_hex())
+        format!("\"{}\"", self.0)
     }
 }
 
@@ -31,26 +30,20 @@ impl serde::Serialize for Etag {
 
 /// What a request expects of the resource that it changes.
 #[derive(Clone, Copy)]
-pub(super) struct Condition(IfActive);
+pub(super) struct Condition(pub(super) Precondition);
 
 impl Condition {
     pub(super) fn read(headers: &HeaderMap) -> Result<Self, Problem> {
-        policy::condition(headers).map(Self)
+        policy::condition(headers).map(|expected| Self(expected.into()))
     }
 
     pub(super) fn is_given(self) -> bool {
-        !matches!(self.0, IfActive::Any)
+        self.0.is_given()
     }
 
     /// `current` is none if the resource does not exist.
     pub(super) fn check(self, current: Option<Etag>) -> Result<(), Problem> {
-        match (self.0, current) {
-            (IfActive::Any, _) | (IfActive::None, None) | (IfActive::Some, Some(_)) => Ok(()),
-            (IfActive::Is(expected), Some(Etag(current))) if current == expected => Ok(()),
-            (IfActive::None, _) => Err(Problem::of("changed", "it exists already").at("If-None-Match")),
-            (_, None) => Err(Problem::of("changed", "it has been removed").at("If-Match")),
-            _ => Err(Problem::of("changed", "it has been changed since it was read").at("If-Match")),
-        }
+        self.0.check(current.map(|etag| etag.0)).map_err(|conflict| to_problem(conflict.into()))
     }
 }
 

@@ -5,6 +5,7 @@
 
 use super::Api;
 use super::checks;
+use super::errors::to_problem;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
@@ -42,10 +43,10 @@ pub(super) async fn edge(State(api): State<Api>, request: Request, next: Next) -
 fn admitted(api: &Api, address: Option<IpAddr>, request: &Request) -> Result<Option<u64>, Problem> {
     let rates = api.rates();
     if let Some(address) = address {
-        rates.address(address)?;
+        rates.address(address).map_err(to_problem)?;
     }
     let grant = checks::bearer(request.headers()).and_then(|token| api.holder(token));
-    grant.map(|grant| rates.token(grant.tenant, grant.name)).transpose()
+    grant.map(|grant| rates.token(grant.tenant, grant.name)).transpose().map_err(to_problem)
 }
 
 /// Counts a failed authentication.
@@ -53,7 +54,7 @@ fn answered(api: &Api, address: Option<IpAddr>, response: Response) -> Response 
     match address {
         Some(address) if response.status() == StatusCode::UNAUTHORIZED => match api.rates().failure(address) {
             Ok(_) => response,
-            Err(problem) => problem.into_response(),
+            Err(error) => to_problem(error).into_response(),
         },
         _ => response,
     }

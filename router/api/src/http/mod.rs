@@ -17,6 +17,7 @@ mod customers;
 mod document;
 mod edge;
 mod erase;
+mod errors;
 mod explain;
 mod forward;
 mod held_grant;
@@ -57,16 +58,18 @@ pub use policy::POLICY_BYTES_MAX;
 pub use roster::{PROFILE_BYTES_MAX, SKILLS_MAX, UNITS_MAX};
 pub use signin::{COOKIE, SIGN_IN_LIFE_S, SignIn};
 pub use stream::HEARTBEAT;
-pub use tidegate_access::rates::{RATED_MAX, Rate, RateLimits};
 pub use tidegate_http::Problem;
 pub use tidegate_http::pages::problem_markdown;
+#[doc(hidden)]
+pub use tidegate_people::internal::{SignInRules, TotpRule};
+pub use tidegate_people::rates::{RATED_MAX, Rate, RateLimits};
 pub use tokens::DESK_LIFE_S_MAX;
 pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
 #[doc(hidden)]
 pub use what_if::{Forecaster, WhatIf, WhatIfError};
 #[doc(hidden)]
-pub use workplace::{ConfiguredAccount, FaqEntry, SignInRules, TotpRule, Workplace};
+pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
 use arc_swap::ArcSwap;
 use axum::Router;
@@ -78,6 +81,7 @@ use std::time::Duration;
 use tidegate_http::fields as json;
 use tidegate_model::ids::TenantId;
 use tidegate_node::node::{Cells, NodeHandle};
+use tidegate_people::internal::Administration;
 use tidegate_store::auth::Admins;
 use tokio::sync::Notify;
 use tower_http::timeout::TimeoutLayer;
@@ -99,16 +103,15 @@ struct Inner {
     answers: Mutex<HashMap<Option<TenantId>, idempotency::Answers>>,
     drain: Arc<Notify>,
     wall: wall::Wall,
-    rates: tidegate_access::rates::Rates,
+    rates: tidegate_people::rates::Rates,
     others: Option<OpenApi>,
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
     drills: OnceLock<Vec<TenantId>>,
     history: OnceLock<history::Attached>,
-    workplace: OnceLock<workplace::Attached>,
-    configured_logins: ArcSwap<Vec<(workplace::AgentKey, String)>>,
-    edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
+    workplace: OnceLock<Workplace>,
+    people: Administration,
     references: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<references::References>>>>,
 }
 
@@ -125,8 +128,9 @@ impl Api {
         let cells: Cells = cells.into();
         let node = cells.first().clone();
         let wall = wall::Wall::new(node.gauges());
-        let rates = tidegate_access::rates::Rates::new(rates);
+        let rates = tidegate_people::rates::Rates::new(rates);
         let inner = Arc::new(Inner {
+            people: Administration::new(cells.clone()),
             cells,
             admins: ArcSwap::from_pointee(admins),
             answers: Mutex::default(),
@@ -140,8 +144,6 @@ impl Api {
             drills: OnceLock::new(),
             history: OnceLock::new(),
             workplace: OnceLock::new(),
-            configured_logins: ArcSwap::default(),
-            edits: Mutex::default(),
             references: Mutex::default(),
         });
         let kept = Arc::downgrade(&inner);
@@ -154,7 +156,7 @@ impl Api {
         Self { inner }
     }
 
-    fn rates(&self) -> &tidegate_access::rates::Rates {
+    fn rates(&self) -> &tidegate_people::rates::Rates {
         &self.inner.rates
     }
 
@@ -179,9 +181,7 @@ impl Api {
     /// door) administrative acts are done unrecorded. Once: what was given first stays.
     #[must_use]
     pub fn guarded(self, security: Security) -> Self {
-        if let Some(cluster) = self.cells().first().cluster() {
-            cluster.keep_tokens(Arc::clone(&security.tokens));
-        }
+        self.people().attach_tokens(Arc::clone(&security.tokens), Arc::clone(&security.desk), security.audit.clone());
         let _ = self.inner.security.set(Arc::new(security));
         self
     }
@@ -194,6 +194,10 @@ impl Api {
     /// What [`Self::guarded`] gave.
     pub fn security(&self) -> Option<&Arc<Security>> {
         self.inner.security.get()
+    }
+
+    fn people(&self) -> &Administration {
+        &self.inner.people
     }
 
     fn cells(&self) -> &Cells {
@@ -217,12 +221,6 @@ impl Api {
 
     pub(crate) fn admins(&self) -> Arc<Admins> {
         self.inner.admins.load_full()
-    }
-
-    /// Makes this node's edits of one tenant that take several steps wait for each other.
-    async fn editing(&self, tenant: TenantId) -> tokio::sync::OwnedMutexGuard<()> {
-        let lock = Arc::clone(self.inner.edits.lock().entry(tenant).or_default());
-        lock.lock_owned().await
     }
 
     fn answers(&self, tenant: Option<TenantId>) -> idempotency::Answers {

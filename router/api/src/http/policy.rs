@@ -99,7 +99,7 @@ async fn activate(
     let before = api.node(tenant).policy_hash(tenant).await.ok().flatten();
     let done = api.node(tenant).activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
     if done.activated && before != Some(done.hash) {
-        super::workplace::record_activation(api, tenant, before, &done, by).await;
+        api.people().record_activation(tenant, before, &done, by).await;
     }
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })

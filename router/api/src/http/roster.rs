@@ -7,12 +7,12 @@
 use super::agents::{Filter, PARAMETERS};
 use super::checks;
 use super::conditions::{Condition, Etag};
+use super::errors::to_problem;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
 use super::seats::PresenceWord;
-use super::workplace::AgentKey;
 use super::{Api, shape};
 use axum::Json;
 use axum::extract::Path;
@@ -31,6 +31,7 @@ use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::time::Millis;
+use tidegate_people::internal::AgentKey;
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -63,7 +64,7 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
         let (profile, details) = read_agent(&ready.body)?;
         // Plain writes, as of a whole roster, need not wait for each other.
         let takes_turn = details.login.is_some() || details.disabled.is_some() || Condition::read(&ready.headers)?.is_given();
-        let _editing = if takes_turn { Some(ready.api.editing(tenant).await) } else { None };
+        let _editing = if takes_turn { Some(ready.api.people().editing(tenant).await) } else { None };
         check_condition(&ready.api, tenant, SeatId(id), &ready.headers).await?;
         write_agent(&ready.api, tenant, SeatId(id), &profile, details).await?;
         let written = json!({ "seat": id.to_string(), "name": profile.name });
@@ -132,7 +133,7 @@ async fn write_agent(
     let (access, exists) = api.seat_access(tenant, seat).await?;
     let agent = AgentKey { tenant, seat, removals: access.removals };
     let login = match login {
-        Some(login) => api.plan_login(agent, login.as_str()).await?,
+        Some(login) => api.people().plan_login(agent, login.as_str()).await.map_err(to_problem)?,
         None => Default::default(),
     };
     let change = |change| api.change_access(tenant, seat, access.removals, change);
@@ -151,9 +152,9 @@ async fn write_agent(
         _ => {}
     }
     if let Some(attributes) = attributes {
-        api.write_agent_attributes(agent, attributes).await?;
+        api.people().write_agent_attributes(agent, attributes).await.map_err(to_problem)?;
     }
-    api.change_login(login).await
+    api.people().change_login(login).await.map_err(to_problem)
 }
 
 fn read_agent(body: &[u8]) -> Result<(AgentProfile, Details), Problem> {
@@ -329,12 +330,12 @@ pub(super) struct QueueList {
 
 /// Adds names, logins and attributes to what the tenant's state has of some agents.
 async fn describe(api: &Api, tenant: TenantId, views: Vec<(Presence, SeatAccess, AgentView)>) -> Result<Vec<Agent>, Problem> {
-    let (names, logins) = (Names::read(api, tenant).await?, api.logins());
+    let (names, logins) = (Names::read(api, tenant).await?, api.people().logins());
     let agent = |(presence, access, view): (Presence, SeatAccess, AgentView)| {
         let key = AgentKey { tenant, seat: view.seat, removals: access.removals };
         let AgentView { seat, name, units, cost_ms, .. } = view;
         let skills = view.skills.iter().filter_map(|(skill, level)| Some((names.text(skill.0)?, level.0))).collect();
-        let (login, attributes) = (logins.get(&key).and_then(|logins| logins.first().cloned()), api.agent_attributes(key));
+        let (login, attributes) = (logins.get(&key).and_then(|logins| logins.first().cloned()), api.people().agent_attributes(key));
         let etag = Etag::of(&(access.removals, access.disabled, &name, &skills, units, cost_ms, &login, &attributes));
         let (seat, disabled, presence) = (seat.0.to_string(), access.disabled, presence.into());
         Agent { seat, name, skills, units, cost_ms, disabled, presence, login, attributes, etag }

@@ -16,8 +16,8 @@
 
 use super::audit::Security;
 use super::checks::Query;
-use super::workplace::renewable_s;
-use super::{Api, TotpRule};
+use super::errors::to_problem;
+use super::{Api, SignInRules, TotpRule};
 use crate::oidc::{OidcError, Person, Provider};
 use axum::Json;
 use axum::extract::{ConnectInfo, Extension, RawQuery, State};
@@ -31,14 +31,12 @@ use subtle::ConstantTimeEq;
 use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::mask::mask_text;
-use tidegate_model::port::AgentGrant;
-use tidegate_store::audit::Actor;
-use tidegate_store::auth::{NewToken, Role};
+use tidegate_people::internal::actor;
 
 /// Name of the cookie that binds a browser to the sign-in that it began.
 pub const COOKIE: &str = "tidegate_signin";
 /// The default life of what a sign-in gives, in seconds: a shift.
-pub const SIGN_IN_LIFE_S: u64 = 8 * 3_600;
+pub const SIGN_IN_LIFE_S: u64 = SignInRules::DEFAULT_SESSION_S;
 /// Longest path to return to, in bytes.
 const RETURN_BYTES_MAX: usize = 256;
 /// Longest value of a parameter of the way back, in bytes.
@@ -50,12 +48,6 @@ pub struct SignIn {
     key: [u8; 32],
     is_https: bool,
     sub_path: String,
-}
-
-impl crate::oidc::AgentLogins for Api {
-    fn find(&self, login: String) -> futures_util::future::BoxFuture<'_, Option<(TenantId, SeatId, u32)>> {
-        Box::pin(async move { self.agent_with_login(&login).await.map(|agent| (agent.tenant, agent.seat, agent.removals)) })
-    }
 }
 
 impl SignIn {
@@ -108,7 +100,7 @@ pub(super) async fn methods(State(api): State<Api>, RawQuery(query): RawQuery) -
     let has_oidc = api.security().is_some_and(|security| security.oidc.is_some());
     let has_passwords = api.inner.workplace.get().is_some();
     let oidc = has_oidc.then(|| json!({ "start": "/v1/auth/oidc/start" }));
-    let totp = match api.sign_in_rules().totp {
+    let totp = match api.people().sign_in_rules().totp {
         TotpRule::Off => "off",
         TotpRule::Optional => "optional",
         TotpRule::Required => "required",
@@ -146,7 +138,9 @@ pub(super) async fn callback(
     let given = parameters(query.as_deref(), &[])?;
     let value = |name: &str| given.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
     let person = match (value("state"), value("code")) {
-        (Some(state), Some(code)) if oidc.began(&headers, state) => oidc.provider.finish_with(state, code, Some(&api)).await,
+        (Some(state), Some(code)) if oidc.began(&headers, state) => {
+            oidc.provider.finish_with(state, code, Some(api.people())).await
+        }
         (Some(_), None) if value("error").is_some() => Err(OidcError::Code),
         _ => Err(OidcError::State),
     };
@@ -187,53 +181,7 @@ async fn granted(
         generation = access.generation;
     }
     let holder = Person { name: format!("oidc:{}", person.name), ..person.clone() };
-    session(api, security, holder, generation, actor(&person.name, person.role.word(), from)).await
-}
-
-/// Makes the token of somebody who has proved who they are. An API token is named as `person` is.
-pub(super) async fn session(
-    api: &Api,
-    security: &Arc<Security>,
-    person: Person,
-    generation: u32,
-    actor: Actor,
-) -> Result<String, Problem> {
-    let (security, life_s) = (security.clone(), api.sign_in_rules().session_s);
-    let done = tokio::task::spawn_blocking(move || {
-        let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
-        let details: Vec<_> = seat.into_iter().collect();
-        let asked = security.audit.asked("person.sign_in", actor, person.tenant.map(|tenant| tenant.0), &details);
-        let asked = asked.map_err(|_| super::audit::unrecorded("person.sign_in"))?;
-        let made = match (person.role, person.tenant, person.seat) {
-            (Role::Agent, Some(tenant), Some(seat)) => {
-                let token = security.desk.desk_session(&AgentGrant { tenant, seat }, generation, life_s, renewable_s(&person.name));
-                token.map(|token| (String::new(), token)).ok()
-            }
-            (Role::Agent, ..) => None,
-            (role, tenant, _) => {
-                let mut name = person.name;
-                name.truncate((0..=64.min(name.len())).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0));
-                let new = NewToken { name, role, tenant, seat: None, life_s };
-                security.tokens.create(&new).map(|minted| (minted.view.id, minted.text)).ok()
-            }
-        };
-        let outcome = if made.is_some() { "done" } else { "failed" };
-        let id = made.as_ref().map(|(id, _)| ("token", id.clone()));
-        if asked.outcome(outcome, &id.into_iter().collect::<Vec<_>>()).is_err() {
-            tracing::error!("the outcome of a sign-in could not be recorded");
-        }
-        made.ok_or_else(|| Problem::internal("the token could not be created; check the node's disk"))
-    });
-    let (id, token) = done.await.map_err(|_| Problem::internal("the sign-in handler panicked"))??;
-    if !id.is_empty() {
-        // The page that it is for may ask another node next.
-        api.tell_of_token(&id).await;
-    }
-    Ok(token)
-}
-
-pub(super) fn actor(name: &str, role: &str, from: &str) -> Actor {
-    Actor { name: name.to_owned(), role: role.to_owned(), token: String::new(), from: from.to_owned() }
+    api.people().open_session(holder, generation, actor(&person.name, person.role.word(), from)).await.map_err(to_problem)
 }
 
 fn configured(api: &Api) -> Result<Arc<Security>, Problem> {

@@ -16,6 +16,7 @@
 use super::Api;
 use super::audit::{Details, Security};
 use super::checks;
+use super::errors::to_problem;
 use super::idempotency::{self, Answer, KEPT_FOR};
 use super::json::Fields;
 use super::request::{Asked, Ready, Sent};
@@ -31,6 +32,7 @@ use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
+use tidegate_people::internal::Error;
 use tidegate_store::auth::{
     AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError, is_session,
 };
@@ -49,8 +51,7 @@ const LIFE_S_DEFAULT: u64 = 90 * 86_400;
 
 impl Api {
     pub(super) fn secured(&self) -> Result<Arc<Security>, Problem> {
-        let none = || Problem::not_found("no-such-route", "this node was started without API tokens and an audit log");
-        self.security().cloned().ok_or_else(none)
+        self.security().cloned().ok_or_else(|| to_problem(Error::NoTokens))
     }
 
     /// Refuses to make a token that no majority of nodes would know.
@@ -58,14 +59,6 @@ impl Api {
         match self.cells().first().cluster() {
             Some(cluster) if !cluster.can_tell_of_tokens().await => Err(Problem::of_port(&PortError::AskAgain { leader: None })),
             _ => Ok(()),
-        }
-    }
-
-    /// Has the other nodes know a token as it stands here; true for a node alone.
-    pub(super) async fn tell_of_token(&self, id: &str) -> bool {
-        match self.cells().first().cluster() {
-            Some(cluster) => cluster.tell_of_token(id).await,
-            None => true,
         }
     }
 }
@@ -102,7 +95,7 @@ async fn minted(
     let act = async {
         ready.api.may_mint().await?;
         let minted = blocking(make).await?;
-        ready.api.tell_of_token(&minted.view.id).await;
+        ready.api.people().tell_of_token(&minted.view.id).await;
         text = Some(minted.text);
         Ok(Answer::of(status, &minted.view))
     };
@@ -123,7 +116,7 @@ pub(super) async fn revoke(Path(id): Path<String>, asked: Asked) -> Result<Respo
     let (_, security) = known(&asked.api, &asked.headers, asked.need, &id)?;
     asked.query(&[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
-    if !asked.api.tell_of_token(&view.id).await {
+    if !asked.api.people().tell_of_token(&view.id).await {
         let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }

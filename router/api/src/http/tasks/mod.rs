@@ -164,7 +164,7 @@ async fn update(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         let (mut routing, attributes) = (Routing::read(&fields)?, attributes(&fields)?);
         fields.end()?;
         let condition = Condition::read(&ready.headers)?;
-        let _editing = if condition.is_given() { Some(api.editing(tenant).await) } else { None };
+        let _editing = if condition.is_given() { Some(api.people().editing(tenant).await) } else { None };
         let view = open_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
         if condition.is_given() {
             let names = names::Names::read_with_skills(api, tenant, vec![view.conversation]).await?;

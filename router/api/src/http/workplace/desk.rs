@@ -10,7 +10,7 @@ use crate::http::history::search::{HistoryPage, search_page};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, get, put};
 use crate::http::seats::PresenceWord;
-use crate::http::{Api, audit, shape, signin};
+use crate::http::{Api, audit, shape};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, Path};
@@ -26,6 +26,7 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::{Outcome, Presence};
 use tidegate_model::port::{AgentGrant, Ingress};
 use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, SeatId, TenantId};
+use tidegate_people::internal::actor;
 use utoipa::ToSchema;
 
 const AGENTS_MAX: usize = 200;
@@ -244,7 +245,7 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
             (wanted.agent, wanted.tenure) = (Some(seat), Some(tenure));
         }
     }
-    let (log, actor) = (desk.api.secured()?.audit.clone(), signin::actor(&format!("seat:{}", desk.seat.0), "agent", ""));
+    let (log, actor) = (desk.api.secured()?.audit.clone(), actor(&format!("seat:{}", desk.seat.0), "agent", ""));
     let tenant = desk.tenant;
     let noted = tokio::task::spawn_blocking(move || log.note("history.search", actor, Some(tenant.0), "done", &[])).await;
     if !matches!(noted, Ok(Ok(()))) {

@@ -1,7 +1,8 @@
 //! Texts that a tenant keeps for its agents: canned replies for people, and FAQ entries for AI agents.
 
-use super::{BODY_BYTES_MAX, is_name};
+use super::BODY_BYTES_MAX;
 use crate::http::conditions::{Condition, Etag, conditional};
+use crate::http::errors::to_problem;
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, delete, get, put};
 use crate::http::request::{Asked, Sent};
@@ -13,6 +14,7 @@ use std::collections::BTreeMap;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::limits::{BODY_BYTES_MAX as TEXT_BYTES_MAX, NAME_BYTES_MAX};
+use tidegate_people::internal::{Revision, is_name};
 use tidegate_store::auth::Permission;
 use tidegate_store::documents::Document;
 use utoipa::ToSchema;
@@ -169,8 +171,8 @@ async fn write<D: Document + Clone>(
     let document =
         Fields::read(&ready.body).and_then(|fields| read(id.clone(), &fields).and_then(|read| fields.end().map(|()| read)))?;
     let (written, condition) = (document.clone(), Condition::read(&ready.headers)?);
-    let change = move |now: Option<D>| condition.check(now.as_ref().map(Etag::of)).map(|()| Some(written));
-    ready.api.write_document(tenant, &id, change).await.map(|()| Json(document))
+    let change = move |now: Option<D>| Ok(condition.0.check(now.as_ref().map(Revision::of)).map(|()| Some(written))?);
+    ready.api.people().write_document(tenant, &id, change).await.map_err(to_problem).map(|()| Json(document))
 }
 
 async fn remove<D: Document>(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Json<D>, Problem> {
@@ -178,8 +180,8 @@ async fn remove<D: Document>(Path((tenant, id)): Path<(String, String)>, asked: 
     let found = asked.api.workplace()?.documents.get::<D>(tenant, &id);
     let found = found.ok_or_else(|| Problem::not_found("unknown-item", "the tenant has nothing of this id").at("item"))?;
     let condition = Condition::read(&asked.headers)?;
-    let change = move |now: Option<D>| condition.check(now.as_ref().map(Etag::of)).map(|()| None);
-    asked.api.write_document(tenant, &id, change).await.map(|()| Json(found))
+    let change = move |now: Option<D>| Ok(condition.0.check(now.as_ref().map(Revision::of)).map(|()| None)?);
+    asked.api.people().write_document(tenant, &id, change).await.map_err(to_problem).map(|()| Json(found))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
-//! Lists tenants, and creates them with a policy and an account to start from.
+//! The routes that list, create and rename tenants.
 
-use super::{BODY_BYTES_MAX, port};
+use super::BODY_BYTES_MAX;
+use crate::http::errors::to_problem;
 use crate::http::idempotency::Answer;
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, get, put};
@@ -10,43 +11,14 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use serde::Serialize;
 use tidegate_http::Problem;
+use tidegate_model::TenantId;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
-use tidegate_model::policy::{AccountProfile, Delivery};
-use tidegate_model::{AccountId, TenantId};
-use tidegate_node::node::{CreateTenantError, NodeHandle, PolicyText, TenantConfig};
 use tidegate_store::auth::Permission;
-use tidegate_store::documents::Document;
 use utoipa::ToSchema;
 
 const SIZES: [(&str, Limits); 2] = [("small", Limits::SMALL), ("large", Limits::LARGE)];
-const FIRST_POLICY: &str = r#"name = "default"
-default_queue = "default"
-default_class = "normal"
-
-[[class]]
-name = "normal"
-
-[[class]]
-name = "high"
-head_start = "5min"
-
-[[queue]]
-name = "default"
-"#;
-
-/// What is stored of a tenant beside the log.
-#[derive(Serialize, Deserialize)]
-struct TenantName {
-    name: String,
-}
-
-impl Document for TenantName {
-    const KIND: u8 = 6;
-    const COUNT_MAX: usize = 1;
-}
 
 /// A tenant. Its metrics have its counts and limits.
 #[derive(Serialize, ToSchema)]
@@ -93,16 +65,13 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 fn row(api: &Api, tenant: TenantId) -> TenantRow {
-    let stored = api.workplace().ok().and_then(|workplace| workplace.documents.get::<TenantName>(tenant, ""));
-    TenantRow { tenant: tenant.0, name: stored.map(|stored| stored.name), cell: api.cells().place_of(tenant) + 1 }
+    TenantRow { tenant: tenant.0, name: api.people().tenant_name(tenant), cell: api.cells().place_of(tenant) + 1 }
 }
 
 async fn list(asked: Asked) -> Result<Json<TenantList>, Problem> {
     let (api, grant) = (&asked.api, asked.api.grant(&asked.headers, asked.need)?);
     asked.query(&[])?;
-    let mut ids: BTreeSet<TenantId> = api.cells().all().iter().flat_map(NodeHandle::residents).collect();
-    ids.retain(|id| grant.tenant.is_none_or(|only| only == *id) && api.node(*id).has_tenant(*id));
-    Ok(Json(TenantList { tenants: ids.into_iter().map(|id| row(api, id)).collect() }))
+    Ok(Json(TenantList { tenants: api.people().tenants(&grant).into_iter().map(|id| row(api, id)).collect() }))
 }
 
 async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantRow>, Problem> {
@@ -122,37 +91,8 @@ async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Probl
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let change = async {
         let (api, (name, limits)) = (&ready.api, read_body(&ready.body)?);
-        let config = TenantConfig {
-            id,
-            limits: limits.unwrap_or(Limits::LARGE),
-            accounts: vec![(AccountId(1), AccountProfile::new("api", Delivery::View))],
-            policy: Some(PolicyText { file: "policy.toml".into(), text: FIRST_POLICY.into() }),
-            agents: Vec::new(),
-        };
-        let _editing = api.editing(id).await;
-        let is_new = api.cells().create_tenant(config).await.map_err(problem)?;
-        if let Some(limits) = limits {
-            let tables = api.node(id).query(id, |machine| machine.pressure()).await.map_err(port)?;
-            if tables.iter().any(|(table, _, limit)| *table == "seats" && *limit != u64::from(limits.seats)) {
-                return Err(Problem::field("/size", "the tenant exists with another size, which cannot change"));
-            }
-        }
-        if let Some(name) = name {
-            api.write_document(id, "", |_| Ok(Some(TenantName { name }))).await?;
-        }
+        let is_new = api.people().put_tenant(id, name, limits).await.map_err(to_problem)?;
         Ok(Answer::of(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row(api, id)))
     };
     ready.once(&tenant, change).await
-}
-
-fn problem(error: CreateTenantError) -> Problem {
-    match error {
-        CreateTenantError::Port(error) => port(error),
-        CreateTenantError::TooMany | CreateTenantError::NoMemory => Problem::of("limit-reached", error.to_string()),
-        CreateTenantError::Taken | CreateTenantError::OldLeader => Problem::of("contradictory", error.to_string()),
-        error => {
-            tracing::error!(%error, "a tenant could not be created");
-            Problem::internal("the tenant could not be created; see the node's log, then repeat the request")
-        }
-    }
 }

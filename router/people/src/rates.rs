@@ -4,11 +4,11 @@
 //! valid token is never refused for the failures of its address: many clients may share one, and tokens
 //! of 256 bits are not guessed. IPv6 counts by /64. The listener resolves trusted proxies. It refuses to know what was asked.
 
+use crate::error::Error;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
-use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::bucket::Bucket;
 use tidegate_model::time::{Millis, Timestamp};
@@ -113,27 +113,29 @@ impl Rates {
     }
 
     /// A request from an address.
-    pub fn address(&self, address: IpAddr) -> Result<u64, Problem> {
-        self.addresses.take(counted(address), self.now()).map_err(|span| limited("requests from this address", span))
+    pub fn address(&self, address: IpAddr) -> Result<u64, Error> {
+        self.addresses.take(counted(address), self.now()).map_err(|span| Error::RateLimited("requests from this address", span))
     }
 
     /// A request of a token's holder.
-    pub fn token(&self, tenant: Option<TenantId>, holder: String) -> Result<u64, Problem> {
-        self.tokens.take((tenant, holder), self.now()).map_err(|span| limited("requests with this token", span))
+    pub fn token(&self, tenant: Option<TenantId>, holder: String) -> Result<u64, Error> {
+        self.tokens.take((tenant, holder), self.now()).map_err(|span| Error::RateLimited("requests with this token", span))
     }
 
     /// A failed authentication from an address.
-    pub fn failure(&self, address: IpAddr) -> Result<u64, Problem> {
-        self.failures.take(counted(address), self.now()).map_err(|span| limited("failed authentications from this address", span))
+    pub fn failure(&self, address: IpAddr) -> Result<u64, Error> {
+        self.failures
+            .take(counted(address), self.now())
+            .map_err(|span| Error::RateLimited("failed authentications from this address", span))
     }
 
     /// A password is about to be checked. One address cannot use up a login's attempts, so it locks nobody else out.
-    pub fn sign_in(&self, login: &str, address: Option<IpAddr>) -> Result<(), Problem> {
+    pub fn sign_in(&self, login: &str, address: Option<IpAddr>) -> Result<(), Error> {
         let ((addresses, guessers, logins), address, now) = (&self.sign_ins, address.map(counted), self.now());
-        addresses.take(address, now).map_err(|span| limited("sign-ins from this address", span))?;
+        addresses.take(address, now).map_err(|span| Error::RateLimited("sign-ins from this address", span))?;
         let slow = Timestamp(now.0 / SLOWER);
         let taken = guessers.take((login.to_owned(), address), slow).and_then(|_| logins.take(login.to_owned(), slow));
-        taken.map(drop).map_err(|span| limited("wrong passwords for this login", Millis(span.0 * SLOWER)))
+        taken.map(drop).map_err(|span| Error::RateLimited("wrong passwords for this login", Millis(span.0 * SLOWER)))
     }
 
     /// The password was right, so earlier attempts no longer count.
@@ -152,10 +154,6 @@ impl Rates {
     pub fn tracked(&self) -> u64 {
         self.tokens.len().max(self.addresses.len()).max(self.failures.len()).max(self.sign_ins.1.len())
     }
-}
-
-fn limited(what: &str, span: Millis) -> Problem {
-    Problem::of("rate-limited", format!("too many {what}; the request was not processed")).after(span)
 }
 
 fn counted(address: IpAddr) -> IpAddr {

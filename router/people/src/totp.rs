@@ -1,26 +1,26 @@
 //! One-time codes from an authenticator app (RFC 6238): six digits, HMAC-SHA-1, a new one every 30 seconds.
 
+use crate::error::Error;
 use hmac::{Hmac, KeyInit, Mac};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use qrcodegen::{QrCode, QrCodeEcc};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use subtle::ConstantTimeEq;
-use tidegate_http::Problem;
 
 const STEP_MS: u64 = 30_000;
 
 /// A user's authenticator as stored. Its secret also depends on the node's, so the stored form does not reveal it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Totp {
+pub(crate) struct Totp {
     salt: u64,
     /// The time step of the last code that was accepted; none while the user is setting the app up.
-    pub used: Option<u64>,
+    pub(crate) used: Option<u64>,
 }
 
 impl Totp {
-    pub fn new() -> Result<Self, Problem> {
-        let salt = getrandom::u64().map_err(|_| Problem::internal("the system's random number generator failed"))?;
+    pub(crate) fn new() -> Result<Self, Error> {
+        let salt = getrandom::u64().map_err(|_| Error::Internal("the system's random number generator failed"))?;
         Ok(Self { salt, used: None })
     }
 
@@ -31,7 +31,7 @@ impl Totp {
     }
 
     /// What is stored once `given` has been used; `None` if it is wrong or used. The phone's clock may be one step off.
-    pub fn accept(&self, key: &[u8; 32], login: &str, given: &str, now_ms: u64) -> Option<Self> {
+    pub(crate) fn accept(&self, key: &[u8; 32], login: &str, given: &str, now_ms: u64) -> Option<Self> {
         let (secret, given, now) = (self.secret(key, login), given.replace(' ', ""), now_ms / STEP_MS);
         let is_right = |step: &u64| code(&secret, *step).is_some_and(|code| code.as_bytes().ct_eq(given.as_bytes()).into());
         let step = (now.saturating_sub(1)..=now + 1).filter(|step| Some(*step) > self.used).find(is_right)?;
@@ -39,7 +39,7 @@ impl Totp {
     }
 
     /// What an app needs: the secret, its URI, and that as a QR code of `size` modules, drawn by an SVG `path`.
-    pub fn set_up(&self, key: &[u8; 32], login: &str) -> Value {
+    pub(crate) fn set_up(&self, key: &[u8; 32], login: &str) -> Value {
         let secret = data_encoding::BASE32_NOPAD.encode(&self.secret(key, login));
         let uri =
             format!("otpauth://totp/Tidegate:{}?secret={secret}&issuer=Tidegate", utf8_percent_encode(login, NON_ALPHANUMERIC));

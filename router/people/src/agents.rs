@@ -3,24 +3,18 @@
 //! A login is a [`User`] with the agent's seat, or comes from the configuration. Both, and the attributes, carry the seat's count of
 //! removals, so the next agent on a seat inherits nothing.
 
-use super::users::{LOGIN_RULE, NODE, User, login_of};
-use crate::http::Api;
+use crate::administration::{Administration, AgentKey};
+use crate::error::Error;
+use crate::oidc::AgentLogins;
+use crate::users::{LOGIN_RULE, NODE, User, login_of};
+use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::sync::Arc;
-use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::Role;
 use tidegate_store::documents::Document;
-
-/// One agent: a seat, and how many agents were removed from it before.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct AgentKey {
-    pub tenant: TenantId,
-    pub seat: SeatId,
-    pub removals: u32,
-}
 
 #[derive(Serialize, Deserialize)]
 struct AgentAttributes {
@@ -35,7 +29,7 @@ impl Document for AgentAttributes {
 
 /// A change of login that was checked and is not written yet.
 #[derive(Default)]
-pub(in crate::http) struct LoginChange {
+pub struct LoginChange {
     /// The new user, and the one of a removed agent that it replaces.
     add: Option<(User, Option<User>)>,
     remove: Vec<User>,
@@ -45,42 +39,36 @@ fn agent_of(user: &User) -> Option<AgentKey> {
     Some(AgentKey { tenant: TenantId(user.tenant?), seat: SeatId(user.seat?), removals: user.removals })
 }
 
-fn taken() -> Problem {
-    Problem::field("/login", "another user or agent has this login")
-}
+const TAKEN: Error = Error::BadLogin("another user or agent has this login");
 
-impl Api {
+impl Administration {
     /// The configuration's logins from now on, each with its tenant, its seat and that seat's count of removals.
-    #[doc(hidden)]
-    pub fn replace_configured_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
+    pub fn replace_configured_logins(&self, logins: &[(String, TenantId, SeatId, u32)]) {
         let keyed = logins.iter().cloned().map(|(login, tenant, seat, removals)| (AgentKey { tenant, seat, removals }, login));
-        self.inner.configured_logins.store(Arc::new(keyed.collect()));
-        if let Some(sign_in) = self.security().and_then(|security| security.oidc.as_ref()) {
-            sign_in.replace_logins(logins);
-        }
+        self.configured_logins.store(Arc::new(keyed.collect()));
     }
 
     /// Every agent's logins, a configured one first. O(users).
-    pub(in crate::http) fn logins(&self) -> HashMap<AgentKey, Vec<String>> {
-        let users = self.workplace().map(|workplace| workplace.documents.list::<User>(NODE)).unwrap_or_default();
+    pub fn logins(&self) -> HashMap<AgentKey, Vec<String>> {
+        let users = self.documents().map(|documents| documents.list::<User>(NODE)).unwrap_or_default();
         let users = users.into_iter().filter_map(|user| Some((agent_of(&user)?, user.login)));
         let mut logins = HashMap::<_, Vec<_>>::new();
-        for (agent, login) in self.inner.configured_logins.load().iter().cloned().chain(users) {
+        for (agent, login) in self.configured_logins.load().iter().cloned().chain(users) {
             logins.entry(agent).or_default().push(login);
         }
         logins
     }
 
-    async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Problem> {
-        if !self.node(agent.tenant).has_tenant(agent.tenant) {
+    async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Error> {
+        if !self.has_tenant(agent.tenant) {
             return Ok(false);
         }
         let (access, exists) = self.seat_access(agent.tenant, agent.seat).await?;
         Ok(exists && access.removals == agent.removals)
     }
 
-    async fn is_configured(&self, login: &str) -> Result<bool, Problem> {
-        for (agent, own) in self.inner.configured_logins.load_full().iter() {
+    async fn is_configured(&self, login: &str) -> Result<bool, Error> {
+        for (agent, own) in self.configured_logins.load_full().iter() {
             if own.eq_ignore_ascii_case(login) && self.is_on_roster(*agent).await? {
                 return Ok(true);
             }
@@ -89,7 +77,7 @@ impl Api {
     }
 
     /// Whether the user belongs to an agent who has been removed.
-    pub(super) async fn has_left(&self, user: &User) -> Result<bool, Problem> {
+    pub(crate) async fn has_left(&self, user: &User) -> Result<bool, Error> {
         match agent_of(user).filter(|_| user.role() == Role::Agent) {
             Some(agent) => Ok(!self.is_on_roster(agent).await?),
             None => Ok(false),
@@ -97,35 +85,35 @@ impl Api {
     }
 
     /// Refuses a tenant's user whose login the configuration gives to an agent of another tenant.
-    pub(super) fn check_login_is_free(&self, user: &User) -> Result<(), Problem> {
+    pub(crate) fn check_login_is_free(&self, user: &User) -> Result<(), Error> {
         let clashes = |(agent, login): &(AgentKey, String)| {
             login.eq_ignore_ascii_case(&user.login) && user.tenant.is_some_and(|tenant| tenant != agent.tenant.0)
         };
-        if self.inner.configured_logins.load().iter().any(clashes) { Err(taken().at("login")) } else { Ok(()) }
+        if self.configured_logins.load().iter().any(clashes) { Err(Error::LoginOfOtherTenant) } else { Ok(()) }
     }
 
     /// The agent whose user has exactly this login, unless the configuration gives it to somebody.
-    pub(crate) async fn agent_with_login(&self, login: &str) -> Option<AgentKey> {
-        let user = self.workplace().ok()?.documents.get::<User>(NODE, login).filter(|user| user.role() == Role::Agent)?;
+    async fn agent_with_login(&self, login: &str) -> Option<AgentKey> {
+        let user = self.documents().ok()?.get::<User>(NODE, login).filter(|user| user.role() == Role::Agent)?;
         if self.is_configured(login).await.ok()? { None } else { agent_of(&user) }
     }
 
     /// Checks that an agent can have this login, or none. Whoever writes the roster may touch only users with the role `agent`.
-    pub(in crate::http) async fn plan_login(&self, agent: AgentKey, wanted: Option<&str>) -> Result<LoginChange, Problem> {
+    pub async fn plan_login(&self, agent: AgentKey, wanted: Option<&str>) -> Result<LoginChange, Error> {
         let current = self.logins().remove(&agent).unwrap_or_default();
         if wanted.map_or(current.is_empty(), |wanted| current.iter().any(|login| login.eq_ignore_ascii_case(wanted))) {
             return Ok(LoginChange::default());
         }
-        if self.inner.configured_logins.load().iter().any(|(own, _)| *own == agent) {
-            return Err(Problem::field("/login", "this agent's login is set in the configuration file; change it there"));
+        if self.configured_logins.load().iter().any(|(own, _)| *own == agent) {
+            return Err(Error::BadLogin("this agent's login is set in the configuration file; change it there"));
         }
-        let documents = &self.workplace()?.documents;
+        let documents = self.documents()?;
         let remove: Vec<User> = current.iter().filter_map(|login| documents.get(NODE, login)).collect();
         if remove.iter().any(|user| user.role() != Role::Agent) {
-            return Err(Problem::field("/login", "this seat belongs to a user with another role; change it under /v1/users"));
+            return Err(Error::SeatOfOtherRole);
         }
         let Some(wanted) = wanted else { return Ok(LoginChange { add: None, remove }) };
-        let login = login_of(wanted).ok_or_else(|| Problem::field("/login", LOGIN_RULE))?;
+        let login = login_of(wanted).ok_or(Error::BadLogin(LOGIN_RULE))?;
         let before = documents.get::<User>(NODE, &login);
         let is_free = match before.as_ref().map(|user| (user.role(), agent_of(user))) {
             None => true,
@@ -133,7 +121,7 @@ impl Api {
             Some(_) => false,
         };
         if !is_free || self.is_configured(&login).await? {
-            return Err(taken());
+            return Err(TAKEN);
         }
         let (role, tenant, seat) = (Role::Agent.word().to_owned(), Some(agent.tenant.0), Some(agent.seat.0));
         let user = User { login, role, tenant, seat, removals: agent.removals, ..User::default() };
@@ -144,28 +132,31 @@ impl Api {
     }
 
     /// Removes first, so that a change that fails half-way can be repeated.
-    pub(in crate::http) async fn change_login(&self, change: LoginChange) -> Result<(), Problem> {
+    pub async fn change_login(&self, change: LoginChange) -> Result<(), Error> {
         for user in change.remove {
             // They may have used single sign-on, and never chosen a password.
-            self.remove_user(&User { has_joined: true, ..user }).await?;
+            self.delete_user(&User { has_joined: true, ..user }).await?;
         }
         let Some((user, before)) = change.add else { return Ok(()) };
-        self.write_document(NODE, &user.login.clone(), move |now| if now == before { Ok(Some(user)) } else { Err(taken()) }).await
+        self.write_document(NODE, &user.login.clone(), move |now| if now == before { Ok(Some(user)) } else { Err(TAKEN) }).await
     }
 
-    pub(in crate::http) fn agent_attributes(&self, agent: AgentKey) -> Map<String, Value> {
+    /// Empty if the agent has none.
+    pub fn agent_attributes(&self, agent: AgentKey) -> Map<String, Value> {
         let key = agent.seat.0.to_string();
-        let stored = self.workplace().ok().and_then(|workplace| workplace.documents.get::<AgentAttributes>(agent.tenant, &key));
+        let stored = self.documents().ok().and_then(|documents| documents.get::<AgentAttributes>(agent.tenant, &key));
         stored.filter(|stored| stored.removals == agent.removals).map(|stored| stored.attributes).unwrap_or_default()
     }
 
     /// Empty attributes remove the document.
-    pub(in crate::http) async fn write_agent_attributes(
-        &self,
-        agent: AgentKey,
-        attributes: Map<String, Value>,
-    ) -> Result<(), Problem> {
+    pub async fn write_agent_attributes(&self, agent: AgentKey, attributes: Map<String, Value>) -> Result<(), Error> {
         let stored = (!attributes.is_empty()).then_some(AgentAttributes { removals: agent.removals, attributes });
         self.write_document(agent.tenant, &agent.seat.0.to_string(), |_| Ok(stored)).await
+    }
+}
+
+impl AgentLogins for Administration {
+    fn find(&self, login: String) -> BoxFuture<'_, Option<(TenantId, SeatId, u32)>> {
+        Box::pin(async move { self.agent_with_login(&login).await.map(|agent| (agent.tenant, agent.seat, agent.removals)) })
     }
 }

@@ -1,16 +1,16 @@
 //! Hashes, checks and judges passwords, one at a time and off the runtime's threads.
 
+use crate::error::Error;
 use argon2::Argon2;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use std::sync::Arc;
-use tidegate_http::Problem;
 use tokio::sync::Semaphore;
 
 /// Common parts of passwords that zxcvbn's English lists lack.
 const COMMON_WORDS: [&str; 9] = ["tidegate", "chaozha", "woaini", "aini", "wodemima", "mima", "kefu", "1314520", "5201314"];
 
-pub struct Hasher {
+pub(crate) struct Hasher {
     hashing: Arc<Semaphore>,
 }
 
@@ -30,26 +30,26 @@ impl Hasher {
         done.await.ok()?
     }
 
-    pub async fn hash(&self, password: String) -> Result<String, Problem> {
+    pub(crate) async fn hash(&self, password: String) -> Result<String, Error> {
         let hash = self.in_turn(move |argon2| {
             let mut salt = [0; 16];
             getrandom::fill(&mut salt).ok()?;
             argon2.hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
         });
-        hash.await.ok_or_else(|| Problem::internal("the password could not be hashed"))
+        hash.await.ok_or(Error::Internal("the password could not be hashed"))
     }
 
     /// Refuses a password that is found within a hundred million guesses, by zxcvbn's estimate.
-    pub async fn check_strength(&self, password: &str, login: &str, field: &'static str) -> Result<(), Problem> {
+    pub(crate) async fn check_strength(&self, password: &str, login: &str) -> Result<(), Error> {
         let (password, login) = (password.to_owned(), login.to_owned());
         let is_strong = self.in_turn(move |_| {
             let known: Vec<_> = login.split(['@', '.']).chain([&*login]).chain(COMMON_WORDS).collect();
             (zxcvbn::zxcvbn(&password, &known).score() >= zxcvbn::Score::Three).then_some(())
         });
-        is_strong.await.ok_or_else(|| Problem::of("weak-password", "choose another, such as three unrelated words").at(field))
+        is_strong.await.ok_or(Error::WeakPassword)
     }
 
-    pub async fn matches(&self, password: String, hash: Option<String>) -> bool {
+    pub(crate) async fn matches(&self, password: String, hash: Option<String>) -> bool {
         let Some(hash) = hash else {
             let _as_slow = self.hash(password).await;
             return false;

@@ -1,0 +1,180 @@
+//! [`Administration`]: the state that this crate's operations share. Each subject adds its methods in its own module.
+
+use crate::error::Error;
+use crate::passwords::Hasher;
+use arc_swap::ArcSwap;
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::{Arc, OnceLock};
+use tidegate_model::port::{DeskTokens, PortError};
+use tidegate_model::{SeatId, TenantId};
+use tidegate_node::node::{Cells, NodeHandle};
+use tidegate_store::audit::Audit;
+use tidegate_store::auth::Tokens;
+use tidegate_store::documents::{Document, Documents};
+use tidegate_store::replicated::Object;
+
+/// Administers a node's users, agents, tenants and queues.
+///
+/// An embedded router may have neither documents nor tokens. What needs them then fails, and the rest works.
+pub struct Administration {
+    pub(crate) cells: Cells,
+    pub(crate) configured_logins: ArcSwap<Vec<(AgentKey, String)>>,
+    store: OnceLock<Store>,
+    issuer: OnceLock<Issuer>,
+    edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
+}
+
+/// The documents, and what signs in the users among them.
+pub(crate) struct Store {
+    pub(crate) documents: Arc<Documents>,
+    pub(crate) rules: SignInRules,
+    /// Behind the secrets of authenticator apps, and a cluster's first invitation.
+    pub(crate) key: [u8; 32],
+    pub(crate) hasher: Hasher,
+    /// The hash and expiry of the first administrator's invitation.
+    pub(crate) first_invitation: Mutex<Option<(String, u64)>>,
+}
+
+/// What makes sessions, and records them.
+#[derive(Clone)]
+pub(crate) struct Issuer {
+    pub(crate) tokens: Arc<Tokens>,
+    pub(crate) desk: Arc<dyn DeskTokens>,
+    pub(crate) audit: Audit,
+}
+
+/// One agent: a seat, and how many agents were removed from it before.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct AgentKey {
+    /// The seat's tenant.
+    pub tenant: TenantId,
+    /// The seat.
+    pub seat: SeatId,
+    /// How many agents were removed from it before this one.
+    pub removals: u32,
+}
+
+/// How people sign in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SignInRules {
+    /// How long a session lasts unless it is renewed, in seconds.
+    pub session_s: u64,
+    /// Whether a new password that is easy to guess is refused.
+    pub rejects_common_passwords: bool,
+    /// Who needs a one-time code beside their password.
+    pub totp: TotpRule,
+}
+
+/// Who needs a one-time code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TotpRule {
+    /// Nobody.
+    Off,
+    /// Users who have set up an app.
+    Optional,
+    /// Every user.
+    Required,
+}
+
+impl SignInRules {
+    /// The default life of a session, in seconds: a shift.
+    pub const DEFAULT_SESSION_S: u64 = 8 * 3_600;
+}
+
+impl Default for SignInRules {
+    fn default() -> Self {
+        Self { session_s: Self::DEFAULT_SESSION_S, rejects_common_passwords: false, totp: TotpRule::Off }
+    }
+}
+
+type WriteDocument = Box<dyn FnOnce(&Documents) -> Result<Object, Error> + Send>;
+
+impl Administration {
+    /// Without documents and tokens so far.
+    pub fn new(cells: Cells) -> Self {
+        Self {
+            cells,
+            configured_logins: ArcSwap::default(),
+            store: OnceLock::new(),
+            issuer: OnceLock::new(),
+            edits: Mutex::default(),
+        }
+    }
+
+    /// Keeps users and the like in `documents`. `key` is a secret that all nodes share. Only the first call counts.
+    pub fn attach_documents(&self, documents: Arc<Documents>, rules: SignInRules, key: [u8; 32]) {
+        if let Some(cluster) = self.cells.first().cluster() {
+            cluster.keep_documents(documents.shelf());
+        }
+        self.store.get_or_init(|| Store { documents, rules, key, hasher: Hasher::default(), first_invitation: Mutex::default() });
+    }
+
+    /// Makes sessions with these tokens. Only the first call counts.
+    pub fn attach_tokens(&self, tokens: Arc<Tokens>, desk: Arc<dyn DeskTokens>, audit: Audit) {
+        if let Some(cluster) = self.cells.first().cluster() {
+            cluster.keep_tokens(Arc::clone(&tokens));
+        }
+        self.issuer.get_or_init(|| Issuer { tokens, desk, audit });
+    }
+
+    /// How people sign in.
+    pub fn sign_in_rules(&self) -> SignInRules {
+        self.store.get().map(|store| store.rules).unwrap_or_default()
+    }
+
+    /// Makes this node's edits of one tenant that take several steps wait for each other.
+    pub async fn editing(&self, tenant: TenantId) -> tokio::sync::OwnedMutexGuard<()> {
+        let lock = Arc::clone(self.edits.lock().entry(tenant).or_default());
+        lock.lock_owned().await
+    }
+
+    /// Changes a document here, and on a majority of a cluster's nodes.
+    pub async fn write_document<D: Document>(
+        &self,
+        tenant: TenantId,
+        key: &str,
+        change: impl FnOnce(Option<D>) -> Result<Option<D>, Error> + Send + 'static,
+    ) -> Result<(), Error> {
+        let key = key.to_owned();
+        self.write_with(Box::new(move |documents| documents.update(tenant, &key, change))).await
+    }
+
+    /// The part of [`Self::write_document`] that is compiled once for all changes.
+    async fn write_with(&self, write: WriteDocument) -> Result<(), Error> {
+        let (documents, cluster) = (Arc::clone(&self.store()?.documents), self.cells.first().cluster());
+        if let Some(cluster) = cluster
+            && !cluster.can_share_documents().await
+        {
+            return Err(PortError::AskAgain { leader: None }.into());
+        }
+        let written = tokio::task::spawn_blocking(move || write(&documents));
+        let object = written.await.map_err(|_| Error::Internal("the change panicked"))??;
+        match cluster {
+            Some(cluster) if !cluster.share_document(object).await => {
+                Err(Error::NotReplicated("the change is on this node, and will be on the others once they respond"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn node(&self, tenant: TenantId) -> &NodeHandle {
+        self.cells.of(tenant)
+    }
+
+    pub(crate) fn has_tenant(&self, tenant: TenantId) -> bool {
+        self.node(tenant).has_tenant(tenant)
+    }
+
+    pub(crate) fn store(&self) -> Result<&Store, Error> {
+        self.store.get().ok_or(Error::NoDocuments)
+    }
+
+    pub(crate) fn documents(&self) -> Result<&Documents, Error> {
+        Ok(&self.store()?.documents)
+    }
+
+    pub(crate) fn issuer(&self) -> Result<&Issuer, Error> {
+        self.issuer.get().ok_or(Error::NoTokens)
+    }
+}

@@ -1,0 +1,182 @@
+//! Why an operation of this crate failed.
+
+use serde_json::Value;
+use tidegate_core::policy::FileFaults;
+use tidegate_model::Millis;
+use tidegate_model::output::Outcome;
+use tidegate_model::port::PortError;
+use tidegate_node::node::{ActivateError, CreateTenantError};
+use tidegate_store::documents::DocumentError;
+
+/// Why an operation failed. The API matches every variant, so a new one does not compile until it has a response.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The node has no store for users and other documents.
+    #[error("this node serves no desk and no console")]
+    NoDocuments,
+    /// The node cannot issue tokens.
+    #[error("this node was started without API tokens and an audit log")]
+    NoTokens,
+    /// The node did not take an input or a query.
+    #[error("the node did not take the request: {0:?}")]
+    Port(PortError),
+    /// A seat's access was not changed.
+    #[error("the seat's access was not changed: {0:?}")]
+    Seat(SeatError),
+    /// A fault of the node.
+    #[error("{0}")]
+    Internal(&'static str),
+    /// The change is made here, but a majority of nodes has not confirmed it.
+    #[error("{0}")]
+    NotReplicated(&'static str),
+    /// The named action was not done, because it could not be recorded first.
+    #[error("the audit log cannot be written")]
+    Unaudited(&'static str),
+    /// There are too many of something.
+    #[error("{0}")]
+    LimitReached(String),
+    /// A document is too large to store.
+    #[error("{0}")]
+    TooLarge(String),
+    /// What came too often, and when to try again.
+    #[error("too many {0}; the request was not processed")]
+    RateLimited(&'static str, Millis),
+    /// The caller may not do this.
+    #[error("{0}")]
+    Forbidden(&'static str),
+    /// A resource is not as the caller expected.
+    #[error(transparent)]
+    Changed(#[from] Conflict),
+
+    /// No such user, or none that the caller may see.
+    #[error("there is no user with this login")]
+    UnknownUser,
+    /// A user was given a tenant that does not exist.
+    #[error("no such tenant on this node")]
+    UnknownTenant,
+    /// A user was given a seat that does not exist.
+    #[error("the tenant has no such seat")]
+    UnknownSeat,
+    /// A user's role, tenant and seat do not fit together.
+    #[error("an agent needs a seat, and a seat needs a tenant")]
+    SeatRequired,
+    /// This login cannot be used, and why.
+    #[error("{0}")]
+    BadLogin(&'static str),
+    /// The configuration gives a new user's login to an agent of another tenant.
+    #[error("another user or agent has this login")]
+    LoginOfOtherTenant,
+    /// An agent's login cannot change, because the seat's user is not an agent.
+    #[error("this seat belongs to a user with another role")]
+    SeatOfOtherRole,
+
+    /// A sign-in failed, and why.
+    #[error("{0}")]
+    SignInRefused(&'static str),
+    /// A new password is easy to guess.
+    #[error("choose another, such as three unrelated words")]
+    WeakPassword,
+    /// The one-time code is missing or wrong. A user without an authenticator app gets what they need to set one up.
+    #[error("{0}")]
+    CodeRequired(&'static str, Option<Value>),
+    /// The user changed while their one-time code was checked.
+    #[error("the user has just changed; try again")]
+    UserChanged,
+    /// The session can no longer be renewed.
+    #[error("the session has ended; sign in again")]
+    SessionEnded,
+
+    /// A tenant was not created.
+    #[error(transparent)]
+    CreateTenant(CreateTenantError),
+    /// A tenant was asked to have other limits than it was created with.
+    #[error("the tenant exists with another size, which cannot change")]
+    OtherSize,
+
+    /// There is no policy text to edit.
+    #[error("the tenant has no policy, or its text is lost")]
+    NoPolicy,
+    /// A text to edit is not TOML.
+    #[error("invalid TOML: {0}")]
+    InvalidToml(String),
+    /// The change with this index cannot be applied.
+    #[error("the path leads nowhere in this policy, or the value does not fit there")]
+    BadChange(usize),
+    /// No such queue.
+    #[error("the active policy has no queue with this name")]
+    UnknownQueue,
+    /// A queue's definition has a null at this JSON pointer. TOML has none.
+    #[error("null is not allowed; leave the key out to get its default")]
+    NullValue(String),
+    /// A queue's definition names another queue.
+    #[error("the definition has another name than the queue")]
+    OtherName,
+    /// A queue is not as the caller expected.
+    #[error("the queue is not as expected: {0}")]
+    QueueChanged(Conflict),
+    /// The default queue cannot be removed.
+    #[error("this is the policy's default queue; change `default_queue` first")]
+    DefaultQueue,
+    /// An edit would make the policy invalid.
+    #[error("the edited policy is invalid")]
+    InvalidEdit {
+        /// What is wrong with it.
+        faults: FileFaults,
+        /// The edited text, to which the faults' lines refer.
+        text: String,
+        /// The words that begin the message.
+        context: &'static str,
+    },
+    /// An edited policy was not activated.
+    #[error("the edited policy was not activated: {0:?}")]
+    Activate(ActivateError),
+    /// An edit was given up.
+    #[error("other changes to the policy kept coming first; try again")]
+    PolicyBusy,
+}
+
+/// How a resource differs from what the caller expected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Conflict {
+    /// It was expected not to exist.
+    #[error("it exists already")]
+    Exists,
+    /// It was expected to exist.
+    #[error("it has been removed")]
+    Removed,
+    /// It has another revision.
+    #[error("it has been changed since it was read")]
+    Changed,
+}
+
+/// Why an agent was not enabled, disabled or removed.
+#[derive(Debug)]
+pub enum SeatError {
+    /// The cluster still runs an earlier version of the routing logic.
+    OldVersion,
+    /// The agent is not on the roster, or another one has the seat by now.
+    UnknownAgent,
+    /// The log did not take the change.
+    Port(PortError),
+    /// The tenant refused the change.
+    Refused(Outcome),
+}
+
+impl From<PortError> for Error {
+    fn from(error: PortError) -> Self {
+        Self::Port(error)
+    }
+}
+
+impl From<DocumentError> for Error {
+    fn from(error: DocumentError) -> Self {
+        match error {
+            DocumentError::TooMany(_) => Self::LimitReached(error.to_string()),
+            DocumentError::TooLarge => Self::TooLarge(error.to_string()),
+            error => {
+                tracing::error!(%error, "a document cannot be written");
+                Self::Internal("the change cannot be written, and nothing has changed; see the node's log")
+            }
+        }
+    }
+}

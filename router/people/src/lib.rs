@@ -1,0 +1,39 @@
+//! Who uses a node and what they administer: users, passwords, sessions, single sign-on, rate limits, tenants and queues.
+//!
+//! It has no requests, responses or statuses. `tidegate-api` reads a request, calls this crate, and turns an error into a response.
+//!
+//! This crate is internal: embedders use `tidegate-router` or `tidegate-server`.
+
+#![forbid(unsafe_code)]
+
+mod administration;
+mod agents;
+mod error;
+pub mod oidc;
+mod passwords;
+mod policy_text;
+mod policy_versions;
+mod queues;
+pub mod rates;
+mod revision;
+mod seats;
+mod sessions;
+mod sign_in;
+mod tenants;
+mod totp;
+mod users;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::administration::{Administration, AgentKey, SignInRules, TotpRule};
+    pub use crate::agents::LoginChange;
+    pub use crate::error::{Conflict, Error, SeatError};
+    pub use crate::policy_text::{Change, EditedText};
+    pub use crate::policy_versions::PolicyVersion;
+    pub use crate::queues::QueueDefinition;
+    pub use crate::revision::{Precondition, Revision};
+    pub use crate::sessions::actor;
+    pub use crate::sign_in::{Attempt, Credentials, RefusalLog, Session};
+    pub use crate::users::{LOGIN_PATTERN, LOGIN_RULE, User, is_name, login_of};
+}

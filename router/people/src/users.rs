@@ -1,0 +1,276 @@
+//! People who sign in with a password: their roles, and the invitations by which they choose or reset it.
+
+use crate::administration::Administration;
+use crate::error::Error;
+use crate::revision::{Precondition, Revision};
+use crate::totp::Totp;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use tidegate_model::{SeatId, TenantId};
+use tidegate_store::auth::{AdminGrant, Role};
+use tidegate_store::documents::Document;
+
+/// Users belong to the node, and are kept under this tenant.
+pub(crate) const NODE: TenantId = TenantId(0);
+/// Begins the name of the API token that a user's session is.
+const SESSION: &str = "user:";
+const LOGIN_BYTES_MAX: usize = 58;
+/// What [`login_of`] accepts, as a regular expression.
+pub const LOGIN_PATTERN: &str = "^[A-Za-z0-9][A-Za-z0-9._@+-]{0,57}$";
+/// Users of one tenant, and node-wide ones.
+const USERS_MAX: usize = 20_000;
+pub(crate) const INVITATION_LIFE_MS: u64 = 7 * 86_400_000;
+
+/// A user as stored.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct User {
+    /// In lower case.
+    pub login: String,
+    /// The role's word.
+    pub role: String,
+    /// None for a user of all tenants.
+    pub tenant: Option<u32>,
+    /// Their own seat, if they have one.
+    pub seat: Option<u64>,
+    /// How many agents had been removed from the seat: the user never gets the seat of a successor.
+    pub(crate) removals: u32,
+    /// Whether they ever chose a password. Until then, their seat's tokens are not their sessions.
+    pub(crate) has_joined: bool,
+    /// An Argon2 hash.
+    pub(crate) password: Option<String>,
+    /// The hash of an open invitation, and its expiry.
+    pub(crate) invitation: Option<(String, u64)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) totp: Option<Totp>,
+}
+
+impl Document for User {
+    const KIND: u8 = 1;
+    /// All tenants' users are kept together; see [`Administration::check_room_for`].
+    const COUNT_MAX: usize = usize::MAX;
+}
+
+impl User {
+    /// A user without a password. `login` comes from [`login_of`].
+    pub fn new(login: String, role: Role, tenant: Option<u32>, seat: Option<u64>) -> Result<Self, Error> {
+        if (role == Role::Agent && seat.is_none()) || (seat.is_some() && tenant.is_none()) {
+            return Err(Error::SeatRequired);
+        }
+        Ok(Self { login, role: role.word().to_owned(), tenant, seat, ..Self::default() })
+    }
+
+    /// Whether they can sign in with a password.
+    pub fn has_password(&self) -> bool {
+        self.password.is_some()
+    }
+
+    /// Whether they have set up an authenticator app.
+    pub fn has_totp(&self) -> bool {
+        self.totp.as_ref().is_some_and(|totp| totp.used.is_some())
+    }
+
+    /// When their open invitation expires.
+    pub fn invited_until_ms(&self) -> Option<u64> {
+        self.invitation.as_ref().map(|(_, until)| *until)
+    }
+
+    /// It changes with the role, the tenant, the seat and [`Self::has_password`].
+    pub fn revision(&self) -> Revision {
+        Revision::of(&(&self.login, &self.role, self.tenant, self.seat, self.removals, self.has_password()))
+    }
+
+    /// A stored role that this version does not know counts as a viewer.
+    pub fn role(&self) -> Role {
+        self.role.parse().unwrap_or(Role::Viewer)
+    }
+
+    pub(crate) fn session_name(&self) -> String {
+        format!("{SESSION}{}", self.login)
+    }
+
+    fn is_within(&self, grant: &AdminGrant) -> bool {
+        grant.tenant.is_none_or(|only| self.tenant == Some(only.0))
+    }
+}
+
+impl Administration {
+    /// The users whom `grant` may manage, by login. Each comes with their seat, unless their agent has been removed.
+    pub async fn users(&self, grant: &AdminGrant) -> Result<Vec<(User, Option<SeatId>)>, Error> {
+        let mut users = self.documents()?.list::<User>(NODE);
+        users.retain(|user| user.is_within(grant));
+        users.sort_by(|a, b| a.login.cmp(&b.login));
+        let unseated = self.unseated(&users).await;
+        let with_seat = |(at, user): (usize, User)| {
+            let seat = user.seat.map(SeatId).filter(|_| !unseated.contains(&at));
+            (user, seat)
+        };
+        Ok(users.into_iter().enumerate().map(with_seat).collect())
+    }
+
+    /// A user's seat, unless their agent has been removed.
+    pub async fn seat_of(&self, user: &User) -> Result<Option<SeatId>, Error> {
+        let Some((tenant, seat)) = user.tenant.map(TenantId).zip(user.seat.map(SeatId)) else { return Ok(None) };
+        let (access, exists) = self.seat_access(tenant, seat).await?;
+        Ok((exists && access.removals == user.removals).then_some(seat))
+    }
+
+    /// Creates a user, or changes their role, tenant and seat. A change ends their sessions. Returns the user as stored.
+    pub async fn put_user(&self, grant: &AdminGrant, mut user: User, expected: Precondition) -> Result<User, Error> {
+        check_is_other(grant, &user.login)?;
+        let before = self.documents()?.get::<User>(NODE, &user.login);
+        if !user.is_within(grant) || before.as_ref().is_some_and(|before| !before.is_within(grant)) {
+            return Err(Error::Forbidden("this token can manage only the users of its own tenant"));
+        }
+        if let Some(tenant) = user.tenant.map(TenantId) {
+            if !self.has_tenant(tenant) {
+                return Err(Error::UnknownTenant);
+            }
+            if let Some(seat) = user.seat {
+                let (access, true) = self.seat_access(tenant, SeatId(seat)).await? else { return Err(Error::UnknownSeat) };
+                user.removals = access.removals;
+            }
+        }
+        // The login of a removed agent goes to a new person.
+        let keeps_secrets = match &before {
+            Some(before) => !self.has_left(before).await?,
+            None => self.check_login_is_free(&user).map(|()| true)?,
+        };
+        let with_secrets = move |user: User, of: Option<User>| {
+            let User { has_joined, password, invitation, totp, .. } = of.filter(|_| keeps_secrets).unwrap_or_default();
+            User { has_joined, password, invitation, totp, ..user }
+        };
+        let written = with_secrets(user.clone(), before.clone());
+        if before.as_ref().is_none_or(|before| before.tenant != user.tenant) {
+            self.check_room_for(&user)?;
+        }
+        self.write_document(NODE, &written.login, move |now: Option<User>| {
+            expected.check(now.as_ref().map(User::revision))?;
+            Ok(Some(with_secrets(user, now)))
+        })
+        .await?;
+        if let Some(before) = before.filter(|before| *before != written) {
+            self.end_sessions(&before).await?;
+        }
+        Ok(written)
+    }
+
+    /// Removes a user and ends their sessions. Returns the user as they were.
+    pub async fn remove_user(&self, grant: &AdminGrant, login: &str, expected: Precondition) -> Result<User, Error> {
+        let user = self.managed_user(grant, login)?;
+        expected.check(Some(user.revision()))?;
+        self.delete_user(&user).await?;
+        Ok(user)
+    }
+
+    /// Ends a user's password, authenticator app and sessions. Returns the code with which they choose a new password, and its expiry.
+    pub async fn invite_user(&self, grant: &AdminGrant, login: &str, expected: Precondition) -> Result<(String, u64), Error> {
+        let user = self.managed_user(grant, login)?;
+        let (code, expires_ms) = (new_code(&user.login)?, self.documents()?.now_ms() + INVITATION_LIFE_MS);
+        let invitation = Some((hash_of(&code), expires_ms));
+        self.write_document(NODE, &user.login, move |now: Option<User>| {
+            expected.check(now.as_ref().map(User::revision))?;
+            Ok(Some(User { password: None, invitation, totp: None, ..now.ok_or(Error::UnknownUser)? }))
+        })
+        .await?;
+        self.end_sessions(&user).await?;
+        Ok((code, expires_ms))
+    }
+
+    fn managed_user(&self, grant: &AdminGrant, login: &str) -> Result<User, Error> {
+        check_is_other(grant, login)?;
+        self.documents()?.get::<User>(NODE, login).filter(|user| user.is_within(grant)).ok_or(Error::UnknownUser)
+    }
+
+    /// The places of the users whose agent has been removed. A tenant that cannot be asked has none.
+    async fn unseated(&self, users: &[User]) -> BTreeSet<usize> {
+        let mut seated = BTreeMap::<_, Vec<_>>::new();
+        for (at, user) in users.iter().enumerate() {
+            if let Some((tenant, seat)) = user.tenant.zip(user.seat) {
+                seated.entry(TenantId(tenant)).or_default().push((at, SeatId(seat), user.removals));
+            }
+        }
+        let mut found = BTreeSet::new();
+        for (tenant, mut seats) in seated {
+            let removed = self.node(tenant).query(tenant, move |machine| {
+                seats.retain(|(_, seat, removals)| machine.seat_access(*seat).removals != *removals);
+                seats
+            });
+            found.extend(removed.await.into_iter().flatten().map(|(at, ..)| at));
+        }
+        found
+    }
+
+    /// Refuses a new user of a tenant that has [`USERS_MAX`]. O(users).
+    pub(crate) fn check_room_for(&self, user: &User) -> Result<(), Error> {
+        if self.documents()?.list::<User>(NODE).iter().filter(|other| other.tenant == user.tenant).count() < USERS_MAX {
+            return Ok(());
+        }
+        Err(Error::LimitReached(format!("a tenant may have {USERS_MAX} users; remove one first")))
+    }
+
+    pub(crate) async fn delete_user(&self, user: &User) -> Result<(), Error> {
+        // First, so that a removal that fails half-way can be repeated.
+        self.write_document(NODE, &user.login, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now }))).await?;
+        self.end_sessions(user).await?;
+        self.write_document::<User>(NODE, &user.login, |_| Ok(None)).await
+    }
+
+    /// The user whose session a grant is.
+    pub fn user_of(&self, grant: &AdminGrant) -> Option<User> {
+        let user = self.documents().ok()?.get::<User>(NODE, grant.name.strip_prefix(SESSION)?)?;
+        (user.role() == grant.role && user.tenant == grant.tenant.map(|tenant| tenant.0)).then_some(user)
+    }
+}
+
+/// Nobody changes their own user, so that the last administrator cannot lock everybody out.
+fn check_is_other(grant: &AdminGrant, login: &str) -> Result<(), Error> {
+    if grant.name.strip_prefix(SESSION) == Some(login) {
+        return Err(Error::Forbidden("you cannot change your own user; ask another administrator"));
+    }
+    Ok(())
+}
+
+/// A login in its one spelling.
+pub fn login_of(text: &str) -> Option<String> {
+    Some(text.to_ascii_lowercase()).filter(|login| is_name(login, LOGIN_BYTES_MAX, "._@+-"))
+}
+
+/// What [`login_of`] accepts, in words.
+pub const LOGIN_RULE: &str = "expected 1 to 58 letters, digits and ._@+- that begin with a letter or a digit";
+
+/// A new code: 256 random bits, then the login in hexadecimal.
+pub(crate) fn new_code(login: &str) -> Result<String, Error> {
+    let mut secret = [0; 32];
+    getrandom::fill(&mut secret).map_err(|_| Error::Internal("the system's random number generator failed"))?;
+    Ok(secret.into_iter().chain(login.bytes()).map(|byte| format!("{byte:02x}")).collect())
+}
+
+/// The login in a code; empty in that of the first administrator.
+pub(crate) fn login_in(code: &str) -> Option<String> {
+    let byte = |at| u8::from_str_radix(code.get(at..at + 2)?, 16).ok().map(char::from);
+    (64..code.len()).step_by(2).map(byte).collect()
+}
+
+pub(crate) fn hash_of(code: &str) -> String {
+    blake3::hash(code.as_bytes()).to_hex().to_string()
+}
+
+/// A name of 1 to `bytes_max` lower-case letters, digits and `signs`, which begins with a letter or a digit.
+pub fn is_name(text: &str, bytes_max: usize, signs: &str) -> bool {
+    let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit();
+    text.len() <= bytes_max && text.starts_with(is_plain) && text.chars().all(|letter| is_plain(letter) || signs.contains(letter))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The stored form.
+    #[test]
+    fn a_stored_user_is_read() {
+        let text = r#"{"login":"lin","role":"agent","tenant":1,"seat":7,"removals":2,"has_joined":true,"password":"$","invitation":["a",9]}"#;
+        let user: User = serde_json::from_str(text).expect("a user");
+        assert_eq!((user.role(), user.seat, User::KIND), (Role::Agent, Some(7), 1));
+        assert_eq!(serde_json::to_string(&user).expect("JSON"), text);
+    }
+}
