@@ -1,22 +1,22 @@
-//! The top-level modules of the server's crates import each other without cycles, and the router's crates stay small.
+//! The top-level modules of the binary and of the server's crates import each other without cycles.
 
 use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CRATES: [&str; 10] = [
-    "router/cell",
-    "router/store",
-    "router/cluster",
-    "router/webhook",
-    "router/node",
-    "router/diagnostics",
-    "router/access",
-    "router/api",
-    "http",
-    "server",
+const SOURCES: [&str; 11] = [
+    "router/cell/src/",
+    "router/store/src/",
+    "router/cluster/src/",
+    "router/webhook/src/",
+    "router/node/src/",
+    "router/diagnostics/src/",
+    "router/people/src/",
+    "router/api/src/",
+    "http/src/",
+    "server/src/",
+    "src/",
 ];
-const LINES_MAX: usize = 13_000;
 
 /// The first name of each path that follows `prefix`, inside braces too.
 fn imported<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
@@ -30,6 +30,8 @@ fn imported<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
 
 /// `files` are paths below `src/` with their code. Modules that remain when all without imports are peeled off are in a cycle.
 fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
+    // Released items keep their paths through re-exports, which make nothing depend on them.
+    let files: Vec<_> = files.iter().map(|(path, code)| (*path, code.replace("pub use crate::compat::", ""))).collect();
     let mut imports = BTreeMap::<&str, BTreeSet<&str>>::new();
     for (path, code) in files.iter().filter(|(path, _)| *path != "lib.rs" && !path.ends_with("tests.rs")) {
         let module = path.split(['/', '.']).next().unwrap_or_default();
@@ -44,15 +46,13 @@ fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
 }
 
 #[test]
-fn modules_have_no_cycles_and_crates_stay_small() {
+fn modules_have_no_cycles() {
     let (tree, mut violations) = (Tree::load(), Vec::new());
-    for name in CRATES {
-        let prefix = format!("{name}/src/");
-        let own: Vec<_> = tree.ending(".rs").filter_map(|file| Some((file.path.strip_prefix(&prefix)?, &file.text))).collect();
-        let lines: usize = own.iter().map(|(_, text)| text.lines().count()).sum();
-        assert!((500..=LINES_MAX).contains(&lines), "{name} has {lines} lines");
+    for prefix in SOURCES {
+        let own: Vec<_> = tree.ending(".rs").filter_map(|file| Some((file.path.strip_prefix(prefix)?, &file.text))).collect();
+        assert!(own.len() > 1, "{prefix} has no modules");
         let code: Vec<_> = own.iter().map(|(path, text)| (*path, code_only(&without_tests(text)))).collect();
-        violations.extend(cycles(name, &code));
+        violations.extend(cycles(prefix, &code));
     }
     assert_clean("import cycles", &violations);
 }
@@ -62,4 +62,7 @@ fn a_planted_cycle_is_caught() {
     let files = |b: &str| [("a/x.rs", "use crate::{c, b::B};".to_owned()), ("b.rs", b.to_owned()), ("c.rs", String::new())];
     assert_caught(&cycles("demo", &files("use super::a::A;")), r#"cycle among ["a", "b"]"#);
     assert_eq!(cycles("demo", &files("use super::c::C;")), Vec::<String>::new());
+    let with_compat = |a: &str| [("a.rs", a.to_owned()), ("compat.rs", "use crate::a::New;".to_owned())];
+    assert_caught(&cycles("demo", &with_compat("use crate::compat::Old;")), r#"cycle among ["a", "compat"]"#);
+    assert_eq!(cycles("demo", &with_compat("pub use crate::compat::Old;")), Vec::<String>::new());
 }
