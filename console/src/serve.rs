@@ -59,7 +59,7 @@ impl Ready {
     fn of(file: File) -> Self {
         let plain = Bytes::from(file.served());
         let hash = Sha256::digest(&plain);
-        let tag: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+        let tag = data_encoding::HEXLOWER.encode(&hash[..16]);
         let tag = HeaderValue::from_str(&format!("\"{tag}\"")).unwrap_or(HeaderValue::from_static("\"\""));
         Self { file, packed: pack(&plain), plain, tag }
     }

@@ -66,7 +66,7 @@ fn what_comes_from_elsewhere_is_what_it_was() {
             assert!(!field(name).is_empty(), "{name} of {entry:?}");
         }
         let bytes = std::fs::read(here().join("vendor").join(field("name"))).expect("a vendored file");
-        let hash: String = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+        let hash = data_encoding::HEXLOWER.encode(&Sha256::digest(&bytes));
         assert_eq!(hash, field("sha256"), "{} was changed", field("name"));
         listed.insert(field("name").to_owned());
         let licences = entry["licence_files"].as_array().expect("licences");

@@ -11,5 +11,5 @@ pub fn random() -> anyhow::Result<[u8; 32]> {
 
 /// A random token, in hexadecimal.
 pub fn random_token() -> anyhow::Result<String> {
-    Ok(random()?.iter().map(|b| format!("{b:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&random()?))
 }

@@ -165,7 +165,7 @@ pub fn config_sha256(scenario: &[u8], policy: &[u8]) -> String {
     hasher.update((scenario.len() as u64).to_be_bytes());
     hasher.update(scenario);
     hasher.update(policy);
-    hasher.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.encode(&hasher.finalize())
 }
 
 /// A policy file's name as errors show it, and its text.

@@ -3,8 +3,8 @@
 //! It refuses to know the API. Drive it: [`Ask::new`], the words, [`Ask::send`].
 
 use serde_json::Value;
-use std::io::{self, Read, Write};
-use std::net::TcpStream;
+use std::io;
+use tidegate_harness::http::Request;
 
 /// A request.
 pub struct Ask {
@@ -60,23 +60,10 @@ impl Ask {
 
     /// Sends it; the answer, or how the connection broke.
     pub fn send(&self, address: &str) -> io::Result<Told> {
-        let mut head = format!("{} {} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n", self.method, self.path);
-        for (name, value) in &self.headers {
-            head += &format!("{name}: {value}\r\n");
-        }
-        let mut stream = TcpStream::connect(address)?;
-        stream.set_read_timeout(Some(crate::api::stand::PATIENCE))?;
-        stream.write_all(format!("{head}content-length: {}\r\n\r\n", self.body.len()).as_bytes())?;
-        // A refusal may come before the whole body was taken.
-        let sent = stream.write_all(&self.body);
-        let mut answer = Vec::new();
-        let read = stream.read_to_end(&mut answer);
-        let answer = String::from_utf8_lossy(&answer).into_owned();
-        let Some((head, text)) = answer.split_once("\r\n\r\n") else {
-            return Err(sent.and(read).err().unwrap_or_else(|| io::Error::new(io::ErrorKind::UnexpectedEof, "no answer")));
-        };
-        let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).unwrap_or(0);
-        Ok(Told { status, head: head.to_lowercase(), text: text.to_owned() })
+        let request = Request::new(address, &self.method, &self.path).close().timeout(crate::api::stand::PATIENCE);
+        let request = self.headers.iter().fold(request, |request, (name, value)| request.header(name, value));
+        let response = request.body(&self.body).send_allowing_reset(address)?;
+        Ok(Told { status: response.status, head: response.head.to_lowercase(), text: response.body })
     }
 }
 

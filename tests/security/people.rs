@@ -7,10 +7,10 @@
 use crate::security::wire::{Answer, ask};
 use crate::support::node::{Node, Serve};
 use std::io::{BufRead, BufReader};
-use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use tidegate_channels::client::DeskClient;
+use tidegate_harness::http::Request;
 
 const LIN: &str = r#"{"sub":"u-lin","email":"lin@shop.example","email_verified":true,"roles":["agents"]}"#;
 const ADA: &str = r#"{"sub":"u-ada","email":"ada@shop.example","email_verified":true,"roles":["staff","admins"]}"#;
@@ -133,16 +133,8 @@ fn walk(node: &Node, user: &str, bend: impl Fn(String) -> String) -> (String, St
 }
 
 fn post_form(address: &str, path: &str, body: &str) -> Answer {
-    use std::io::{Read, Write};
-    let mut stream = TcpStream::connect(address).expect("it listens");
-    let head = "connection: close\r\ncontent-type: application/x-www-form-urlencoded";
-    let request = format!("POST {path} HTTP/1.1\r\nhost: {address}\r\n{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
-    stream.write_all(request.as_bytes()).expect("sent");
-    let mut text = String::new();
-    stream.read_to_string(&mut text).expect("answered");
-    let (head, body) = text.split_once("\r\n\r\n").expect("HTTP");
-    let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-    Answer { status, head: head.to_owned(), body: body.to_owned() }
+    let request = Request::new(address, "POST", path).close().header("content-type", "application/x-www-form-urlencoded");
+    request.body(body).send(address).expect("answered")
 }
 
 fn token_of(answer: &Answer) -> String {

@@ -5,52 +5,17 @@
 use crate::support::node::{PATIENCE, Serve};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::path::Path;
+use tidegate_harness::http::Request;
+pub(crate) use tidegate_harness::http::Response as Answer;
 
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-/// An answer.
-#[derive(Debug)]
-pub struct Answer {
-    pub status: u16,
-    pub head: String,
-    pub body: String,
-}
-
-impl Answer {
-    pub fn json(&self) -> serde_json::Value {
-        serde_json::from_str(&self.body).unwrap_or_else(|error| panic!("{error}: {}", self.body))
-    }
-
-    /// A header, by its name in lower case.
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.head.lines().find_map(|line| {
-            let (found, value) = line.split_once(':')?;
-            found.eq_ignore_ascii_case(name).then(|| value.trim())
-        })
-    }
-}
-
 /// One request; `headers` are bytes of whole lines without their ends.
 pub fn ask(address: &str, method: &str, path: &str, headers: &[Vec<u8>], body: &str) -> Answer {
-    let mut request = format!("{method} {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n").into_bytes();
-    for line in headers {
-        request.extend_from_slice(line);
-        request.extend_from_slice(b"\r\n");
-    }
-    request.extend_from_slice(format!("content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes());
-    let mut stream = TcpStream::connect(address).expect("it listens");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-    // A server that has refused may close before it has read everything.
-    let _ = stream.write_all(&request);
-    let mut bytes = Vec::new();
-    let _ = stream.read_to_end(&mut bytes);
-    let text = String::from_utf8_lossy(&bytes).into_owned();
-    let (head, body) = text.split_once("\r\n\r\n").unwrap_or_else(|| panic!("no answer to {method} {path}: {text:?}"));
-    let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-    Answer { status, head: head.to_owned(), body: body.to_owned() }
+    let request = headers.iter().fold(Request::new(address, method, path).close(), Request::line);
+    let request = request.header("content-type", "application/json").body(body).timeout(PATIENCE);
+    request.send_allowing_reset(address).unwrap_or_else(|error| panic!("no answer to {method} {path}: {error}"))
 }
 
 /// A node that does not slow down whoever fails to authenticate: every answer is about the token.

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 use tidegate_channels::client::{Begin, WebClient};
+use tidegate_harness::http::Request;
 
 const READY: &str = "GET /readyz HTTP/1.1\r\nhost: node\r\n\r\n";
 
@@ -149,7 +150,7 @@ async fn idle_and_stalled_clients_are_closed_but_streams_are_not() {
     let node = serve(home.path()).env("TIDEGATE__HTTP__IDLE_TIMEOUT_S", "3").env("TIDEGATE__HTTP__CLIENT_TIMEOUT_S", "2").start();
     let mut page = node.customer().await;
     let get = |path: &str, token: &str| {
-        send(&node, &format!("GET {path} HTTP/1.1\r\nhost: node\r\nauthorization: Bearer {token}\r\n\r\n"))
+        Request::new("node", "GET", path).bearer(token).timeout(PATIENCE).open(&node.address()).expect("sent")
     };
     let events = get("/v1/tenants/1/events?types=message.from_customer", &node.admin());
     let items = get("/v1/web/events", page.token());

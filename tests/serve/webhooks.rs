@@ -8,7 +8,6 @@ use axum::http::HeaderMap;
 use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 use sha2::Sha256;
-use std::fmt::Write;
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::client::{DeskClient, DeskEvent};
@@ -57,10 +56,7 @@ fn node(dir: &Path, listen: &str) -> Node {
 pub async fn call(node: &str, key: &str, body: &str) -> (u16, String) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let mac = Hmac::<Sha256>::new_from_slice(key.as_bytes()).expect("any key").chain_update(format!("{now}.{body}"));
-    let mut sign = String::new();
-    for byte in mac.finalize().into_bytes() {
-        write!(sign, "{byte:02x}").expect("a string grows");
-    }
+    let sign = data_encoding::HEXLOWER.encode(&mac.finalize().into_bytes());
     let request = axum::http::Request::post(format!("http://{node}/v1/callbacks/lockers"));
     let request = request.header("X-Box-Time", now).header("X-Box-Sign", sign).body(body.to_owned().into()).expect("a request");
     let answer = Caller::new(PATIENCE).call(request, 4_096).await.expect("an answer");

@@ -6,13 +6,13 @@
 
 use serde_json::Value;
 use std::ffi::OsStr;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tidegate_channels::client::{DeskClient, NewVisitor, WebClient, open_session};
+use tidegate_harness::http::Request;
 use tidegate_harness::{lease_address, tune_node};
 
 /// Longest time that anything may take before the test gives up: a guard against hanging, never a measure.
@@ -228,21 +228,15 @@ pub struct Answer {
 impl Answer {
     /// One request to `host:port`.
     pub fn of(address: &str, method: &str, path: &str, token: &str, kind: &str, body: &str) -> Self {
-        let mut head = format!("{method} {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n");
-        for (name, value) in [("authorization", format!("Bearer {token}")), ("content-type", kind.to_owned())] {
-            if !value.is_empty() && value != "Bearer " {
-                head += &format!("{name}: {value}\r\n");
-            }
+        let mut request = Request::new(address, method, path).close().timeout(PATIENCE);
+        if !token.is_empty() {
+            request = request.bearer(token);
         }
-        let mut stream = TcpStream::connect(address).expect("it listens");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-        let request = format!("{head}content-length: {}\r\n\r\n{body}", body.len());
-        stream.write_all(request.as_bytes()).expect("sent");
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("answered in UTF-8");
-        let (head, text) = answer.split_once("\r\n\r\n").expect("an answer of HTTP");
-        let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-        Self { status, headers: head.to_lowercase(), text: text.to_owned() }
+        if !kind.is_empty() {
+            request = request.header("content-type", kind);
+        }
+        let response = request.body(body).send(address).expect("an answer of HTTP in UTF-8");
+        Self { status: response.status, headers: response.head.to_lowercase(), text: response.body }
     }
 
     /// The body, as JSON.

@@ -6,8 +6,9 @@ use crate::serve::mail::{Smtp, WEI, letter};
 use crate::support::node::signal;
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, expand, frames_with, until};
 use serde_json::json;
-use std::io::{Read, Write};
+use std::io::Read;
 use std::time::SystemTime;
+use tidegate_harness::http::Request;
 
 const CALLBACK: &str = "dial = ['+1555*']\ncallback_key = '1'";
 
@@ -15,9 +16,8 @@ const CALLBACK: &str = "dial = ['+1555*']\ncallback_key = '1'";
 pub(super) fn played(centre: &Centre, seat: u64, kind: &str) -> Option<Vec<i16>> {
     let conversation = centre.conversation();
     let item = centre.items(&conversation).into_iter().find(|item| item["item"] == kind || item["event"] == kind).expect(kind);
-    let mut stream = std::net::TcpStream::connect(centre.node.address()).expect("connected");
-    let head = format!("host: node\r\nconnection: close\r\nauthorization: Bearer {}", centre.token(seat));
-    write!(stream, "GET /v1/desk/calls/{conversation}/audio/{} HTTP/1.1\r\n{head}\r\n\r\n", item["n"]).expect("sent");
+    let request = Request::new("node", "GET", &format!("/v1/desk/calls/{conversation}/audio/{}", item["n"]));
+    let mut stream = request.close().bearer(&centre.token(seat)).open(&centre.node.address()).expect("sent");
     let mut response = Vec::new();
     stream.read_to_end(&mut response).expect("read");
     let start = response.windows(4).position(|window| window == b"RIFF").filter(|_| response.starts_with(b"HTTP/1.1 200"))?;

@@ -34,7 +34,7 @@ impl Link {
     pub(crate) fn renew(&mut self) -> Result<String, getrandom::Error> {
         let mut bits = [0_u8; 32];
         getrandom::fill(&mut bits)?;
-        let token: String = bits.iter().map(|byte| format!("{byte:02x}")).collect();
+        let token = data_encoding::HEXLOWER.encode(&bits);
         self.resume = Some(Sha256::digest(token.as_bytes()).into());
         Ok(token)
     }

@@ -46,7 +46,7 @@ impl Signature {
             }
         };
         let text = match self.encoding {
-            Encoding::Hex => digest.iter().map(|byte| format!("{byte:02x}")).collect(),
+            Encoding::Hex => data_encoding::HEXLOWER.encode(&digest),
             Encoding::Base64 => STANDARD.encode(&digest),
         };
         Some(format!("{}{text}", self.prefix))

@@ -343,7 +343,7 @@ impl Template {
                         }
                         Filter::Hash => {
                             let digest: [u8; 32] = Sha256::digest(&value).into();
-                            out.extend(digest.iter().flat_map(|byte| format!("{byte:02x}").into_bytes()));
+                            out.extend(data_encoding::HEXLOWER.encode(&digest).bytes());
                         }
                     }
                 }

@@ -15,6 +15,7 @@ use std::sync::Once;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, ClientError, DeskClient, DeskEvent, WebClient};
 use tidegate_channels::gauges::Gauge;
+use tidegate_harness::http::Request;
 use tokio::time::timeout;
 
 /// What a customer's, or an agent's, own side heard.
@@ -287,9 +288,9 @@ pub fn answer_of_status(status: u16) -> Answer {
 pub async fn attack(address: std::net::SocketAddr, path: &str, bytes: Vec<u8>) {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     let mut socket = tokio::net::TcpStream::connect(address).await.expect("it listens");
-    let head = format!("POST {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", bytes.len());
+    let request = Request::new("x", "POST", path).close().body(bytes);
     // It may well hang up before it has read everything.
-    let _cut = socket.write_all(&[head.as_bytes(), &bytes].concat()).await;
+    let _cut = socket.write_all(&request.to_bytes()).await;
     let mut answer = Vec::new();
     let _cut = timeout(Duration::from_secs(10), socket.read_to_end(&mut answer)).await.expect("an answer, or an end");
     assert!(answer.is_empty() || answer.starts_with(b"HTTP/1.1 4"), "{:?}", String::from_utf8_lossy(&answer));

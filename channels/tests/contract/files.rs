@@ -7,6 +7,7 @@ use tidegate_channels::MediaType;
 use tidegate_channels::client::http::{exchange, send};
 use tidegate_channels::client::{Begin, ClaimSeen, ClientError, DeskClient, DeskEvent, FileSeen, WebClient, WebEvent};
 use tidegate_channels::files::{Inspection, Inspector, Unfit};
+use tidegate_harness::http::Request;
 use tidegate_model::port::{AgentGrant, BlobError, BoxFuture, CustomerGrant};
 use tidegate_model::{AccountId, ConversationId, CustomerId, Millis, SeatId, TenantId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -266,11 +267,10 @@ async fn sizes_at_the_limit_one_above_and_ten_times_above() {
 /// One request byte by byte; the answer, up to the connection's end. `close` ends our side after it.
 async fn raw(stand: &Stand, token: &str, headers: &str, body: &[u8], close: bool) -> String {
     let mut socket = tokio::net::TcpStream::connect(stand.address).await.expect("connected");
-    let head = format!(
-        "POST /v1/web/files?name=a HTTP/1.1\r\nhost: x\r\nauthorization: Bearer {token}\r\ncontent-type: image/png\r\n{headers}\r\n"
-    );
+    let head = Request::new("x", "POST", "/v1/web/files?name=a").bearer(token).header("content-type", "image/png");
+    let head = headers.lines().fold(head, Request::line);
     // The server may answer and close while we still write.
-    let _ = socket.write_all(head.as_bytes()).await;
+    let _ = socket.write_all(&head.to_bytes()).await;
     let _ = socket.write_all(body).await;
     if close {
         let _ = socket.shutdown().await;

@@ -79,9 +79,9 @@ async fn a_body_in_chunks_is_one_body() {
     for (id, bytes, chunk, status) in [(1, 64, 7, 200), (2, limit, 4_096, 200), (3, limit + 1, 4_096, 413)] {
         let mut body = json!({"customer": "c1", "text": format!("你好 {id}")}).to_string();
         body += &" ".repeat(bytes - body.len());
-        let headers = signed.headers(id, &body).map(|(name, value)| format!("{name}: {value}\r\n")).concat();
-        let mut sent =
-            format!("POST /v1/callbacks/contract HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n{headers}\r\n").into_bytes();
+        let head =
+            tidegate_harness::http::Request::new("x", "POST", "/v1/callbacks/contract").header("transfer-encoding", "chunked");
+        let mut sent = signed.headers(id, &body).iter().fold(head, |head, (name, value)| head.header(name, value)).to_bytes();
         for part in body.as_bytes().chunks(chunk).chain([&[][..]]) {
             sent.extend([format!("{:x}\r\n", part.len()).as_bytes(), part, b"\r\n"].concat());
         }

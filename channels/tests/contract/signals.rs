@@ -7,6 +7,7 @@ use crate::contract::web::{Ended, receive};
 use futures_util::SinkExt;
 use serde_json::{Value, json};
 use tidegate_channels::client::Visitor;
+use tidegate_harness::http::Request;
 use tidegate_model::port::{Ingress, SeatPort};
 use tidegate_model::{Millis, SeatId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -26,9 +27,8 @@ impl Events {
     /// `headers` are further lines of the request.
     pub async fn open(stand: &Stand, token: &str, headers: &str) -> Self {
         let mut socket = TcpStream::connect(stand.address).await.expect("connected");
-        let head =
-            format!("GET /v1/web/events HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {token}\r\n{headers}\r\n", stand.address);
-        socket.write_all(head.as_bytes()).await.expect("written");
+        let request = Request::new(&stand.address.to_string(), "GET", "/v1/web/events").bearer(token);
+        socket.write_all(&headers.lines().fold(request, Request::line).to_bytes()).await.expect("written");
         Self { socket, text: String::new() }
     }
 

@@ -20,7 +20,7 @@ fn signed(body: &str) -> Callback {
     let now = NOW_S.to_string();
     let mac = Hmac::<Sha256>::new_from_slice(secret("key").as_bytes()).expect("any key");
     let tag = mac.chain_update(format!("{now}.{body}")).finalize().into_bytes();
-    let sign: String = tag.iter().map(|byte| format!("{byte:02x}")).collect();
+    let sign = data_encoding::HEXLOWER.encode(&tag);
     Callback::post(body).header("X-Box-Time", &now).header("X-Box-Sign", &sign)
 }
 

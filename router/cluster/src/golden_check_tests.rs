@@ -49,8 +49,7 @@ impl Encoding {
             Self::Json => json,
             Self::Postcard => {
                 let bytes = postcard::to_allocvec(value).expect("postcard");
-                let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-                format!("{}\t{json}", digits.concat())
+                format!("{}\t{json}", data_encoding::HEXLOWER.encode(&bytes))
             }
         }
     }
@@ -60,8 +59,7 @@ impl Encoding {
             Self::Json => serde_json::from_str(message).map_err(|error| error.to_string()),
             Self::Postcard => {
                 let (hex, _) = message.split_once('\t').expect("bytes and JSON");
-                let byte = |at: usize| u8::from_str_radix(&hex[at..at + 2], 16).expect("hexadecimal");
-                let bytes: Vec<u8> = (0..hex.len()).step_by(2).map(byte).collect();
+                let bytes = data_encoding::HEXLOWER.decode(hex.as_bytes()).expect("hexadecimal");
                 postcard::from_bytes(&bytes).map_err(|error| error.to_string())
             }
         }

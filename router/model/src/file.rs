@@ -34,22 +34,14 @@ pub struct FileHash(pub [u8; 32]);
 impl FileHash {
     /// Reads 64 lower-case hexadecimal digits; anything else is nothing.
     pub fn parse(text: &str) -> Option<Self> {
-        let digits = text.as_bytes();
-        let lower = |digit: &u8| matches!(digit, b'0'..=b'9' | b'a'..=b'f');
-        if digits.len() != 64 || !digits.iter().all(lower) {
-            return None;
-        }
         let mut hash = [0; 32];
-        for (at, byte) in hash.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(text.get(at * 2..at * 2 + 2)?, 16).ok()?;
-        }
-        Some(Self(hash))
+        (text.len() == 64 && data_encoding::HEXLOWER.decode_mut(text.as_bytes(), &mut hash).is_ok()).then_some(Self(hash))
     }
 }
 
 impl fmt::Display for FileHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        data_encoding::HEXLOWER.encode_write(&self.0, f)
     }
 }
 

@@ -197,7 +197,7 @@ fn the_encoding_of_version_one_is_what_it_was() {
     };
     codec::encode(&mut bytes, TenantId(7), &Input::Inbound(inbound));
     codec::stamp(&mut bytes, Seq(5), Timestamp(6));
-    let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
+    let hex = data_encoding::HEXLOWER.encode(&bytes);
     let head = "010300000700000005000000000000000600000000000000";
     let keys = "100f0e0d0c0b0a090807060504030201110000000000000000000000000000002200000000000000";
     assert_eq!(hex, format!("{head}{keys}0d0c0b0a030000006869"));
@@ -229,7 +229,7 @@ fn the_encoding_of_files_is_what_it_was() {
         codec::encode(&mut bytes, TenantId(7), input);
         codec::stamp(&mut bytes, Seq(5), Timestamp(6));
         assert!(codec::holds_body(&bytes));
-        bytes.iter().map(|b| format!("{b:02x}")).collect::<String>()
+        data_encoding::HEXLOWER.encode(&bytes)
     };
     let keys = "100f0e0d0c0b0a090807060504030201110000000000000000000000000000002200000000000000";
     let head = |kind: &str| format!("01{kind}00000700000005000000000000000600000000000000");

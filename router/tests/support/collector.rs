@@ -162,7 +162,7 @@ fn seen(request: &ExportTraceServiceRequest) -> Vec<Seen> {
 }
 
 fn one(span: &Span, service: &str) -> Seen {
-    let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let hex = |bytes: &[u8]| data_encoding::HEXLOWER.encode(bytes);
     Seen {
         name: span.name.clone(),
         trace: hex(&span.trace_id),

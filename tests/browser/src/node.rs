@@ -6,6 +6,7 @@
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Stdio;
+use tidegate_harness::http::Request;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
@@ -136,15 +137,9 @@ impl Node {
     /// Sends a document of administration; the answer must be one, too.
     pub async fn say(&self, method: &str, path: &str, body: &str) -> Value {
         let mut stream = TcpStream::connect(self.address()).await.expect("it listens");
-        let request = format!(
-            "{method} {path} HTTP/1.1\r\nhost: {}\r\nauthorization: Bearer {}\r\nconnection: close\r\nidempotency-key: {}\r\n\
-             content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
-            self.address(),
-            self.admin(),
-            std::time::UNIX_EPOCH.elapsed().expect("a time").as_nanos(),
-            body.len()
-        );
-        stream.write_all(request.as_bytes()).await.expect("it reads");
+        let key = std::time::UNIX_EPOCH.elapsed().expect("a time").as_nanos().to_string();
+        let request = Request::new(self.address(), method, path).bearer(self.admin()).close().header("idempotency-key", &key);
+        stream.write_all(&request.header("content-type", "application/json").body(body).to_bytes()).await.expect("it reads");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).await.expect("it answers");
         let body = answer.split_once("\r\n\r\n").map_or("", |(_, body)| body);

@@ -12,7 +12,7 @@ const WEI: &str = "wei@customer.example";
 const PIXEL: &[u8] = include_bytes!("pixel.png");
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).filter_map(|half| char::from_digit(half.into(), 16)).collect()
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 /// A node with the mailbox, and its best support agent at a ready desk.

@@ -2,8 +2,10 @@
 //!
 //! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed,
 //! [`tune_node`] fits a node to a shared machine, and [`tries_seed`] shortens the longest simulations.
+//! [`http`] is the raw HTTP client.
 #![forbid(unsafe_code)]
 
+pub mod http;
 mod ports;
 mod seeds;
 mod skip;

@@ -5,10 +5,10 @@ use crate::serve::talk::{desk_items, page_items, soon};
 use crate::support::node::PATIENCE;
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
+use std::io::BufRead;
 use std::time::Duration;
 use tidegate_channels::client::http::exchange;
+use tidegate_harness::http::Request;
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
@@ -44,11 +44,9 @@ async fn first_frame(address: &str, path: &str, hello: &Value, kind: &str) -> Op
 
 /// The ids of the first `count` customers' messages after an event, unless the node turns the client away.
 fn event_ids(address: &str, token: &str, after: &str, count: usize) -> Option<Vec<String>> {
-    let mut stream = TcpStream::connect(address).ok()?;
-    stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-    let head = format!("GET /v1/tenants/1/events?types=message.from_customer HTTP/1.0\r\nauthorization: Bearer {token}");
-    write!(stream, "{head}\r\nlast-event-id: {after}\r\n\r\n").ok()?;
-    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    let request =
+        Request::unchunked("/v1/tenants/1/events?types=message.from_customer").bearer(token).header("last-event-id", after);
+    let mut lines = request.timeout(PATIENCE).open(address).ok()?.lines().map_while(Result::ok);
     let status = lines.next()?;
     assert!(status.contains(" 200 "), "a browser does not come back after {status}");
     let events = lines.filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());

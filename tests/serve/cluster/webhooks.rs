@@ -9,12 +9,12 @@ use crate::support::node::PATIENCE;
 use axum::http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
+use std::io::BufRead;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use tidegate_channels::client::{Begin, ClientError, WebClient};
+use tidegate_harness::http::Request;
 use tokio::sync::Notify;
 use tokio::task::block_in_place;
 use tokio::time::{sleep, timeout};
@@ -74,12 +74,10 @@ impl Receiver {
 pub fn streamed(stand: &Stand, at: usize, is_last: impl Fn(&Value) -> bool) -> Vec<Value> {
     let address = stand.node(at).address();
     let token = std::fs::read_to_string(stand.token_file()).expect("a token");
-    let mut stream = TcpStream::connect(&address).expect("it listens");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-    let path = format!("/v1/tenants/1/events?types={KIND}&after=0");
-    write!(stream, "GET {path} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {}\r\n\r\n", token.trim()).expect("sent");
+    let request = Request::new(&address, "GET", &format!("/v1/tenants/1/events?types={KIND}&after=0")).bearer(token.trim());
+    let stream = request.timeout(PATIENCE).open(&address).expect("sent");
     let mut events = Vec::<Value>::new();
-    let mut lines = BufReader::new(stream).lines();
+    let mut lines = stream.lines();
     while events.last().is_none_or(|event| !is_last(event)) {
         let line = lines.next().expect("it goes on").unwrap_or_else(|error| panic!("node {at} lacks the last event: {error}"));
         events.extend(line.strip_prefix("data:").map(|data| serde_json::from_str(data.trim()).expect("JSON")));

@@ -6,8 +6,7 @@ use crate::serve::talk::soon;
 use crate::support::node::{Node, PATIENCE, Serve};
 use axum::http::{HeaderMap, StatusCode};
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
@@ -18,6 +17,7 @@ use tidegate_channels::client::http::exchange;
 use tidegate_channels::client::{NewVisitor, WebClient, open_session};
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin};
+use tidegate_harness::http::Request;
 use tidegate_harness::lease_ports;
 use tokio::time::sleep;
 
@@ -231,12 +231,9 @@ impl Deployment {
     /// The event stream of tenant 1, from its beginning to the event that `is_last` accepts.
     pub fn events(&self, at: usize, is_last: impl Fn(&Value) -> bool) -> Vec<Value> {
         let address = self.nodes[at].address();
-        let mut stream = TcpStream::connect(&address).expect("it listens");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-        // HTTP/1.0, so that no chunk boundary splits a line.
-        let head = format!("GET /v1/tenants/1/events?after=0 HTTP/1.0\r\nhost: {address}\r\nauthorization: Bearer {ADMIN_TOKEN}");
-        write!(stream, "{head}\r\n\r\n").expect("sent");
-        let (began, mut lines, mut events) = (Instant::now(), BufReader::new(stream).lines(), Vec::new());
+        let request = Request::unchunked("/v1/tenants/1/events?after=0").header("host", &address).bearer(ADMIN_TOKEN);
+        let stream = request.timeout(PATIENCE).open(&address).expect("sent");
+        let (began, mut lines, mut events) = (Instant::now(), stream.lines(), Vec::new());
         while !events.last().is_some_and(&is_last) {
             assert!(began.elapsed() < PATIENCE, "{}: the last event is missing from {events:?}", self.names[at]);
             let line = lines.next().expect("the stream goes on").expect("a line");

@@ -11,8 +11,9 @@ use crate::support::run::tidegate;
 use crate::support::sip::until;
 use crate::voice::metric;
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Write};
+use std::io::BufRead;
 use tidegate_channels::client::{DeskClient, WebClient};
+use tidegate_harness::http::Request;
 
 on_both!(
     kills_lose_and_double_nothing_and_the_wall_keeps_its_counts,
@@ -27,9 +28,8 @@ fn totals(node: &Node) -> Value {
 }
 
 fn wall(node: &Node) -> Value {
-    let mut stream = std::net::TcpStream::connect(node.address()).expect("it listens");
-    write!(stream, "GET /v1/wall/events HTTP/1.1\r\nhost: a\r\nauthorization: Bearer {}\r\n\r\n", Site::ADMIN).expect("sent");
-    let frame = BufReader::new(stream).lines().find_map(|line| line.expect("text").strip_prefix("data:").map(str::to_owned));
+    let stream = Request::new("a", "GET", "/v1/wall/events").bearer(Site::ADMIN).open(&node.address()).expect("sent");
+    let frame = stream.lines().find_map(|line| line.expect("text").strip_prefix("data:").map(str::to_owned));
     let frame: Value = serde_json::from_str(&frame.expect("a frame")).expect("JSON");
     let sales = frame["queues"].as_array().expect("queues").iter().find(|queue| queue["name"] == "sales").expect("its row");
     json!([sales["served"], sales["service_level"]["served_within"], frame["wrap_ups"][0]["count"]])

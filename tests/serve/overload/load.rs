@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_channels::client::{Begin, ClientError, DeskClient, DeskEvent, WebClient};
+use tidegate_harness::http::Request;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -31,12 +32,11 @@ impl Tally {
 /// A session's token, or `None` for a refusal. It is written out because the generator must be cheaper than the node.
 pub async fn session(base: &str, inbox: &str) -> Result<Option<String>, String> {
     let body = format!(r#"{{"inbox":"{inbox}"}}"#);
-    let request =
-        format!("POST /v1/web/sessions HTTP/1.1\r\nhost: a\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    let request = Request::new("a", "POST", "/v1/web/sessions").close().body(body).to_bytes();
     let mut answer = String::with_capacity(1_024);
     let exchange = async {
         let mut stream = TcpStream::connect(base.trim_start_matches("http://")).await?;
-        stream.write_all(request.as_bytes()).await?;
+        stream.write_all(&request).await?;
         stream.read_to_string(&mut answer).await
     };
     exchange.await.map_err(|error| format!("a session: {error}"))?;

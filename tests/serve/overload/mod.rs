@@ -17,6 +17,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, NewVisitor, WebClient, open_session};
+use tidegate_harness::http::Request;
 use tidegate_router::auth::Role;
 use tidegate_server::Server;
 use tokio::runtime::{Builder, Runtime};
@@ -147,10 +148,10 @@ fn each_channel_refuses_in_its_own_terms() {
 fn a_refusal_before_the_http_server_ends_the_connection_cleanly() {
     let shop = Shop::start();
     let _hog = shop.hog();
-    let request = "POST /v1/web/sessions HTTP/1.1\r\nhost: a\r\norigin: https://shop.example\r\ncontent-length: 16\r\n\r\n{\"inbox\":\"shop\"}";
+    let request =
+        Request::new("a", "POST", "/v1/web/sessions").header("origin", "https://shop.example").body(r#"{"inbox":"shop"}"#);
     let mut stream = until("an early refusal", || {
-        let mut stream = TcpStream::connect(shop.address()).expect("it listens");
-        stream.write_all(request.as_bytes()).expect("sent");
+        let stream = request.open(&shop.address()).expect("sent").into_inner();
         let mut head = [0; 1_024];
         let length = stream.peek(&mut head).expect("an answer");
         String::from_utf8_lossy(&head[..length]).contains("access-control-allow-origin: *").then_some(stream)

@@ -7,9 +7,9 @@ use crate::serve::workplace::{ask, get, ok, text};
 use crate::support::node::Node;
 use crate::support::sip::until;
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
+use std::io::BufRead;
 use std::path::Path;
+use tidegate_harness::http::Request;
 
 /// Waits until tenant 7's report has its one contact.
 pub fn await_report(node: &Node, token: &str) {
@@ -18,11 +18,10 @@ pub fn await_report(node: &Node, token: &str) {
 }
 
 fn first_contact_event(node: &Node, token: &str) -> String {
-    let mut stream = TcpStream::connect(node.address()).expect("it listens");
-    let head = format!("GET /v1/tenants/7/events?after=0&types=contact.* HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n");
-    stream.write_all(head.as_bytes()).expect("sent");
+    let request = Request::unchunked("/v1/tenants/7/events?after=0&types=contact.*").bearer(token);
+    let stream = request.open(&node.address()).expect("sent");
     // An idle stream sends heartbeats, so this ends.
-    BufReader::new(stream).lines().map_while(Result::ok).take(40).find(|line| line.starts_with("data:")).expect("an event")
+    stream.lines().map_while(Result::ok).take(40).find(|line| line.starts_with("data:")).expect("an event")
 }
 
 fn read_back(node: &Node) {

@@ -4,16 +4,14 @@ use super::{Site, command, create, done, get, ids, offer, patch, pick, post, rea
 use crate::serve::webhooks::provider;
 use crate::support::node::{Node, PATIENCE};
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpStream;
+use std::io::BufRead;
+use tidegate_harness::http::Request;
 
 /// The data of the first event of a type.
 pub fn first(node: &Node, token: &str, kind: &str) -> Value {
-    let (mut stream, began) = (TcpStream::connect(node.address()).expect("it listens"), std::time::Instant::now());
-    stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-    let head = format!("GET /v1/tenants/1/events?after=0&types={kind} HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n");
-    stream.write_all(head.as_bytes()).expect("sent");
-    let mut lines = BufReader::new(stream).lines().map_while(Result::ok).take_while(|_| began.elapsed() < PATIENCE);
+    let request = Request::unchunked(&format!("/v1/tenants/1/events?after=0&types={kind}")).bearer(token).timeout(PATIENCE);
+    let (stream, began) = (request.open(&node.address()).expect("sent"), std::time::Instant::now());
+    let mut lines = stream.lines().map_while(Result::ok).take_while(|_| began.elapsed() < PATIENCE);
     lines.find_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok()).expect(kind)["data"].take()
 }
 

@@ -11,8 +11,9 @@ use super::configured::Site;
 use super::workplace::{ok, text};
 use crate::support::node::{Node, PATIENCE};
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::net::TcpStream;
+use tidegate_harness::http::Request;
 
 const ADMIN: &str = Site::ADMIN;
 
@@ -24,10 +25,8 @@ pub struct Stream {
 
 impl Stream {
     pub fn open(node: &Node, token: &str, path: &str) -> Self {
-        let mut socket = TcpStream::connect(node.address()).expect("it listens");
-        socket.set_read_timeout(Some(PATIENCE)).expect("a time limit");
-        write!(socket, "GET /v1/{path} HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n").expect("sent");
-        let (mut lines, mut first) = (BufReader::new(socket), String::new());
+        let request = Request::unchunked(&format!("/v1/{path}")).bearer(token).timeout(PATIENCE);
+        let (mut lines, mut first) = (request.open(&node.address()).expect("sent"), String::new());
         lines.read_line(&mut first).expect("a status line");
         Self { status: first.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status"), lines }
     }

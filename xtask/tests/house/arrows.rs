@@ -105,6 +105,7 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
         "tidegate-router",
         &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
     ),
+    ("tidegate-channels", &["tidegate-harness"]),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
 ];

@@ -220,9 +220,7 @@ fn sign<const N: usize>(mut parts: [&str; N]) -> String {
     for part in parts {
         hash.update(part.as_bytes());
     }
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let digit = |value: u8| char::from(DIGITS[usize::from(value)]);
-    hash.finalize().iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+    data_encoding::HEXLOWER.encode(&hash.finalize())
 }
 
 /// Compares in constant time; upper case is taken, too.

@@ -261,7 +261,7 @@ pub(super) fn activated_shape() -> RefOr<Schema> {
 }
 
 pub(super) fn hex(hash: &[u8; 32]) -> String {
-    blake3::Hash::from(*hash).to_hex().to_string()
+    data_encoding::HEXLOWER.encode(hash)
 }
 
 pub(super) fn etag(hash: &[u8; 32]) -> String {

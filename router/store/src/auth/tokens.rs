@@ -511,7 +511,7 @@ impl Row {
 fn digits<const BYTES: usize>() -> Result<String, TokensError> {
     let mut bytes = [0; BYTES];
     getrandom::fill(&mut bytes).map_err(|_| TokensError::Entropy)?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&bytes))
 }
 
 #[cfg(test)]

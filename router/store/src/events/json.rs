@@ -134,7 +134,7 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0) })
         }
         Fact::PolicyActivated { hash, steps_remapped } => {
-            let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+            let hash = data_encoding::HEXLOWER.encode(&hash[..]);
             json!({ "hash": hash, "steps_remapped": steps_remapped })
         }
         Fact::ContactPoisoned { contact } => json!({ "contact": id(contact.0) }),

@@ -129,7 +129,7 @@ pub(super) const LOGIN_RULE: &str = "expected 1 to 58 letters, digits and ._@+- 
 pub(super) fn new_code(login: &str) -> Result<String, Problem> {
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(|_| Problem::internal("the system's random number generator failed"))?;
-    Ok(secret.into_iter().chain(login.bytes()).map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&[&secret, login.as_bytes()].concat()))
 }
 
 /// The login in a code; empty in that of the first administrator.
