@@ -2,15 +2,18 @@
 //!
 //! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed,
 //! [`tune_node`] fits a node to a shared machine, and [`tries_seed`] shortens the longest simulations.
+//! [`sample_policy`] and [`sample_scenario`] write random files for property tests.
 #![forbid(unsafe_code)]
 
 mod ports;
+mod samples;
 mod seeds;
 mod skip;
 
 use std::process::Command;
 
 pub use ports::{lease_address, lease_ports};
+pub use samples::{sample_policy, sample_scenario};
 pub use seeds::tries_seed;
 pub use skip::{is_root, require, skip};
 
