@@ -94,7 +94,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
     let mut tenants = Vec::new();
     for id in node.cell().status().tenants {
         let figures = node.glance(id, until, move |machine| {
-            let names = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
+            let names = machine.base_policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
             // Queues stand in the order of the policy's.
             let queues = machine
                 .queues()
@@ -110,7 +110,12 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
                 queues,
                 conversations: machine.conversations(),
                 seats: machine.seats(),
-                classes: machine.policy().into_iter().flat_map(|policy| &policy.classes).map(|class| class.name.clone()).collect(),
+                classes: machine
+                    .base_policy()
+                    .into_iter()
+                    .flat_map(|policy| &policy.classes)
+                    .map(|class| class.name.clone())
+                    .collect(),
             }
         });
         // A tenant that cannot be asked now (a busy cell) is missing from this scrape, which its alert sees.

@@ -10,6 +10,7 @@ mod events;
 mod flow;
 mod http;
 mod names;
+mod policies;
 mod restart;
 mod sealed;
 mod support;

@@ -358,9 +358,9 @@ fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Fau
             return None;
         }
     };
-    let policy =
-        policy::parse(&shown, &text).map_err(|errors| faults.found.push((faults.places.order(&policy_at), errors.to_string())));
-    Some((policy.ok()?, PolicyText { file: shown, text }))
+    let policy = policy::WholePolicy::parse(&shown, &text)
+        .map_err(|errors| faults.found.push((faults.places.order(&policy_at), errors.to_string())));
+    Some((policy.ok()?.base().clone(), PolicyText { file: shown, text }))
 }
 
 fn read_tenant(

@@ -45,7 +45,7 @@ fn questions(machine: &Tenant, record: &ContactRecord) -> Option<Questions> {
     if machine.conversation(record.conversation).is_some_and(|conversation| conversation.contact.is_some()) {
         return None;
     }
-    let rules = &machine.policy()?.surveys;
+    let rules = &machine.base_policy()?.surveys;
     let rule = rules.iter().find(|rule| rule.queue.as_deref().is_none_or(|queue| QueueName::of(queue) == record.queue))?;
     // The same sample as the deciding code takes for web chat.
     (tidegate_model::name::mix(record.contact.0) % 100 < u64::from(rule.percent)).then_some(rule.questions)

@@ -447,11 +447,12 @@ fn signed_in(machine: &tidegate_core::Tenant) -> Vec<SeatId> {
 fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for text in tenants.iter().filter_map(|tenant| tenant.policy.as_ref()) {
-        if let Ok(policy) = tidegate_core::policy::parse(&text.file, &text.text) {
+        if let Ok(policy) = tidegate_core::policy::WholePolicy::parse(&text.file, &text.text) {
+            let policy = policy.base();
             names.extend(policy.queues.iter().map(|q| q.name.clone()));
             names.extend(policy.classes.iter().map(|c| c.name.clone()));
             names.extend(policy.refusals.iter().map(|r| r.reason.clone()));
-            names.extend(policy.skills);
+            names.extend(policy.skills.iter().cloned());
         }
     }
     names

@@ -218,10 +218,10 @@ pub(super) async fn validate(Path(tenant): Path<String>, asked: Asked, body: Bod
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let text = text(&asked.headers, body).await?;
     let hash = blake3::hash(text.as_bytes()).to_hex().to_string();
-    match tidegate_core::policy::parse("policy.toml", &text) {
+    match tidegate_core::policy::WholePolicy::parse("policy.toml", &text) {
         Err(errors) => Ok(Json(PolicyChecked { valid: false, hash, faults: errors.0.len(), errors: faults(&errors), swap: None })),
         Ok(policy) => {
-            let swap = swap_effect(&asked.api, tenant, &policy).await?;
+            let swap = swap_effect(&asked.api, tenant, policy.base()).await?;
             Ok(Json(PolicyChecked { valid: true, hash, faults: 0, errors: Vec::new(), swap: Some(swap) }))
         }
     }

@@ -121,7 +121,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
     for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
         let node = cells.of(*tenant);
         let question = node.query(*tenant, |machine| {
-            let named = machine.policy().into_iter().flat_map(|policy| &policy.classes);
+            let named = machine.base_policy().into_iter().flat_map(|policy| &policy.classes);
             let named: HashMap<_, _> = named.map(|class| (ClassName::of(&class.name), class.name.clone())).collect();
             let names = super::roster::names(machine);
             let rows = machine.queues().into_iter();

@@ -163,6 +163,11 @@ impl Tenant {
         self.plan.as_ref().map(|p| &p.policy)
     }
 
+    /// The [base](crate::policy::WholePolicy::base) of the active policy, to look up queues, classes and hours.
+    pub fn base_policy(&self) -> Option<&tidegate_model::policy::Policy> {
+        self.whole_policy().map(crate::policy::WholePolicy::base)
+    }
+
     /// Version of the deciding code that this tenant decides by.
     pub fn version(&self) -> u32 {
         self.version
