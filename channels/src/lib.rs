@@ -1,17 +1,29 @@
-//! Customer channels and the agent desk.
+//! How customers and agents reach the router: web chat, the agent desk, WeChat and other messaging providers.
 //!
-//! Each side is a protocol machine without I/O ([`web::Machine`], [`desk::Machine`]: frames and time in, frames and port
-//! calls out; fuzzed, usable in virtual time) and a tokio rim that moves bytes. The rims know the router only by the ports of
-//! `tidegate_model::port`; nothing here decides who serves whom, and no body or token is ever logged.
+//! Use this crate to write a channel of your own, or to issue tokens for the chat and the desk from your own sign-in. It decides
+//! no routing, and reaches the router only through the traits of `tidegate_model::port`. The feature `client` adds clients for the
+//! chat and desk protocols, whose frames `docs/reference/protocol.md` describes.
 //!
-//! [`router`] returns the axum router for customers and desks together with its [`Handle`] (drain, gauges, counters). Field
-//! names of every frame stand in `docs/reference/protocol.md`. Delivery is by pull: a connection reads numbered transcript pages with
-//! its own credit, so a slow reader buffers nothing and a resumed one continues where it stopped.
+//! - [`channel::Channel`] is the trait that a channel implements; `tidegate-server` starts it.
+//!   `examples/embed/src/bin/server.rs` is a complete one.
+//! - [`channel::Host`] is what a running channel passes customers' messages to.
+//! - [`TokenAuthority`] issues and checks the tokens of customers and agents.
 //!
-//! Accounts at somebody else's service stand on [`provider`], one module each ([`wechat`]).
+//! ```
+//! use tidegate_channels::{Key, KeyRing, TokenAuthority, auth::system_clock};
+//! use tidegate_model::port::{AgentGrant, Authenticator};
+//! use tidegate_model::{SeatId, TenantId};
 //!
-//! Reading order: [`config`], [`problem`], [`json`], [`ids`], [`auth`], [`web`], [`desk`], [`service`], [`provider`], and with the feature
-//! `client` the clients of both protocols for the demo, the drill and tests.
+//! let key = Key::random("first").expect("the system has a source of randomness");
+//! let authority = TokenAuthority::new(KeyRing::new(vec![key])?, system_clock());
+//!
+//! // A token with which agent 7 can open a desk for one hour.
+//! let agent = AgentGrant { tenant: TenantId(1), seat: SeatId(7) };
+//! let token = authority.mint_agent(&agent, 3_600).expect("a signed token");
+//! assert_eq!(authority.agent(&token), Ok(agent));
+//! assert!(authority.customer(&token).is_err());
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 #![forbid(unsafe_code)]
 
 pub mod allow;

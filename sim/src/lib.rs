@@ -1,21 +1,49 @@
-//! Tidegate in virtual time: kernel, recorded traces, the bank scenario, reports, and the twin that drives the deciding core.
+//! The contact centre simulator: it predicts waits, service levels and occupancy for a routing policy and a scenario.
 //!
-//! The twin feeds a calendar's events to the same `Tenant` that runs live, so that "what would have happened" is answered by
-//! the code that will decide. This crate holds everything around that machine:
+//! Use this crate to run simulations from Rust instead of the `tidegate` command or the Python package. It reads the same policy
+//! file as a live node. It has no clock or threads, and the same seed gives the same result on every machine.
 //!
-//! - [`kernel`]: the event calendar, random streams and sampling; the same seed gives the same bytes on every machine;
-//! - [`scenario`]: what a scenario file says, read and judged;
-//! - [`trace`]: a strict reader for recorded days; [`km`]: patience from censored waits;
-//! - [`bank`]: the bank's days of May 1999 as plans of contacts and agents, shared by the demo and the twin;
-//! - [`twin`]: the whole `Tenant` in virtual time: a log replayed, parity, the bank's days run through it;
-//! - [`erlang`]: closed forms of one pool, and agents for a target;
-//! - [`calibrate`]: a record of contacts, fitted, with intervals and with what it cannot say;
-//! - [`forecast`]: what comes, as sample paths, with accuracy and its noise floor;
-//! - [`output`]: intervals, stopping and selection from replications;
-//! - [`report`]: metrics, the figures table and the picture of a day.
+//! - [`floor::Setup`] is a scenario (traffic and staffing) and a policy, checked against each other.
+//! - [`run::RunConfig`] tells [`run::simulate`] the seed and the number of replications.
+//! - [`run::Outcome`] holds the report, with confidence intervals.
 //!
-//! It refuses to know: clocks, threads, sockets, async runtimes, the platform's maths library and hash order
-//! (`clippy.toml` beside this crate bans them, with reasons). Files are read where a caller names one, never elsewhere.
+//! [`erlang`] has the queueing formulas, [`calibrate`] fits a scenario to a call log, [`forecast`] predicts traffic, and [`twin`]
+//! replays a node's log.
+//!
+//! ```
+//! use tidegate_sim::floor::Setup;
+//! use tidegate_sim::run::{Alone, Outcome, RunConfig, simulate};
+//!
+//! let policy = "
+//!     name = 'shop'
+//!     default_queue = 'help'
+//!     default_class = 'all'
+//!     queue = [{ name = 'help' }]
+//!     class = [{ name = 'all' }]";
+//! let text = "
+//!     name = 'one day'
+//!     length = '8h'
+//!     policy = 'policy.toml'
+//!     [[demand]]
+//!     name = 'help'
+//!     arrivals = { rate = '4/min' }
+//!     handle = { kind = 'exponential', mean = '2min' }
+//!     [[group]]
+//!     name = 'agents'
+//!     staffing = { agents = 10 }";
+//! // The file names only label error messages.
+//! let scenario = tidegate_sim::scenario::parse("day.toml", text)?;
+//! let setup = Setup::new(scenario, "day.toml", text, "policy.toml", policy)?;
+//!
+//! let config = RunConfig { seed: 1, replications: 20, antithetic: false, precision: None, shard: (1, 1) };
+//! let totals = simulate(&setup, &config, &Alone);
+//! let report = Outcome::new(&setup, String::new(), config.seed, config.antithetic, totals).report;
+//!
+//! // Eight agents' worth of work is shared by ten.
+//! let occupancy = report.groups[0].occupancy.mean.expect("agents were signed in");
+//! assert!((occupancy - 0.8).abs() < 0.03);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 #![forbid(unsafe_code)]
 
 pub mod kernel;

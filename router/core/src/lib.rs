@@ -1,16 +1,37 @@
-//! The deciding core: [`Tenant`], one deterministic machine a tenant, composed of small machines that reach each other by
-//! typed messages in log order. To route in your own program, start with [`embed::Router`], which drives one for you.
+//! Contact routing as a library: queues, skills, offers, transfers and wrap-up.
 //!
-//! It has no clock, no I/O and no randomness of its own (`no_std` + alloc: the compiler proves it). The live cell, the twin
-//! and an embedder all drive it by the same three calls:
+//! Use this crate to route contacts inside your own program, with your own storage and network. It has no clock, thread or I/O,
+//! and needs only `alloc`. For a durable router, use `tidegate-router`; for a complete server, `tidegate-server`.
 //!
-//! 1. [`Tenant::handle`] one input with its log time;
-//! 2. [`Tenant::poll_output`] until it gives `None`;
-//! 3. at [`Tenant::next_deadline`], handle [`tidegate_model::input::Input::Tick`].
+//! - [`embed::Router`] is the place to start. It takes a policy, agents and contacts under your own ids.
+//! - [`embed::Event`] is what it returns: offers, assignments and endings.
+//! - [`Tenant`] is the state machine underneath, which a live node and the simulator also run. Drive it yourself for messages,
+//!   callbacks or a log of your own. The same inputs at the same times always give the same outputs.
 //!
-//! The state is a pure function of the sequence of (time, input). Fuel bounds how much of it one call works off; what is left
-//! waits in the state and changes no decision (`tests/fuel.rs`). Hostile input never panics; a panic inside a decision is
-//! caught by the [`Guard`] on an untouched state and becomes the same recorded outcome on every replica.
+//! ```
+//! use tidegate_core::embed::{Agent, Contact, Event, Router};
+//!
+//! let policy = "
+//!     name = 'shop'
+//!     default_queue = 'help'
+//!     default_class = 'all'
+//!     queue = [{ name = 'help' }]
+//!     class = [{ name = 'all' }]";
+//! let mut router = Router::new(policy)?;
+//! router.sign_in(Agent::new(7))?;
+//! router.submit(Contact::new(4711))?;
+//!
+//! let mut assigned = Vec::new();
+//! while let Some(event) = router.next_event() {
+//!     match event {
+//!         Event::Offered { agent, contact, .. } => router.accept(agent, contact)?,
+//!         Event::Assigned { agent, contact, .. } => assigned.push((agent, contact)),
+//!         _ => {}
+//!     }
+//! }
+//! assert_eq!(assigned, [(7, 4711)]);
+//! # Ok::<(), tidegate_core::embed::Error>(())
+//! ```
 #![no_std]
 #![forbid(unsafe_code)]
 

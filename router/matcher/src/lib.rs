@@ -1,14 +1,41 @@
-//! The matcher: lanes of waiting contacts, supply classes of seats, one affine integer score; and the lock-free edges
-//! around it.
+//! The matching algorithm: it picks the best agent for a contact, or the best contact for an agent.
 //!
-//! Two halves share this crate and nothing else. The **market** decides: single-threaded, deterministic, `no_std` +
-//! alloc, without clock, float or hash order. The **edges** (feature `std`) carry operations to whoever decides and
-//! answers back: rings with credits, the combining front, reply slots, the commit watermark, the term fence,
-//! epoch-published views. All `unsafe` of the workspace lives in the edges, each block with its note, and every edge is
-//! modelled under loom (`--cfg loom`) with a planted bug that the model must catch.
+//! Use this crate if you have your own offers, timers and policies and need only the selection, or to share one router between
+//! threads. Most programs want `tidegate-core`, which builds those on top of this crate.
 //!
-//! One thread at a time decides; producers and readers never wait for each other. Each edge states its own progress
-//! guarantee in its module head: claim no more than stands there.
+//! - [`market::Market`] holds waiting contacts (tickets) and agents (seats), and selects pairs. It is single-threaded and
+//!   deterministic, and needs only `alloc`.
+//! - [`market::LaneSpec`] describes a lane: the contacts of one queue that need the same skills.
+//! - `front::MatcherHandle` lets many threads submit to one object, such as a market, while one thread at a time decides.
+//!   It and the other concurrent modules need the feature `std`, and each states its own progress guarantee.
+//!
+//! ```
+//! use tidegate_matcher::market::{Exclusions, LaneSpec, Market, MarketLimits, Skill, TicketSpec};
+//! use tidegate_model::{ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
+//!
+//! let mut market = Market::new(MarketLimits { tickets: 100, seats: 10, lanes: 10, classes: 10 });
+//! let sales = |level| Skill { skill: SkillName::of("sales"), level: Level(level) };
+//! let now = Timestamp(0);
+//!
+//! // A beginner and an expert, each with capacity for one contact and no extra cost.
+//! for (id, level) in [(1, 2), (2, 8)] {
+//!     let seat = market.seat_insert(SeatId(id), &[sales(level)], 1, 0);
+//!     market.seat_open(seat, now);
+//! }
+//! let lane = market.lane(&LaneSpec::new(QueueName::of("orders"), vec![sales(5)])).expect("room for a lane");
+//! let ticket = market.ticket_insert(TicketSpec {
+//!     contact: ContactId(1),
+//!     lane,
+//!     arrived: now,
+//!     head_start: Millis(0),
+//!     excluded: Exclusions::NONE,
+//!     reserved: None,
+//! });
+//!
+//! // Selecting changes nothing. To assign the contact, call `ticket_remove` and `seat_take`.
+//! let choice = market.select_agent(ticket, now).choice.expect("an agent with the skill");
+//! assert_eq!(choice.seat_id, SeatId(2));
+//! ```
 #![no_std]
 
 extern crate alloc;
