@@ -17,7 +17,7 @@ pub(super) fn played(centre: &Centre, seat: u64, kind: &str) -> Option<Vec<i16>>
     let conversation = centre.conversation();
     let item = centre.items(&conversation).into_iter().find(|item| item["item"] == kind || item["event"] == kind).expect(kind);
     let request = Request::new("node", "GET", &format!("/v1/desk/calls/{conversation}/audio/{}", item["n"]));
-    let mut stream = request.close().bearer(&centre.token(seat)).open(&centre.node.address()).expect("sent");
+    let mut stream = request.close().bearer(centre.token(seat)).open(&centre.node.address()).expect("sent");
     let mut response = Vec::new();
     stream.read_to_end(&mut response).expect("read");
     let start = response.windows(4).position(|window| window == b"RIFF").filter(|_| response.starts_with(b"HTTP/1.1 200"))?;

@@ -7,5 +7,6 @@
 pub fn tries_seed(seed: u64) -> bool {
     let quarter =
         std::env::var("TIDEGATE_QUARTER").ok().filter(|text| text != "all" && std::env::var_os("TIDEGATE_NIGHTLY").is_none());
-    quarter.is_none_or(|text| seed % 4 == text.parse().ok().filter(|n| *n < 4).expect("TIDEGATE_QUARTER is 0, 1, 2, 3 or all"))
+    quarter
+        .is_none_or(|text| seed % 4 == text.parse::<u64>().ok().filter(|n| *n < 4).expect("TIDEGATE_QUARTER is 0, 1, 2, 3 or all"))
 }

@@ -35,7 +35,7 @@ fn assert_recorded(name: &str, samples: &Samples) {
     let mut recorded: BTreeMap<_, _> = text.lines().map(|line| line.split_once('\t').expect("a tab in every line")).collect();
     let mut faults = Vec::new();
     for (sample, bytes) in samples {
-        let hex = data_encoding::HEXLOWER.encode(&bytes);
+        let hex = data_encoding::HEXLOWER.encode(bytes);
         match recorded.remove(sample.as_str()) {
             Some(golden) if golden == hex => {}
             Some(golden) => faults.push(format!("{sample} changed from {golden} to {hex}")),
