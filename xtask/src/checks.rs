@@ -8,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use crate::process::{Run, cargo, command, env_or, is_set, script, target};
+use crate::visibility::{self, CLIPPY_ARGUMENTS};
 use crate::{system, tools};
 
 /// Ends a part that cannot run here. The runner counts it, and decides whether that is allowed.
@@ -23,7 +24,8 @@ pub fn fmt() -> Result<()> {
 
 pub fn clippy() -> Result<()> {
     system::require_component("clippy", "clippy")?;
-    cargo("clippy --locked --workspace --all-targets --keep-going -- -D warnings").run()
+    let mut clippy = cargo("clippy --locked --workspace --all-targets --keep-going --message-format json --");
+    visibility::check_unreachable(&visibility::compile(clippy.args(CLIPPY_ARGUMENTS))?)
 }
 
 pub fn deny() -> Result<()> {
@@ -31,13 +33,28 @@ pub fn deny() -> Result<()> {
 }
 
 pub fn rustdoc() -> Result<()> {
-    let mut doc = cargo("doc --locked --workspace --no-deps");
+    document()?;
+    visibility::check_public_items(false)
+}
+
+pub(crate) fn rewrite_public_api() -> Result<()> {
+    document()?;
+    visibility::check_public_items(true)
+}
+
+/// Builds the API documentation, as pages and as JSON.
+fn document() -> Result<()> {
+    let mut doc = cargo("doc --locked --workspace --no-deps --message-format json");
     // With the variables that `cargo clippy` sets, cargo reuses its results instead of checking every library again.
     let driver = Path::new(command("rustc", "--print sysroot").read()?.trim_end()).join("bin/clippy-driver");
     if let Ok(driver) = driver.canonicalize() {
-        doc.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+        let arguments = CLIPPY_ARGUMENTS.map(|argument| format!("{argument}__CLIPPY_HACKERY__")).concat();
+        doc.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", arguments);
     }
-    doc.env("RUSTDOCFLAGS", "-D warnings").run()
+    // Cargo does not notice the wrapper. The unused `cfg` keeps it from reusing a run that wrote no JSON.
+    doc.env("RUSTDOC", script("rustdoc-wrapper").get_program()).env("RUSTDOCFLAGS", "-D warnings --cfg with_json");
+    // The findings are clippy's, repeated from its cache.
+    visibility::compile(&mut doc).map(drop)
 }
 
 pub fn minimum_rust() -> Result<()> {

@@ -142,7 +142,7 @@ pub const PARTS: &[Part] = &[
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
-    part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings", Check(checks::rustdoc)),
+    part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings; new public items are on the reviewed list", Check(checks::rustdoc)),
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
     part("shuttle", Commit, Models, 2, "the lock-free code and a whole cell under random schedules", Work::Tests(|| suites::shuttle(false))),
     part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
