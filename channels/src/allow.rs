@@ -1,8 +1,8 @@
 //! What the visitors of an inbox may ask for when they begin a contact.
 
 use crate::problem::Problem;
-use crate::web::CustomerAct;
 use std::collections::BTreeSet;
+use tidegate_model::input::ContactRequest;
 use tidegate_model::name::symbol;
 
 /// The names that a visitor may use. The default allows none.
@@ -42,8 +42,7 @@ pub struct AllowList {
 }
 
 impl AllowList {
-    pub(crate) fn check(&self, act: &CustomerAct) -> Result<(), Problem> {
-        let (CustomerAct::Begin { request, .. } | CustomerAct::RequestAgent { request }) = act else { return Ok(()) };
+    pub(crate) fn check(&self, request: &ContactRequest) -> Result<(), Problem> {
         let fields = [
             ("queue", "queues", self.queues.allows(request.queue.0)),
             ("class", "classes", self.classes.allows(request.class.0)),

@@ -174,7 +174,7 @@ pub struct Host {
     pub inboxes: BTreeMap<(TenantId, AccountId), String>,
     /// For the voice channel.
     #[doc(hidden)]
-    pub node: Option<Arc<dyn crate::host::Node>>,
+    pub node: Option<Arc<dyn crate::node::Node>>,
 }
 
 impl Host {

@@ -3,9 +3,9 @@
 //! Values only; whoever reads a file (the binary) fills them. [`Config::check`] refuses what cannot work. Limits that belong
 //! to a tenant (conversations, tickets) are state of the router and do not stand here.
 
+use crate::assistant::Assistant;
+use crate::attachment::FileRules;
 use crate::auth::{Clock, KeyRing, TokenAuthority, system_clock};
-use crate::desk::hints::Assistant;
-use crate::files::FileRules;
 use crate::names::NameTable;
 use serde::Serialize;
 use std::collections::BTreeMap;

@@ -1,6 +1,71 @@
-//! What the web's and the desk's protocol machines do alike: rate limits, refusals, pings and draining.
+//! What the web's and the desk's protocol machines do alike: close codes, acknowledgements, rate limits, pings and draining.
 //!
-//! It is a macro because each machine has public `Act` and `ServerFrame` types of its own, and these methods are inherent.
+//! `connection_methods` is a macro because each machine has public `Act` and `ServerFrame` types of its own, and the methods are inherent.
+
+use crate::json::Object;
+use crate::problem::Problem;
+use tidegate_model::Millis;
+use tidegate_model::output::Outcome;
+
+/// A sign of typing goes on at most once in this span, either way.
+pub const TYPING_EVERY: Millis = Millis(2_000);
+
+/// Close codes of RFC 6455 and the IANA registry.
+pub mod close {
+    /// Done.
+    pub const NORMAL: u16 = 1000;
+    /// Text that is not UTF-8.
+    pub const NOT_UTF8: u16 = 1007;
+    /// Against the rules: no hello, bad token, too fast, silent.
+    pub const POLICY: u16 = 1008;
+    /// A message past the limit.
+    pub const TOO_BIG: u16 = 1009;
+    /// A fault of ours.
+    pub const INTERNAL: u16 = 1011;
+    /// This node is going down.
+    pub const RESTART: u16 = 1012;
+    /// Too slow, or no place: try again later.
+    pub const TRY_LATER: u16 = 1013;
+}
+
+/// A frame that was refused: why, and the client's own id where it could be read.
+#[derive(Clone, PartialEq, Debug)]
+pub struct BadFrame {
+    /// The id, so that the client knows which of its frames it was.
+    pub id: Option<String>,
+    /// Why.
+    pub problem: Box<Problem>,
+}
+
+impl From<Problem> for BadFrame {
+    fn from(problem: Problem) -> Self {
+        Self { id: None, problem: Box::new(problem) }
+    }
+}
+
+/// An id as clients write it: 1 to 16 hexadecimal digits (numbers past 2^53 would not survive a browser).
+pub(crate) fn hex_id(object: &mut Object<'_>, field: &'static str) -> Result<Option<u64>, Problem> {
+    let Some(text) = object.opt_text(field, 16)? else { return Ok(None) };
+    match u64::from_str_radix(&text, 16) {
+        Ok(id) if id != 0 && !text.starts_with('+') => Ok(Some(id)),
+        _ => Err(Problem::field(field, format!("{field} must be 1 to 16 hexadecimal digits, not 0"))),
+    }
+}
+
+/// The `outcome`, `contact` and `n` of an `ack` frame. A conflict is told at the field `id`.
+pub(crate) fn acknowledged(
+    outcome: Outcome,
+    id: &'static str,
+    reason: Option<&str>,
+) -> Result<(&'static str, Option<u64>, u32), Problem> {
+    match outcome {
+        Outcome::Done { contact, n } => Ok(("done", (!contact.is_none()).then_some(contact.0), n)),
+        Outcome::Duplicate { n } => Ok(("duplicate", None, n)),
+        Outcome::Conflict => Err(Problem::conflict(id)),
+        Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
+        _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
+    }
+}
 
 /// Methods of a `Machine`. `first` is the phase before the `hello` frame; `request` is the frame that goes to the
 /// router, and `id` the field that names it.

@@ -3,43 +3,11 @@
 use crate::channel::Host;
 use axum::http::{HeaderMap, header};
 use tidegate_http::Problem;
-use tidegate_model::call::CallView;
-use tidegate_model::port::{AgentGrant, Authenticator, BoxFuture, CustomerGrant, PortError, TranscriptItem};
-use tidegate_model::{ConversationId, NodeId, SeatId, TenantId};
+use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, PortError, TranscriptItem};
+use tidegate_model::{ConversationId, TenantId};
 
-/// This node, and its way to the others. A call stays on the node that answered it.
 #[doc(hidden)]
-pub trait Node: Send + Sync + 'static {
-    /// Its number.
-    fn id(&self) -> NodeId;
-
-    /// Whether it takes inputs, and has caught up with the log.
-    fn is_ready(&self, tenant: TenantId) -> bool;
-
-    /// Whether it decides for a tenant.
-    fn leads(&self, tenant: TenantId) -> bool;
-
-    /// Whether another node has been heard lately.
-    fn hears(&self, node: NodeId) -> bool;
-
-    /// A conversation in memory.
-    fn call(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>>;
-
-    /// Every call in progress, and every callback that an agent has accepted.
-    fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>>;
-
-    /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
-    fn on_engaged(&self, engaged: std::sync::Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
-
-    /// Keeps a seat signed in without a desk.
-    fn hold_seat(&self, tenant: TenantId, seat: SeatId);
-
-    /// Sends a request to another node; nothing if it does not answer.
-    fn ask(&self, node: NodeId, request: Vec<u8>) -> BoxFuture<Option<Vec<u8>>>;
-
-    /// Sets who answers those requests here.
-    fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
-}
+pub use crate::node::Node;
 
 fn bearer(headers: &HeaderMap) -> &str {
     let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());

@@ -4,7 +4,7 @@
 //! when they came in; should one not be, it is shown with replacement characters rather than withheld. One whose customer was erased has
 //! `erased` in place of its words. Linear in the body.
 
-use crate::files::FileFrame;
+use crate::attachment::FileFrame;
 use crate::names::NameTable;
 use serde::Serialize;
 use std::borrow::Cow;

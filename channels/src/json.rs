@@ -3,7 +3,7 @@
 //! After the known fields are taken, whatever is left is refused with the nearest known name. Use [`Object::parse`], the takers,
 //! then [`Object::finish`].
 
-use crate::problem::Problem;
+use crate::problem::{Problem, clip};
 use std::borrow::Cow;
 use tidegate_http::json::{self, Json};
 
@@ -27,15 +27,6 @@ pub struct Object<'a> {
 /// When the text nests deeper than `max`.
 pub fn check_depth(bytes: &[u8], max: usize) -> Result<(), Problem> {
     json::measure(bytes, max, usize::MAX).map_err(|_| Problem::malformed(format!("nested deeper than {max}")))
-}
-
-/// A short, printable form of something a client sent.
-pub(crate) fn clip(text: &str) -> String {
-    let mut out: String = text.chars().take(40).map(|c| if c.is_control() { '?' } else { c }).collect();
-    if text.chars().nth(40).is_some() {
-        out.push('…');
-    }
-    out
 }
 
 impl<'a> Object<'a> {

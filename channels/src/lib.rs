@@ -15,6 +15,8 @@
 #![forbid(unsafe_code)]
 
 pub mod allow;
+mod assistant;
+mod attachment;
 pub mod auth;
 pub mod channel;
 #[cfg(feature = "client")]
@@ -22,6 +24,7 @@ pub mod client;
 pub mod config;
 mod connection;
 pub mod desk;
+mod drain;
 pub mod files;
 pub mod gauges;
 #[cfg(test)]
@@ -29,15 +32,20 @@ pub mod gauges;
 mod golden;
 pub mod host;
 pub mod ids;
+#[doc(hidden)]
+pub mod internal;
 pub mod item;
 pub mod json;
 pub mod kit;
 pub mod names;
+mod node;
 pub mod openapi;
 pub mod problem;
 pub mod provider;
 mod recheck;
+mod request;
 pub mod service;
+mod shared;
 mod socket;
 pub mod web;
 pub mod wechat;

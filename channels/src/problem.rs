@@ -2,13 +2,12 @@
 //!
 //! This is the compact form that protocol machines pass around. `tidegate_http::Problem` writes it as RFC 9457 problem details.
 
-use crate::json::clip;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::borrow::Cow;
 use tidegate_model::Millis;
 use tidegate_model::output::Refusal;
-use tidegate_model::port::{AuthError, PortError};
+use tidegate_model::port::{AuthError, BlobError, PortError};
 use tidegate_model::problem as table;
 
 /// A problem.
@@ -153,9 +152,48 @@ impl Problem {
             PortError::LogFailed => Self::of("log-failed", "this node cannot write its log; try another node"),
             PortError::Invalid { what } => Self::of("bad-field", what.clone()),
             PortError::Unknown => Self::of("unknown", "no such tenant, conversation or agent"),
-            PortError::UnknownFile => crate::files::unknown_file(),
-            PortError::Files(error) => crate::files::problem(error),
+            PortError::UnknownFile => unknown_file(),
+            PortError::Files(error) => of_blob(error),
             _ => Self::of("internal", "try again later"),
         }
     }
+}
+
+/// A blob's error as a client is told it.
+pub(crate) fn of_blob(error: &BlobError) -> Problem {
+    match error {
+        BlobError::TooBig { limit } => too_big(*limit),
+        BlobError::Invalid { what } => Problem::of("bad-file", what.clone()),
+        BlobError::TenantFull { limit } => Problem::of("no-room", format!("the tenant's file quota of {limit} bytes is used up")),
+        BlobError::TooMuch { limit, retry_after } => {
+            let mut problem = Problem::rate(*retry_after);
+            problem.detail = format!("a conversation may upload {limit} bytes per hour").into();
+            problem
+        }
+        BlobError::DiskFull => Problem::of("no-room", "the node's disk is full; the file was not stored"),
+        BlobError::Failed => Problem::of("files-failed", "the node's disk failed; the file was not stored"),
+        BlobError::Damaged => Problem::of("damaged-file", "the stored file is corrupt and cannot be downloaded"),
+        BlobError::Unknown => unknown_file(),
+        BlobError::Busy { retry_after } => Problem::busy(*retry_after),
+        BlobError::Closed => Problem::port(&PortError::Closed),
+        _ => Problem::of("internal", "try again later"),
+    }
+}
+
+/// Nobody learns whether the file is elsewhere.
+pub(crate) fn unknown_file() -> Problem {
+    Problem::of("unknown-file", "upload the file to this conversation first").at("file")
+}
+
+pub(crate) fn too_big(limit: u64) -> Problem {
+    Problem::of("too-large", format!("at most {limit} bytes"))
+}
+
+/// A short, printable form of something a client sent.
+pub(crate) fn clip(text: &str) -> String {
+    let mut out: String = text.chars().take(40).map(|c| if c.is_control() { '?' } else { c }).collect();
+    if text.chars().nth(40).is_some() {
+        out.push('…');
+    }
+    out
 }

@@ -11,10 +11,11 @@ use axum::response::{IntoResponse, Response};
 use futures_util::{SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
-use std::future::Future;
+use std::future::{Future, pending};
 use std::pin::Pin;
 use std::time::Duration;
 use tidegate_model::Millis;
+use tidegate_model::port::BoxFuture;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, Sleep, sleep_until, timeout};
@@ -26,8 +27,9 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Message, Role, WebSocketConfig};
 
 use crate::config::FRAME_BYTES_MAX;
+use crate::connection::close;
+use crate::gauges::{Counters, bump};
 use crate::problem::Problem;
-use crate::web::machine::close;
 
 /// Read buffer of a connection, in bytes: idle connections should be cheap.
 const READ_BUFFER: usize = 1_024;
@@ -64,6 +66,9 @@ pub(crate) enum Cut {
     /// The peer is gone.
     Gone,
 }
+
+/// The close code and reason that a machine chose, or why the transport ended first.
+pub(crate) type Ending = Result<(u16, &'static str), Cut>;
 
 /// What goes out.
 #[derive(Debug)]
@@ -246,4 +251,27 @@ impl Pipe for Sse {
         let text = format!(r#"{{"type":"close","code":{code},"reason":"{reason}"}}"#);
         let _ = timeout(FINISH, self.events.send(Event::default().event("close").data(text))).await;
     }
+}
+
+/// Awaits a future that may not be there.
+pub(crate) async fn maybe<T>(future: &mut Option<BoxFuture<T>>) -> T {
+    match future {
+        Some(running) => {
+            let value = running.await;
+            *future = None;
+            value
+        }
+        None => pending().await,
+    }
+}
+
+/// Counts how a connection ended; the code to close with, or 0 when the peer is gone.
+pub(crate) fn close_code(counters: &Counters, ending: Ending) -> (u16, &'static str) {
+    match ending {
+        Ok((close::NOT_UTF8, _)) => bump(&counters.closed_utf8),
+        Ok((close::TOO_BIG, _)) => bump(&counters.closed_giant),
+        Err(Cut::Slow) => bump(&counters.closed_slow),
+        _ => {}
+    }
+    ending.unwrap_or_else(|cut| if cut == Cut::Slow { (close::TRY_LATER, "too slow") } else { (0, "") })
 }

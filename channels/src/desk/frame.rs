@@ -4,13 +4,13 @@
 //! strict as the web's. Times are log time; an offer names the server's `now` beside its deadline, so that a desk counts
 //! down from the difference and never trusts its own clock. Field names: `docs/reference/protocol.md`.
 
+use crate::attachment::{self, Named};
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX};
-use crate::files::{self, Named};
+use crate::connection::{BadFrame, acknowledged, hex_id};
 use crate::item::{conversation_text, to_json};
-use crate::json::{Object, clip};
+use crate::json::Object;
 use crate::names::NameTable;
-use crate::problem::Problem;
-use crate::web::frame::{BadFrame, acknowledged, hex_id};
+use crate::problem::{Problem, clip};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -290,7 +290,7 @@ fn command(kind: &str, object: &mut Object<'_>, names: &NameTable) -> Result<Des
         "decline" => DeskAct::Decline { offer: offer(object)?, reason: reason(object, "reason")? },
         "send" => {
             let claim = claim(object)?;
-            match files::named(object)? {
+            match attachment::named(object)? {
                 Some(file) => DeskAct::SendFile { claim, file },
                 None => {
                     let text = object.text("text", TEXT_BYTES_MAX)?.into_owned();

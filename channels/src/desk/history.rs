@@ -5,11 +5,11 @@
 //! conversations holds. Customers have no such door: a page of theirs reads its own conversation and no other one. It refuses to
 //! know what links conversations.
 
-use crate::files::http::agent;
+use super::service::DeskService;
 use crate::item::{self, conversation_text};
 use crate::problem::Problem;
-use crate::service::Shared;
-use crate::web::http::{Reply, json, parameters};
+use crate::request::{Reply, json, parameters};
+use crate::shared::agent;
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
@@ -45,8 +45,9 @@ struct Page {
 }
 
 /// `GET /v1/desk/history?conversation=…[&of=…&after=…]`.
-pub(crate) async fn history(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Reply {
-    let AgentGrant { tenant, seat } = agent(&shared, &headers).await?;
+pub(crate) async fn history(State(desk): State<Arc<DeskService>>, RawQuery(raw): RawQuery, headers: HeaderMap) -> Reply {
+    let shared = &*desk.shared;
+    let AgentGrant { tenant, seat } = agent(shared, &headers).await?;
     let Asked { conversation, of, after } = asked(raw.as_deref())?;
     let foreign = |error| match error {
         PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),

@@ -8,14 +8,12 @@
 
 use crate::bucket::Bucket;
 use crate::config::DeskLimits;
-use crate::connection::connection_methods;
+use crate::connection::{BadFrame, TYPING_EVERY, close, connection_methods};
 use crate::desk::frame::{Cards, Command, DeskAct, DeskFrame, OfferCard, ServerFrame, answer, decode, notice, snapshot};
 use crate::desk::hints::{Hint, Hints, Judged, Said};
 use crate::item;
 use crate::names::NameTable;
 use crate::problem::Problem;
-use crate::web::frame::BadFrame;
-use crate::web::machine::{TYPING_EVERY, close};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use tidegate_model::output::{Outcome, SeatNotice};

@@ -8,7 +8,8 @@ pub mod hints;
 pub(crate) mod history;
 pub mod machine;
 pub(crate) mod rim;
-pub(crate) mod seats;
+mod seats;
+pub(crate) mod service;
 mod sink;
 
 pub use frame::{Command, DeskAct, DeskFrame, OfferCard, ServerFrame};

@@ -7,15 +7,15 @@
 use crate::desk::frame::{self, OfferCard};
 use crate::desk::hints::Hint;
 use crate::desk::machine::{Act, Bound, Machine};
+use crate::desk::service::{self, DeskService};
 use crate::desk::sink::Sink;
 use crate::gauges::{Part, Slot, bump};
 use crate::ids;
 use crate::problem::Problem;
 use crate::recheck::Recheck;
-use crate::service::Shared;
-use crate::socket::{self, Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
-use crate::web::http::{Reply, place};
-use crate::web::rim::{Ending, close_code, maybe};
+use crate::request::Reply;
+use crate::shared::Shared;
+use crate::socket::{self, Alarm, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
 use axum::extract::{Request, State};
 use futures_util::FutureExt;
 use futures_util::StreamExt;
@@ -39,10 +39,10 @@ const BIND_WAIT: Duration = Duration::from_secs(10);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// `GET /v1/desk/ws`.
-pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request) -> Reply {
-    shared.desk_allows(request.headers())?;
-    let slot = place(&shared, &shared.desk_connections)?;
-    Ok(socket::upgrade(request, move |ws| serve(shared, ws, slot)))
+pub(crate) async fn websocket(State(desk): State<Arc<DeskService>>, request: Request) -> Reply {
+    desk.shared.desk_allows(request.headers())?;
+    let slot = desk.place()?;
+    Ok(socket::upgrade(request, move |ws| serve(desk, ws, slot)))
 }
 
 /// The connection's hold on a seat.
@@ -60,12 +60,12 @@ struct Binding {
     watch: Box<dyn Watch>,
 }
 
-async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, slot: Slot) {
+async fn serve<P: Pipe>(desk: Arc<DeskService>, mut pipe: P, slot: Slot) {
     let mut hold = None;
-    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut hold).await);
+    let (code, reason) = close_code(&desk.shared.counters, run(&desk, &mut pipe, &mut hold).await);
     // The seat first: the socket's end may take its time.
     if let Some(hold) = hold {
-        tokio::spawn(let_go(Arc::clone(&shared), hold));
+        tokio::spawn(let_go(Arc::clone(&desk), hold));
     }
     if code != 0 {
         pipe.finish(code, reason).await;
@@ -73,7 +73,8 @@ async fn serve<P: Pipe>(shared: Arc<Shared>, mut pipe: P, slot: Slot) {
     drop(slot);
 }
 
-async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold>) -> Ending {
+async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<Hold>) -> Ending {
+    let shared = &desk.shared;
     let limits = shared.config.desk;
     let mut machine = Machine::new(limits, Arc::clone(&shared.config.names), shared.now());
     let assistant = shared.config.assistant.as_deref();
@@ -83,15 +84,15 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
     let machine = &mut machine;
     let mut hints: FuturesUnordered<BoxFuture<(ConversationId, u32, Option<Hint>)>> = FuturesUnordered::new();
     let mut summaries: FuturesUnordered<BoxFuture<(ConversationId, Option<String>)>> = FuturesUnordered::new();
-    let sink = Sink::new(limits, &shared.desk_notices);
+    let sink = Sink::new(limits, &desk.notices);
     let mut watch: Option<Box<dyn Watch>> = None;
     let mut binding: Option<BoxFuture<Result<Binding, Problem>>> = None;
     let mut submit = None;
     let mut fetch = None;
     let mut read = None;
     let mut catalogue = None;
-    let mut drain = shared.drain.subscribe();
-    let mut part = Part::new(&shared.desk_pending);
+    let mut drain = desk.drain.subscribe();
+    let mut part = Part::new(&desk.pending);
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
@@ -107,7 +108,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
             let out = match act {
                 Act::Bind { token, resume } => {
                     recheck = Recheck::of(shared, &token);
-                    binding = Some(Box::pin(bind(Arc::clone(shared), token, resume, Arc::clone(&sink))));
+                    binding = Some(Box::pin(bind(Arc::clone(desk), token, resume, Arc::clone(&sink))));
                     continue;
                 }
                 Act::Snapshot { grant } => {
@@ -128,7 +129,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                     continue;
                 }
                 Act::Submit { grant, command } => {
-                    submit = Some(crate::files::command(shared, &grant, command));
+                    submit = Some(service::command(shared, &grant, command));
                     continue;
                 }
                 Act::Fetch { grant, conversation, after, max } => {
@@ -255,7 +256,7 @@ async fn run<P: Pipe>(shared: &Arc<Shared>, pipe: &mut P, hold: &mut Option<Hold
                 }
             }
             _ = &mut draining => {
-                let retry_after = shared.drain.borrow().unwrap_or_default();
+                let retry_after = desk.drain.retry_after().unwrap_or_default();
                 machine.on_drain(retry_after);
             }
             heard = pipe.recv(), if wants_input => match heard {
@@ -291,9 +292,9 @@ fn catalogue_frame(shared: &Shared, tenant: TenantId, found: &Catalogue) -> Stri
 }
 
 /// The seat's lock, on an entry that is in the table.
-async fn seat_lock(shared: &Shared, tenant: TenantId, seat: SeatId) -> Option<OwnedMutexGuard<Link>> {
+async fn seat_lock(desk: &DeskService, tenant: TenantId, seat: SeatId) -> Option<OwnedMutexGuard<Link>> {
     loop {
-        let entry = shared.seats.entry(tenant, seat)?;
+        let entry = desk.seats.entry(tenant, seat)?;
         let link = entry.lock().await;
         if !link.gone {
             return Some(link);
@@ -333,10 +334,10 @@ async fn tell_surely(shared: &Shared, tenant: TenantId, seat: SeatId, link: &mut
     }
 }
 
-async fn bind(shared: Arc<Shared>, token: String, resume: Option<String>, sink: Arc<Sink>) -> Result<Binding, Problem> {
-    let (grant, generation) = shared.admit_agent(&token).await?;
+async fn bind(desk: Arc<DeskService>, token: String, resume: Option<String>, sink: Arc<Sink>) -> Result<Binding, Problem> {
+    let (grant, generation) = desk.shared.admit_agent(&token).await?;
     let AgentGrant { tenant, seat } = grant;
-    let lock = timeout(BIND_WAIT, seat_lock(&shared, tenant, seat)).await;
+    let lock = timeout(BIND_WAIT, seat_lock(&desk, tenant, seat)).await;
     let full = || Problem::busy(Millis(5_000));
     let mut link = lock.map_err(|_| full())?.ok_or_else(full)?;
     let resumed = resume.as_deref().is_some_and(|token| link.resumes(token));
@@ -348,13 +349,13 @@ async fn bind(shared: Arc<Shared>, token: String, resume: Option<String>, sink: 
     let mut outcome = None;
     let mut resumed = resumed;
     if resumed {
-        outcome = Some(tell(&shared, tenant, seat, &mut link, SeatAct::LinkUp).await);
+        outcome = Some(tell(&desk.shared, tenant, seat, &mut link, SeatAct::LinkUp).await);
         // The router ended the lease by itself, or has been restored from before: begin anew.
         resumed = !matches!(outcome, Some(Ok(Outcome::Refused(Refusal::NotSignedIn))));
     }
     let outcome = match outcome {
         Some(outcome) if resumed => outcome,
-        _ => tell(&shared, tenant, seat, &mut link, SeatAct::SignIn).await,
+        _ => tell(&desk.shared, tenant, seat, &mut link, SeatAct::SignIn).await,
     };
     let problem = match outcome {
         Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => None,
@@ -366,51 +367,51 @@ async fn bind(shared: Arc<Shared>, token: String, resume: Option<String>, sink: 
         // Whoever held the seat before still does.
         (link.connection, link.step) = (last, last_step);
         if !link.signed_in {
-            shared.seats.remove(tenant, seat, &mut link);
+            desk.seats.remove(tenant, seat, &mut link);
         }
         return Err(problem);
     }
     let Ok(next) = link.renew() else { return Err(full()) };
     (link.live, link.signed_in) = (true, true);
     if resumed {
-        bump(&shared.counters.seats_resumed);
+        bump(&desk.shared.counters.seats_resumed);
     }
     // The earlier desk, if any, is told here that it was replaced.
-    let watch = shared.desk_port.watch(tenant, seat, sink as Arc<dyn SeatSink>);
+    let watch = desk.shared.desk_port.watch(tenant, seat, sink as Arc<dyn SeatSink>);
     let hold = Hold { grant: grant.clone(), generation, connection: link.connection, signed_out: false };
     Ok(Binding { bound: Bound { grant, resume: next, resumed }, hold, watch })
 }
 
 /// After the connection's end: the link goes down, unless another desk has the seat or the agent went home.
-async fn let_go(shared: Arc<Shared>, hold: Hold) {
+async fn let_go(desk: Arc<DeskService>, hold: Hold) {
     let Hold { grant: AgentGrant { tenant, seat }, connection, signed_out, .. } = hold;
-    let Some(mut link) = seat_lock(&shared, tenant, seat).await else { return };
+    let Some(mut link) = seat_lock(&desk, tenant, seat).await else { return };
     if link.connection != connection {
         return;
     }
     link.live = false;
     if signed_out {
         link.signed_in = false;
-        return shared.seats.remove(tenant, seat, &mut link);
+        return desk.seats.remove(tenant, seat, &mut link);
     }
-    tell_surely(&shared, tenant, seat, &mut link, SeatAct::LinkDown).await;
+    tell_surely(&desk.shared, tenant, seat, &mut link, SeatAct::LinkDown).await;
     drop(link);
-    lease(shared, tenant, seat, connection).await;
+    lease(desk, tenant, seat, connection).await;
 }
 
 /// Waits out the lease; ends it if nobody came.
-async fn lease(shared: Arc<Shared>, tenant: TenantId, seat: SeatId, connection: u128) {
-    sleep(shared.config.desk.lease).await;
-    let Some(mut link) = seat_lock(&shared, tenant, seat).await else { return };
+async fn lease(desk: Arc<DeskService>, tenant: TenantId, seat: SeatId, connection: u128) {
+    sleep(desk.shared.config.desk.lease).await;
+    let Some(mut link) = seat_lock(&desk, tenant, seat).await else { return };
     if link.connection != connection || link.live {
         return;
     }
-    if !is_linked(&shared, tenant, seat).await {
-        tell_surely(&shared, tenant, seat, &mut link, SeatAct::LeaseEnd).await;
-        bump(&shared.counters.leases_ended);
+    if !is_linked(&desk.shared, tenant, seat).await {
+        tell_surely(&desk.shared, tenant, seat, &mut link, SeatAct::LeaseEnd).await;
+        bump(&desk.shared.counters.leases_ended);
     }
     link.signed_in = false;
-    shared.seats.remove(tenant, seat, &mut link);
+    desk.seats.remove(tenant, seat, &mut link);
 }
 
 /// Whether the agent is back by another way than a desk of this gateway: over HTTP, or at another node.
@@ -424,12 +425,12 @@ async fn is_linked(shared: &Shared, tenant: TenantId, seat: SeatId) -> bool {
 }
 
 /// Takes over a seat that the router knows as signed in and no desk serves.
-pub(crate) fn adopt(shared: &Arc<Shared>, tenant: TenantId, seat: SeatId) {
-    let shared = Arc::clone(shared);
+pub(crate) fn adopt(desk: &Arc<DeskService>, tenant: TenantId, seat: SeatId) {
+    let desk = Arc::clone(desk);
     tokio::spawn(async move {
-        let Some(mut link) = seat_lock(&shared, tenant, seat).await else { return };
+        let Some(mut link) = seat_lock(&desk, tenant, seat).await else { return };
         // A lease that runs here already is not begun again, or it might never end.
-        if link.live || (link.signed_in && !is_linked(&shared, tenant, seat).await) {
+        if link.live || (link.signed_in && !is_linked(&desk.shared, tenant, seat).await) {
             return;
         }
         let mut id = [0_u8; 16];
@@ -437,9 +438,9 @@ pub(crate) fn adopt(shared: &Arc<Shared>, tenant: TenantId, seat: SeatId) {
             return;
         }
         (link.connection, link.step, link.signed_in) = (u128::from_be_bytes(id), 0, true);
-        tell_surely(&shared, tenant, seat, &mut link, SeatAct::LinkDown).await;
+        tell_surely(&desk.shared, tenant, seat, &mut link, SeatAct::LinkDown).await;
         let connection = link.connection;
         drop(link);
-        lease(shared, tenant, seat, connection).await;
+        lease(desk, tenant, seat, connection).await;
     });
 }

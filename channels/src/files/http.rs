@@ -4,15 +4,14 @@
 //! sandbox. A file that somebody may not read is answered like one that does not exist. It refuses to know what is allowed:
 //! that is in the rules, the transcript and the store.
 
-use super::media::MediaType;
+use super::service::FileService;
 use super::transfer::{Incoming, give, take};
-use super::{FileFrame, conversation_of, problem, too_big, unknown_file};
-use crate::gauges::{Level, Slot, bump};
-use crate::json::clip;
-use crate::problem::Problem;
-use crate::service::Shared;
-use crate::web::http::{Reply, admit, bearer, json, parameters};
-use crate::web::machine::Admission;
+use crate::attachment::media::MediaType;
+use crate::attachment::{FileFrame, conversation_of};
+use crate::gauges::{Slot, bump};
+use crate::problem::{Problem, clip, of_blob, too_big, unknown_file};
+use crate::request::{Reply, json, parameters};
+use crate::shared::{Admission, Shared, admit, agent};
 use axum::body::Body;
 use axum::extract::{Path, RawQuery, Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -21,7 +20,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use std::sync::Arc;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name};
 use tidegate_model::port::{AgentGrant, Blobs, FileFacts, FileHash, FileOwner, PortError, Uploader};
-use tidegate_model::{ClaimId, ConversationId, Millis, TenantId};
+use tidegate_model::{ClaimId, ConversationId, TenantId};
 
 /// Characters that stand for themselves in an extended parameter (RFC 8187, `attr-char`).
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -39,10 +38,11 @@ fn answer(shared: &Shared, result: Reply) -> Response {
 }
 
 /// `POST /v1/web/files?name=…`.
-pub(crate) async fn web_upload(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, request: Request) -> Response {
+pub(crate) async fn web_upload(State(files): State<Arc<FileService>>, RawQuery(raw): RawQuery, request: Request) -> Response {
+    let shared = &*files.shared;
     let result = async {
-        let Admission { grant, may_write } = admit(&shared, request.headers(), None)?;
-        let held = place(&shared, &shared.uploads)?;
+        let Admission { grant, may_write } = admit(shared, request.headers(), None)?;
+        let held = files.place(&files.uploads)?;
         shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
         if !may_write {
             return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
@@ -51,47 +51,50 @@ pub(crate) async fn web_upload(State(shared): State<Arc<Shared>>, RawQuery(raw):
         let inbox = shared.inbox_of(grant.tenant, grant.account).map(|inbox| inbox.name.as_str()).unwrap_or_default();
         let kinds = shared.config.files.by_inbox.get(inbox).unwrap_or(&shared.config.files.kinds);
         let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
-        let made = upload(&shared, owner, kinds, query, request).await;
+        let made = upload(&files, owner, kinds, query, request).await;
         drop(held);
         made
     };
-    answer(&shared, result.await)
+    answer(shared, result.await)
 }
 
 /// `GET /v1/web/files/{file}`.
-pub(crate) async fn web_download(State(shared): State<Arc<Shared>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
+pub(crate) async fn web_download(State(files): State<Arc<FileService>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
+    let shared = &*files.shared;
     let result = async {
-        let Admission { grant, .. } = admit(&shared, &headers, None)?;
-        let held = place(&shared, &shared.downloads)?;
+        let Admission { grant, .. } = admit(shared, &headers, None)?;
+        let held = files.place(&files.downloads)?;
         shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
-        download(&shared, grant.tenant, &[grant.conversation], &file, &headers, held).await
+        download(&files, grant.tenant, &[grant.conversation], &file, &headers, held).await
     };
-    answer(&shared, result.await)
+    answer(shared, result.await)
 }
 
 /// `POST /v1/desk/files?claim=…&name=…`.
-pub(crate) async fn desk_upload(State(shared): State<Arc<Shared>>, RawQuery(raw): RawQuery, request: Request) -> Response {
+pub(crate) async fn desk_upload(State(files): State<Arc<FileService>>, RawQuery(raw): RawQuery, request: Request) -> Response {
+    let shared = &*files.shared;
     let result = async {
-        let AgentGrant { tenant, seat } = agent(&shared, request.headers()).await?;
-        let held = place(&shared, &shared.uploads)?;
+        let AgentGrant { tenant, seat } = agent(shared, request.headers()).await?;
+        let held = files.place(&files.uploads)?;
         let query = query(raw.as_deref(), true)?;
         let seen = shared.desk_port.snapshot(tenant, seat).await.map_err(|error| Problem::port(&error))?;
         let gone = || Problem::refused(tidegate_model::output::Refusal::ClaimGone, None).at("claim");
         let claim = query.claim.ok_or_else(|| Problem::parameter("claim", "claim is missing: 1 to 16 hexadecimal digits"))?;
         let conversation = conversation_of(&seen, claim).ok_or_else(gone)?;
         let owner = FileOwner { tenant, conversation, by: Uploader::Seat(seat) };
-        let made = upload(&shared, owner, &shared.config.files.desk_kinds, query, request).await;
+        let made = upload(&files, owner, &shared.config.files.desk_kinds, query, request).await;
         drop(held);
         made
     };
-    answer(&shared, result.await)
+    answer(shared, result.await)
 }
 
 /// `GET /v1/desk/files/{file}`.
-pub(crate) async fn desk_download(State(shared): State<Arc<Shared>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
+pub(crate) async fn desk_download(State(files): State<Arc<FileService>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
+    let shared = &*files.shared;
     let result = async {
-        let AgentGrant { tenant, seat } = agent(&shared, &headers).await?;
-        let held = place(&shared, &shared.downloads)?;
+        let AgentGrant { tenant, seat } = agent(shared, &headers).await?;
+        let held = files.place(&files.downloads)?;
         let seen = match shared.desk_port.snapshot(tenant, seat).await {
             Ok(seen) => seen,
             Err(PortError::Unknown) => return Err(unknown_file()),
@@ -103,25 +106,9 @@ pub(crate) async fn desk_download(State(shared): State<Arc<Shared>>, Path(file):
             let others = shared.desk_port.history(tenant, seat, open.conversation).await.unwrap_or_default();
             served.extend(others.iter().map(|other| other.conversation));
         }
-        download(&shared, tenant, &served, &file, &headers, held).await
+        download(&files, tenant, &served, &file, &headers, held).await
     };
-    answer(&shared, result.await)
-}
-
-pub(crate) async fn agent(shared: &Shared, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
-    shared.desk_allows(headers)?;
-    let missing = || Problem::of("unauthorised", "send Authorization: Bearer with an agent's token");
-    Ok(shared.admit_agent(bearer(headers).ok_or_else(missing)?).await?.0)
-}
-
-fn place(shared: &Shared, level: &Arc<Level>) -> Result<Slot, Problem> {
-    if shared.drain.borrow().is_some() {
-        return Err(Problem::port(&PortError::Closed));
-    }
-    level.slot().ok_or_else(|| {
-        bump(&shared.counters.connections_refused);
-        Problem::busy(Millis(1_000))
-    })
+    answer(shared, result.await)
 }
 
 fn blobs(shared: &Shared) -> Result<&Arc<dyn Blobs>, Problem> {
@@ -166,10 +153,11 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
     Ok(query)
 }
 
-async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], query: Query, request: Request) -> Reply {
+async fn upload(files: &FileService, owner: FileOwner, kinds: &[MediaType], query: Query, request: Request) -> Reply {
+    let shared = &*files.shared;
     let blobs = Arc::clone(blobs(shared)?);
     // A drain waits for uploads, too.
-    let drain = shared.drain.subscribe();
+    let drain = files.drain.subscribe();
     let headers = request.headers();
     let said = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let said = query.media_type.as_deref().unwrap_or(said);
@@ -191,18 +179,19 @@ async fn upload(shared: &Arc<Shared>, owner: FileOwner, kinds: &[MediaType], que
 }
 
 async fn download(
-    shared: &Arc<Shared>,
+    files: &FileService,
     tenant: TenantId,
     conversations: &[ConversationId],
     file: &str,
     headers: &HeaderMap,
     held: Slot,
 ) -> Reply {
+    let shared = &*files.shared;
     let blobs = blobs(shared)?;
     let hash = FileHash::parse(file).ok_or_else(unknown_file)?;
     let mut facts: Option<FileFacts> = None;
     for conversation in conversations {
-        facts = blobs.shared(tenant, *conversation, hash).await.map_err(|error| problem(&error))?;
+        facts = blobs.shared(tenant, *conversation, hash).await.map_err(|error| of_blob(&error))?;
         if facts.is_some() {
             break;
         }
@@ -215,7 +204,7 @@ async fn download(
         let headers = [(header::ETAG, tag), (header::CACHE_CONTROL, "private, no-cache".to_owned())];
         return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
-    let reader = blobs.open(tenant, hash).await.map_err(|error| problem(&error))?;
+    let reader = blobs.open(tenant, hash).await.map_err(|error| of_blob(&error))?;
     let bytes = reader.bytes();
     let headers = [
         (header::CONTENT_TYPE, MediaType::inert(&facts.media_type).to_owned()),
@@ -228,7 +217,7 @@ async fn download(
         (header::ETAG, tag),
     ];
     bump(&shared.counters.files_given);
-    let body: Body = give(shared, reader, held);
+    let body: Body = give(files, reader, held);
     Ok((StatusCode::OK, headers, body).into_response())
 }
 

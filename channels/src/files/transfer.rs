@@ -4,11 +4,12 @@
 //! forgotten; a download whose reader stalls is let go, and its place with it. A file that is found damaged half-way ends
 //! without its last bytes, so that nobody takes it for whole. It refuses to know who sends or reads.
 
-use super::media::{HEAD_BYTES, MediaType, Proof};
-use super::{Inspection, Unfit, problem};
+use super::service::FileService;
+use crate::attachment::media::{HEAD_BYTES, MediaType, Proof};
+use crate::attachment::{Inspection, Unfit};
 use crate::gauges::{Slot, bump};
-use crate::problem::Problem;
-use crate::service::Shared;
+use crate::problem::{Problem, of_blob};
+use crate::shared::Shared;
 use axum::body::{Body, Bytes};
 use futures_util::stream;
 use http_body_util::BodyExt;
@@ -87,7 +88,7 @@ async fn take_within(
 ) -> Result<FileFacts, Problem> {
     let rules = &shared.config.files;
     let Incoming { owner, kind, name, announced } = incoming;
-    let mut writer = blobs.begin(owner, announced).await.map_err(|error| problem(&error))?;
+    let mut writer = blobs.begin(owner, announced).await.map_err(|error| of_blob(&error))?;
     let inspection = rules.inspector.as_ref().map(|inspector| inspector.begin(owner.tenant, kind));
     let mut checks = Checks { kind, proof: Proof::of(kind), inspection };
     let stall = Duration::from_millis(rules.stall.0);
@@ -111,21 +112,21 @@ async fn take_within(
         writer = write(&mut checks, writer, part).await?;
     }
     checks.end().await?;
-    let facts = writer.finish(kind.as_str().to_owned(), name).await.map_err(|error| problem(&error))?;
+    let facts = writer.finish(kind.as_str().to_owned(), name).await.map_err(|error| of_blob(&error))?;
     bump(&shared.counters.files_taken);
     Ok(facts)
 }
 
 async fn write(checks: &mut Checks, writer: Box<dyn BlobWriter>, part: Vec<u8>) -> Result<Box<dyn BlobWriter>, Problem> {
     checks.look(&part).await?;
-    writer.write(part).await.map_err(|error| problem(&error))
+    writer.write(part).await.map_err(|error| of_blob(&error))
 }
 
 /// A body that reads a blob to its end; `slot` is held as long as somebody reads.
-pub(super) fn give(shared: &Arc<Shared>, reader: Box<dyn BlobReader>, slot: Slot) -> Body {
+pub(super) fn give(files: &FileService, reader: Box<dyn BlobReader>, slot: Slot) -> Body {
     let (sender, receiver) = mpsc::channel::<io::Result<Bytes>>(1);
-    let stall = Duration::from_millis(shared.config.files.stall.0);
-    let drain = shared.drain.subscribe();
+    let stall = Duration::from_millis(files.shared.config.files.stall.0);
+    let drain = files.drain.subscribe();
     tokio::spawn(async move {
         let _held = (slot, drain);
         let mut next = Some(reader);

@@ -206,7 +206,7 @@ impl Inner {
             let Judged { outcome, code, sent_id } = self.machine.judge_by(taken, status.as_u16(), &headers, &body);
             // The provider's own wording is left out: it may quote the customer's number or the reply.
             let error = || {
-                let code = crate::json::clip(code.as_deref().unwrap_or("none"));
+                let code = crate::problem::clip(code.as_deref().unwrap_or("none"));
                 format!("the provider did not accept a reply (HTTP {}, code {code})", status.as_u16())
             };
             match outcome {

@@ -93,7 +93,7 @@ impl Found {
         if text.len() > EVENT_TEXT_BYTES_MAX || kept.iter().any(|(_, value)| value.len() > ID_BYTES_MAX) {
             return None;
         }
-        let code = first_text(&rule.code, scope).map(|code| crate::json::clip(&code));
+        let code = first_text(&rule.code, scope).map(|code| crate::problem::clip(&code));
         match rule.act {
             Act::Leaves => said = vec![(Said::Leave, None)],
             Act::Undelivered => {

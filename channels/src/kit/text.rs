@@ -261,7 +261,7 @@ fn name(field: &str, text: &Text, found: &mut Found<'_>) -> String {
     let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_' || c == '-';
     if value.is_empty() || value.len() > PROFILE_NAME_BYTES_MAX || !value.chars().all(fits) {
         let remedy = format!("1 to {PROFILE_NAME_BYTES_MAX} of a-z, 0-9, _ and -");
-        found.add(text.span().start, field, format!("\"{}\" is not a valid name", crate::json::clip(value)), remedy);
+        found.add(text.span().start, field, format!("\"{}\" is not a valid name", crate::problem::clip(value)), remedy);
     }
     value.clone()
 }

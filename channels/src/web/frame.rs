@@ -3,13 +3,14 @@
 //! Decoding is strict: unknown fields, wrong types and anything past a limit are refused by field name. The HTTP fall-back
 //! reads its bodies by the same functions, so that both faces have one set of limits. Field names: `docs/reference/protocol.md`.
 
+use crate::attachment::{self, Named};
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX};
-use crate::files::{self, Named};
+use crate::connection::{acknowledged, hex_id};
 use crate::ids;
 use crate::item::to_json;
-use crate::json::{Object, clip};
+use crate::json::Object;
 use crate::names::NameTable;
-use crate::problem::Problem;
+use crate::problem::{Problem, clip};
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -19,6 +20,8 @@ use tidegate_model::output::Outcome;
 use tidegate_model::port::{CustomerGrant, FileFacts, Standing};
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::{ClassName, ContactId, Level, Millis, QueueName, SeatId, SkillName, TagName};
+
+pub use crate::connection::BadFrame;
 
 /// What a customer says.
 #[derive(Clone, PartialEq, Debug)]
@@ -122,21 +125,6 @@ impl Submission {
     }
 }
 
-/// A frame that was refused: why, and the client's own id where it could be read.
-#[derive(Clone, PartialEq, Debug)]
-pub struct BadFrame {
-    /// The id, so that the client knows which of its frames it was.
-    pub id: Option<String>,
-    /// Why.
-    pub problem: Box<Problem>,
-}
-
-impl From<Problem> for BadFrame {
-    fn from(problem: Problem) -> Self {
-        Self { id: None, problem: Box::new(problem) }
-    }
-}
-
 /// Which act an HTTP path stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
@@ -219,7 +207,7 @@ fn act(kind: Kind, object: &mut Object<'_>) -> Result<CustomerAct, Problem> {
             CustomerAct::Begin { with, request: request(object)? }
         }
         Kind::RequestAgent => CustomerAct::RequestAgent { request: request(object)? },
-        Kind::Message => match files::named(object)? {
+        Kind::Message => match attachment::named(object)? {
             Some(file) => CustomerAct::File { file },
             None => CustomerAct::Message { text: object.text("text", TEXT_BYTES_MAX)?.into_owned() },
         },
@@ -255,15 +243,6 @@ fn request(object: &mut Object<'_>) -> Result<ContactRequest, Problem> {
         *place = (SkillName::of(&skill), Level(level as u8));
     }
     Ok(request)
-}
-
-/// An id as clients write it: 1 to 16 hexadecimal digits (numbers past 2^53 would not survive a browser).
-pub(crate) fn hex_id(object: &mut Object<'_>, field: &'static str) -> Result<Option<u64>, Problem> {
-    let Some(text) = object.opt_text(field, 16)? else { return Ok(None) };
-    match u64::from_str_radix(&text, 16) {
-        Ok(id) if id != 0 && !text.starts_with('+') => Ok(Some(id)),
-        _ => Err(Problem::field(field, format!("{field} must be 1 to 16 hexadecimal digits, not 0"))),
-    }
 }
 
 /// What the server says, items apart.
@@ -371,19 +350,4 @@ impl StandingFrame {
 pub fn answer<'a>(id: &'a str, outcome: Outcome, reason: Option<&str>) -> Result<ServerFrame<'a>, Problem> {
     let (outcome, contact, n) = acknowledged(outcome, "client_msg_id", reason)?;
     Ok(ServerFrame::Ack { client_msg_id: id, outcome, contact, n })
-}
-
-/// The `outcome`, `contact` and `n` of an `ack` frame. A conflict is told at the field `id`.
-pub(crate) fn acknowledged(
-    outcome: Outcome,
-    id: &'static str,
-    reason: Option<&str>,
-) -> Result<(&'static str, Option<u64>, u32), Problem> {
-    match outcome {
-        Outcome::Done { contact, n } => Ok(("done", (!contact.is_none()).then_some(contact.0), n)),
-        Outcome::Duplicate { n } => Ok(("duplicate", None, n)),
-        Outcome::Conflict => Err(Problem::conflict(id)),
-        Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
-        _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
-    }
 }

@@ -1,8 +1,10 @@
 //! `GET /v1/web/hours`: whether a customer's queue is outside its opening hours, and until when.
 
-use super::http::{Reply, admit, json, unescape};
+use super::http::unescape;
+use super::service::WebService;
 use crate::problem::Problem;
-use crate::service::Shared;
+use crate::request::{Reply, json};
+use crate::shared::admit;
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
@@ -24,9 +26,10 @@ struct Closed {
     takes_messages: bool,
 }
 
-pub(crate) async fn hours(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
+pub(crate) async fn hours(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
+    let shared = &*web.shared;
     let query = query.unwrap_or_default();
-    let grant = admit(&shared, &headers, None)?.grant;
+    let grant = admit(shared, &headers, None)?.grant;
     shared.rates.take(&grant, shared.now())?;
     let queue = match query.strip_prefix("queue=").filter(|name| !name.contains('&')).and_then(unescape) {
         Some(name) => QueueName::of(&name),

@@ -5,102 +5,37 @@
 //! Numbers are the transcript's own: `after` on all three faces, `Last-Event-ID` on the event stream.
 
 use crate::auth::check_identity;
-use crate::bucket::Bucket;
 use crate::config::{FRAME_BYTES_MAX, Face, Inbox, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
-use crate::gauges::{Gauge, Level, Slot, bump};
+use crate::gauges::bump;
 use crate::ids;
 use crate::item::{self, to_json};
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem::{Problem, clip};
 use crate::recheck::Recheck;
-use crate::service::Shared;
+use crate::request::{Reply, bearer, json, parameters};
+use crate::shared::{Shared, admit};
 use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
 use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
+use crate::web::service::{WebService, accept};
 use axum::body::{Body, to_bytes};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::response::IntoResponse;
 use axum::response::sse;
-use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
-use dashmap::DashMap;
 use futures_util::stream;
 use percent_encoding::percent_decode_str;
 use serde::Serialize;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
-use tidegate_model::{CustomerId, Millis, Timestamp};
+use tidegate_model::{CustomerId, Millis};
 use tokio::time::{sleep_until, timeout_at};
-
-/// What a handler answers.
-pub(crate) type Reply = Result<Response, Problem>;
-
-/// Rates of conversations that speak by HTTP: one bucket each, as a connection has.
-#[derive(Debug)]
-pub(crate) struct Rates {
-    buckets: DashMap<u128, Bucket>,
-    limits: WebLimits,
-    swept: AtomicU64,
-}
-
-impl Rates {
-    pub(crate) fn new(limits: WebLimits) -> Self {
-        Self { buckets: DashMap::new(), limits, swept: AtomicU64::new(0) }
-    }
-
-    pub(crate) fn gauge(&self, name: &'static str) -> Gauge {
-        Gauge { name, used: self.buckets.len(), limit: self.limits.connections }
-    }
-
-    /// Takes one token of the conversation.
-    pub(crate) fn take(&self, grant: &CustomerGrant, now: Timestamp) -> Result<(), Problem> {
-        if self.buckets.len() >= self.limits.connections {
-            // A full bucket is as good as none. Sweeping is linear, so it happens once a second at most.
-            let last = self.swept.load(Ordering::Relaxed);
-            if now.0 >= last.saturating_add(1_000)
-                && self.swept.compare_exchange(last, now.0, Ordering::Relaxed, Ordering::Relaxed).is_ok()
-            {
-                self.buckets.retain(|_, bucket| !bucket.is_full(now));
-            }
-            if self.buckets.len() >= self.limits.connections {
-                return Err(Problem::busy(Millis(1_000)));
-            }
-        }
-        let fresh = || Bucket::new(self.limits.frames_per_second, self.limits.frames_burst, now);
-        self.buckets.entry(grant.conversation.0).or_insert_with(fresh).take(now).map_err(Problem::rate)
-    }
-}
-
-/// A place under `level`, or the answer that there is none.
-pub(crate) fn place(shared: &Shared, level: &Arc<Level>) -> Result<Slot, Problem> {
-    if let Some(retry_after) = *shared.drain.borrow() {
-        return Err(Problem { retry_after: Some(retry_after), ..Problem::port(&PortError::Closed) });
-    }
-    level.slot().ok_or_else(|| {
-        bump(&shared.counters.connections_refused);
-        Problem::busy(Millis(5_000))
-    })
-}
-
-/// The token of `Authorization: Bearer`. Two headers are none: two readers of one request must not find two holders.
-pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let mut values = headers.get_all("authorization").iter();
-    let (Some(value), None) = (values.next(), values.next()) else { return None };
-    value.to_str().ok().and_then(|text| text.strip_prefix("Bearer "))
-}
-
-pub(crate) fn admit(shared: &Shared, headers: &HeaderMap, query: Option<&str>) -> Result<Admission, Problem> {
-    let origin = shared.any_inbox_allows(headers)?;
-    let token = bearer(headers).or(query);
-    let missing = || Problem::of("unauthorised", "send Authorization: Bearer with a session token");
-    shared.admit(token.ok_or_else(missing)?, origin.as_deref())
-}
 
 pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
     to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
@@ -119,12 +54,13 @@ struct SessionMade<'a> {
 }
 
 /// `POST /v1/web/sessions`.
-pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
+pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
+    let shared = &*web.shared;
     let origin = shared.any_inbox_allows(&headers)?;
-    let _slot = place(&shared, &shared.web_connections)?;
+    let _slot = web.place()?;
     let bytes = body(request).await?;
     let named = Object::parse(&bytes).and_then(|mut object| Ok((object.text("inbox", SHORT_BYTES_MAX)?, object)));
-    shared.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inbox(name)).map(|inbox| inbox.tenant))?;
+    web.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inbox(name)).map(|inbox| inbox.tenant))?;
     let (name, mut object) = named?;
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
@@ -133,7 +69,7 @@ pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: Hea
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
         return Err(Problem::field("name", "name must have no control characters"));
     }
-    let inbox = find_inbox(&shared, &name, origin)?;
+    let inbox = find_inbox(shared, &name, origin)?;
     let (visitor, customer, verified) = match identity {
         Some(token) => {
             let no_keys = || Problem::field("identity", "this inbox does not accept signed identities");
@@ -158,7 +94,7 @@ pub(crate) async fn open_session(State(shared): State<Arc<Shared>>, headers: Hea
     let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
     bump(&shared.counters.sessions_opened);
     if verified {
-        prove(&shared, &grant, &visitor).await;
+        prove(shared, &grant, &visitor).await;
     }
     if let Some(called) = called {
         shared.ingress.introduce(grant.tenant, conversation, called.trim());
@@ -210,22 +146,19 @@ fn anonymous(visitor: Option<&str>) -> Result<String, Problem> {
     ))
 }
 
-/// A JSON answer that nobody may cache.
-pub(crate) fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
-    let headers = [("content-type", "application/json"), ("cache-control", "no-store")];
-    (status, headers, to_json(value)).into_response()
-}
-
 /// `POST /v1/web/begin`, `request_agent`, `messages`, `leave`, `call_back` and `answer`: the route of one kind of act.
-pub(crate) fn act(kind: Kind) -> MethodRouter<Arc<Shared>> {
-    axum::routing::post(move |State(shared), headers, request| async move { post(&shared, &headers, kind, request).await })
+pub(crate) fn act(kind: Kind) -> MethodRouter<Arc<WebService>> {
+    axum::routing::post(move |State(web): State<Arc<WebService>>, headers, request| async move {
+        post(&web, &headers, kind, request).await
+    })
 }
 
-async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Request) -> Reply {
+async fn post(web: &WebService, headers: &HeaderMap, kind: Kind, request: Request) -> Reply {
+    let shared = &*web.shared;
     let admission = admit(shared, headers, None)?;
-    let slot = place(shared, &shared.web_connections)?;
+    let slot = web.place()?;
     // A drain waits for posts, too.
-    let drain = shared.drain.subscribe();
+    let drain = web.drain.subscribe();
     shared.rates.take(&admission.grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
     let bytes = body(request).await?;
     bump(&shared.counters.frames_in);
@@ -234,7 +167,7 @@ async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Re
     if !admission.may_write {
         return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
-    shared.allows(&admission.grant, &submission.act)?;
+    web.allows(&admission.grant, &submission.act)?;
     let result = decide(shared, &admission.grant, submission).await;
     drop((slot, drain));
     result
@@ -242,7 +175,7 @@ async fn post(shared: &Arc<Shared>, headers: &HeaderMap, kind: Kind, request: Re
 
 async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> Reply {
     let id = submission.client_msg_id.clone();
-    let outcome = crate::files::accept(shared, grant, submission).await.map_err(|error| {
+    let outcome = accept(shared, grant, submission).await.map_err(|error| {
         if matches!(error, PortError::Busy { .. }) {
             bump(&shared.counters.ports_busy);
         }
@@ -253,9 +186,10 @@ async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) 
 }
 
 /// `POST /v1/web/typing`.
-pub(crate) async fn typing(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
-    let Admission { grant, may_write } = admit(&shared, &headers, None)?;
-    let _slot = place(&shared, &shared.web_connections)?;
+pub(crate) async fn typing(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
+    let shared = &*web.shared;
+    let Admission { grant, may_write } = admit(shared, &headers, None)?;
+    let _slot = web.place()?;
     shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
     Object::parse(&body(request).await?)?.finish()?;
     if may_write {
@@ -266,7 +200,8 @@ pub(crate) async fn typing(State(shared): State<Arc<Shared>>, headers: HeaderMap
 }
 
 /// `GET /v1/web/inbox?inbox=name`: what a page needs before it opens a conversation. No token.
-pub(crate) async fn inbox(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let shared = &*web.shared;
     let origin = shared.any_inbox_allows(&headers)?;
     let missing = || Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME");
     let (field, name) = raw.as_deref().and_then(|raw| raw.split_once('=')).ok_or_else(missing)?;
@@ -274,7 +209,7 @@ pub(crate) async fn inbox(State(shared): State<Arc<Shared>>, headers: HeaderMap,
         return Err(missing());
     }
     let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
-    let inbox = find_inbox(&shared, &name, origin)?;
+    let inbox = find_inbox(shared, &name, origin)?;
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
     let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max };
     let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
@@ -297,11 +232,6 @@ pub(super) fn unescape(value: &str) -> Option<String> {
     percent_decode_str(&value.replace('+', " ")).decode_utf8().ok().filter(|_| is_one_value).map(String::from)
 }
 
-/// Names and values of a query, undecoded.
-pub(crate) fn parameters(raw: Option<&str>) -> impl Iterator<Item = (&str, &str)> {
-    raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, "")))
-}
-
 /// `after`, `wait_s` and `token` of a query.
 #[derive(Default)]
 struct Query {
@@ -315,7 +245,7 @@ fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Quer
     for (name, value) in parameters(raw) {
         let number = |most: u64| match value.parse::<u64>() {
             Ok(number) if number <= most && !value.starts_with('+') => Ok(number),
-            _ => Err(Problem::parameter(name, format!("{} must be a whole number from 0 to {most}", crate::json::clip(name)))),
+            _ => Err(Problem::parameter(name, format!("{} must be a whole number from 0 to {most}", clip(name)))),
         };
         match name {
             "after" => query.after = number(u64::from(u32::MAX))? as u32,
@@ -329,17 +259,18 @@ fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Quer
 }
 
 /// `GET /v1/web/transcript?after=n&wait_s=s`.
-pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
-    let Admission { grant, .. } = admit(&shared, &headers, None)?;
+pub(crate) async fn transcript(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let shared = &*web.shared;
+    let Admission { grant, .. } = admit(shared, &headers, None)?;
     let query = query(raw.as_deref(), &shared.config.web, false)?;
-    let _slot = place(&shared, &shared.web_connections)?;
+    let _slot = web.place()?;
     shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
-    let mut drain = shared.drain.subscribe();
+    let mut drain = web.drain.subscribe();
     let bell = Arc::new(Bell::default());
     let _watch = shared.ingress.watch(grant.tenant, grant.conversation, Arc::clone(&bell) as Arc<dyn Egress>);
     let until = shared.instant(shared.now() + query.wait);
-    let mut items = page(&shared, &grant, query.after, shared.config.web.page).await?;
-    let last_seen = || rim::resume_page(&shared, &grant, query.after - 1, 1);
+    let mut items = page(shared, &grant, query.after, shared.config.web.page).await?;
+    let last_seen = || rim::resume_page(shared, &grant, query.after - 1, 1);
     if items.is_empty() && query.after > 0 && last_seen().await.map_err(|error| Problem::port(&error))?.is_empty() {
         let detail = format!("item {} is not in this conversation: retry with after=0", query.after);
         return Err(Problem::of("resume-ahead", detail).at("after"));
@@ -351,7 +282,7 @@ pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: Heade
         tokio::select! {
             n = timeout_at(until.min(look_at), bell.rung()) => match n {
                 Ok(n) if n <= query.after => continue,
-                Ok(_) => items = page(&shared, &grant, query.after, shared.config.web.page).await?,
+                Ok(_) => items = page(shared, &grant, query.after, shared.config.web.page).await?,
                 Err(_) if until <= look_at => break,
                 Err(_) => {
                     look_at += Duration::from_millis(interval.0);
@@ -368,11 +299,11 @@ pub(crate) async fn transcript(State(shared): State<Arc<Shared>>, headers: Heade
         if items.is_empty() {
             // A wake ran ahead of the index: look again a little later, or at the end.
             sleep_until(until.min(shared.instant(shared.now() + Millis(50)))).await;
-            items = page(&shared, &grant, query.after, shared.config.web.page).await?;
+            items = page(shared, &grant, query.after, shared.config.web.page).await?;
         }
     }
     // The token may have expired during the wait.
-    admit(&shared, &headers, None)?;
+    admit(shared, &headers, None)?;
     let mut text = format!("{{\"conversation\":\"{}\",\"items\":[", item::conversation_text(grant.conversation));
     let mut n = query.after;
     for found in &items {
@@ -401,19 +332,20 @@ async fn page(shared: &Shared, grant: &CustomerGrant, after: u32, max: usize) ->
 }
 
 /// `GET /v1/web/events`.
-pub(crate) async fn events(State(shared): State<Arc<Shared>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+pub(crate) async fn events(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let shared = &*web.shared;
     let mut query = query(raw.as_deref(), &shared.config.web, true)?;
-    let admission = admit(&shared, &headers, query.token.as_deref())?;
+    let admission = admit(shared, &headers, query.token.as_deref())?;
     if let Some(last) = headers.get("last-event-id") {
         let number = last.to_str().ok().and_then(|text| text.parse().ok());
         query.after = number.ok_or_else(|| Problem::parameter("Last-Event-ID", "Last-Event-ID must be the number of an item"))?;
     }
-    let slot = place(&shared, &shared.web_connections)?;
+    let slot = web.place()?;
     let mut machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
     machine.on_admitted(admission, query.after);
     let (pipe, body) = Sse::new();
-    let recheck = Recheck::of(&shared, bearer(&headers).or(query.token.as_deref()).unwrap_or_default());
-    tokio::spawn(rim::serve(Arc::clone(&shared), pipe, machine, None, recheck, slot));
+    let recheck = Recheck::of(shared, bearer(&headers).or(query.token.as_deref()).unwrap_or_default());
+    tokio::spawn(rim::serve(Arc::clone(&web), pipe, machine, None, recheck, slot));
     let body = stream::unfold(body, |mut body| async { body.recv().await.map(|event| (Ok::<_, Infallible>(event), body)) });
     let keep = sse::KeepAlive::new().interval(Duration::from_secs(15)).text("");
     let mut response = sse::Sse::new(body).keep_alive(keep).into_response();
@@ -422,11 +354,12 @@ pub(crate) async fn events(State(shared): State<Arc<Shared>>, headers: HeaderMap
 }
 
 /// `GET /v1/web/ws`.
-pub(crate) async fn websocket(State(shared): State<Arc<Shared>>, request: Request<Body>) -> Reply {
-    let origin = shared.any_inbox_allows(request.headers())?;
-    let slot = place(&shared, &shared.web_connections)?;
+pub(crate) async fn websocket(State(web): State<Arc<WebService>>, request: Request<Body>) -> Reply {
+    let origin = web.shared.any_inbox_allows(request.headers())?;
+    let slot = web.place()?;
     Ok(socket::upgrade(request, move |ws| async move {
+        let shared = &*web.shared;
         let machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
-        rim::serve(shared, ws, machine, origin, Recheck::default(), slot).await;
+        rim::serve(web, ws, machine, origin, Recheck::default(), slot).await;
     }))
 }

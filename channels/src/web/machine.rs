@@ -22,6 +22,9 @@ use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{CustomerGrant, PortError, Standing, TranscriptItem};
 use tidegate_model::{Millis, SeatId, Timestamp};
 
+pub use crate::connection::{TYPING_EVERY, close};
+pub use crate::shared::Admission;
+
 /// Pause before an empty page is asked for again although a wake promised more.
 const AGAIN: Millis = Millis(50);
 /// A standing is looked up and told at most once in this span.
@@ -36,28 +39,8 @@ pub(crate) fn standing_interval(standing: Option<&Standing>) -> Millis {
         |standing: &Standing| (u64::from(standing.position) * 20).min(standing.wait.map_or(u64::MAX, |wait| wait.p50.0 / 10));
     Millis(standing.map_or(0, by_place).clamp(STANDING_EVERY.0, 30_000))
 }
-/// A sign of typing goes on at most once in this span, either way.
-pub const TYPING_EVERY: Millis = Millis(2_000);
 /// Frames that may wait to be sent, items apart, before the machine stops reading.
 const OUT_MAX: usize = 32;
-
-/// Close codes of RFC 6455 and the IANA registry.
-pub mod close {
-    /// Done.
-    pub const NORMAL: u16 = 1000;
-    /// Text that is not UTF-8.
-    pub const NOT_UTF8: u16 = 1007;
-    /// Against the rules: no hello, bad token, too fast, silent.
-    pub const POLICY: u16 = 1008;
-    /// A message past the limit.
-    pub const TOO_BIG: u16 = 1009;
-    /// A fault of ours.
-    pub const INTERNAL: u16 = 1011;
-    /// This node is going down.
-    pub const RESTART: u16 = 1012;
-    /// Too slow, or no place: try again later.
-    pub const TRY_LATER: u16 = 1013;
-}
 
 /// What the machine asks for.
 #[derive(Clone, PartialEq, Debug)]
@@ -111,15 +94,6 @@ pub enum Act {
         /// A short reason for people.
         reason: &'static str,
     },
-}
-
-/// A token that was found good.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Admission {
-    /// Who.
-    pub grant: CustomerGrant,
-    /// Whether this one may write: anonymous visitors of a verified-only inbox may not.
-    pub may_write: bool,
 }
 
 #[derive(Debug)]

@@ -10,6 +10,7 @@ pub mod http;
 pub mod machine;
 pub(crate) mod profile;
 pub mod rim;
+pub(crate) mod service;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};

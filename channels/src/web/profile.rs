@@ -1,13 +1,15 @@
 //! `POST /v1/web/profile`: a page says who its visitor is. Agents see it; it is stored like a message, and is not verified.
 
 use super::frame::answer;
-use super::http::{Reply, admit, body, json, place};
+use super::http::body;
 use super::machine::Admission;
+use super::service::WebService;
 use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
 use crate::problem::Problem;
-use crate::service::Shared;
+use crate::request::{Reply, json};
+use crate::shared::admit;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use std::sync::Arc;
@@ -19,9 +21,10 @@ pub(crate) const EMAIL_BYTES_MAX: usize = 254;
 pub(crate) const ATTRIBUTES_MAX: usize = 16;
 pub(crate) const VALUE_BYTES_MAX: usize = 128;
 
-pub(crate) async fn profile(State(shared): State<Arc<Shared>>, headers: HeaderMap, request: Request) -> Reply {
-    let Admission { grant, may_write } = admit(&shared, &headers, None)?;
-    let _slot = place(&shared, &shared.web_connections)?;
+pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
+    let shared = &*web.shared;
+    let Admission { grant, may_write } = admit(shared, &headers, None)?;
+    let _slot = web.place()?;
     shared.rates.take(&grant, shared.now())?;
     let (id, profile) = read(&body(request).await?)?;
     if !may_write {

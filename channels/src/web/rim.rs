@@ -6,11 +6,11 @@
 
 use crate::gauges::{Part, Slot, bump};
 use crate::recheck::Recheck;
-use crate::service::Shared;
-use crate::socket::{Alarm, Cut, Heard, Out, Pipe, ROUNDS_MAX};
-use crate::web::machine::{Act, Machine, close};
+use crate::shared::Shared;
+use crate::socket::{Alarm, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::web::machine::{Act, Machine};
+use crate::web::service::{WebService, accept};
 use futures_util::FutureExt;
-use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -18,9 +18,6 @@ use tidegate_model::port::{BoxFuture, CustomerGrant, Egress, PortError, Transcri
 use tidegate_model::{ConversationId, SeatId};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
-
-/// The close code and reason that a machine chose, or why the transport ended first.
-pub(crate) type Ending = Result<(u16, &'static str), Cut>;
 
 /// The newest number, who types, and a bell.
 #[derive(Debug, Default)]
@@ -57,18 +54,6 @@ impl Egress for Bell {
     }
 }
 
-/// Awaits a future that may not be there.
-pub(crate) async fn maybe<T>(future: &mut Option<BoxFuture<T>>) -> T {
-    match future {
-        Some(running) => {
-            let value = running.await;
-            *future = None;
-            value
-        }
-        None => pending().await,
-    }
-}
-
 /// Items after `after`, of which the client says that it has the first. Empty only if no node has that item: this one may be behind.
 pub(crate) fn resume_page(
     shared: &Shared,
@@ -93,14 +78,14 @@ pub(crate) fn resume_page(
 
 /// Serves a connection to its end.
 pub(crate) async fn serve<P: Pipe>(
-    shared: Arc<Shared>,
+    web: Arc<WebService>,
     mut pipe: P,
     mut machine: Machine,
     origin: Option<String>,
     recheck: Recheck,
     slot: Slot,
 ) {
-    let (code, reason) = close_code(&shared, run(&shared, &mut pipe, &mut machine, origin.as_deref(), recheck).await);
+    let (code, reason) = close_code(&web.shared.counters, run(&web, &mut pipe, &mut machine, origin.as_deref(), recheck).await);
     if code != 0 {
         pipe.finish(code, reason).await;
     }
@@ -108,20 +93,15 @@ pub(crate) async fn serve<P: Pipe>(
 }
 
 /// Runs until the connection ends.
-async fn run<P: Pipe>(
-    shared: &Arc<Shared>,
-    pipe: &mut P,
-    machine: &mut Machine,
-    origin: Option<&str>,
-    mut recheck: Recheck,
-) -> Ending {
+async fn run<P: Pipe>(web: &WebService, pipe: &mut P, machine: &mut Machine, origin: Option<&str>, mut recheck: Recheck) -> Ending {
+    let shared = &*web.shared;
     let stall = shared.config.web.stall;
     let bell = Arc::new(Bell::default());
     let mut watch: Option<Box<dyn Watch>> = None;
     let mut submit = None;
     let mut fetch = None;
-    let mut drain = shared.drain.subscribe();
-    let mut part = Part::new(&shared.web_pending);
+    let mut drain = web.drain.subscribe();
+    let mut part = Part::new(&web.pending);
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
@@ -144,8 +124,8 @@ async fn run<P: Pipe>(
                     continue;
                 }
                 Act::Submit { grant, submission } => {
-                    match shared.allows(&grant, &submission.act) {
-                        Ok(()) => submit = Some(crate::files::accept(shared, &grant, submission)),
+                    match web.allows(&grant, &submission.act) {
+                        Ok(()) => submit = Some(accept(shared, &grant, submission)),
                         Err(problem) => machine.on_forbidden(&problem),
                     }
                     continue;
@@ -211,7 +191,7 @@ async fn run<P: Pipe>(
                 }
             }
             _ = &mut draining => {
-                let retry_after = shared.drain.borrow().unwrap_or_default();
+                let retry_after = web.drain.retry_after().unwrap_or_default();
                 machine.on_drain(retry_after);
             }
             heard = pipe.recv(), if wants_input => match heard {
@@ -232,15 +212,4 @@ async fn run<P: Pipe>(
             () = alarm.until(shared.instant(deadline)) => machine.on_time(shared.now()),
         }
     }
-}
-
-/// Counts how a connection ended; the code to close with, or 0 when the peer is gone.
-pub(crate) fn close_code(shared: &Shared, ending: Ending) -> (u16, &'static str) {
-    match ending {
-        Ok((close::NOT_UTF8, _)) => bump(&shared.counters.closed_utf8),
-        Ok((close::TOO_BIG, _)) => bump(&shared.counters.closed_giant),
-        Err(Cut::Slow) => bump(&shared.counters.closed_slow),
-        _ => {}
-    }
-    ending.unwrap_or_else(|cut| if cut == Cut::Slow { (close::TRY_LATER, "too slow") } else { (0, "") })
 }

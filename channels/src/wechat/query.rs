@@ -1,6 +1,6 @@
 //! The signed part of a callback's address: signature, second, and what else the platform puts there.
 
-use crate::web::http::parameters;
+use crate::request::parameters;
 use percent_encoding::percent_decode_str;
 
 /// Clock difference that is forgiven, and age at which a push is no news: the platform gives up after 15 seconds.

@@ -8,7 +8,10 @@
 //! A leader-only channel starts afresh in each term, and when a tenant with accounts comes or goes, so that it trusts no token,
 //! cursor or count from before. Each account therefore has one token refresher and one poller in the whole cluster.
 
-use super::{Accounts, Kind, Registry};
+use super::desk::Desk;
+use super::files::Files;
+use super::web::Web;
+use super::{Accounts, Kind, Registry, Sockets};
 use crate::data_dir;
 use anyhow::{Context, anyhow};
 use axum::Router;
@@ -17,12 +20,13 @@ use axum::extract::{Path as UrlPath, Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tidegate_channels::channel::{Host, Running, RunsOn, Started, Terms};
+use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Started, Terms};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_model::policy;
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
@@ -45,6 +49,8 @@ const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// The channels of a node.
 pub struct Channels {
     local: Arc<Group>,
+    /// How many of the first channels in `local` are web, desk and files.
+    socket_count: usize,
     cells: Vec<Arc<Cell>>,
     following: Vec<JoinHandle<()>>,
 }
@@ -97,15 +103,27 @@ pub fn open_notes(cells: &Cells, dir: &Path) -> anyhow::Result<Arc<dyn Notes>> {
 
 impl Channels {
     /// Starts the channels, and gives their HTTP routes.
-    pub async fn start(registry: Registry, accounts: Accounts, cells: &Cells, host: Host) -> anyhow::Result<(Router, Self)> {
+    pub async fn start(
+        mut registry: Registry,
+        sockets: &Arc<Sockets>,
+        accounts: Accounts,
+        cells: &Cells,
+        host: Host,
+    ) -> anyhow::Result<(Router, Self)> {
         let runs_here = |kind: &Arc<dyn Kind>| kind.runs_on() == RunsOn::EveryNode || cells.first().cluster().is_none();
         let mut known = HashMap::new();
         for kind in registry.0.iter().filter(|kind| kind.delivery() == policy::Delivery::Push) {
             let own = accounts.0.iter().filter(|one| one.section == kind.section());
             known.extend(own.map(|one| (one.account.name.clone(), (key(&one.account), kind.terms(one, &host)))));
         }
+        let mut group = Group::default();
+        group.add(Web::SECTION, Kind::start(&Web(Some(Arc::clone(sockets))), &accounts, host.clone()).await, cells.first())?;
+        group.add(Desk::SECTION, Channel::start(&Desk(Arc::clone(sockets)), Vec::new(), host.clone()).await, cells.first())?;
+        group.add(Files::SECTION, Channel::start(&Files(Arc::clone(sockets)), Vec::new(), host.clone()).await, cells.first())?;
+        let socket_count = group.running.len();
+        registry.0.retain(|kind| kind.section() != Web::SECTION);
         let (local, led): (Vec<_>, Vec<_>) = registry.0.into_iter().partition(runs_here);
-        let mut group = Group::start(&local, &accounts, &host, cells.first()).await?;
+        let mut group = group.start(&local, &accounts, &host, cells.first()).await?;
         for kind in local.iter().chain(&led) {
             let Some(started) = kind.listen(&accounts, host.clone()).await else { continue };
             let listener = group.add(kind.section(), started, cells.first())?;
@@ -122,7 +140,7 @@ impl Channels {
         let callbacks =
             Router::new().route("/v1/callbacks/{account}", any(callback)).with_state((cells.clone(), all.clone().into()));
         let routes = local.running.iter().fold(callbacks, |routes, channel| routes.merge(channel.routes()));
-        Ok((routes, Self { local, cells: all, following }))
+        Ok((routes, Self { local, socket_count, cells: all, following }))
     }
 
     pub fn listeners(&self) -> Vec<(&'static str, std::net::SocketAddr)> {
@@ -140,32 +158,33 @@ impl Channels {
         }
     }
 
-    /// Takes no more work, and waits for what is under way. Desks go last.
+    /// Takes no more work, and waits for what is under way. Web, desk and files go last, and together.
     pub async fn drain(&self) {
         self.following.iter().for_each(JoinHandle::abort);
         let led: Vec<_> = self.cells.iter().filter_map(|cell| cell.led.lock().take()).collect();
-        for channel in led.iter().chain([&self.local]).flat_map(|group| group.running.iter().rev()) {
+        let (sockets, others) = self.local.running.split_at(self.socket_count);
+        for channel in led.iter().flat_map(|group| group.running.iter().rev()).chain(others.iter().rev()) {
             channel.drain().await;
         }
+        join_all(sockets.iter().map(|channel| channel.drain())).await;
     }
 }
 
 impl Group {
-    async fn start(kinds: &[Arc<dyn Kind>], accounts: &Accounts, host: &Host, node: &NodeHandle) -> anyhow::Result<Self> {
-        let mut group = Self::default();
+    async fn start(mut self, kinds: &[Arc<dyn Kind>], accounts: &Accounts, host: &Host, node: &NodeHandle) -> anyhow::Result<Self> {
         for kind in kinds {
             let own: Vec<_> = accounts.0.iter().filter(|one| one.section == kind.section()).collect();
             if own.is_empty() && kind.runs_on() == RunsOn::Leader {
                 continue;
             }
-            let channel = group.add(kind.section(), kind.start(accounts, host.clone()).await, node)?;
+            let channel = self.add(kind.section(), kind.start(accounts, host.clone()).await, node)?;
             let sending = own.iter().filter(|one| one.delivery == policy::Delivery::Push);
-            group.accounts.extend(sending.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
+            self.accounts.extend(sending.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
             let reporting =
                 own.iter().filter(|one| one.delivery == policy::Delivery::View && channel.health(&one.account).is_some());
-            group.listening.extend(reporting.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
+            self.listening.extend(reporting.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
         }
-        Ok(group)
+        Ok(self)
     }
 
     fn add(&mut self, section: &str, started: Started, node: &NodeHandle) -> anyhow::Result<Arc<dyn Running>> {
@@ -304,7 +323,7 @@ async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>, a
         (runs, *cell.led.lock(), has_failed) = (wanted, None, false);
         if reign.is_some() {
             host.ports.notes = cluster.notes(reign);
-            let started = Group::start(&kinds, &own, &host, &node).await;
+            let started = Group::default().start(&kinds, &own, &host, &node).await;
             has_failed = started.as_ref().inspect_err(|error| tracing::error!("{error:#}; will retry")).is_err();
             *cell.led.lock() = started.ok().map(Arc::new);
         }

@@ -1,13 +1,18 @@
 //! The registry of channels, and the built-in ones.
 //!
-//! [`Registry::default`] is the one place that names them. `leader` runs them where they belong.
+//! [`Registry::default`] names those that tenants have accounts of. Desks and files have none, and so no section in a tenant's
+//! configuration. `leader` runs them all where they belong.
 
+pub(crate) mod desk;
+mod files;
 mod leader;
 pub(crate) mod node;
 pub mod providers;
+mod sockets;
 pub mod web;
 
 pub(crate) use leader::{Channels, Senders, open_notes};
+pub(crate) use sockets::Sockets;
 
 use crate::suggest::unknown;
 use futures_util::future::BoxFuture;

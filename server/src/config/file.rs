@@ -5,7 +5,8 @@
 
 mod ai;
 
-pub use crate::channels::web::settings::{DeskSettings, WebSettings};
+pub use crate::channels::desk::DeskSettings;
+pub use crate::channels::web::settings::WebSettings;
 pub use ai::*;
 
 use crate::channels::one;

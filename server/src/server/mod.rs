@@ -37,9 +37,9 @@ use std::path::Path;
 use std::sync::Arc;
 use tidegate_answers::dialogue::NOT_SURE;
 use tidegate_channels::auth::system_clock;
-use tidegate_channels::channel::{Channel, Host};
+use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Ports;
-use tidegate_channels::{Config, Key, KeyRing, NameTable, TokenAuthority};
+use tidegate_channels::{Key, KeyRing, NameTable, TokenAuthority};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
@@ -196,18 +196,15 @@ impl Server {
             parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
         let screen = Screen::new(control, host.inboxes.iter().map(|(account, name)| (name.clone(), *account)).collect());
         host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
-        let (assistant, (web, desk), accounts) = (Beside::of(&learnt, dir)?, parts.sockets, parts.accounts.clone());
-        let adjust = move |config: &mut Config| {
-            let others = accounts.0.iter().filter(|one| one.section != Web::SECTION).map(|one| &one.account);
-            config.channels = others.map(|one| ((one.tenant, one.account), one.name.clone())).collect();
-            (config.names, config.assistant) = (names.clone(), assistant.clone());
+        let (assistant, (web, desk)) = (Beside::of(&learnt, dir)?, parts.sockets);
+        let sockets = channels::Sockets::new(&parts.accounts, &host, names, |config| {
+            config.assistant = assistant;
             web.apply(config);
             desk.apply(config);
-        };
-        let web = Web { adjust: Some(Box::new(adjust)), handle: Arc::default() };
-        let sockets = Arc::clone(&web.handle);
-        let (routes, channels) = Channels::start(parts.registry.with(web), parts.accounts, &cells, host).await?;
-        let sockets = Arc::clone(sockets.get().context("the web channel did not start")?);
+        });
+        let sockets = sockets.context("[[tenant.inbox]] did not start")?;
+        let (routes, channels) = Channels::start(parts.registry, &sockets, parts.accounts, &cells, host).await?;
+        let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
             let desks = Arc::downgrade(&sockets);
             cell.adopt_seats_with(move |tenant, seats| {

@@ -4,7 +4,7 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CRATES: [&str; 10] = [
+const CRATES: [&str; 11] = [
     "router/cell",
     "router/store",
     "router/cluster",
@@ -14,6 +14,7 @@ const CRATES: [&str; 10] = [
     "router/access",
     "router/api",
     "http",
+    "channels",
     "server",
 ];
 const LINES_MAX: usize = 13_000;

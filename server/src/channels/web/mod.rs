@@ -1,37 +1,29 @@
-//! The web channel: chat inboxes, and the agents' desks that share its sockets.
+//! The web channel: chat inboxes.
 
 pub mod settings;
 
+use super::sockets::Sockets;
 use crate::suggest::unknown;
-use settings::{Allow, DeskSettings, WebSettings};
+use settings::{Allow, WebSettings};
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
-use tidegate_channels::channel::{Channel, Check, Host, Running, Started};
+use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::gauges::Gauge;
+use tidegate_channels::internal::WebService;
 use tidegate_channels::provider::Account;
-use tidegate_channels::{Config, Handle, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
+use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
-use tidegate_model::port::BoxFuture;
-use tidegate_model::{AccountId, Millis, TenantId};
+use tidegate_model::{AccountId, TenantId};
 
 /// Longest text of an inbox's welcome screen, in each language.
 const FACE_BYTES_MAX: usize = 512;
-/// How long clients are asked to stay away when the node goes down.
-const RETRY_AFTER: Millis = Millis(1_000);
 
+/// Web chat. The default only checks inboxes; a server starts the one of its `Sockets`.
 #[derive(Default)]
-pub struct Web {
-    /// Sets what the desks need from the rest of the server.
-    pub(crate) adjust: Option<Box<Adjust>>,
-    /// Set when it has started.
-    pub(crate) handle: Arc<OnceLock<Arc<Handle>>>,
-}
-
-type Adjust = dyn Fn(&mut Config) + Send + Sync;
+pub struct Web(pub(super) Option<Arc<Sockets>>);
 
 /// A checked inbox.
 #[derive(Clone, Debug, PartialEq)]
@@ -42,7 +34,7 @@ pub struct WebInbox {
     verified_only: bool,
     /// Secrets by key id.
     identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
-    media_types: Option<Vec<MediaType>>,
+    pub(super) media_types: Option<Vec<MediaType>>,
 }
 
 impl WebInbox {
@@ -57,7 +49,7 @@ impl WebInbox {
         (!keys.is_empty()).then(|| KeyRing::new(keys))
     }
 
-    fn inbox(&self, account: &Account) -> Inbox {
+    pub(super) fn inbox(&self, account: &Account) -> Inbox {
         let Account { tenant, account, name } = account.clone();
         let (origins, site_keys) = (self.origins.clone(), self.key_ring().and_then(Result::ok));
         Inbox { name, tenant, account, origins, verified_only: self.verified_only, site_keys, face: self.face.clone() }
@@ -115,40 +107,11 @@ impl Channel for Web {
         parts.into_iter().filter_map(|(what, differs)| differs.then_some(what)).collect()
     }
 
-    async fn start(&self, accounts: Vec<(Account, WebInbox)>, host: Host) -> Started {
-        let inboxes = accounts.iter().map(|(id, inbox)| inbox.inbox(id)).collect();
-        let mut config = Config::new(inboxes, host.authority.clone(), NameTable::new(Vec::<String>::new()));
-        config.files.by_inbox =
-            accounts.iter().filter_map(|(id, inbox)| Some((id.name.clone(), inbox.media_types.clone()?))).collect();
-        config.blobs = host.ports.blobs;
-        self.adjust.iter().for_each(|adjust| adjust(&mut config));
-        let (routes, handle) = tidegate_channels::router(config, host.ports.ingress, host.seats, host.authority)?;
-        handle.allow(allow_lists(&accounts));
-        Ok(Box::new(Sockets { routes, handle: Arc::clone(self.handle.get_or_init(|| Arc::new(handle))) }))
-    }
-}
-
-struct Sockets {
-    routes: axum::Router,
-    handle: Arc<Handle>,
-}
-
-impl Running for Sockets {
-    fn routes(&self) -> axum::Router {
-        self.routes.clone()
-    }
-
-    fn gauges(&self) -> Vec<Gauge> {
-        self.handle.gauges()
-    }
-
-    fn stop(&self) {
-        self.handle.shed(Some(RETRY_AFTER));
-    }
-
-    fn drain(&self) -> BoxFuture<()> {
-        let handle = Arc::clone(&self.handle);
-        Box::pin(async move { handle.drain(RETRY_AFTER).await })
+    async fn start(&self, accounts: Vec<(Account, WebInbox)>, _: Host) -> Started {
+        let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
+        let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
+        service.allow(allow_lists(&accounts));
+        Ok(Box::new(Arc::clone(service)))
     }
 }
 
@@ -160,18 +123,6 @@ impl WebSettings {
         web.sessions_per_second = self.sessions_per_second;
         web.token = Duration::from_secs(self.session_life_s.into());
         web.connections = self.connections as usize;
-    }
-}
-
-impl DeskSettings {
-    /// Sets the limits of desks.
-    pub fn apply(&self, config: &mut Config) {
-        let desk = &mut config.desk;
-        (desk.frames_per_second, desk.frames_burst) = (self.frames_per_second, self.frames_burst);
-        desk.lease = Duration::from_secs(self.lease_s.into());
-        desk.connections = self.connections as usize;
-        desk.seats = desk.seats.max(desk.connections);
-        config.desk_origins.clone_from(&self.origins);
     }
 }
 

@@ -1,11 +1,11 @@
-//! The keys of `[web]`, `[desk]` and `[[tenant.inbox]]`.
+//! The keys of `[web]` and `[[tenant.inbox]]`.
 
 use crate::channels::one;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tidegate_channels::{DeskLimits, WebLimits};
+use tidegate_channels::WebLimits;
 
 /// Limits of customers on the web, for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -33,34 +33,6 @@ impl Default for WebSettings {
         let WebLimits { frames_per_second, frames_burst, sessions_per_second, token, connections, .. } = WebLimits::default();
         let (session_life_s, connections) = (token.as_secs() as u32, connections as u32);
         Self { frames_per_second, frames_burst, sessions_per_second, session_life_s, connections }
-    }
-}
-
-/// Limits of agents' desks, for each node.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct DeskSettings {
-    /// Frames per second of one desk.
-    #[schemars(range(min = 1, max = 1_000_000))]
-    pub frames_per_second: u32,
-    /// Frames that may come at once.
-    #[schemars(range(min = 1, max = 1_000_000))]
-    pub frames_burst: u32,
-    /// How long a disconnected agent keeps their contacts, in seconds: 1 to 3600.
-    #[schemars(range(min = 1, max = 3_600))]
-    pub lease_s: u32,
-    /// Most desks at once.
-    #[schemars(range(min = 1, max = 100_000))]
-    pub connections: u32,
-    /// Origins of your own pages that may open a desk's WebSocket, as `https://HOST:PORT`. The bundled desk needs none.
-    pub origins: Vec<String>,
-}
-
-impl Default for DeskSettings {
-    fn default() -> Self {
-        let DeskLimits { frames_per_second, frames_burst, lease, connections, .. } = DeskLimits::default();
-        let (lease_s, connections) = (lease.as_secs() as u32, connections as u32);
-        Self { frames_per_second, frames_burst, lease_s, connections, origins: Vec::new() }
     }
 }
 

@@ -1,0 +1,318 @@
+//! What web chat, desks and file transfers share on a node: configuration, ports, counters, and the checks of origins and tokens.
+//!
+//! Each of the three has a service of its own, with its routes, its limits and its drain. None of them imports another.
+
+use crate::bucket::Bucket;
+use crate::config::{Config, ConfigError, Inbox, WebLimits, origin_allowed};
+use crate::gauges::{Counters, Gauge, Level, Slot, bump};
+use crate::problem::Problem;
+use crate::request::bearer;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
+use dashmap::DashMap;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
+use tidegate_model::{AccountId, Millis, TenantId, Timestamp};
+use tokio::time::Instant;
+use tower_http::cors::{AllowOrigin, CorsLayer};
+
+/// What every connection shares.
+pub struct Shared {
+    pub(crate) config: Config,
+    pub(crate) ingress: Arc<dyn Ingress>,
+    pub(crate) desk_port: Arc<dyn SeatPort>,
+    pub(crate) auth: Arc<dyn Authenticator>,
+    pub(crate) counters: Counters,
+    /// A customer's posts and file transfers count against one rate.
+    pub(crate) rates: Rates,
+    by_name: HashMap<String, usize>,
+    by_account: HashMap<(TenantId, AccountId), usize>,
+    started: Instant,
+}
+
+/// A token that was found good.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Admission {
+    /// Who.
+    pub grant: CustomerGrant,
+    /// Whether this one may write: anonymous visitors of a verified-only inbox may not.
+    pub may_write: bool,
+}
+
+/// Rates of conversations that speak by HTTP: one bucket each, as a connection has.
+#[derive(Debug)]
+pub(crate) struct Rates {
+    buckets: DashMap<u128, Bucket>,
+    limits: WebLimits,
+    swept: AtomicU64,
+}
+
+impl Rates {
+    pub(crate) fn new(limits: WebLimits) -> Self {
+        Self { buckets: DashMap::new(), limits, swept: AtomicU64::new(0) }
+    }
+
+    pub(crate) fn gauge(&self, name: &'static str) -> Gauge {
+        Gauge { name, used: self.buckets.len(), limit: self.limits.connections }
+    }
+
+    /// Takes one token of the conversation.
+    pub(crate) fn take(&self, grant: &CustomerGrant, now: Timestamp) -> Result<(), Problem> {
+        if self.buckets.len() >= self.limits.connections {
+            // A full bucket is as good as none. Sweeping is linear, so it happens once a second at most.
+            let last = self.swept.load(Ordering::Relaxed);
+            if now.0 >= last.saturating_add(1_000)
+                && self.swept.compare_exchange(last, now.0, Ordering::Relaxed, Ordering::Relaxed).is_ok()
+            {
+                self.buckets.retain(|_, bucket| !bucket.is_full(now));
+            }
+            if self.buckets.len() >= self.limits.connections {
+                return Err(Problem::busy(Millis(1_000)));
+            }
+        }
+        let fresh = || Bucket::new(self.limits.frames_per_second, self.limits.frames_burst, now);
+        self.buckets.entry(grant.conversation.0).or_insert_with(fresh).take(now).map_err(Problem::rate)
+    }
+}
+
+impl Shared {
+    /// Checks the configuration.
+    ///
+    /// # Errors
+    /// [`ConfigError`] when the configuration cannot work.
+    pub fn new(
+        config: Config,
+        ingress: Arc<dyn Ingress>,
+        seats: Arc<dyn SeatPort>,
+        auth: Arc<dyn Authenticator>,
+    ) -> Result<Arc<Self>, ConfigError> {
+        config.check()?;
+        Ok(Arc::new(Self {
+            ingress,
+            desk_port: seats,
+            auth,
+            counters: Counters::default(),
+            rates: Rates::new(config.web),
+            by_name: config.inboxes.iter().enumerate().map(|(at, inbox)| (inbox.name.clone(), at)).collect(),
+            by_account: config.inboxes.iter().enumerate().map(|(at, inbox)| ((inbox.tenant, inbox.account), at)).collect(),
+            started: Instant::now(),
+            config,
+        }))
+    }
+
+    /// Lets the pages of the inboxes' origins call the routes of customers.
+    pub(crate) fn cors(self: &Arc<Self>) -> CorsLayer {
+        let shared = Arc::clone(self);
+        CorsLayer::new()
+            .allow_origin(AllowOrigin::predicate(move |origin: &HeaderValue, _: &request::Parts| {
+                let allowed = |text| shared.config.inboxes.iter().any(|inbox| origin_allowed(&inbox.origins, text));
+                origin.to_str().is_ok_and(allowed)
+            }))
+            .allow_methods([Method::GET, Method::POST])
+            .allow_headers([
+                header::AUTHORIZATION,
+                header::CONTENT_TYPE,
+                HeaderName::from_static("last-event-id"),
+                header::IF_NONE_MATCH,
+            ])
+            .expose_headers([header::ETAG, header::CONTENT_DISPOSITION])
+            .max_age(Duration::from_secs(600))
+    }
+
+    /// A place under `level`, or the response that there is none.
+    pub(crate) fn place(&self, level: &Arc<Level>, retry_after: Millis) -> Result<Slot, Problem> {
+        level.slot().ok_or_else(|| {
+            bump(&self.counters.connections_refused);
+            Problem::busy(retry_after)
+        })
+    }
+
+    /// Monotonic time since the start.
+    pub(crate) fn now(&self) -> Timestamp {
+        Timestamp(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// The wall clock, for display.
+    pub(crate) fn wall(&self) -> Timestamp {
+        Timestamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_millis() as u64))
+    }
+
+    /// Largest file that may be sent; 0 where there is no place for files.
+    pub(crate) fn file_bytes_max(&self) -> u64 {
+        self.config.blobs.as_ref().map_or(0, |blobs| blobs.largest())
+    }
+
+    /// An instant of the runtime's clock for a time of ours.
+    pub(crate) fn instant(&self, at: Timestamp) -> Instant {
+        // A deadline that never comes is a day away: the loop looks again then.
+        self.started + Duration::from_millis(at.0.min(self.now().0.saturating_add(86_400_000)))
+    }
+
+    /// An inbox by its public name.
+    pub(crate) fn inbox(&self, name: &str) -> Option<&Inbox> {
+        self.by_name.get(name).map(|at| &self.config.inboxes[*at])
+    }
+
+    /// The inbox of an account.
+    pub(crate) fn inbox_of(&self, tenant: TenantId, account: AccountId) -> Option<&Inbox> {
+        self.by_account.get(&(tenant, account)).map(|at| &self.config.inboxes[*at])
+    }
+
+    /// What a channel account is called.
+    pub(crate) fn channel_name(&self, tenant: TenantId, account: AccountId) -> Option<&str> {
+        let provider = || self.config.channels.get(&(tenant, account)).map(String::as_str);
+        self.inbox_of(tenant, account).map(|inbox| inbox.name.as_str()).or_else(provider)
+    }
+
+    /// What the channel accounts of a tenant are called.
+    pub(crate) fn channel_names(&self, tenant: TenantId) -> impl Iterator<Item = &str> {
+        let inboxes = self.config.inboxes.iter().filter(move |inbox| inbox.tenant == tenant).map(|inbox| inbox.name.as_str());
+        let providers = self.config.channels.iter().filter(move |((of, _), _)| *of == tenant).map(|(_, name)| name.as_str());
+        inboxes.chain(providers)
+    }
+
+    /// Whether any inbox lets this origin in; no origin is let in.
+    pub(crate) fn any_inbox_allows(&self, headers: &HeaderMap) -> Result<Option<String>, Problem> {
+        let Some(origin) = origin_of(headers)? else { return Ok(None) };
+        if self.config.inboxes.iter().any(|inbox| origin_allowed(&inbox.origins, &origin)) {
+            return Ok(Some(origin));
+        }
+        bump(&self.counters.origins_refused);
+        Err(foreign_origin())
+    }
+
+    /// Whether a desk may come from this origin.
+    pub(crate) fn desk_allows(&self, headers: &HeaderMap) -> Result<(), Problem> {
+        self.check_origin(&self.config.desk_origins, origin_of(headers)?.as_deref())
+    }
+
+    /// Refuses an origin that is not among `allowed`; no origin is let in.
+    pub(crate) fn check_origin(&self, allowed: &[String], origin: Option<&str>) -> Result<(), Problem> {
+        if origin.is_some_and(|origin| !origin_allowed(allowed, origin)) {
+            bump(&self.counters.origins_refused);
+            return Err(foreign_origin());
+        }
+        Ok(())
+    }
+
+    /// Counts a token that was refused.
+    pub(crate) fn bad_token(&self, error: AuthError) -> Problem {
+        bump(&self.counters.tokens_refused);
+        Problem::auth(error)
+    }
+
+    /// Checks a customer's token and whether its inbox takes this origin.
+    pub(crate) fn admit(&self, token: &str, origin: Option<&str>) -> Result<Admission, Problem> {
+        let grant = self.auth.customer(token).map_err(|error| self.bad_token(error))?;
+        let inbox = self.inbox_of(grant.tenant, grant.account).ok_or_else(|| self.bad_token(AuthError::Audience))?;
+        self.check_origin(&inbox.origins, origin)?;
+        let may_write = !inbox.verified_only || !grant.customer.is_none();
+        Ok(Admission { grant, may_write })
+    }
+
+    /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
+    pub(crate) async fn admit_agent(&self, token: &str) -> Result<(AgentGrant, Option<u32>), Problem> {
+        let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| self.bad_token(error))?;
+        self.check_generation(&grant, generation).await?;
+        Ok((grant, generation))
+    }
+
+    /// Refuses a token from before its agent was disabled or removed.
+    pub(crate) async fn check_generation(&self, grant: &AgentGrant, generation: Option<u32>) -> Result<(), Problem> {
+        let Some(generation) = generation else { return Ok(()) };
+        let mut status = self.desk_port.status(grant.tenant, grant.seat).await;
+        // A busy cell, or a tenant on its way to another one, is no reason to close a desk.
+        for _ in 0..40 {
+            if !matches!(status, Err(PortError::Busy { .. } | PortError::AskAgain { .. })) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            status = self.desk_port.status(grant.tenant, grant.seat).await;
+        }
+        match status {
+            // A later generation is fine: this node has not seen it yet.
+            Ok(status) if generation < status.generation => {
+                bump(&self.counters.tokens_refused);
+                Err(Problem::of("unauthorised", "this agent was disabled or removed; ask an administrator for a new link"))
+            }
+            // The command that follows is refused if no node has the tenant.
+            Ok(_) | Err(PortError::Unknown) => Ok(()),
+            Err(error) => Err(Problem::port(&error)),
+        }
+    }
+}
+
+/// The customer whose token a request bears, in its header or else in `query`.
+pub(crate) fn admit(shared: &Shared, headers: &HeaderMap, query: Option<&str>) -> Result<Admission, Problem> {
+    let origin = shared.any_inbox_allows(headers)?;
+    let token = bearer(headers).or(query);
+    let missing = || Problem::of("unauthorised", "send Authorization: Bearer with a session token");
+    shared.admit(token.ok_or_else(missing)?, origin.as_deref())
+}
+
+/// The agent whose token a request bears.
+pub(crate) async fn agent(shared: &Shared, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
+    shared.desk_allows(headers)?;
+    let missing = || Problem::of("unauthorised", "send Authorization: Bearer with an agent's token");
+    Ok(shared.admit_agent(bearer(headers).ok_or_else(missing)?).await?.0)
+}
+
+/// The origin of a request that comes from a foreign page. A page that this node served itself (its origin is the very host
+/// that was asked) is none: the lists are for everybody else's pages. Tokens are never sent by a browser on its own, so that a
+/// name which somebody points at this node gains nothing by it.
+fn origin_of(headers: &HeaderMap) -> Result<Option<String>, Problem> {
+    let Some(value) = headers.get(header::ORIGIN) else { return Ok(None) };
+    let origin = value.to_str().map_err(|_| foreign_origin())?;
+    let mut hosts = headers.get_all(header::HOST).iter();
+    let host = hosts.next().filter(|_| hosts.next().is_none()).and_then(|host| host.to_str().ok());
+    // The listener sets this header. Without it, TLS may still end at a proxy that we do not know of.
+    let is_https = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    let authority = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://").filter(|_| !is_https));
+    let default_port = if origin.starts_with("https:") { ":443" } else { ":80" };
+    let [authority, host] = [authority, host].map(|one| one.map(|one| one.trim_end_matches(default_port)));
+    if headers.get_all(header::ORIGIN).iter().count() == 1 && authority.is_some_and(|one| !one.is_empty()) && authority == host {
+        return Ok(None);
+    }
+    Ok(Some(origin.to_owned()))
+}
+
+fn foreign_origin() -> Problem {
+    Problem::of("foreign-origin", "add the page's origin to the inbox's `origins`")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_pages_are_not_foreign() {
+        let of = |pairs: &[(&str, &str)]| {
+            let mut headers = HeaderMap::new();
+            for (name, value) in pairs {
+                let name: axum::http::HeaderName = name.parse().expect("a name");
+                headers.append(name, value.parse().expect("a value"));
+            }
+            origin_of(&headers).expect("readable")
+        };
+        assert_eq!(of(&[]), None);
+        assert_eq!(of(&[("host", "a:1"), ("origin", "http://a:1")]), None);
+        assert_eq!(of(&[("host", "a"), ("origin", "https://a")]), None);
+        for (host, origin) in [
+            ("a:1", "http://a:2"),
+            ("a:1", "http://a"),
+            ("a", "http://b"),
+            ("a", "null"),
+            ("a", "a"),
+            ("", "http://"),
+            ("a", "file://a"),
+        ] {
+            assert!(of(&[("host", host), ("origin", origin)]).is_some(), "{host} {origin}");
+        }
+        // Two of either are nobody's word.
+        assert!(of(&[("host", "a"), ("host", "b"), ("origin", "http://a")]).is_some());
+        assert!(of(&[("host", "a"), ("origin", "http://a"), ("origin", "http://b")]).is_some());
+        assert!(of(&[("origin", "http://a")]).is_some());
+    }
+}

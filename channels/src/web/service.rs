@@ -1,0 +1,128 @@
+//! [`WebService`] is web chat on one node: its routes, its connections, and what visitors may ask for.
+
+use super::frame::{CustomerAct, Kind, Submission};
+use super::{hours, http, profile};
+use crate::allow::AllowList;
+use crate::attachment::resolve;
+use crate::bucket::Bucket;
+use crate::channel::Running;
+use crate::drain::{Drain, RETRY_AFTER};
+use crate::gauges::{Gauge, Level, Slot};
+use crate::problem::Problem;
+use crate::shared::Shared;
+use axum::routing::{get, post};
+use parking_lot::{Mutex, RwLock};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tidegate_model::output::Outcome;
+use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, PortError, Uploader};
+use tidegate_model::{AccountId, Millis, TenantId};
+
+/// Web chat on one node.
+pub struct WebService {
+    pub(super) shared: Arc<Shared>,
+    pub(crate) drain: Drain,
+    connections: Arc<Level>,
+    pub(super) pending: Arc<Level>,
+    allow_lists: RwLock<BTreeMap<(TenantId, AccountId), AllowList>>,
+    /// By tenant; `None` is for requests that name no inbox.
+    sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
+    sessions_limited: AtomicU64,
+}
+
+impl WebService {
+    /// A service without connections or allow-lists.
+    pub fn new(shared: Arc<Shared>) -> Arc<Self> {
+        let limits = shared.config.web;
+        Arc::new(Self {
+            shared,
+            drain: Drain::default(),
+            connections: Level::new(limits.connections),
+            pending: Level::new(limits.connections.saturating_mul(limits.pending + 1)),
+            allow_lists: RwLock::default(),
+            sessions: Mutex::default(),
+            sessions_limited: AtomicU64::new(0),
+        })
+    }
+
+    /// Replaces the allow-lists of all inboxes.
+    pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
+        *self.allow_lists.write() = lists;
+    }
+
+    pub(crate) fn sessions_limited(&self) -> u64 {
+        self.sessions_limited.load(Ordering::Relaxed)
+    }
+
+    /// A place for a connection or a request.
+    pub(super) fn place(&self) -> Result<Slot, Problem> {
+        self.drain.check()?;
+        self.shared.place(&self.connections, Millis(5_000))
+    }
+
+    /// Checks what a customer asks for against the inbox's allow-list.
+    pub(super) fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
+        let (CustomerAct::Begin { request, .. } | CustomerAct::RequestAgent { request }) = act else { return Ok(()) };
+        self.allow_lists.read().get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(request))
+    }
+
+    /// Takes one opening of a session from the tenant's rate.
+    pub(super) fn take_session(&self, tenant: Option<TenantId>) -> Result<(), Problem> {
+        let (now, rate) = (self.shared.now(), self.shared.config.web.sessions_per_second);
+        let taken = self.sessions.lock().entry(tenant).or_insert_with(|| Bucket::new(rate, rate, now)).take(now);
+        taken.map_err(|wait| {
+            // Spreads the retries over two seconds.
+            let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
+            Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
+        })
+    }
+}
+
+impl Running for Arc<WebService> {
+    fn routes(&self) -> axum::Router {
+        axum::Router::new()
+            .route("/v1/web/sessions", post(http::open_session))
+            .route("/v1/web/begin", http::act(Kind::Begin))
+            .route("/v1/web/request_agent", http::act(Kind::RequestAgent))
+            .route("/v1/web/messages", http::act(Kind::Message))
+            .route("/v1/web/leave", http::act(Kind::Leave))
+            .route("/v1/web/call_back", http::act(Kind::CallBack))
+            .route("/v1/web/answer", http::act(Kind::Answer))
+            .route("/v1/web/profile", post(profile::profile))
+            .route("/v1/web/typing", post(http::typing))
+            .route("/v1/web/inbox", get(http::inbox))
+            .route("/v1/web/hours", get(hours::hours))
+            .route("/v1/web/transcript", get(http::transcript))
+            .route("/v1/web/events", get(http::events))
+            .route("/v1/web/ws", get(http::websocket))
+            .layer(self.shared.cors())
+            .with_state(Arc::clone(self))
+    }
+
+    fn gauges(&self) -> Vec<Gauge> {
+        vec![self.connections.gauge("web_connections"), self.pending.gauge("web_pending"), self.shared.rates.gauge("web_rates")]
+    }
+
+    fn stop(&self) {
+        self.drain.shed(Some(RETRY_AFTER));
+    }
+
+    fn drain(&self) -> BoxFuture<()> {
+        self.drain.begin(RETRY_AFTER)
+    }
+}
+
+/// Hands a customer's act to the router, its file looked up first.
+pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> BoxFuture<Result<Outcome, PortError>> {
+    let CustomerAct::File { file } = &submission.act else {
+        return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
+    };
+    let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
+    let (blobs, ingress, grant, file) = (shared.config.blobs.clone(), Arc::clone(&shared.ingress), grant.clone(), file.clone());
+    Box::pin(async move {
+        let facts = resolve(blobs, owner, &file).await?;
+        let accepted = ingress.accept(grant.tenant, submission.inbound(&grant, &facts));
+        accepted.await
+    })
+}
