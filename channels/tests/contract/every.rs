@@ -2,7 +2,8 @@
 //!
 //! Exactly once into the log, in order, under repetitions and restarts of the rim; prompt while nothing is decided; the same input
 //! gives the same events; hostile bytes harm nobody and pile up nowhere; overload is told in the channel's own words; no secret and
-//! no word of a customer in a log. A new channel implements [`Channel`] and takes its place in [`contract`].
+//! no word of a customer in a log. A new channel implements [`Channel`] and takes its place in [`contract`]. It lists
+//! the cases that cannot apply to it in [`Channel::EXEMPT`].
 
 use crate::contract::kit::Signed;
 use crate::contract::providers::{WeChat, WeCom};
@@ -15,6 +16,8 @@ use std::sync::Once;
 use std::time::Duration;
 use tidegate_channels::client::{Begin, ClientError, DeskClient, DeskEvent, WebClient};
 use tidegate_channels::gauges::Gauge;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// What a customer's, or an agent's, own side heard.
@@ -26,8 +29,22 @@ pub enum Answer {
     Busy,
 }
 
+/// A part of the contract that may not apply to a channel.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Case {
+    /// What is repeated after a restart counts once.
+    RepetitionAfterRestart,
+    /// The same input gives the same event ids, and not only the same acts.
+    SameEventIds,
+    /// The sender is told when the log is busy.
+    RefusalByBusyLog,
+}
+
 /// A channel as the contract sees it.
 pub trait Channel: Sized {
+    /// The cases that do not apply, each with a comment that says why.
+    const EXEMPT: &[Case] = &[];
+
     /// Its rim on a router, as after a start.
     async fn open(port: &Reference) -> Self;
     /// Somebody says a text under an id of his own; the same again is a repetition. `who` is 0 to 2.
@@ -85,7 +102,9 @@ pub async fn contract<C: Channel>(seed: u64) {
     prompt_while_nothing_is_decided::<C>().await;
     the_same_input_gives_the_same_events::<C>().await;
     strangers_harm_nobody::<C>(seed).await;
-    overload_is_told::<C>().await;
+    if !C::EXEMPT.contains(&Case::RefusalByBusyLog) {
+        overload_is_told::<C>(|port, is_on| port.busy(if is_on { u32::MAX } else { 0 })).await;
+    }
     let logged = LOGGED.lock();
     for canary in [SECRET, "canary-word"] {
         assert!(!logged.contains(canary), "{canary} stands in a log");
@@ -108,7 +127,9 @@ async fn once_and_in_order<C: Channel>(seed: u64) {
         if random.below(40) == 0 {
             drop(channel);
             channel = C::open(&port).await;
-            assert_eq!(channel.say(who, id, &text).await, Answer::Taken, "after a restart, too");
+            if !C::EXEMPT.contains(&Case::RepetitionAfterRestart) {
+                assert_eq!(channel.say(who, id, &text).await, Answer::Taken, "after a restart, too");
+            }
         }
     }
     for (who, said) in said.iter().enumerate() {
@@ -135,7 +156,13 @@ async fn the_same_input_gives_the_same_events<C: Channel>() {
         for id in 0..20 {
             channel.say(id as usize % 3, id, &format!("canary-word {id}")).await;
         }
-        traces.push(port.trace().split_off(before));
+        let mut trace = port.trace().split_off(before);
+        if C::EXEMPT.contains(&Case::SameEventIds) {
+            for act in &mut trace {
+                act.replace_range(act.find("event: ").expect("an id")..act.find("customer: ").expect("the next field"), "");
+            }
+        }
+        traces.push(trace);
     }
     assert!(traces[0].len() >= 20, "{}", traces[0].len());
     assert_eq!(traces[0], traces[1]);
@@ -159,12 +186,17 @@ async fn strangers_harm_nobody<C: Channel>(seed: u64) {
     }
 }
 
-async fn overload_is_told<C: Channel>() {
+/// For a channel on which a new customer's first message is the first that the node hears of them.
+pub async fn refusal_by_admission_control_is_told<C: Channel>() {
+    overload_is_told::<C>(Reference::refuse_admission).await;
+}
+
+async fn overload_is_told<C: Channel>(overload: fn(&Reference, bool)) {
     let port = Reference::new();
     let mut channel = C::open(&port).await;
-    port.busy(u32::MAX);
+    overload(&port, true);
     assert_eq!(channel.say(0, 1, "x").await, Answer::Busy);
-    port.busy(0);
+    overload(&port, false);
     assert_eq!(channel.say(0, 1, "x").await, Answer::Taken, "nothing of it was taken");
     assert_eq!(channel.heard(&port, 0), ["x"]);
 }
@@ -285,14 +317,26 @@ pub fn answer_of_status(status: u16) -> Answer {
 
 /// Bytes as the body of a POST, from nobody.
 pub async fn attack(address: std::net::SocketAddr, path: &str, bytes: Vec<u8>) {
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
-    let mut socket = tokio::net::TcpStream::connect(address).await.expect("it listens");
+    let socket = TcpStream::connect(address).await.expect("it listens");
     let head = format!("POST {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", bytes.len());
+    let answer = answer_to(socket, &[head.as_bytes(), &bytes].concat(), false).await;
+    assert!(answer.is_empty() || answer.starts_with("HTTP/1.1 4"), "{answer:?}");
+}
+
+/// Bytes as all that a connection brings; what was answered.
+pub async fn attack_socket(address: std::net::SocketAddr, bytes: &[u8]) -> String {
+    answer_to(TcpStream::connect(address).await.expect("it listens"), bytes, true).await
+}
+
+async fn answer_to(mut socket: TcpStream, bytes: &[u8], then_close: bool) -> String {
     // It may well hang up before it has read everything.
-    let _cut = socket.write_all(&[head.as_bytes(), &bytes].concat()).await;
+    let _cut = socket.write_all(bytes).await;
+    if then_close {
+        let _cut = socket.shutdown().await;
+    }
     let mut answer = Vec::new();
     let _cut = timeout(Duration::from_secs(10), socket.read_to_end(&mut answer)).await.expect("an answer, or an end");
-    assert!(answer.is_empty() || answer.starts_with(b"HTTP/1.1 4"), "{:?}", String::from_utf8_lossy(&answer));
+    String::from_utf8_lossy(&answer).into_owned()
 }
 
 #[tokio::test]

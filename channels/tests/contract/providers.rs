@@ -52,10 +52,11 @@ impl Notes for Kept {
     }
 }
 
-/// What outlives the rims of one test: notes, and the platform.
+/// What outlives the rims of one test: notes, the IMAP folder, and the platform.
 #[derive(Default)]
 pub struct Beside {
     notes: Arc<Kept>,
+    pub folder: crate::contract::imap::Folder,
     platform: tokio::sync::OnceCell<(Arc<Standin>, String)>,
 }
 

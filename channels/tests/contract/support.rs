@@ -9,7 +9,9 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_model::call::{CALLS_SINCE, CallEvent, CallView};
 use tidegate_model::input::{FirstOwner, Inbound, InboundAct, SeatAct, SeatInput};
+use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::output::{Item, Outcome, Presence, Refusal, Rescind, SeatNotice};
 use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, FileFacts, Ingress, OfferContext, OpenClaim, OpenOffer, PortError, SeatPort, SeatSink,
@@ -17,7 +19,8 @@ use tidegate_model::port::{
 };
 use tidegate_model::record::Exit;
 use tidegate_model::{
-    AccountId, ClaimId, ContactId, ConversationId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, TenantId, Timestamp,
+    AccountId, ClaimId, ContactId, ConversationId, EventId, Millis, NodeId, OfferId, QueueName, ReasonName, SeatId, TenantId,
+    Timestamp,
 };
 use tokio::sync::watch;
 
@@ -63,6 +66,9 @@ struct State {
     offers: u64,
     watches: u64,
     busy: u32,
+    refuses_admission: bool,
+    /// The node and the account of each call in progress.
+    calls: BTreeMap<ConversationId, (NodeId, AccountId)>,
     conversations: BTreeMap<ConversationId, Conversation>,
     events: HashMap<EventId, (u64, Outcome)>,
     seats: BTreeMap<SeatId, Seat>,
@@ -119,6 +125,11 @@ impl Reference {
     /// The next `n` inputs are answered busy.
     pub fn busy(&self, n: u32) {
         self.state.lock().busy = n;
+    }
+
+    /// Whether admission control refuses customers from now on.
+    pub fn refuse_admission(&self, refuses: bool) {
+        self.state.lock().refuses_admission = refuses;
     }
 
     pub fn is_busy(&self) -> bool {
@@ -186,6 +197,31 @@ impl Reference {
         let state = self.state.lock();
         let items = state.conversations.get(&id).map(|c| c.items.as_slice()).unwrap_or_default();
         items.iter().filter(|item| !item.body.is_empty()).map(|item| String::from_utf8_lossy(&item.body).into_owned()).collect()
+    }
+
+    /// The items of all conversations, oldest first.
+    pub fn items(&self) -> Vec<(ConversationId, TranscriptItem)> {
+        let state = self.state.lock();
+        let mut items: Vec<_> =
+            state.conversations.iter().flat_map(|(id, c)| c.items.iter().map(|item| (*id, item.clone()))).collect();
+        items.sort_by_key(|(_, item)| item.at);
+        items
+    }
+
+    /// The conversations with a call in progress.
+    pub fn open_calls(&self) -> Vec<ConversationId> {
+        self.state.lock().calls.keys().copied().collect()
+    }
+
+    /// A conversation as the node of its call sees it, without agents.
+    pub fn call_view(&self, id: ConversationId) -> Option<CallView> {
+        let (state, mut view) = (self.state.lock(), CallView::default());
+        let Conversation { items, contact, owner, .. } = state.conversations.get(&id)?;
+        let (node, account) = state.calls.get(&id).copied().unzip();
+        (view.conversation, view.n, view.node, view.account) = (id, items.len() as u32, node, account.unwrap_or_default());
+        view.contact = if *owner == Owner::None { ContactId::NONE } else { *contact };
+        view.is_waiting = matches!(owner, Owner::Waiting | Owner::Offered(..));
+        Some(view)
     }
 
     /// Files of a conversation, oldest first.
@@ -376,6 +412,23 @@ impl State {
                 let n = self.item(id, Item::FromCustomer, body);
                 Outcome::Done { contact: self.conversations[&id].contact, n }
             }
+            InboundAct::Mail { mail, .. } => {
+                if self.owner(id) == Owner::None {
+                    self.begin(id, FirstOwner::Queue);
+                }
+                self.item(id, Item::Mail { seat: SeatId::NONE, automatic: false }, mail.file);
+                let n = self.item(id, Item::FromCustomer, mail.text);
+                Outcome::Done { contact: self.conversations[&id].contact, n }
+            }
+            InboundAct::Call(call) if call.event.starts() && self.calls.contains_key(&id) => Outcome::Refused(Refusal::AlreadyOpen),
+            InboundAct::Call(call) if call.event.starts() || self.calls.get(&id) == Some(&(call.node, inbound.account)) => {
+                match call.event {
+                    CallEvent::Ended => self.calls.remove(&id),
+                    _ => self.calls.insert(id, (call.node, inbound.account)),
+                };
+                let n = self.item(id, Item::Call { event: call.event, seat: call.seat }, call.text);
+                Outcome::Done { contact: ContactId::NONE, n }
+            }
             InboundAct::Prove { .. } => Outcome::Done { contact: ContactId::NONE, n: 0 },
             InboundAct::Undelivered { n, why } => {
                 Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::Undelivered { n, why }, b"") }
@@ -564,6 +617,14 @@ impl Ingress for Reference {
             let _decided = state.inbound(&inbound);
         }
         Box::pin(async move { result })
+    }
+
+    fn admit(&self, _: TenantId, _: AccountId, _: ConversationId) -> Result<(), Millis> {
+        if self.state.lock().refuses_admission { Err(Millis(2_000)) } else { Ok(()) }
+    }
+
+    fn logic_version(&self, _: TenantId) -> BoxFuture<Result<u32, PortError>> {
+        Box::pin(async { Ok(MAIL_SINCE.max(CALLS_SINCE)) })
     }
 
     fn transcript(

@@ -99,12 +99,14 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-drill", &["tidegate-channels", "tidegate-model", "tidegate-sim", "tidegate-voice"]),
 ];
 
-/// What a room's tests may see beside that: the router's tests replay its log in the twin.
+/// What a room's tests may see beside that: the router's tests replay its log in the twin, and the channels' contract
+/// suite runs e-mail and voice.
 const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
     (
         "tidegate-router",
         &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
     ),
+    ("tidegate-channels", &["tidegate-email", "tidegate-voice"]),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
 ];
