@@ -27,6 +27,8 @@
 #![forbid(unsafe_code)]
 
 pub mod allow;
+mod assistant;
+mod attachment;
 pub mod auth;
 pub mod channel;
 #[cfg(feature = "client")]
@@ -34,6 +36,7 @@ pub mod client;
 pub mod config;
 mod connection;
 pub mod desk;
+mod drain;
 pub mod files;
 pub mod gauges;
 #[cfg(test)]
@@ -41,15 +44,20 @@ pub mod gauges;
 mod golden;
 pub mod host;
 pub mod ids;
+#[doc(hidden)]
+pub mod internal;
 pub mod item;
 pub mod json;
 pub mod kit;
 pub mod names;
+mod node;
 pub mod openapi;
 pub mod problem;
 pub mod provider;
 mod recheck;
+mod request;
 pub mod service;
+mod shared;
 mod socket;
 pub mod web;
 pub mod wechat;
