@@ -8,9 +8,10 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::path::Path;
-use tidegate_report::{Language, ReadSimulation, SimulationPage, is_page, read_simulation};
+use tidegate_report::internal::simulation_page;
+use tidegate_report::{Language, ReadSimulation, is_page, read_simulation};
 use tidegate_sim::run::Outcome;
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::scenario::WholeScenario;
 
 /// A result that was read, and the page that it stood in, if any.
 pub struct Known {
@@ -37,13 +38,13 @@ pub fn read(path: &Path) -> Result<Known, Failure> {
 
 impl Known {
     /// Compares with what the same scenario gives now: the digest, and of a page every byte.
-    pub fn verify(&self, played: &Outcome, scenario: &Scenario) -> Result<(), Failure> {
+    pub fn verify(&self, played: &Outcome, scenario: &WholeScenario) -> Result<(), Failure> {
         if self.outcome.digest != played.digest {
             return Err(Failure::check(format!("digest {} does not match the report's {}", played.digest, self.outcome.digest)));
         }
         eprintln!("verified: {} replications reproduce digest {}", played.replications.len(), played.digest);
         let Some((read, text)) = &self.page else { return Ok(()) };
-        let again = SimulationPage { outcome: played, scenario, file: &read.file, language: read.language }.to_html();
+        let again = simulation_page(played, scenario, &read.file, read.language);
         if again == *text {
             eprintln!("verified: the report matches them byte for byte");
         } else if read.version == tidegate_report::page::PAGE_VERSION {
@@ -77,9 +78,9 @@ pub fn language(lang: Lang) -> Language {
 }
 
 /// Writes the page of a simulation's result.
-pub fn write_page(page: &Path, outcome: &Outcome, scenario: &Scenario, file: &Path, lang: Lang) -> Result<(), Failure> {
+pub fn write_page(page: &Path, outcome: &Outcome, scenario: &WholeScenario, file: &Path, lang: Lang) -> Result<(), Failure> {
     let name = file.file_name().unwrap_or(file.as_os_str()).to_string_lossy();
-    put(page, &SimulationPage { outcome, scenario, file: &name, language: language(lang) }.to_html())
+    put(page, &simulation_page(outcome, scenario, &name, language(lang)))
 }
 
 /// Writes a page, whole or not at all.

@@ -121,9 +121,9 @@ impl Agent {
 
     /// How many times longer a contact's work takes beside the others.
     fn slow_down(&self, claim: &Claim) -> f64 {
-        let scenario = self.run.script.scenario();
+        let scenario = self.run.script.base();
         let channel = claim.brief.and_then(|brief| scenario.demand.get(brief.demand)?.channel.as_ref());
-        let curve = scenario.channels().find(|one| Some(&one.name) == channel).map_or(&[][..], |one| &one.slow_down);
+        let curve = scenario.channel.iter().find(|one| Some(&one.name) == channel).map_or(&[][..], |one| &one.slow_down);
         let active = self.claims.values().filter(|claim| claim.wrap_up.is_none()).count();
         curve.get(active.saturating_sub(1)).or(curve.last()).copied().unwrap_or(1.0)
     }

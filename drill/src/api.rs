@@ -2,6 +2,7 @@
 
 use crate::{Channel, Error, Script, Site, random_hex};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::time::Duration;
 use tidegate_channels::client::http::send;
@@ -110,7 +111,7 @@ impl Target {
         }
         let accounts = self.expect("GET", "accounts", "", RETRY_MAX).await?;
         for channel in Channel::ALL.into_iter().filter(|channel| script.plays(*channel)) {
-            for (at, demand) in script.scenario().demand.iter().enumerate() {
+            for (at, demand) in script.base().demand.iter().enumerate() {
                 let wanted = self.site.account(channel, at);
                 let is_it = |one: &Value| one["account"] == wanted.account.0 && one["weight"] == demand.weight;
                 if !accounts["accounts"].as_array().is_some_and(|all| all.iter().any(is_it)) {
@@ -125,7 +126,7 @@ impl Target {
         Ok(())
     }
 
-    /// Ends what an interrupted drill left open, and activates the script's policy.
+    /// Ends what an interrupted drill left open, and activates the script's policy with the plans of its periods off.
     pub(crate) async fn reset(&self, script: &Script) -> Result<(), Error> {
         let mut query = String::new();
         loop {
@@ -136,12 +137,26 @@ impl Target {
             let Some(next) = page["next"].as_str() else { break };
             query = format!("?after={next}");
         }
-        self.expect("PUT", "policy", &script.policy, RETRY_MAX).await.map(drop)
+        self.expect("PUT", "policy", &script.policy, RETRY_MAX).await?;
+        let plans: BTreeSet<&str> =
+            script.setup.whole_scenario().peak_periods().iter().map(|period| period.name.as_str()).collect();
+        for plan in plans {
+            self.switch_peak_plan(plan, Duration::ZERO).await?;
+        }
+        Ok(())
+    }
+
+    /// Switches a peak plan on for at least so long, or off for zero.
+    pub(crate) async fn switch_peak_plan(&self, plan: &str, lasts: Duration) -> Result<(), Error> {
+        let escaped = |byte: u8| if byte.is_ascii() { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+        let plan: String = plan.bytes().map(escaped).collect();
+        let (state, body) = if lasts.is_zero() { ("off", json!({})) } else { ("on", json!({ "lasts_s": lasts.as_secs() + 1 })) };
+        self.expect("POST", &format!("peak-plans/{plan}/{state}"), &body.to_string(), RETRY_MAX).await.map(drop)
     }
 
     /// Puts an agent on the roster, and returns their desk's token.
     pub(crate) async fn hire(&self, script: &Script, agent: usize) -> Result<String, Error> {
-        let (group, seat) = (&script.scenario().group[script.shifts[agent].group], agent + 1);
+        let (group, seat) = (&script.base().group[script.shifts[agent].group], agent + 1);
         let cost_ms = script.real(group.cost.ms()).as_millis() as u64;
         let profile = json!({ "name": format!("Agent {seat}"), "skills": group.skills, "units": group.units, "cost_ms": cost_ms });
         self.expect("PUT", &format!("agents/{seat}"), &profile.to_string(), RETRY_MAX).await?;

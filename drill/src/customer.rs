@@ -130,7 +130,7 @@ impl Customer {
     /// The script's customer of this number, unless another shard plays them.
     pub fn new(run: &Arc<Run>, number: usize) -> Option<Self> {
         let (script, (after, demand)) = (&run.script, run.script.arrivals[number]);
-        let mut random = Random(Random(Random(script.scenario().seed).next_u64() ^ number as u64).next_u64());
+        let mut random = Random(Random(Random(script.base().seed).next_u64() ^ number as u64).next_u64());
         let (channel, due) = (script.options.mix.pick(random.next_u01()), run.start() + after);
         let (run, visit) = (Arc::clone(run), Visit::default());
         let mut customer = Self { run, number, demand, channel, due, visits: 0, visit, has_met_ai: false, random };
@@ -145,7 +145,7 @@ impl Customer {
     }
 
     pub fn kind(&self) -> &Demand {
-        &self.run.script.scenario().demand[self.demand]
+        &self.run.script.base().demand[self.demand]
     }
 
     /// A name for this visit that no other has.
@@ -156,7 +156,7 @@ impl Customer {
     fn draw(&mut self) {
         let Self { run, random, .. } = self;
         let (script, habits) = (&run.script, &run.habits[self.demand]);
-        let demand = &script.scenario().demand[self.demand];
+        let demand = &script.base().demand[self.demand];
         let now_ms = (self.due - run.start()).as_secs_f64() * 1e3 * script.options.speed;
         let factor = |profile: &Option<Profile>| {
             profile.as_ref().map_or(1.0, |own| own.factors[((now_ms / own.grid.ms()) as usize).min(own.factors.len() - 1)])
@@ -206,7 +206,7 @@ impl Customer {
     }
 
     fn comes_back(&mut self, was_served: bool) -> Option<Instant> {
-        let (habits, demand) = (&self.run.habits[self.demand], &self.run.script.scenario().demand[self.demand]);
+        let (habits, demand) = (&self.run.habits[self.demand], &self.run.script.base().demand[self.demand]);
         let share = |again: &Option<Repeat>| again.as_ref().filter(|again| self.visits < again.times_max).map(|again| again.share);
         let (share, after) = match &habits.ai {
             _ if !was_served => share(&demand.redial).zip(habits.redial.as_ref())?,

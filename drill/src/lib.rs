@@ -8,12 +8,14 @@
 mod agent;
 mod api;
 mod carriers;
+mod compat;
 mod customer;
 mod events;
 mod knee;
 mod ledger;
 mod limits;
 mod meter;
+mod peak_plans;
 mod policy;
 mod report;
 mod run;

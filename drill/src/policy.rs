@@ -6,7 +6,7 @@ use toml::{Table, Value};
 
 /// Durations that order or end waits. Timeouts for agents and idle conversations stay, because they guard against real delays.
 const WAITS: &str = "affinity exclude_for gives_up_after head_start lasts last_seat_within lender_waits_under level_weight \
-                     overdue_after preferred_for promise share_weight takes weight";
+                     overdue_after overflow_wait_over preferred_for promise share_weight takes wait_over weight";
 
 /// The policy's text, and whether it had opening hours.
 pub fn compressed(text: &str, speed: f64) -> Result<(String, bool), Error> {

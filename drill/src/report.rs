@@ -72,7 +72,7 @@ impl Sums {
 
 impl Report {
     pub(crate) fn new(script: &Script, load: Load, ledger: Comparison, node: &NodeLedger) -> Self {
-        let (scenario, options) = (script.scenario(), script.options);
+        let (scenario, options) = (script.base(), script.options);
         Self {
             scenario: scenario.name.clone(),
             scale: options.scale,
@@ -110,7 +110,7 @@ fn predict(script: &Script, measured: [f64; 6]) -> Vec<Predicted> {
     let count = (2_000_000 / script.customers()).clamp(*REPLICATIONS.start(), *REPLICATIONS.end());
     let replicate = |number: usize| {
         let (setup, mut sums) = (&script.setup, Sums::default());
-        for demand in setup.replicate(script.scenario().seed, number as u64, false, &mut setup.tallies()).demands {
+        for demand in setup.replicate(script.base().seed, number as u64, false, &mut setup.tallies()).demands {
             sums.offered += demand.counts.offered;
             sums.served += demand.counts.served;
             sums.abandoned += demand.counts.abandoned;

@@ -5,7 +5,7 @@ use crate::carriers::Carriers;
 use crate::customer::{Customer, Habits};
 use crate::ledger::{self, Entry, NodeLedger};
 use crate::meter::Meter;
-use crate::{Error, Report, Script, Target, agent, check_limits, events, random_hex};
+use crate::{Error, Report, Script, Target, agent, check_limits, events, peak_plans, random_hex};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
@@ -101,7 +101,7 @@ impl Drill {
             None => Arc::new(Carriers::start(&script, &target.site).await?),
         };
         let run = Arc::new(Run {
-            habits: Habits::of(script.scenario())?,
+            habits: Habits::of(script.base())?,
             meter: Mutex::new(Meter::new(script.length())),
             id: random_hex::<6>()?,
             target: target.clone(),
@@ -139,6 +139,11 @@ impl Drill {
         let before = idle(&run.target, Instant::now() + RETRY_MAX, |_| true).await?;
         reader.spawn(events::follow(run.target.clone(), Arc::clone(&node)).await?);
         self.is_running.send_replace(Some(true));
+        // Dropping the set ends the task.
+        let mut switching = JoinSet::new();
+        if run.script.is_first_shard() {
+            switching.spawn(peak_plans::play(Arc::clone(run)));
+        }
 
         let mut customers = JoinSet::new();
         for customer in (0..run.script.customers()).filter_map(|number| Customer::new(run, number)) {

@@ -2,14 +2,14 @@
 //!
 //! Arrivals and rosters come from one replication of the simulator, so every shard computes the same [`Script`].
 
-use crate::{Error, policy};
+use crate::{Error, peak_plans, policy};
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::str::FromStr;
 use std::time::Duration;
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::scenario::{Arrivals, AtEnd, Rate, Scenario, Span, Staffing};
+use tidegate_sim::scenario::{Arrivals, AtEnd, PeakPeriod, Rate, Scenario, Span, Staffing, WholeScenario};
 
 /// Bounds the memory of the ledger.
 const CONTACTS_MAX: f64 = 5e6;
@@ -127,9 +127,10 @@ impl Script {
     ///
     /// # Errors
     /// The scenario is not valid once scaled, or is too large or too long.
-    pub fn new(mut scenario: Scenario, original_policy: &str, options: Options) -> Result<Self, Error> {
-        let mut not_played = simplify(&mut scenario);
-        scale(&mut scenario, options.scale)?;
+    pub fn from_whole(mut whole: WholeScenario, original_policy: &str, options: Options) -> Result<Self, Error> {
+        let mut not_played = simplify(&mut whole);
+        let scenario = whole.base_mut();
+        scale(scenario, options.scale)?;
         scenario.seed = options.seed.unwrap_or(scenario.seed);
         let real = |ms: u64| Duration::from_secs_f64(ms as f64 / 1e3 / options.speed);
         if real(scenario.length.whole_ms()) > LENGTH_MAX {
@@ -138,17 +139,19 @@ impl Script {
         let (policy, _) = policy::compressed(original_policy, options.speed)?;
         let (always_open, had_hours) = policy::compressed(original_policy, 1.0)?;
         not_played.extend(had_hours.then_some("hours"));
-        let setup = |scenario: Scenario| {
-            let name = scenario.name.clone();
-            Setup::new(scenario, &name, "", "policy", &always_open).map_err(|error| Error::Input(error.to_string()))
+        let setup = |scenario: WholeScenario| {
+            let name = scenario.base().name.clone();
+            Setup::from_policy_text(scenario, &name, "", "policy", &always_open).map_err(|error| Error::Input(error.to_string()))
         };
+        let whole = peak_plans::playable(&setup(whole)?, &mut not_played);
+        let scenario = whole.base();
 
         // Without AI agents and returning customers, each request for an agent is a first arrival.
         let mut first = Scenario { ai: Vec::new(), ..scenario.clone() };
         first.demand.iter_mut().for_each(|demand| (demand.redial, demand.repeat) = (None, None));
         let groups = scenario.group.iter().enumerate().flat_map(|(at, group)| std::iter::repeat_n(at, head_count(&group.staffing)));
         let mut shifts: Vec<_> = groups.map(|group| Shift { group, changes: Vec::new() }).collect();
-        let (first, mut arrivals, mut open, mut open_max) = (setup(first)?, Vec::new(), 0_u64, 0);
+        let (first, mut arrivals, mut open, mut open_max) = (setup(whole.with_base(first))?, Vec::new(), 0_u64, 0);
         first.replicate_observed(scenario.seed, 0, &mut first.tallies(), &mut |happened| match happened {
             Happened::Asks { at_ms, demand, .. } => {
                 arrivals.push((real(at_ms), demand as usize));
@@ -164,16 +167,16 @@ impl Script {
         let stretch = |from: usize| from..arrivals.partition_point(|(at, _)| *at <= arrivals[from].0 + window);
         let busiest = (0..arrivals.len()).map(stretch).max_by_key(ExactSizeIterator::len);
         let busiest = busiest.ok_or_else(|| Error::Input("no customer arrives at this scale; raise --scale".into()))?;
-        let (setup, original_policy) = (setup(scenario)?, original_policy.to_owned());
+        let (setup, original_policy) = (setup(whole)?, original_policy.to_owned());
         Ok(Self { options, setup, original_policy, policy, not_played, arrivals, shifts, open_max, busiest })
     }
 
     /// The arrival rates and the staffing of the peak, held for `lasts` and multiplied by `factor`.
     ///
     /// # Errors
-    /// As [`Self::new`].
+    /// As [`Self::from_whole`].
     pub fn held_at_peak(&self, lasts: Duration, factor: f64) -> Result<Self, Error> {
-        let mut scenario = self.scenario().clone();
+        let mut scenario = self.base().clone();
         let window_s = scenario.grid.seconds().min(scenario.length.seconds());
         for (at, demand) in scenario.demand.iter_mut().enumerate() {
             let count = self.arrivals[self.busiest.clone()].iter().filter(|(_, demand)| *demand == at).count();
@@ -189,15 +192,25 @@ impl Script {
         scenario.ai.iter_mut().for_each(|pool| pool.outage.clear());
         scenario.length = Span::from_seconds((lasts.as_secs_f64() * self.options.speed).ceil()).unwrap_or(scenario.length);
         scenario.grid = scenario.length;
-        let mut held = Self::new(scenario, &self.original_policy, Options { scale: factor, ..self.options })?;
+        // The plans that are on at the peak stay on.
+        let mut plans = BTreeMap::new();
+        for (_, plan, lasts) in peak_plans::switches(self).into_iter().filter(|(at, ..)| *at <= self.peak()) {
+            plans.insert(plan, !lasts.is_zero());
+        }
+        let periods =
+            plans.into_iter().filter(|(_, is_on)| *is_on).map(|(plan, _)| PeakPeriod::new(plan, Span::ZERO, scenario.length));
+        let periods = periods.collect();
+        let mut scenario = self.setup.whole_scenario().with_base(scenario);
+        scenario.set_peak_periods(periods);
+        let mut held = Self::from_whole(scenario, &self.original_policy, Options { scale: factor, ..self.options })?;
         held.options.scale *= self.options.scale;
         held.not_played.clone_from(&self.not_played);
         Ok(held)
     }
 
-    /// The scenario as it is played.
-    pub fn scenario(&self) -> &Scenario {
-        self.setup.scenario()
+    /// The base of the scenario as it is played.
+    pub(crate) fn base(&self) -> &Scenario {
+        self.setup.whole_scenario().base()
     }
 
     /// First arrivals, of all shards.
@@ -212,7 +225,7 @@ impl Script {
 
     /// How long customers arrive.
     pub fn length(&self) -> Duration {
-        self.real(self.scenario().length.ms())
+        self.real(self.base().length.ms())
     }
 
     /// The middle of the busiest reporting interval.
@@ -222,7 +235,7 @@ impl Script {
 
     /// First arrivals in a real second at the peak.
     pub fn peak_per_s(&self) -> f64 {
-        self.busiest.len() as f64 / self.real(self.scenario().grid.ms()).min(self.length()).as_secs_f64()
+        self.busiest.len() as f64 / self.real(self.base().grid.ms()).min(self.length()).as_secs_f64()
     }
 
     /// Scenario milliseconds as real time; an endless span becomes longer than any drill.
@@ -247,13 +260,18 @@ fn head_count(staffing: &Staffing) -> usize {
 }
 
 /// Removes what a drill does not play, so that the prediction is of the same traffic. Returns the keys that were set.
-fn simplify(scenario: &mut Scenario) -> BTreeSet<&'static str> {
+fn simplify(whole: &mut WholeScenario) -> BTreeSet<&'static str> {
     let mut removed = BTreeSet::new();
     let mut note = |key, was_set: bool| removed.extend(was_set.then_some(key));
+    for channel in whole.base().channel.clone() {
+        note("channel.trunks", whole.trunks(&channel.name).is_some());
+        note("channel.preferred_agents", !whole.preferred_agents(&channel.name).is_empty());
+        whole.set_trunks(&channel.name, None);
+        whole.set_preferred_agents(&channel.name, Vec::new());
+    }
+    let scenario = whole.base_mut();
     (scenario.warm_up, scenario.cool_down, scenario.at_end) = (Span::default(), Span::default(), AtEnd::Finish);
     (scenario.plan, scenario.fairness) = (None, None);
-    note("channel.trunks", scenario.has_trunks());
-    scenario.channel = scenario.channels().cloned().collect();
     for demand in &mut scenario.demand {
         note("demand.transfer", demand.transfer.take().is_some());
         note("demand.callback", demand.callback.take().is_some());
@@ -309,9 +327,9 @@ pub(crate) mod tests {
     use super::*;
 
     pub fn double_11(scale: f64) -> Result<Script, Error> {
-        let scenario = tidegate_sim::scenario::parse("", include_str!("../assets/double-11.toml")).expect("valid");
-        let policy = scenario.policy_text.clone().expect("a policy");
-        Script::new(scenario, &policy, Options::new(scale, 120.0, "web".parse().expect("a mix")))
+        let scenario = WholeScenario::parse("", include_str!("../assets/double-11.toml")).expect("valid");
+        let policy = scenario.base().policy_text.clone().expect("a policy");
+        Script::from_whole(scenario, &policy, Options::new(scale, 120.0, "web".parse().expect("a mix")))
     }
 
     #[test]

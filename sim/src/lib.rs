@@ -44,3 +44,13 @@ pub mod output;
 pub use tidegate_model::spreadsheet;
 
 pub mod report;
+
+mod compat;
+
+/// What the workspace's other crates need. It is no part of the stable API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::scenario::serving::{can_serve, may_get, queues};
+    pub use crate::scenario::spread_kind::SpreadKind;
+    pub use crate::twin::recorded::WholeRecording;
+}

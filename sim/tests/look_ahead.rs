@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Requirement};
 use tidegate_model::{ClassName, Level, Timestamp};
 use tidegate_sim::ahead::{
-    Figures, Forecast, ForecastError, HORIZON_MS, History, Kind, Open, Proposal, Question, QueueState, Range, Rules, Snapshot,
-    Spell, Traffic, forecast,
+    Figures, Forecast, ForecastError, HORIZON_MS, History, Kind, Open, Proposal, Question, QueueState, Range, Snapshot, Spell,
+    Traffic, forecast,
 };
 use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::scenario::parse;
@@ -117,7 +118,7 @@ impl Centre {
         Snapshot {
             now: Timestamp(1_800_000_000_000),
             observed_ms,
-            rules: Rules::parse(POLICY).expect("a policy"),
+            policy: WholePolicy::parse("policy", POLICY).expect("a policy"),
             peak_plans_ms: BTreeMap::new(),
             agents: agents.collect(),
             accept_ms: Vec::new(),
@@ -205,7 +206,7 @@ fn staffing(queue: &str, change: i64) -> Question {
 }
 
 fn policy(text: &str) -> Question {
-    proposing(Proposal { rules: Some(Rules::parse(text).expect("a policy")), ..Proposal::default() })
+    proposing(Proposal { policy: Some(WholePolicy::parse("policy", text).expect("a policy")), ..Proposal::default() })
 }
 
 #[test]
@@ -240,7 +241,8 @@ fn peak_plans_are_played_whether_proposed_or_already_on() {
     let plans = "[[queue]]\nname = 'bots'\n\
                  [[peak_plan]]\nname = 'ai'\nrule = [{ queue = 'sales', wait_over = '10s', action = 'ai-first', to = 'bots' }]\n\
                  [[peak_plan]]\nname = 'later'\nrule = [{ queue = 'sales', wait_over = '10s', action = 'callback' }]\n";
-    let mut snapshot = Snapshot { rules: Rules::parse(&format!("{POLICY}{plans}")).expect("a policy"), ..overloaded() };
+    let mut snapshot =
+        Snapshot { policy: WholePolicy::parse("policy", &format!("{POLICY}{plans}")).expect("a policy"), ..overloaded() };
     let switch = |plan: &str, ms| proposing(Proposal { peak_plans_ms: [(plan.to_owned(), ms)].into(), ..Proposal::default() });
     let sales = |snapshot: &Snapshot, question: &Question| {
         ask(snapshot, question).expect("a forecast").change.expect("a proposal").queues.remove(0).figures

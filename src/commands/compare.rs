@@ -22,7 +22,7 @@ use tidegate_sim::run::Figure;
 pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let contenders = contenders(args).map_err(Failure::Input)?;
-    let first = contenders[0].setup.scenario();
+    let first = contenders[0].setup.whole_scenario().base();
     let question = Question {
         by: goal(args.goal).into(),
         seed: args.seed.unwrap_or(first.seed),

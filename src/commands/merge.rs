@@ -30,7 +30,7 @@ pub fn run(args: &Merge, lang: Lang) -> Result<(), Failure> {
         let what = "--scenario or its policy does not match the results: config_sha256 is";
         return Err(Failure::check(format!("{what} {config_sha256}, in the results {}", whole.config_sha256)));
     }
-    let written = results::write_page(page, &whole, setup.scenario(), scenario, lang);
+    let written = results::write_page(page, &whole, setup.whole_scenario(), scenario, lang);
     print(&whole, args.json, lang)?;
     written?;
     Ok(())

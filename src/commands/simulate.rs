@@ -24,13 +24,13 @@ use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
 use tidegate_sim::run::{
     Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
 };
-use tidegate_sim::scenario::{Scenario, parse};
+use tidegate_sim::scenario::WholeScenario;
 
 pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let (setup, config_sha256) = read_in(&args.scenario, lang)?;
     let known = args.verify.as_deref().map(results::read).transpose()?;
-    let scenario = setup.scenario();
+    let scenario = setup.whole_scenario().base();
     let mut config = RunConfig {
         seed: args.seed.unwrap_or(scenario.seed),
         replications: u64::from(args.reps.unwrap_or(scenario.replications)),
@@ -69,13 +69,13 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     });
     let into_book = known.is_none() && args.shard.is_none() && workbook::is_one(&args.scenario);
     if let Some(known) = known {
-        known.verify(&outcome, setup.scenario())?;
+        known.verify(&outcome, setup.whole_scenario())?;
     }
     // A page or a workbook that cannot be written costs no figures: they are printed all the same.
     let in_book = if into_book { workbook::put(&args.scenario, &outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
-    let written = page.map(|page| results::write_page(page, &outcome, setup.scenario(), &args.scenario, lang)).transpose();
-    print_with(&outcome, Some(setup.policy()), steady.as_ref(), args.json, lang)?;
+    let written = page.map(|page| results::write_page(page, &outcome, setup.whole_scenario(), &args.scenario, lang)).transpose();
+    print_with(&outcome, Some(setup.whole_policy().base()), steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -93,7 +93,9 @@ pub fn read_in(path: &Path, lang: Lang) -> Result<(Setup, String), Failure> {
 /// As [`read_in`], with the highest phase at so many times the usual rate. The hash is that of the scenario as it then is.
 pub fn read_at_peak(path: &Path, times: f64, lang: Lang) -> Result<(Setup, String), Failure> {
     let Texts { scenario, policy_file, policy, .. } = texts_in(path, lang)?;
-    let peak = scenario.with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
+    let peak =
+        scenario.base().clone().with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
+    let peak = scenario.with_base(peak);
     let text = peak.to_toml().context("the scenario cannot be written as TOML")?;
     setup(path, Texts { scenario: peak, text, policy_file, policy }).map_err(Failure::Input)
 }
@@ -121,14 +123,14 @@ fn setup(path: &Path, texts: Texts) -> anyhow::Result<(Setup, String)> {
     let file = path.display().to_string();
     let Texts { scenario, text, policy_file, policy } = texts;
     let hash = config_sha256(text.as_bytes(), policy.as_bytes());
-    let setup = Setup::new(scenario, &file, &text, &policy_file, &policy).map_err(|error| anyhow!("{error}"))?;
+    let setup = Setup::from_policy_text(scenario, &file, &text, &policy_file, &policy).map_err(|error| anyhow!("{error}"))?;
     Ok((setup, hash))
 }
 
 /// A scenario and its policy as they were written.
 pub struct Texts {
     /// The scenario, read.
-    pub scenario: Scenario,
+    pub scenario: WholeScenario,
     /// Its text.
     pub text: String,
     /// The policy's file, as errors name it.
@@ -147,14 +149,14 @@ pub fn texts(path: &Path, policy: Option<&Path>) -> anyhow::Result<Texts> {
 
 fn of_text(path: &Path, text: String, policy: Option<&Path>) -> anyhow::Result<Texts> {
     let file = path.display().to_string();
-    let scenario = parse(&file, &text).map_err(|errors| anyhow!("{errors}"))?;
-    let (policy_file, policy) = match (policy, &scenario.policy) {
+    let scenario = WholeScenario::parse(&file, &text).map_err(|errors| anyhow!("{errors}"))?;
+    let (policy_file, policy) = match (policy, &scenario.base().policy) {
         (Some(other), _) => policy_text(other)?,
         (None, Some(name)) => {
             let beside = path.parent().unwrap_or(Path::new("")).join(name);
             policy_text(&beside).with_context(|| format!("{file}: policy: the path is relative to the scenario file"))?
         }
-        (None, None) => (format!("{file} (policy_text)"), scenario.policy_text.clone().unwrap_or_default()),
+        (None, None) => (format!("{file} (policy_text)"), scenario.base().policy_text.clone().unwrap_or_default()),
     };
     Ok(Texts { scenario, text, policy_file, policy })
 }

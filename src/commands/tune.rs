@@ -14,25 +14,25 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::io::Write;
-use tidegate_core::policy::parse;
+use tidegate_core::policy::WholePolicy;
 use tidegate_plan::merit::Objective;
-use tidegate_plan::tune::{Change, Tuned, Tuning, changes, rewrite, tune};
+use tidegate_plan::tune::{Change, Tuning, WholeTuned, changes, rewrite_whole, tune_whole};
 use tidegate_sim::floor::Setup;
 
 pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let bad = |error: String| Failure::Input(anyhow!(error));
     let Texts { scenario, text, policy_file, policy } = texts(&args.scenario, args.policy.as_deref()).map_err(Failure::Input)?;
-    let given = parse(&policy_file, &policy).map_err(|errors| bad(errors.to_string()))?;
+    let given = WholePolicy::parse(&policy_file, &policy).map_err(|errors| bad(errors.to_string()))?;
     // Faults of the scenario under its policy are told with file and line before anything is played.
-    Setup::with_policy(scenario.clone(), &args.scenario.display().to_string(), &text, given.clone())
+    Setup::from_whole(scenario.clone(), &args.scenario.display().to_string(), &text, given.clone())
         .map_err(|error| bad(error.to_string()))?;
     let weights = args.weights.iter().map(|(named, weight)| (goal(*named), *weight));
     let by =
         Objective::weighted(weights).ok_or_else(|| bad("--weigh: every weight is 0; give at least one goal a weight".into()))?;
     let tuning = Tuning {
         by,
-        seed: args.seed.unwrap_or(scenario.seed),
+        seed: args.seed.unwrap_or(scenario.base().seed),
         replications: args.reps.into(),
         looks: args.looks as usize,
         final_replications: args.finals.into(),
@@ -41,24 +41,24 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let expected = u64::from(args.reps) * u64::from(args.looks);
     let crew = Threads::new(args.threads, expected, None);
     crew.announce(expected, lang);
-    let tuned = tune(&scenario, &given, &tuning, &crew);
+    let tuned = tune_whole(&scenario, &given, &tuning, &crew);
     crew.done();
     let tuned = tuned.map_err(|error| bad(error.to_string()))?;
-    let changes = changes(&given, &tuned.policy);
+    let changes = changes(given.base(), tuned.policy().base());
     let comment = comment(args, &tuning, &changes, &config_sha256(text.as_bytes(), policy.as_bytes()));
-    let written = rewrite(&policy_file, &policy, &tuned.policy, &comment).map_err(|error| bad(error.to_string()))?;
+    let written = rewrite_whole(&policy_file, &policy, tuned.policy(), &comment).map_err(|error| bad(error.to_string()))?;
     let output = args.output.display();
     std::fs::write(&args.output, written).with_context(|| format!("{output} cannot be written"))?;
     let page = args.report.as_deref();
-    let paged = page.map(|page| write_page(page, &scenario.name, &tuned.finals, Some(&changes), lang)).transpose();
+    let paged = page.map(|page| write_page(page, &scenario.base().name, tuned.finals(), Some(&changes), lang)).transpose();
     if args.json {
         print_json(&json!({
-            "output": args.output, "changes": changes, "looks": tuned.looks, "simple": tuned.simple, "finals": tuned.finals,
+            "output": args.output, "changes": changes, "looks": tuned.looks(), "simple": tuned.simple(), "finals": tuned.finals(),
         }))?;
         return paged.map(|_| ());
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-    heard(says(&scenario.name, &tuned, &changes, lang, &mut out).and_then(|()| out.flush()))?;
+    heard(says(&scenario.base().name, &tuned, &changes, lang, &mut out).and_then(|()| out.flush()))?;
     eprintln!("{} {output}", lang.say("written:", "已写入："));
     paged.map(|_| ())
 }
@@ -80,15 +80,15 @@ fn comment(args: &Tune, tuning: &Tuning, changes: &[Change], config_sha256: &str
     ]
 }
 
-fn says(title: &str, tuned: &Tuned, changes: &[Change], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+fn says(title: &str, tuned: &WholeTuned, changes: &[Change], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     let best =
-        tuned.simple.selection.as_ref().and_then(|selection| selection.places.first()).map_or("-", |place| place.name.as_str());
-    let (looks, simple) = (tuned.looks, tuned.simple.policies.len());
+        tuned.simple().selection.as_ref().and_then(|selection| selection.places.first()).map_or("-", |place| place.name.as_str());
+    let (looks, simple) = (tuned.looks(), tuned.simple().policies.len());
     match lang {
         Lang::En => writeln!(out, "{looks} policies evaluated; the best of {simple} simple policies is \"{best}\"\n")?,
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
-    table(title, &tuned.finals, lang, out)?;
+    table(title, tuned.finals(), lang, out)?;
     if changes.is_empty() {
         return writeln!(
             out,

@@ -4,6 +4,7 @@
 //! forecast is of the work that reaches people.
 
 use std::collections::{HashMap, HashSet};
+use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::SeatView;
 use tidegate_core::{AgentView, ConversationView, OwnerRole, Tenant};
 use tidegate_model::output::Presence;
@@ -13,7 +14,7 @@ use tidegate_router::http::Problem;
 use tidegate_router::node::NodeHandle;
 use tidegate_router::statistics::WINDOW;
 use tidegate_router::statistics::recent::{Recent, Spells};
-use tidegate_sim::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Rules, Snapshot, Spell};
+use tidegate_sim::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Snapshot, Spell};
 
 /// Conversation slots that one query looks at.
 const SLOTS: u32 = 2_048;
@@ -30,7 +31,7 @@ pub(super) struct Copied {
 }
 
 struct Setup {
-    rules: Rules,
+    policy: WholePolicy,
     peak_plans_until: Vec<(String, Timestamp)>,
     agents: Vec<AgentView>,
     seats: Vec<SeatView>,
@@ -43,7 +44,7 @@ impl Setup {
     fn of(tenant: &Tenant) -> Option<Self> {
         let plans = tenant.peak_plans();
         Some(Self {
-            rules: Rules { policy: tenant.policy()?.clone(), options: tenant.policy_options(), peak_plans: plans.to_vec() },
+            policy: tenant.whole_policy()?.clone(),
             peak_plans_until: plans
                 .iter()
                 .filter_map(|plan| Some((plan.name.clone(), tenant.peak_plan_until(&plan.name)?)))
@@ -78,7 +79,7 @@ impl Copied {
                 return Err(Problem::of("limit-reached", format!("a forecast takes at most {CONTACTS_MAX} open contacts")));
             }
         }
-        let queues = || setup.rules.policy.queues.iter().map(|queue| QueueName::of(&queue.name));
+        let queues = || setup.policy.base().queues.iter().map(|queue| QueueName::of(&queue.name));
         let history = node
             .live()
             .tallies()
@@ -95,7 +96,7 @@ impl Copied {
         let ready: HashSet<SeatId> = ready.map(|seat| seat.seat).collect();
         let people: Vec<&AgentView> = setup.agents.iter().filter(|agent| ready.contains(&agent.seat) && !is_ai(agent)).collect();
         let since = recent.since.unwrap_or(*now).max(now.before(WINDOW));
-        let queues = setup.rules.policy.queues.iter().enumerate();
+        let queues = setup.policy.base().queues.iter().enumerate();
         let within_ms = |at: usize| self.within.get(at).copied().unwrap_or(tidegate_model::policy::Target::default().within).0;
         let mut queues: Vec<_> = queues.map(|(at, queue)| self.ended(&queue.name, within_ms(at), since, &ai)).collect();
         self.add_open(&mut queues, &people, &ai);
@@ -106,7 +107,7 @@ impl Copied {
             agents: self.profiles(&people),
             accept_ms: recent.accepts.iter().filter(|(seat, _)| !ai.contains(seat)).map(|(_, after)| after.0).collect(),
             queues,
-            rules: self.setup.rules,
+            policy: self.setup.policy,
         }
     }
 
@@ -115,7 +116,7 @@ impl Copied {
     }
 
     fn profiles(&self, agents: &[&AgentView]) -> Vec<AgentProfile> {
-        let names = self.setup.rules.policy.skills.iter().chain(&self.setup.names);
+        let names = self.setup.policy.base().skills.iter().chain(&self.setup.names);
         let names: HashMap<SkillName, &String> = names.map(|name| (SkillName::of(name), name)).collect();
         let profile = |agent: &&AgentView| {
             let skills = agent.skills.iter();

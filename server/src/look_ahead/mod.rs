@@ -5,11 +5,12 @@ mod copy;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_router::http::{Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::ahead::{self, ForecastError, Proposal, Question, Rules, Traffic};
+use tidegate_sim::ahead::{self, ForecastError, Proposal, Question, Traffic};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
@@ -53,8 +54,8 @@ fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Resul
         ai_resolves: request.ai_resolves_percent as f64 / 100.0,
     };
     let peak_plans_ms = request.peak_plans.into_iter().map(|(plan, minutes)| (plan, minutes as u64 * 60_000)).collect();
-    let rules = request.policy.map(|text| Rules::parse(&text)).transpose().map_err(WhatIfError::Policy)?;
-    let proposal = request.has_proposal.then(|| Proposal { rules, agents: BTreeMap::from_iter(request.agents), peak_plans_ms });
+    let policy = request.policy.map(|text| WholePolicy::parse("policy.toml", &text)).transpose().map_err(WhatIfError::Policy)?;
+    let proposal = request.has_proposal.then(|| Proposal { policy, agents: BTreeMap::from_iter(request.agents), peak_plans_ms });
     match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, seed: SEED }, goes_on) {
         Ok(forecast) => Ok(serde_json::json!(forecast)),
         Err(ForecastError::TooLittleHistory(detail)) => Err(WhatIfError::TooLittleHistory(detail)),

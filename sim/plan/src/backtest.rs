@@ -201,6 +201,7 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
         set_concurrency(&mut scenario, &fit.slow_down);
         // A queue that the fitted days did not have is routed like the largest one.
         for name in scenario.demand.iter().map(|demand| demand.queue_name()) {
+            let policy = policy.base_mut();
             if !policy.queues.iter().any(|queue| queue.name == name) {
                 let mut queue = policy.queues[0].clone();
                 name.clone_into(&mut queue.name);
@@ -212,7 +213,7 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
         }
         let by_formula = |patience_s| erlang(log, contacts, &scenario, &fit, patience_s, options);
         let (erlang_c, erlang_a) = (by_formula(None)?, fit.patience_s.map(|mean| by_formula(Some(mean))).transpose()?);
-        let setup = Setup::with_policy(scenario, &day.date(), "", policy.clone())?;
+        let setup = Setup::from_whole(scenario.into(), &day.date(), "", policy.clone())?;
         let seed = seed ^ (day.0 as u64).wrapping_mul(0xD1B5_4A32_D192_ED03);
         let config = RunConfig { seed, replications: replications.into(), antithetic: false, precision: None, shard: (1, 1) };
         let part = simulate(&setup, &config, crew);

@@ -6,6 +6,7 @@
 
 use crate::goal::{Goal, Seen};
 use crate::trial::{Halt, Trial};
+use tidegate_sim::internal::can_serve;
 use tidegate_sim::run::Part;
 use tidegate_sim::scenario::{Demand, Scenario};
 
@@ -28,7 +29,7 @@ pub(crate) struct Coming {
 
 impl Coming {
     pub(crate) fn see(trial: &Trial<'_>, goals: &[Goal]) -> Result<Self, Halt> {
-        let (scenario, levers) = (trial.scenario, trial.levers);
+        let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
         let all = |agents: u32| -> Vec<u32> {
             let level = |lever| if lever < levers.slots() { levers.within(lever, agents) } else { levers.most[lever] };
             (0..levers.count()).map(level).collect()
@@ -37,14 +38,14 @@ impl Coming {
         let most = AMPLE_MAX / levers.groups.max(1) as u32;
         let (mut agents, mut before) = (32.min(most), u64::MAX);
         loop {
-            let wait = waited(&trial.part(levers.on(scenario, &all(agents)), trial.seed, 2)?);
+            let wait = waited(&trial.part(levers.on(scenario, &all(agents)), trial.planner.seed, 2)?);
             if wait == 0 || wait as f64 > 0.99 * before as f64 || agents >= most {
                 break;
             }
             (agents, before) = ((agents * 4).min(most), wait);
         }
         let ample = all(agents);
-        let run = trial.run(goals, levers.on(scenario, &ample), trial.seed, 0..trial.looks.get())?;
+        let run = trial.run(goals, levers.on(scenario, &ample), trial.planner.seed, 0..trial.looks.get())?;
         let part = &run.part;
         let n = part.rows().len() as f64;
         let mut offered = vec![vec![0.0; levers.intervals]; scenario.demand.len()];
@@ -71,7 +72,7 @@ impl Coming {
             ample,
         };
         let busy = coming.busy(trial);
-        let part = trial.part(levers.on(scenario, &busy), trial.seed, trial.looks.get().div_ceil(4))?;
+        let part = trial.part(levers.on(scenario, &busy), trial.planner.seed, trial.looks.get().div_ceil(4))?;
         for (d, patience) in coming.patience_s.iter_mut().enumerate() {
             let seen = part.rows().iter().map(|row| &row.demands[d].counts);
             let (hung_up, waited) = seen.fold((0, 0), |(n, ms), counts| (n + counts.abandoned, ms + counts.wait_ms));
@@ -105,10 +106,11 @@ impl Coming {
 const AMPLE_MAX: u32 = 100_000;
 
 fn home(trial: &Trial<'_>, demand: &Demand, interval: usize) -> Option<usize> {
-    let (scenario, levers) = (trial.scenario, trial.levers);
-    let queue = trial.policy.queues.iter().find(|queue| queue.name == demand.queue_name())?;
+    let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
+    let queue = trial.planner.policy.base().queues.iter().find(|queue| queue.name == demand.queue_name())?;
+    let routing = trial.planner.policy.routing(&queue.name);
     let able = |step: usize| {
-        let groups = (0..scenario.group.len()).filter(|g| scenario.group[*g].can_serve(demand, queue, step));
+        let groups = (0..scenario.group.len()).filter(|g| can_serve(&scenario.group[*g], demand, queue, routing, step));
         groups.filter(|g| levers.most[levers.agents(*g, interval)] > 0).min_by(|a, b| {
             let price = |g: usize| levers.cost[levers.agents(g, 0)] / at_once(scenario, g, demand);
             let skills = |g: usize| scenario.group[g].skills.len();

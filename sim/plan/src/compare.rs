@@ -238,7 +238,7 @@ fn selection(
     crew: &dyn Crew,
 ) -> Result<Option<Selection>, CompareError> {
     let judged = contenders.iter().zip(outcomes).map(|(of, outcome)| {
-        let judged = question.by.judge(&outcome.replications, &Prices::of(of.setup.scenario()));
+        let judged = question.by.judge(&outcome.replications, &Prices::of(of.setup.whole_scenario().base()));
         judged.ok_or_else(|| CompareError::Nothing(of.name.clone()))
     });
     let judged: Vec<Judged> = judged.collect::<Result<_, _>>()?;
@@ -288,7 +288,7 @@ struct All<'a> {
 
 impl<'a> All<'a> {
     fn new(contender: &'a Contender, rows: &'a [Replication]) -> Self {
-        Self { contender, rows, prices: Prices::of(contender.setup.scenario()) }
+        Self { contender, rows, prices: Prices::of(contender.setup.whole_scenario().base()) }
     }
 
     /// Of a demand, or of all.
@@ -311,7 +311,8 @@ impl<'a> All<'a> {
     }
 
     fn demands(&self, first: Option<&All<'_>>) -> Vec<DemandFigures> {
-        let names = |of: &Contender| of.setup.scenario().demand.iter().map(|demand| demand.name.clone()).collect::<Vec<_>>();
+        let names =
+            |of: &Contender| of.setup.whole_scenario().base().demand.iter().map(|demand| demand.name.clone()).collect::<Vec<_>>();
         let known = first.map(|first| (first, names(first.contender)));
         let figures = |(demand, name): (usize, String)| {
             let same = known.as_ref().and_then(|(first, known)| Some((*first, known.iter().position(|known| *known == name)?)));

@@ -12,19 +12,24 @@
 use crate::compare::Figures;
 use crate::merit::{Goal, Judged, Prices};
 use serde::Serialize;
+use serde_json::json;
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 use thiserror::Error;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::record::{ContactRecord, Exit};
-use tidegate_model::{ClassName, ContactId, Level, QueueName, SkillName, Timestamp};
+use tidegate_model::{ClassName, ContactId, Level, QueueName, ReasonName, SkillName, Timestamp};
 use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records};
 use tidegate_sim::calibrate::scenario::{handle_of, patience_of};
 use tidegate_sim::calibrate::{CalibrateError, Calibration, FittedClass, Tally as Fitting, calibrate};
 use tidegate_sim::floor::{DemandOutcome, GroupOutcome, Replication};
+use tidegate_sim::internal::WholeRecording;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::report::Tally;
 use tidegate_sim::scenario::{
-    Arrivals, AtEnd, Channel, ClockTime, Demand, Group, Pause, Profile, SPAN_MAX_S, Scenario, Shift, Span, Spread, Staffing,
+    Arrivals, AtEnd, Channel, ClockTime, Demand, Group, Moment, Pause, PeakPeriod, Plan, Profile, SPAN_MAX_S, Scenario, Shift,
+    Span, Spread, Staffing, WholeScenario,
 };
 use tidegate_sim::twin::bank::passage;
 use tidegate_sim::twin::{Recorded, SignedIn};
@@ -140,7 +145,10 @@ type Kind = (QueueName, ClassName, u16, Vec<(SkillName, Level)>);
 #[derive(Clone, Debug)]
 pub struct Day {
     recorded: Recorded,
-    policy: Policy,
+    policy: WholePolicy,
+    /// What [`Self::policy`] lends.
+    pub(crate) released_policy: OnceLock<Policy>,
+    peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
     fitted: Calibration,
     kinds: BTreeMap<Kind, Vec<ContactRecord>>,
     /// Entries are counted from here: the hour in which the first thing happened.
@@ -154,8 +162,10 @@ impl Day {
     ///
     /// # Errors
     /// [`DayError`].
-    pub fn new(recorded: Recorded, within: Span) -> Result<Self, DayError> {
-        let policy = recorded.policy.clone().ok_or(DayError::NoPolicy)?;
+    #[doc(hidden)]
+    pub fn from_whole(recording: WholeRecording, within: Span) -> Result<Self, DayError> {
+        let WholeRecording { base: recorded, policy, peak_periods } = recording;
+        let policy = policy.ok_or(DayError::NoPolicy)?;
         let mut kinds: BTreeMap<Kind, Vec<ContactRecord>> = BTreeMap::new();
         for contact in recorded.contacts.iter().filter(|contact| asked(contact)) {
             let weight = recorded.weights.get(&contact.account).copied().unwrap_or(1);
@@ -177,11 +187,12 @@ impl Day {
         if !fitted.classes.iter().any(|class| class.handle.is_some()) {
             return Err(DayError::NoHandleTimes);
         }
-        Ok(Self { recorded, policy, fitted, kinds, origin, length_ms, within })
+        Ok(Self { recorded, policy, released_policy: OnceLock::new(), peak_periods, fitted, kinds, origin, length_ms, within })
     }
 
     /// The policy by which the record came about.
-    pub fn policy(&self) -> &Policy {
+    #[doc(hidden)]
+    pub fn whole_policy(&self) -> &WholePolicy {
         &self.policy
     }
 
@@ -218,7 +229,26 @@ impl Day {
 
     /// The day as a scenario for this policy; `policy_text` is named by whoever has one. A policy that lacks a queue or class
     /// of the record is refused when the scenario is set up.
-    pub fn scenario(&self, policy: &Policy) -> Scenario {
+    #[doc(hidden)]
+    pub fn whole_scenario(&self, policy: &WholePolicy) -> WholeScenario {
+        let mut scenario = WholeScenario::from(self.base(policy.base()));
+        // A plan that this policy does not have stays off.
+        let period = |(name, from, until): &(ReasonName, Timestamp, Timestamp)| {
+            let plan = policy.peak_plans().iter().find(|plan| ReasonName::of(&plan.name) == *name)?;
+            let [from, until] = [from, until].map(|at| at.0.saturating_sub(self.origin.0).min(self.length_ms));
+            (from < until).then(|| PeakPeriod::new(&plan.name, span_ms(from), span_ms(until - from)))
+        };
+        scenario.set_peak_periods(self.peak_periods.iter().filter_map(period).collect());
+        scenario
+    }
+
+    /// A `[plan]` that only gives the day its date, by which opening hours apply.
+    fn dated(&self) -> Option<Plan> {
+        let epoch: Moment = "1970-01-01T00:00Z".parse().ok()?;
+        serde_json::from_value(json!({ "begins": epoch.later((self.origin.0 / 1_000) as i64)? })).ok()
+    }
+
+    fn base(&self, policy: &Policy) -> Scenario {
         let slow_down = self.fitted.slow_down.as_ref();
         let channel = slow_down.map(|curve| Channel {
             name: CHANNEL.to_owned(),
@@ -242,7 +272,7 @@ impl Day {
             group: self.groups(policy),
             ai: Vec::new(),
             channel: channel.into_iter().collect(),
-            plan: None,
+            plan: self.dated().filter(|_| !policy.hours.is_empty()),
             fairness: None,
         }
     }
@@ -250,8 +280,10 @@ impl Day {
     fn demand(&self, place: usize, kind: &Kind, contacts: &[ContactRecord]) -> Demand {
         let (queue, class, weight, skills) = kind;
         let known = |name: Option<&String>, symbol: u64| name.cloned().unwrap_or_else(|| format!("{symbol:x}"));
-        let queue_name = known(self.policy.queues.iter().map(|q| &q.name).find(|name| QueueName::of(name) == *queue), queue.0);
-        let class_name = known(self.policy.classes.iter().map(|c| &c.name).find(|name| ClassName::of(name) == *class), class.0);
+        let queue_name =
+            known(self.policy.base().queues.iter().map(|q| &q.name).find(|name| QueueName::of(name) == *queue), queue.0);
+        let class_name =
+            known(self.policy.base().classes.iter().map(|c| &c.name).find(|name| ClassName::of(name) == *class), class.0);
         let own: Option<&FittedClass> = self.fitted.classes.iter().find(|fitted| fitted.name == format!("queue {:x}", queue.0));
         let any = self.fitted.classes.iter().find_map(|class| class.handle.as_ref());
         let handle = own.and_then(|own| own.handle.as_ref()).or(any);
@@ -291,7 +323,7 @@ impl Day {
     }
 
     fn skill_name(&self, skill: SkillName) -> Option<String> {
-        self.policy.skills.iter().find(|name| SkillName::of(name) == skill).cloned()
+        self.policy.base().skills.iter().find(|name| SkillName::of(name) == skill).cloned()
     }
 
     /// Handle times by the hour, from the day's first hour on.

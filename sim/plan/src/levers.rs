@@ -5,7 +5,7 @@
 use crate::Staffing;
 use crate::minimum::Minimum;
 use std::sync::OnceLock;
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_sim::scenario::{Demand, Group, Plan, Scenario, Span};
 
 /// The levers of a scenario.
@@ -31,8 +31,8 @@ pub(crate) struct Levers {
 pub(crate) const AGENTS_MAX: u32 = 50_000;
 
 /// Whether the policy gives a demand's contacts to a group, at any step.
-pub(crate) fn serves(policy: &Policy, group: &Group, demand: &Demand) -> bool {
-    group.may_get(demand, policy)
+pub(crate) fn serves(policy: &WholePolicy, group: &Group, demand: &Demand) -> bool {
+    tidegate_sim::internal::may_get(group, demand, policy)
 }
 
 impl Levers {
@@ -63,7 +63,7 @@ impl Levers {
 
     /// Keeps each group out of the intervals that none of its shifts reaches (`open[group][interval]`). A group stays where it is
     /// needed for a demand that no open group serves, so that the cover can name the gap.
-    pub(crate) fn keep_to(&mut self, open: &[Vec<bool>], scenario: &Scenario, policy: &Policy) {
+    pub(crate) fn keep_to(&mut self, open: &[Vec<bool>], scenario: &Scenario, policy: &WholePolicy) {
         let able = |demand| (0..self.groups).filter(|g| serves(policy, &scenario.group[*g], demand)).collect();
         let able: Vec<Vec<usize>> = scenario.demand.iter().map(able).collect();
         for (group, interval) in (0..self.groups).flat_map(|group| (0..open[group].len()).map(move |interval| (group, interval))) {

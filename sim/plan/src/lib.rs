@@ -1,7 +1,7 @@
 //! Planning: how many agents, with which skills, when, and why so many.
 //!
 //! Every figure that a plan stands on is played by the floor of `tidegate-sim`, and so decided by the router's own distributor; formulas only
-//! say where to begin. [`plan()`] answers a [`Question`] with a [`Planned`]; [`Staffing`] is what the parts hand each other: agents by group and
+//! say where to begin. [`Planner::plan`] gives a [`Planned`]; [`Staffing`] is what the parts hand each other: agents by group and
 //! interval.
 //!
 //! - `goal`: targets as surpluses of contacts; `levers`: what may be changed, and what it costs;
@@ -31,6 +31,9 @@ mod search;
 
 mod plan;
 mod planned;
+mod planner;
+
+mod compat;
 
 pub mod apart;
 pub mod backtest;
@@ -48,7 +51,9 @@ pub mod compare;
 pub mod day;
 pub mod tune;
 
+pub use compat::{Question, plan};
 pub use opening::OpeningHours;
-pub use plan::{CELLS_MAX, Effort, PlanError, Question, Stage, plan};
+pub use plan::{CELLS_MAX, Effort, PlanError, Stage};
 pub use planned::{Compared, GroupPlan, Held, Planned, PoolPlan, Standing, worst};
+pub use planner::Planner;
 pub use staffing::Staffing;

@@ -3,7 +3,7 @@
 //! A target over a whole day can be met with nobody at work in its quietest intervals, so the search needs this as a constraint.
 
 use crate::levers::{Levers, serves};
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_sim::scenario::Scenario;
 
 /// These groups together need so many agents.
@@ -15,7 +15,7 @@ pub(crate) struct Minimum {
 
 impl Levers {
     /// Sets the minimum, once. `offered` is by demand and interval. Work that may wait for longer than an interval has none.
-    pub(crate) fn require(&self, agents: u32, scenario: &Scenario, policy: &Policy, offered: &[Vec<f64>]) {
+    pub(crate) fn require(&self, agents: u32, scenario: &Scenario, policy: &WholePolicy, offered: &[Vec<f64>]) {
         let of_interval = |interval: usize| {
             let demands = scenario.demand.iter().zip(offered).filter(|(demand, offered)| {
                 offered[interval] > 0.0 && demand.within.unwrap_or(scenario.within).seconds() <= self.interval.seconds()

@@ -4,6 +4,7 @@
 //! every surplus it sees, since with common customers that hardly depends on the plan; and room is left for the judgement's error.
 //! When a judgement fails, what it saw corrects the search, which goes on, and the next one has new customers.
 
+use crate::Planner;
 use crate::coming::Coming;
 use crate::goal::{Goal, Seen, goals};
 use crate::judge::{Judge, Verdict};
@@ -15,11 +16,9 @@ use crate::thumb::{Rule, generalists, rules};
 use crate::trial::{APART, Halt, Trial};
 use std::cell::{Cell, RefCell};
 use thiserror::Error;
-use tidegate_model::policy::Policy;
 use tidegate_sim::floor::SetupError;
 use tidegate_sim::output::student::t_quantile;
-use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Plan, Scenario};
+use tidegate_sim::scenario::Plan;
 
 /// Demands times intervals that a plan keeps apart.
 pub const CELLS_MAX: usize = 200_000;
@@ -106,25 +105,9 @@ pub enum Stage {
     Comparison,
 }
 
-/// What is asked of the planner. The scenario has a `[plan]` and was checked against its policy.
-pub struct Question<'a> {
-    /// The scenario.
-    pub scenario: &'a Scenario,
-    /// Its policy.
-    pub policy: &'a Policy,
-    /// Whoever plays.
-    pub crew: &'a dyn Crew,
-    /// The seed.
-    pub seed: u64,
-    /// How much is played.
-    pub effort: Effort,
-    /// Told what is being done, and how many replications are left at most.
-    pub watch: &'a dyn Fn(Stage, u64),
-}
-
 /// Everything that is known while a plan is made.
 struct Work<'a> {
-    question: &'a Question<'a>,
+    planner: &'a Planner<'a>,
     plan: &'a Plan,
     min_agents: u32,
     trial: Trial<'a>,
@@ -135,17 +118,19 @@ struct Work<'a> {
     best: RefCell<Option<Found>>,
 }
 
-/// Makes the plan.
-///
-/// # Errors
-/// [`PlanError`]; a target that no number of agents reaches is answered with the best that is reached.
-pub fn plan(question: &Question<'_>) -> Result<Planned, PlanError> {
-    requirement(question, &Options::default()).map(|(planned, _)| planned)
+impl Planner<'_> {
+    /// Finds the cheapest staffing that meets the scenario's targets.
+    ///
+    /// # Errors
+    /// [`PlanError`]; a target that no number of agents reaches is answered with the best that is reached.
+    pub fn plan(&self) -> Result<Planned, PlanError> {
+        requirement(self, &Options::default()).map(|(planned, _)| planned)
+    }
 }
 
 /// The plan under these options, and its highest occupancy where there is a cap.
-pub(crate) fn requirement(question: &Question<'_>, options: &Options) -> Result<(Planned, Option<Occupancy>), PlanError> {
-    let scenario = question.scenario;
+pub(crate) fn requirement(planner: &Planner<'_>, options: &Options) -> Result<(Planned, Option<Occupancy>), PlanError> {
+    let scenario = planner.scenario.base();
     let plan = scenario.plan.as_ref().filter(|plan| !plan.target.is_empty()).ok_or(PlanError::NoTarget)?;
     if scenario.group.is_empty() {
         return Err(PlanError::NoGroup);
@@ -157,21 +142,18 @@ pub(crate) fn requirement(question: &Question<'_>, options: &Options) -> Result<
     }
     let mut levers = Levers::new(scenario, plan);
     if let Some(open) = crate::shifts::open(scenario, options, levers.interval) {
-        levers.keep_to(&open, scenario, question.policy);
+        levers.keep_to(&open, scenario, planner.policy);
     }
     let trial = Trial {
-        scenario,
-        policy: question.policy,
+        planner: *planner,
         levers: &levers,
-        crew: question.crew,
-        seed: question.seed,
         looks: Cell::new(4),
         played: Cell::new(0),
         apart: Cell::new(APART),
         kept: RefCell::default(),
     };
     let mut work = Work {
-        question,
+        planner,
         plan,
         min_agents: options.min_agents,
         trial,
@@ -196,7 +178,7 @@ impl Work<'_> {
     fn run(&mut self) -> Result<(Planned, Verdict), Halt> {
         self.watch(Stage::Load);
         let coming = self.see()?;
-        self.trial.levers.require(self.min_agents, self.question.scenario, self.question.policy, &coming.offered);
+        self.trial.levers.require(self.min_agents, self.planner.scenario.base(), self.planner.policy, &coming.offered);
         self.watch(Stage::Rules);
         let (start, rules) = rules(&self.trial, &coming, &self.plan.target);
         let (rough, mut search, mut best) = self.searches(&coming, &start)?;
@@ -298,8 +280,9 @@ impl Work<'_> {
         let each = self.goals.iter().zip(&seen.sums).filter(|(goal, _)| goal.target.is_some());
         let wanted = each.map(|(goal, sums)| {
             let contacts = sums.y as f64 / sums.n as f64;
-            let day_ms = |day: &std::ops::Range<usize>| day.len() as f64 * self.question.scenario.grid.ms();
-            let of_day = goal.day.as_ref().map_or(1.0, |day| (self.question.scenario.length.ms() / day_ms(day)).sqrt().min(7.0));
+            let day_ms = |day: &std::ops::Range<usize>| day.len() as f64 * self.planner.scenario.base().grid.ms();
+            let of_day =
+                goal.day.as_ref().map_or(1.0, |day| (self.planner.scenario.base().length.ms() / day_ms(day)).sqrt().min(7.0));
             let allowed = contacts * part * if goal.interval.is_some() { 7.0 } else { of_day };
             let error = goal.error(sums).unwrap_or(0.0) / allowed.max(f64::MIN_POSITIVE);
             sums.n as f64 * error * error
@@ -318,20 +301,20 @@ impl Work<'_> {
             Stage::Judgement(_) => most + 4 * first,
             Stage::Comparison => 4 * first,
         };
-        (self.question.watch)(stage, left);
+        (self.planner.watch)(stage, left);
     }
 
     /// Sees what comes, and whether every goal can be reached; goals for which nobody comes are dropped.
     fn see(&mut self) -> Result<Coming, Halt> {
-        let pilot = self.trial.part(self.question.scenario.clone(), self.trial.seed, 2)?;
+        let pilot = self.trial.part(self.planner.scenario.base().clone(), self.trial.planner.seed, 2)?;
         let offered: u64 = pilot.rows().iter().flat_map(|row| &row.demands).map(|demand| demand.counts.contacts).sum();
         let contacts = (offered / 2).max(1);
-        let effort = self.question.effort;
+        let effort = self.planner.effort;
         self.trial.looks.set((effort.look / contacts).clamp(8, 400));
         let most = (effort.judgement / contacts).clamp(32, 20_000);
         self.judged.set(((most / 4).max(16), most));
         let coming = Coming::see(&self.trial, &self.goals)?;
-        let (scenario, interval_s) = (self.question.scenario, self.trial.levers.interval.seconds());
+        let (scenario, interval_s) = (self.planner.scenario.base(), self.trial.levers.interval.seconds());
         let waits = scenario.demand.iter().map(|demand| demand.within.unwrap_or(scenario.within).seconds());
         if coming.handle_s.iter().copied().chain(waits).all(|seconds| SETTLED * seconds <= interval_s) {
             self.trial.apart.set(1);
@@ -347,7 +330,7 @@ impl Work<'_> {
             // Few replications may be unlucky: many decide.
             let many = self.trial.play(goals, &coming.ample, self.trial.seed_for(2), self.judged.get().0)?;
             if missed(&many) {
-                let held = held(self.question.scenario, self.plan, goals, &many, 1.0 - self.plan.confidence);
+                let held = held(self.planner.scenario.base(), self.plan, goals, &many, 1.0 - self.plan.confidence);
                 let short = |held: &Held| {
                     let target = &self.plan.target[held.target];
                     held.seen
@@ -442,7 +425,7 @@ impl Work<'_> {
         let level = |(lever, level): (usize, &f64)| levers.within(lever, (level - 1e-9).ceil().max(0.0) as u32);
         let levels: Vec<u32> = rule.levels.iter().enumerate().map(level).collect();
         let seen = self.trial.play(&self.goals, &levels, self.trial.seed_for(3), replications)?;
-        let all = held(self.question.scenario, self.plan, &self.goals, &seen, error);
+        let all = held(self.planner.scenario.base(), self.plan, &self.goals, &seen, error);
         Ok(Compared {
             name: rule.name.into(),
             cost: levers.cost_of(&levels),
@@ -460,7 +443,7 @@ impl Work<'_> {
         fractional: Option<Vec<f64>>,
         compared: Vec<Compared>,
     ) -> Planned {
-        let (scenario, levers) = (self.question.scenario, self.trial.levers);
+        let (scenario, levers) = (self.planner.scenario.base(), self.trial.levers);
         let fractional = fractional.unwrap_or_else(|| found.levels.iter().map(|level| f64::from(*level)).collect());
         let (agents, fractions) = (levers.staffing(&found.levels), levers.staffing(&fractional));
         let groups = agents.agents.into_iter().zip(fractions.agents).enumerate().map(|(g, (agents, fractional))| {
@@ -476,7 +459,7 @@ impl Work<'_> {
         });
         let planned = Planned {
             scenario: scenario.name.clone(),
-            seed: self.question.seed,
+            seed: self.planner.seed,
             standing,
             confidence: self.plan.confidence,
             interval_s: levers.interval.seconds(),

@@ -1,16 +1,18 @@
 //! From a scenario to the whole plan: the requirement, the shifts and their people, scheduled agents and FTE, and one verdict.
 //!
-//! [`solve`] is what `tidegate plan` runs. [`Options`] holds what a scenario file does not say.
+//! [`Planner::solve`] is what `tidegate plan` runs. [`Options`] holds what a scenario file does not say.
+
+pub use crate::compat::solve;
 
 use crate::goal::{Goal, Seen};
 use crate::roster::rules::Rules;
 use crate::roster::{self, Checks, Contract, Repaired, RosterError, Share};
 use crate::shifts::{self, ShiftsError, presence};
-use crate::{PlanError, Planned, Question, Staffing, Stage, Standing};
+use crate::{PlanError, Planned, Planner, Staffing, Stage, Standing};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_sim::run::{Figure, PairSums};
-use tidegate_sim::scenario::{Scenario, ShiftRule, Shrinkage, ShrinkageCode};
+use tidegate_sim::scenario::{Scenario, ShiftRule, Shrinkage, ShrinkageCode, WholeScenario};
 
 /// Settings beside the scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -85,9 +87,11 @@ pub struct Solution {
     /// Working-time rules that the roster does not keep, with the cause. Only minimum hours can be among them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub breaches: Vec<String>,
-    /// The scenario with the shifts, or else with the required agents.
+    /// [`Self::whole_staffed`] as a released scenario, which has no peak periods.
     #[serde(skip)]
     pub staffed: Scenario,
+    #[serde(skip)]
+    whole_staffed: WholeScenario,
 }
 
 /// The requirement with shrinkage added.
@@ -192,51 +196,62 @@ impl Options {
     }
 }
 
-/// Plans a scenario.
-///
-/// # Errors
-/// [`SolveError`]. Shifts that miss the targets are a solution that does not hold, with the cause of each gap.
-pub fn solve(question: &Question<'_>, options: &Options) -> Result<Solution, SolveError> {
-    let scenario = &options.apply(question.scenario)?;
-    // Shift rules that cannot be planned are refused before the search.
-    let with_shifts = match shifts::check(scenario, options) {
-        Ok(()) => true,
-        Err(ShiftsError::NoKind) if options.people.is_empty() => false,
-        // A long workbook still gets its requirement, within each group's hours.
-        Err(_) if options.people.is_empty() && !options.shifts.is_empty() => false,
-        Err(error) => return Err(RosterError::Shifts(error).into()),
-    };
-    let (plan, occupancy) = crate::plan::requirement(&Question { scenario, ..*question }, options)?;
-    let mut solution = Solution {
-        holds: plan.standing == Standing::Shown,
-        workforce: Workforce::new(scenario, &plan, options.fte_hours),
-        staffed: plan.on(scenario),
-        plan,
-        checks: Checks { occupancy, unanswered: 0.0 },
-        shifts: None,
-        people: Vec::new(),
-        breaches: Vec::new(),
-    };
-    if with_shifts {
-        solution.add_shifts(question, scenario, options)?;
+impl Planner<'_> {
+    /// Plans the requirement and, where there are shift types, the shifts and their people.
+    ///
+    /// # Errors
+    /// [`SolveError`]. Shifts that miss the targets are a solution that does not hold, with the cause of each gap.
+    pub fn solve(&self, options: &Options) -> Result<Solution, SolveError> {
+        let whole = self.scenario.with_base(options.apply(self.scenario.base())?);
+        let (planner, scenario) = (Planner { scenario: &whole, ..*self }, whole.base());
+        // Shift rules that cannot be planned are refused before the search.
+        let with_shifts = match shifts::check(scenario, options) {
+            Ok(()) => true,
+            Err(ShiftsError::NoKind) if options.people.is_empty() => false,
+            // A long workbook still gets its requirement, within each group's hours.
+            Err(_) if options.people.is_empty() && !options.shifts.is_empty() => false,
+            Err(error) => return Err(RosterError::Shifts(error).into()),
+        };
+        let (plan, occupancy) = crate::plan::requirement(&planner, options)?;
+        let staffed = whole.with_base(plan.on(scenario));
+        let mut solution = Solution {
+            holds: plan.standing == Standing::Shown,
+            workforce: Workforce::new(scenario, &plan, options.fte_hours),
+            staffed: staffed.to_released(),
+            whole_staffed: staffed,
+            plan,
+            checks: Checks { occupancy, unanswered: 0.0 },
+            shifts: None,
+            people: Vec::new(),
+            breaches: Vec::new(),
+        };
+        if with_shifts {
+            solution.add_shifts(&planner, options)?;
+        }
+        Ok(solution)
     }
-    Ok(solution)
 }
 
 impl Solution {
-    fn add_shifts(&mut self, question: &Question<'_>, scenario: &Scenario, options: &Options) -> Result<(), RosterError> {
-        let Question { policy, crew, seed, .. } = *question;
-        let scenario = &self.plan.slotted(scenario);
-        let stage = roster::Stage { scenario, policy, crew, seed, replications: u64::from(scenario.replications) };
+    /// The scenario with the shifts, or else with the required agents.
+    pub const fn whole_staffed(&self) -> &WholeScenario {
+        &self.whole_staffed
+    }
+
+    fn add_shifts(&mut self, planner: &Planner<'_>, options: &Options) -> Result<(), RosterError> {
+        let whole = planner.scenario.with_base(self.plan.slotted(planner.scenario.base()));
+        let scenario = whole.base();
+        let planner = Planner { scenario: &whole, replications: scenario.replications.into(), ..*planner };
         let Staffing { interval, agents } = self.plan.staffing();
         let need = Staffing { interval, agents: agents.into_iter().map(|of| of.into_iter().map(f64::from).collect()).collect() };
-        (question.watch)(Stage::Judgement(1), 32 * stage.replications);
-        let (made, checks) = roster::repair_with(&stage, &need, options)?;
+        (planner.watch)(Stage::Judgement(1), 32 * planner.replications);
+        let (made, checks) = roster::repair_with(&planner, &need, options)?;
         self.breaches = made.roster.breaches_with(scenario, options);
         self.holds = made.scored.holds && self.breaches.is_empty() && self.plan.standing != Standing::Stopped;
-        let failed = if crew.stopped() { Standing::Stopped } else { Standing::NotShown };
+        let failed = if planner.crew.stopped() { Standing::Stopped } else { Standing::NotShown };
         self.plan = Planned { standing: if self.holds { Standing::Shown } else { failed }, ..self.plan.clone() }.sealed();
-        (self.people, self.staffed) = (made.roster.shares(scenario, options), made.roster.on(scenario));
+        (self.people, self.whole_staffed) = (made.roster.shares(scenario, options), whole.with_base(made.roster.on(scenario)));
+        self.staffed = self.whole_staffed.to_released();
         (self.shifts, self.checks) = (Some(made), checks);
         Ok(())
     }

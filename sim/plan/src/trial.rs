@@ -9,15 +9,13 @@
 //!
 //! Looks are kept, so none is played twice and a longer look continues a shorter one.
 
-use crate::PlanError;
 use crate::goal::{Goal, Run, Seen};
 use crate::levers::Levers;
+use crate::{PlanError, Planner};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use tidegate_model::policy::Policy;
-use tidegate_sim::floor::Setup;
-use tidegate_sim::run::{Crew, Part};
+use tidegate_sim::run::Part;
 use tidegate_sim::scenario::Scenario;
 
 /// Intervals from one lever moved to the next in the same run: one before it and two behind it are told as its own.
@@ -37,11 +35,8 @@ pub(crate) type Gains = Vec<Vec<(usize, f64)>>;
 
 /// See the module.
 pub(crate) struct Trial<'a> {
-    pub scenario: &'a Scenario,
-    pub policy: &'a Policy,
+    pub planner: Planner<'a>,
     pub levers: &'a Levers,
-    pub crew: &'a dyn Crew,
-    pub seed: u64,
     /// Replications of a look.
     pub looks: Cell<u64>,
     /// Replications played in all.
@@ -55,7 +50,7 @@ pub(crate) struct Trial<'a> {
 impl Trial<'_> {
     /// A seed for a purpose: far from the one that the search uses.
     pub(crate) fn seed_for(&self, purpose: u64) -> u64 {
-        self.seed ^ purpose.wrapping_mul(0xD1B5_4A32_D192_ED03).rotate_left(23)
+        self.planner.seed ^ purpose.wrapping_mul(0xD1B5_4A32_D192_ED03).rotate_left(23)
     }
 
     /// So many replications of a staffed scenario.
@@ -65,10 +60,10 @@ impl Trial<'_> {
 
     /// These replications of a staffed scenario, summed for the goals.
     pub(crate) fn run(&self, goals: &[Goal], staffed: Scenario, seed: u64, numbers: Range<u64>) -> Result<Run, Halt> {
-        let setup = Setup::with_policy(staffed, "", "", self.policy.clone());
+        let setup = self.planner.setup(staffed);
         let setup = setup.map_err(|error| Halt::Fault(PlanError::Setup(error)))?.by_demand();
         let (mut run, wanted) = (Run::new(&setup, goals), numbers.end - numbers.start);
-        run.play(&setup, goals, self.crew, seed, numbers);
+        run.play(&setup, goals, self.planner.crew, seed, numbers);
         let played = run.part.rows().len() as u64;
         self.played.set(self.played.get() + played);
         if played < wanted { Err(Halt::Stopped) } else { Ok(run) }
@@ -76,7 +71,7 @@ impl Trial<'_> {
 
     /// What a plan's levels give.
     pub(crate) fn play(&self, goals: &[Goal], levels: &[u32], seed: u64, replications: u64) -> Result<Seen, Halt> {
-        let run = self.run(goals, self.levers.on(self.scenario, levels), seed, 0..replications)?;
+        let run = self.run(goals, self.levers.on(self.planner.scenario.base(), levels), seed, 0..replications)?;
         Ok(Seen::new(goals, self.levers, &run))
     }
 
@@ -86,7 +81,8 @@ impl Trial<'_> {
         let kept = kept.entry(levels.to_vec()).or_default();
         let (had, mut seen) = kept.range(..=replications).next_back().map(|(had, seen)| (*had, seen.clone())).unwrap_or_default();
         if had < replications {
-            let run = self.run(goals, self.levers.on(self.scenario, levels), self.seed, had..replications)?;
+            let run =
+                self.run(goals, self.levers.on(self.planner.scenario.base(), levels), self.planner.seed, had..replications)?;
             seen.extend(had, &Seen::new(goals, self.levers, &run), replications - had);
             kept.insert(replications, seen.clone());
         }

@@ -6,6 +6,7 @@ mod compare;
 mod exact;
 mod examples;
 mod rostering;
+mod settings;
 mod staff;
 mod tune;
 mod tune_text;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_exchange::row::{IntervalRow, series_names};
 use tidegate_plan::exchange::write_roster;
-use tidegate_plan::{Effort, Question, backtest, solve, staff};
+use tidegate_plan::{Planner, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{DayNumber, History};
 use tidegate_sim::erlang::{Agents, Demand, Formula, Patience, ServiceLevelKind, Target, Waiting, agents_for};
@@ -19,7 +19,7 @@ use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::series::written;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::{Crew, Outcome, RunConfig, simulate};
-use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, parse};
+use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, WholeScenario};
 
 /// Sample paths behind a forecast's quantiles, as on the command line.
 const PATHS: usize = 1_000;
@@ -33,14 +33,14 @@ enum Operation {
     Capacity { table: Hints, request: Box<Capacity> },
     Calibrate { table: Hints, states: Option<States>, seed: u64 },
     Backtest { table: Hints, states: Option<States>, fit_weeks: Option<u32>, within_s: f64, replications: u32, seed: u64 },
-    CheckRoster { table: Hints, scenario: Box<Scenario>, shrinkage: Option<f64>, max_occupancy: Option<f64> },
+    CheckRoster { table: Hints, scenario: Box<WholeScenario>, shrinkage: Option<f64>, max_occupancy: Option<f64> },
     ParseScenario { file: String, text: String },
     ReadWorkbook { file: String, name: String },
-    CheckScenario { scenario: Box<Scenario> },
-    SetVolumes { table: Hints, scenario: Box<Scenario> },
-    Simulate { scenario: Box<Scenario>, sha256: String, shard: (u64, u64) },
+    CheckScenario { scenario: Box<WholeScenario> },
+    SetVolumes { table: Hints, scenario: Box<WholeScenario> },
+    Simulate { scenario: Box<WholeScenario>, sha256: String, shard: (u64, u64) },
     Merge { shards: Vec<String> },
-    Plan { scenario: Box<Scenario>, shrinkage: Option<f64>, max_occupancy: Option<f64>, fte_hours: f64 },
+    Plan { scenario: Box<WholeScenario>, shrinkage: Option<f64>, max_occupancy: Option<f64>, fte_hours: f64 },
 }
 
 #[derive(Deserialize)]
@@ -100,17 +100,17 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             with_notes(Table::new(bytes, table)?, |table| rosters::check(table, &setup(&scenario)?, &options, crew))?
         }
         Operation::ParseScenario { file, text } => {
-            serde_json::to_string(&parse(&file, &text).map_err(|error| anyhow!("{error}"))?)?
+            serde_json::to_string(&WholeScenario::parse(&file, &text).map_err(|error| anyhow!("{error}"))?)?
         }
         Operation::ReadWorkbook { file, name } => serde_json::to_string(&tables::workbook(bytes, &file, &name)?)?,
-        Operation::CheckScenario { scenario } => serde_json::to_string(setup(&scenario)?.scenario())?,
+        Operation::CheckScenario { scenario } => serde_json::to_string(setup(&scenario)?.whole_scenario())?,
         Operation::SetVolumes { table, mut scenario } => {
-            set_volumes(&mut scenario, &Table::new(bytes, table)?.rows()?)?;
+            set_volumes(scenario.base_mut(), &Table::new(bytes, table)?.rows()?)?;
             serde_json::to_string(&scenario)?
         }
         Operation::Simulate { scenario, sha256, shard } => {
             ensure!((1..=shard.1).contains(&shard.0), "there is no shard {} of {}", shard.0, shard.1);
-            let (seed, replications) = (scenario.seed, u64::from(scenario.replications));
+            let (seed, replications) = (scenario.base().seed, u64::from(scenario.base().replications));
             let setup = setup(&scenario)?;
             let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard }, crew);
             serde_json::to_string(&Outcome::new(&setup, sha256, seed, false, part))?
@@ -121,20 +121,18 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
         Operation::Plan { scenario, shrinkage, max_occupancy, fte_hours } => {
             let (setup, mut options) = (setup(&scenario)?, solve::Options::default());
             (options.shrinkage, options.max_occupancy, options.fte_hours) = (shrinkage, max_occupancy, fte_hours);
-            let (scenario, policy, effort) = (setup.scenario(), setup.policy(), Effort::default());
-            let solution =
-                solve::solve(&Question { scenario, policy, crew, seed: scenario.seed, effort, watch: &|_, _| {} }, &options)?;
-            let roster = solution.shifts.as_ref().and_then(|made| write_roster(scenario, &made.roster).ok());
-            json!({ "result": solution, "staffed": solution.staffed, "roster": roster }).to_string()
+            let solution = Planner::of(&setup, crew).solve(&options)?;
+            let roster = solution.shifts.as_ref().and_then(|made| write_roster(scenario.base(), &made.roster).ok());
+            json!({ "result": solution, "staffed": solution.whole_staffed(), "roster": roster }).to_string()
         }
     })
 }
 
-fn setup(scenario: &Scenario) -> Result<Setup> {
+fn setup(scenario: &WholeScenario) -> Result<Setup> {
     let text = scenario.to_toml()?;
-    let checked = parse("scenario", &text).map_err(|error| anyhow!("{error}"))?;
-    let policy = checked.policy_text.clone().context("the scenario has no policy_text")?;
-    Setup::new(checked, "scenario", &text, "policy_text", &policy).map_err(|error| anyhow!("{error}"))
+    let checked = WholeScenario::parse("scenario", &text).map_err(|error| anyhow!("{error}"))?;
+    let policy = checked.base().policy_text.clone().context("the scenario has no policy_text")?;
+    Setup::from_policy_text(checked, "scenario", &text, "policy_text", &policy).map_err(|error| anyhow!("{error}"))
 }
 
 fn erlang(queue: &Queue) -> Result<Value> {

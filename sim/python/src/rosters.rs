@@ -4,14 +4,15 @@ use crate::tables::Table;
 use anyhow::{Result, anyhow};
 use serde_json::{Value, json};
 use tidegate_exchange::roster::Defaults;
+use tidegate_plan::Planner;
 use tidegate_plan::exchange::{read_roster, roster_day};
-use tidegate_plan::roster::{Stage, score_with};
 use tidegate_plan::solve::Options;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Crew;
 
 pub fn check(table: &mut Table, setup: &Setup, options: &Options, crew: &dyn Crew) -> Result<Value> {
-    let scenario = &options.apply(setup.scenario())?;
+    let setup = setup.with_base(options.apply(setup.whole_scenario().base())?)?;
+    let scenario = setup.whole_scenario().base();
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
     defaults.group = Some(scenario.group[0].name.clone()).filter(|_| scenario.group.len() == 1);
@@ -20,8 +21,7 @@ pub fn check(table: &mut Table, setup: &Setup, options: &Options, crew: &dyn Cre
         faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));
         anyhow!("{faults}")
     })?;
-    let stage = Stage { scenario, policy: setup.policy(), crew, seed: scenario.seed, replications: scenario.replications.into() };
-    let (scored, checks) = score_with(&stage, &roster, options)?;
+    let (scored, checks) = Planner::of(&setup, crew).score(&roster, options)?;
     let (hours, breaches) = (roster.hours(scenario.group.len()), roster.breaches_with(scenario, options));
     Ok(json!({ "scored": scored, "checks": checks, "hours": hours, "breaches": breaches, "people": roster.people.len() }))
 }

@@ -21,6 +21,7 @@ pub mod picture;
 pub mod words;
 
 mod comparison;
+mod compat;
 mod plan;
 mod simulation;
 
@@ -29,3 +30,10 @@ pub use page::is_page;
 pub use plan::{PlanPage, Reason};
 pub use simulation::{ReadError, ReadSimulation, SimulationPage, read_simulation};
 pub use words::Language;
+
+/// What the binary needs. It is no part of the stable API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::plan::plan_page;
+    pub use crate::simulation::simulation_page;
+}

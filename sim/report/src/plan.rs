@@ -15,7 +15,7 @@ use tidegate_plan::roster::Repaired;
 use tidegate_plan::solve::Solution;
 use tidegate_plan::{Held, Planned, Standing, worst};
 use tidegate_sim::run::{Figure, Outcome};
-use tidegate_sim::scenario::{Over, Scenario};
+use tidegate_sim::scenario::{Over, Scenario, WholeScenario};
 
 /// Groups of a plan that have a picture each; of more, the table alone is read.
 const PICTURES_MAX: usize = 6;
@@ -48,28 +48,24 @@ pub struct Reason {
     pub total: bool,
 }
 
+/// The page of a solution. `proof` is the outcome of its staffed scenario.
+///
+/// # Panics
+/// When the outcome is of another scenario: their groups or demands differ in number.
+pub fn plan_page(solution: &Solution, reasons: &[Reason], proof: &Outcome, language: Language) -> String {
+    let (whole, shifts) = (solution.whole_staffed(), solution.shifts.as_ref());
+    PlanPage { staffed: whole.base(), plan: &solution.plan, shifts, reasons, proof, language }.page(whole, Some(solution))
+}
+
 impl PlanPage<'_> {
-    /// The file.
-    ///
-    /// # Panics
-    /// When plan or outcome are of another scenario: their groups or demands differ in number.
-    pub fn to_html(&self) -> String {
-        self.page(None)
-    }
-
-    /// As [`Self::to_html`], with the FTE, occupancy and people of the solution that the plan belongs to.
-    pub fn to_html_with(&self, solution: &Solution) -> String {
-        self.page(Some(solution))
-    }
-
-    fn page(&self, solution: Option<&Solution>) -> String {
+    pub(crate) fn page(&self, scenario: &WholeScenario, solution: Option<&Solution>) -> String {
         let (words, staffed) = (Words::new(self.language), self.staffed);
         assert_eq!(self.proof.report.demands.len(), staffed.demand.len(), "an outcome of another scenario");
         assert_eq!(self.proof.report.groups.len(), staffed.group.len(), "an outcome of another scenario");
         assert_eq!(self.plan.groups.len(), staffed.group.len(), "a plan of another scenario");
         let clock = Clock::of(staffed);
         // No command needs the file's name: the scenario that was played is the plan's, and stands in no file yet.
-        let view = View { outcome: self.proof, scenario: staffed, file: "", words: &words, clock };
+        let view = View { outcome: self.proof, whole: scenario, scenario: staffed, file: "", words: &words, clock };
         let sections = [
             self.targets(solution, &words, clock),
             self.agents(&words, clock),

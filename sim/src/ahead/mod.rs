@@ -13,7 +13,7 @@ pub use summary::{Basis, Figures, Forecast, Outlook, QueueBasis, QueueFigures, R
 use estimate::Model;
 use std::collections::BTreeMap;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, Options, PeakPlan, parse_with_peak_plans};
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::{ClassName, Timestamp};
 use variant::Variant;
@@ -44,7 +44,7 @@ pub struct Snapshot {
     /// For how long the node has watched the tenant.
     pub observed_ms: u64,
     /// The active policy.
-    pub rules: Rules,
+    pub policy: WholePolicy,
     /// The peak plans that are on, each with the time that it has left.
     pub peak_plans_ms: BTreeMap<String, u64>,
     /// The people who are ready for contacts.
@@ -53,27 +53,6 @@ pub struct Snapshot {
     pub accept_ms: Vec<u64>,
     /// The queues of the active policy.
     pub queues: Vec<QueueState>,
-}
-
-/// A policy with all that belongs to it.
-#[derive(Clone, Debug)]
-pub struct Rules {
-    /// The policy.
-    pub policy: Policy,
-    /// Its options.
-    pub options: Options,
-    /// Its peak plans.
-    pub peak_plans: Vec<PeakPlan>,
-}
-
-impl Rules {
-    /// Reads a policy's text.
-    ///
-    /// # Errors
-    /// Its faults.
-    pub fn parse(text: &str) -> Result<Self, FileFaults> {
-        parse_with_peak_plans("policy.toml", text).map(|(policy, options, peak_plans)| Self { policy, options, peak_plans })
-    }
 }
 
 /// One queue's present and recent past.
@@ -171,7 +150,7 @@ impl Default for Traffic {
 #[derive(Clone, Debug, Default)]
 pub struct Proposal {
     /// Another policy.
-    pub rules: Option<Rules>,
+    pub policy: Option<WholePolicy>,
     /// Agents more or fewer, by the queue that they serve.
     pub agents: BTreeMap<String, i64>,
     /// Peak plans to switch on for so long, or off for zero.

@@ -4,14 +4,13 @@
 //! contacts start to arrive, at the time of the snapshot.
 
 use super::estimate::{Drawn, Model, span};
-use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, Rules, Snapshot, at_most, unknown, unknown_queue};
+use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, Snapshot, at_most, unknown, unknown_queue};
 use crate::floor::{Resumed, Setup, Stopped};
 use crate::report::Tally;
-use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Scenario, Spread};
+use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Spread, WholeScenario};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_core::policy::PeakAction;
-use tidegate_core::policy::QueueRouting;
+use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
 
@@ -30,33 +29,33 @@ pub(super) struct Variant {
 
 impl Variant {
     pub(super) fn new(snapshot: &Snapshot, model: &Model<'_>, proposal: &Proposal) -> Result<Self, ForecastError> {
-        let rules = proposal.rules.as_ref().unwrap_or(&snapshot.rules);
-        let queues = model.queues.iter().map(|queue| successor(&rules.policy, &queue.state.name));
+        let policy = proposal.policy.as_ref().unwrap_or(&snapshot.policy);
+        let queues = model.queues.iter().map(|queue| successor(policy.base(), &queue.state.name));
         let queues = queues.collect::<Result<Vec<_>, _>>()?;
         let mut staff: Vec<Member> = snapshot.agents.iter().cloned().zip((0..).map(Some)).collect();
         for (name, change) in &proposal.agents {
-            change_staff(&mut staff, &rules.policy, name, *change)?;
+            change_staff(&mut staff, policy.base(), name, *change)?;
         }
         at_most("ready agents", staff.len(), AGENTS_MAX)?;
         staff.sort_by_cached_key(|(agent, _)| format!("{:?}", (&agent.skills, agent.units, agent.cost_ms)));
         let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
-        let scenario = scenario(snapshot, model, rules, &queues, &staff, now_ms);
+        let scenario = scenario(snapshot, model, policy, &queues, &staff, now_ms);
         let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
-        let scenario: Scenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
+        let mut scenario: WholeScenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].0.clone());
-        let setup = Setup::for_resuming(scenario, rules.policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
-        let periods = peak_periods(snapshot, proposal, rules, now_ms, model.traffic.accepts)?;
-        let setup = setup.with_options(rules.options).with_unchecked_peak_plans(rules.peak_plans.clone(), periods);
+        scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
+        let setup = Setup::for_resuming(scenario, policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
         let open = place(model, &queues, &staff, now_ms);
         Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents: staff.len() })
     }
 
     /// The queues with steps that depend on a contact's own skills or preferred agents.
     pub(super) fn simplified_queues(&self) -> impl Iterator<Item = String> {
+        let policy = self.setup.whole_policy();
         let depends = |queue: &&Queue| {
-            QueueRouting::of(queue).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
+            policy.routing(&queue.name).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
         };
-        self.setup.policy().queues.iter().filter(depends).map(|queue| queue.name.clone())
+        policy.base().queues.iter().filter(depends).map(|queue| queue.name.clone())
     }
 
     /// One run's outcome by queue; none if it was stopped.
@@ -105,11 +104,11 @@ fn successor<'p>(policy: &'p Policy, name: &str) -> Result<&'p Queue, ForecastEr
 fn peak_periods(
     snapshot: &Snapshot,
     proposal: &Proposal,
-    rules: &Rules,
+    policy: &WholePolicy,
     now_ms: u64,
     accepts: f64,
 ) -> Result<Vec<PeakPeriod>, ForecastError> {
-    let names = || rules.peak_plans.iter().map(|plan| plan.name.as_str());
+    let names = || policy.peak_plans().iter().map(|plan| plan.name.as_str());
     if let Some(name) = proposal.peak_plans_ms.keys().find(|name| names().all(|known| known != *name)) {
         return Err(unknown("/proposal/peak_plans", "peak plan", name, names()));
     }
@@ -147,10 +146,17 @@ fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i6
 }
 
 /// The scenario in the form of its file, so that every other field has its default. Each run replaces arrivals and durations.
-fn scenario(snapshot: &Snapshot, model: &Model<'_>, rules: &Rules, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Value {
+fn scenario(
+    snapshot: &Snapshot,
+    model: &Model<'_>,
+    policy: &WholePolicy,
+    queues: &[&Queue],
+    staff: &[Member],
+    now_ms: u64,
+) -> Value {
     let (now, length) = (span(now_ms as f64), span((now_ms + HORIZON_MS) as f64));
     let demands = model.demands.iter().enumerate().map(|(d, demand)| {
-        let class = rules.policy.classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
+        let class = policy.base().classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
         json!({
             "name": d.to_string(), "queue": queues[demand.queue].name, "class": class, "weight": demand.kind.weight,
             "within": span(model.queues[demand.queue].state.within_ms as f64), "handle": Spread::exponential_seconds(1.0),
@@ -163,7 +169,7 @@ fn scenario(snapshot: &Snapshot, model: &Model<'_>, rules: &Rules, queues: &[&Qu
         json!({ "name": g.to_string(), "staffing": { "shift": [shift] }, "accept": accept })
     });
     // One AI pool without a limit takes what `ai-first` rules divert, and hands back at once what it does not resolve.
-    let ai_first = || rules.peak_plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.action == PeakAction::AiFirst);
+    let ai_first = || policy.peak_plans().iter().flat_map(|plan| &plan.rules).filter(|rule| rule.action == PeakAction::AiFirst);
     let diverted =
         model.demands.iter().enumerate().filter(|(_, demand)| ai_first().any(|rule| rule.queue == queues[demand.queue].name));
     let containment: BTreeMap<_, _> = diverted.map(|(d, _)| (d.to_string(), model.traffic.ai_resolves)).collect();
@@ -194,4 +200,38 @@ fn place(model: &Model<'_>, queues: &[&Queue], staff: &[Member], now_ms: u64) ->
         Some((index, contact))
     });
     placed.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ahead::{QueueState, Traffic};
+    use tidegate_model::Timestamp;
+
+    #[test]
+    fn the_active_and_the_proposed_policy_are_played_with_every_setting() {
+        let read = |text: String| WholePolicy::parse("policy", &text).expect("a valid policy");
+        // The one setting that a run from a live state replaces; see `Setup::for_resuming`.
+        let played = |seed| read(tidegate_harness::sample_policy(seed).replace("no-ready-agent", "no-seat"));
+        let traffic = Traffic { per_hour: [("sales".to_owned(), 60.0)].into(), ..Traffic::default() };
+        for seed in 0..40 {
+            let snapshot = Snapshot {
+                now: Timestamp(1_800_000_000_000),
+                observed_ms: HORIZON_MS,
+                policy: read(tidegate_harness::sample_policy(seed)),
+                peak_plans_ms: [("rush".to_owned(), 60_000)].into(),
+                agents: Vec::new(),
+                accept_ms: Vec::new(),
+                queues: vec![QueueState { name: "sales".into(), ..QueueState::default() }],
+            };
+            let model = Model::new(&snapshot, &traffic).expect("a model");
+            let other = Proposal { policy: Some(read(tidegate_harness::sample_policy(!seed))), ..Proposal::default() };
+            for (proposal, seed) in [(Proposal::default(), seed), (other, !seed)] {
+                let setup = Variant::new(&snapshot, &model, &proposal).expect("a variant").setup;
+                assert_eq!(*setup.whole_policy(), played(seed), "seed {seed}");
+                let [period] = setup.whole_scenario().peak_periods() else { panic!("seed {seed}: one plan is on") };
+                assert_eq!((period.name.as_str(), period.lasts.whole_ms()), ("rush", 60_000));
+            }
+        }
+    }
 }

@@ -7,10 +7,12 @@
 //! It refuses to know: how entries reach a machine, ids of a channel, when anybody acts ([`super::Script`] does).
 
 use super::{Intent, PlannedAgent, PlannedContact};
-use tidegate_core::policy::{FileFaults, parse};
+use tidegate_core::policy::{FileFaults, WholePolicy};
 use tidegate_model::input::ContactRequest;
-use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
+use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::{AccountId, ClassName, Level, QueueName, TagName};
+
+pub use crate::compat::bank_policy as policy;
 
 /// The policy's text.
 pub const POLICY_TEXT: &str = include_str!("../../assets/bank-1999/policy.toml");
@@ -31,11 +33,8 @@ pub const PRIORITY_CLASS: &str = "priority";
 pub const REGULAR_CLASS: &str = "regular";
 
 /// The policy, read and checked.
-///
-/// # Errors
-/// Every fault of a policy file that somebody has changed.
-pub fn policy() -> Result<Policy, FileFaults> {
-    parse(POLICY_FILE, POLICY_TEXT)
+pub(crate) fn whole_policy() -> Result<WholePolicy, FileFaults> {
+    WholePolicy::parse(POLICY_FILE, POLICY_TEXT)
 }
 
 /// BLAKE3 of the policy's text: its version.

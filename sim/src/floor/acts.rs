@@ -64,7 +64,7 @@ impl Floor<'_> {
         if !self.takes_trunk(slot, now) {
             return;
         }
-        if !self.setup.peak_plans.is_empty() {
+        if !self.setup.policy.peak_plans().is_empty() {
             self.begins_with_plans(slot, now);
         } else if self.setup.pools.is_empty() || !self.bot_takes(slot, now) {
             self.asks(slot, None, now);
@@ -167,7 +167,8 @@ impl Floor<'_> {
         let contact = &mut self.contacts[slot as usize];
         contact.due = match self.distributor.deadline(TicketSlot(contact.ticket)) {
             Timestamp::NEVER => EntryId::NONE,
-            deadline => self.agenda.schedule_deadline(Timestamp(now), deadline, kind::DUE, slot),
+            // A transferred contact keeps its first request time, so its deadline may have passed.
+            deadline => self.agenda.schedule_deadline(Timestamp(now), deadline.max(Timestamp(now)), kind::DUE, slot),
         };
     }
 

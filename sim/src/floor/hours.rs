@@ -1,8 +1,8 @@
 //! Opening hours on the clock of a run, which starts at zero instead of at a date.
 
 use crate::scenario::Scenario;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::Timestamp;
-use tidegate_model::policy::Policy;
 
 const DAY_S: i64 = 86_400;
 /// Days from 1970-01-01, a Thursday, to the next Monday.
@@ -11,9 +11,9 @@ const MONDAY: usize = 4;
 /// The policy with its opening hours shifted so that time zero is the start of the scenario.
 ///
 /// With `plan.begins` that is a date, and holidays and clock changes apply. Without it, it is `start` on an ordinary Monday.
-pub(super) fn on_run_clock(policy: &Policy, scenario: &Scenario) -> Policy {
+pub(super) fn on_run_clock(policy: &WholePolicy, scenario: &Scenario) -> WholePolicy {
     let mut policy = policy.clone();
-    for hours in &mut policy.hours {
+    for hours in &mut policy.base_mut().hours {
         let Some(begins_s) = scenario.plan.as_ref().and_then(|plan| plan.begins).map(|begins| begins.unix_s()) else {
             hours.offsets = vec![(Timestamp(0), scenario.start.seconds() as i32)];
             hours.week.rotate_left(MONDAY);

@@ -89,7 +89,7 @@ pub enum Happened {
     SwitchesPlan {
         /// When.
         at_ms: u64,
-        /// The place of its period in [`Setup::peak_periods`].
+        /// The place of its period in [`WholeScenario::peak_periods`](crate::scenario::WholeScenario::peak_periods).
         period: u32,
     },
     /// A waiting customer accepts a peak plan's offer.
@@ -213,10 +213,9 @@ impl<'s> Floor<'s> {
         let (set, mirrored) = if antithetic { (number / 2, number % 2 == 1) } else { (number, false) };
         let streams = Streams::new(Mrg32k3a::from_seed(seed), set);
         let stream = |purpose, entity: usize| Stream::new(streams.for_(purpose, entity as u64), mirrored);
-        let mut distributor = Distributor::new(setup.limits, super::hours::on_run_clock(&setup.policy, &setup.scenario))
-            .expect("the policy was checked when it was read");
-        distributor.set_options(setup.options);
-        distributor.set_peak_plans(setup.peak_plans.clone(), Timestamp(0));
+        let policy = super::hours::on_run_clock(&setup.policy, setup.scenario.base());
+        let mut distributor =
+            Distributor::with_policy(setup.limits, policy, Timestamp(0)).expect("the policy was checked when it was read");
         setup.queues_of_pools().for_each(|queue| distributor.set_staffed_elsewhere(queue));
         let coming: Vec<Coming> = setup
             .demands
@@ -234,6 +233,7 @@ impl<'s> Floor<'s> {
         let day = |source: usize, busyness| BusyDay::draw(busyness, length_ms, &mut stream(Purpose::Busyness, source));
         let mut arrivals: Vec<ArrivalStream> = setup
             .scenario
+            .base()
             .demand
             .iter()
             .enumerate()
@@ -265,7 +265,13 @@ impl<'s> Floor<'s> {
             areas: vec![Areas::default(); setup.groups.len()],
             left: BTreeSet::new(),
             pools: setup.pools.iter().map(|pool| Pool::new(pool.allowed)).collect(),
-            free_trunks: setup.scenario.channels().map(|channel| setup.scenario.trunks(&channel.name).unwrap_or(0)).collect(),
+            free_trunks: setup
+                .scenario
+                .base()
+                .channel
+                .iter()
+                .map(|channel| setup.scenario.trunks(&channel.name).unwrap_or(0))
+                .collect(),
             redial: stream(Purpose::Redial, 0),
             reaction: stream(Purpose::OfferReaction, 0),
             hidden: stream(Purpose::HiddenIdle, 0),
@@ -309,9 +315,9 @@ impl<'s> Floor<'s> {
     }
 
     pub(super) fn run(mut self) -> Replication {
-        let stop = if self.setup.scenario.at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
+        let stop = if self.setup.scenario.base().at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
         for d in 0..self.setup.demands.len() {
-            let backlog = self.setup.scenario.demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
+            let backlog = self.setup.scenario.base().demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
             // Those who waited overnight stand before anybody answers: staff comes with the first changes, behind them.
             (0..backlog).for_each(|_| self.arrives(d, 0));
         }

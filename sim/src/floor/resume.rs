@@ -6,11 +6,11 @@ use super::contact::{Contact, State};
 use super::play::Floor;
 use super::setup::{Setup, SetupError};
 use crate::report::Tally;
-use crate::scenario::{Arrivals, Scenario, Spread};
+use crate::scenario::{Arrivals, Spread, WholeScenario};
 use crate::workload::Sampler;
-use tidegate_core::policy::{QueueRouting, Unavailable};
+use tidegate_core::policy::{Unavailable, WholePolicy};
 use tidegate_matcher::market::Choice;
-use tidegate_model::policy::{AgentProfile, Policy, Queue, SkipIf};
+use tidegate_model::policy::{AgentProfile, SkipIf};
 use tidegate_model::record::{Passed, Terms};
 use tidegate_model::{ContactId, SeatId, Timestamp};
 
@@ -52,11 +52,11 @@ impl Stopped {
 impl Setup {
     /// A setup with these profiles for its groups. It is not checked as a file is: a live queue may have nobody to serve it.
     pub(crate) fn for_resuming(
-        scenario: Scenario,
-        mut policy: Policy,
+        scenario: WholeScenario,
+        mut policy: WholePolicy,
         profiles: impl Iterator<Item = AgentProfile>,
     ) -> Result<Self, SetupError> {
-        policy.queues.iter_mut().for_each(count_signed_in_as_ready);
+        count_signed_in_as_ready(&mut policy);
         let mut setup = Self::unchecked(scenario, policy)?.by_demand();
         setup.groups.iter_mut().zip(profiles).for_each(|(group, profile)| group.profile = profile);
         // A demand has lanes in every queue that it can overflow into.
@@ -69,7 +69,7 @@ impl Setup {
     /// Replaces a demand's arrivals, handle time and patience.
     pub(crate) fn redraw(&mut self, demand: usize, arrivals: Arrivals, spreads: &[Spread; 2]) {
         let [handle, patience] = spreads.each_ref().map(|table| Sampler::new(table).expect("every table has a sampler"));
-        self.scenario.demand[demand].arrivals = Some(arrivals);
+        self.scenario.base_mut().demand[demand].arrivals = Some(arrivals);
         (self.demands[demand].handle, self.demands[demand].patience) = (handle, Some(patience));
     }
 
@@ -104,14 +104,18 @@ impl Setup {
 }
 
 /// Every agent of such a run is ready from the present on, so no contact may skip a step because of the warm-up.
-fn count_signed_in_as_ready(queue: &mut Queue) {
-    let mut routing = QueueRouting::of(queue);
-    for step in &mut queue.steps {
-        if let Some(rules) = routing.steps.get_mut(&step.name).filter(|rules| rules.skip_if == Some(Unavailable::NoReadyAgent)) {
-            (step.skip_if, rules.skip_if) = (SkipIf::NoSeat, None);
+fn count_signed_in_as_ready(policy: &mut WholePolicy) {
+    for at in 0..policy.base().queues.len() {
+        let name = policy.base().queues[at].name.clone();
+        let mut routing = policy.routing(&name).clone();
+        for step in &mut policy.base_mut().queues[at].steps {
+            if let Some(rules) = routing.steps.get_mut(&step.name).filter(|rules| rules.skip_if == Some(Unavailable::NoReadyAgent))
+            {
+                (step.skip_if, rules.skip_if) = (SkipIf::NoSeat, None);
+            }
         }
+        policy.set_routing(&name, routing);
     }
-    routing.store(queue);
 }
 
 impl Floor<'_> {

@@ -6,17 +6,19 @@
 use super::outcome::Replication;
 use super::play::{Floor, Happened};
 use super::roster::Roster;
+use crate::compat::ReleasedParts;
 use crate::kernel::sample::{SampleError, Uniform, normal_quantile};
 use crate::kernel::{Mrg32k3a, Purpose, Stream, Streams};
 use crate::report::Tally;
-use crate::scenario::{AtEnd, Busyness, Demand, PeakPeriod, Profile, Repeat, Scenario, Spread, peak_periods};
+use crate::scenario::serving::may_get;
+use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread, WholeScenario};
 use crate::workload::Sampler;
 use std::collections::BTreeSet;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, Options, PeakPlan, parse_with_peak_plans};
+use tidegate_core::policy::{FileFaults, WholePolicy};
 use tidegate_matcher::market::MarketLimits;
 use tidegate_model::allowance::Allowances;
-use tidegate_model::policy::{AgentProfile, Policy, Requirement};
+use tidegate_model::policy::{AgentProfile, Requirement};
 use tidegate_model::{ClassName, Level, QueueName, SkillName, Timestamp};
 
 /// Why a scenario cannot run.
@@ -144,11 +146,9 @@ pub(super) struct PoolSetup {
 /// See the module.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    pub(super) scenario: Scenario,
-    pub(super) policy: Policy,
-    pub(super) options: Options,
-    pub(super) peak_plans: Vec<PeakPlan>,
-    pub(super) peak_periods: Vec<PeakPeriod>,
+    pub(crate) scenario: WholeScenario,
+    pub(crate) policy: WholePolicy,
+    pub(crate) released: ReleasedParts,
     pub(super) demands: Vec<DemandSetup>,
     pub(super) groups: Vec<GroupSetup>,
     pub(super) pools: Vec<PoolSetup>,
@@ -170,46 +170,44 @@ impl Setup {
     ///
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
-    pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
-        let (policy, options, plans) = parse_with_peak_plans(policy_file, policy_text).map_err(SetupError::Policy)?;
-        Self::with_policy(scenario, file, text, policy)?.with_options(options).with_peak_plans_in(
-            plans,
-            peak_periods(text),
-            file,
-            text,
-        )
+    pub fn from_policy_text(
+        scenario: WholeScenario,
+        file: &str,
+        text: &str,
+        policy_file: &str,
+        policy_text: &str,
+    ) -> Result<Self, SetupError> {
+        Self::from_whole(scenario, file, text, WholePolicy::parse(policy_file, policy_text).map_err(SetupError::Policy)?)
     }
 
-    /// The same under these policy options. [`Self::with_policy`] starts with the defaults.
-    #[must_use]
-    pub fn with_options(self, options: Options) -> Self {
-        Self { options, ..self }
-    }
-
-    /// The options of the policy that decides.
-    pub fn options(&self) -> Options {
-        self.options
-    }
-
-    /// As [`Self::new`], from a policy that was read before.
+    /// As [`Self::from_policy_text`], from a policy that was read before.
     ///
     /// # Errors
-    /// As [`Self::new`].
-    pub fn with_policy(scenario: Scenario, file: &str, text: &str, policy: Policy) -> Result<Self, SetupError> {
+    /// As [`Self::from_policy_text`].
+    pub fn from_whole(scenario: WholeScenario, file: &str, text: &str, policy: WholePolicy) -> Result<Self, SetupError> {
         scenario.check().map_err(SetupError::Scenario)?;
         scenario.check_against(&policy, file, text).map_err(SetupError::Scenario)?;
         Self::unchecked(scenario, policy)
     }
 
-    pub(super) fn unchecked(scenario: Scenario, policy: Policy) -> Result<Self, SetupError> {
-        let demands = (0..scenario.demand.len()).map(|i| demand(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
-        let groups = (0..scenario.group.len()).map(|i| group(&scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
-        let pools = (0..scenario.ai.len()).map(|i| pool(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
-        let roster = Roster::new(&scenario)?;
-        let steps: usize = policy.queues.iter().map(|queue| queue.steps.len()).max().unwrap_or(1);
-        let waiting: u64 = policy.queues.iter().map(|queue| u64::from(queue.length_max)).sum();
+    /// The same policy and settings with a changed copy of the scenario's [`base`](WholeScenario::base).
+    ///
+    /// # Errors
+    /// As [`Self::from_policy_text`].
+    pub fn with_base(&self, base: Scenario) -> Result<Self, SetupError> {
+        Self::from_whole(self.scenario.with_base(base), &self.scenario.base().name, "", self.policy.clone())
+    }
+
+    pub(super) fn unchecked(whole: WholeScenario, policy: WholePolicy) -> Result<Self, SetupError> {
+        let (scenario, queues) = (whole.base(), &policy.base().queues);
+        let demands = (0..scenario.demand.len()).map(|i| demand(&whole, i)).collect::<Result<Vec<_>, _>>()?;
+        let groups = (0..scenario.group.len()).map(|i| group(scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
+        let pools = (0..scenario.ai.len()).map(|i| pool(scenario, i)).collect::<Result<Vec<_>, _>>()?;
+        let roster = Roster::new(scenario)?;
+        let steps: usize = queues.iter().map(|queue| queue.steps.len()).max().unwrap_or(1);
+        let waiting: u64 = queues.iter().map(|queue| u64::from(queue.length_max)).sum();
         // A demand has lanes in every queue that it can overflow into.
-        let overflows = policy.queues.iter().filter(|queue| queue.overflow.is_some()).count();
+        let overflows = queues.iter().filter(|queue| queue.overflow.is_some()).count();
         let limits = MarketLimits {
             tickets: waiting.min(TICKETS_MAX) as u32,
             seats: roster.agents() as u32 + 1,
@@ -222,12 +220,10 @@ impl Setup {
         let count_until_ms = if cool == 0 && scenario.at_end == AtEnd::Finish { u64::MAX } else { length_ms.saturating_sub(cool) };
         let grid_ms = scenario.grid.whole_ms();
         let intervals = length_ms.div_ceil(grid_ms) as usize;
-        Ok(Self {
-            scenario,
+        let mut setup = Self {
+            scenario: whole,
             policy,
-            options: Options::default(),
-            peak_plans: Vec::new(),
-            peak_periods: Vec::new(),
+            released: ReleasedParts::default(),
             demands,
             groups,
             pools,
@@ -239,7 +235,9 @@ impl Setup {
             grid_ms,
             intervals,
             by_demand: false,
-        })
+        };
+        setup.prepare_peak_plans();
+        Ok(setup)
     }
 
     /// Replications keep the series of each demand too: memory and time by demands times intervals.
@@ -260,12 +258,12 @@ impl Setup {
     }
 
     /// The scenario.
-    pub fn scenario(&self) -> &Scenario {
+    pub fn whole_scenario(&self) -> &WholeScenario {
         &self.scenario
     }
 
     /// The policy that decides.
-    pub fn policy(&self) -> &Policy {
+    pub fn whole_policy(&self) -> &WholePolicy {
         &self.policy
     }
 
@@ -325,7 +323,8 @@ fn sampler(field: String, spread: &Spread) -> Result<Sampler, SetupError> {
     Sampler::new(spread).map_err(|cause| SetupError::Spread { field, cause })
 }
 
-fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
+fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
+    let scenario = whole.base();
     let demand = &scenario.demand[i];
     let optional = |field: &str, spread: &Option<Spread>| {
         spread.as_ref().map(|spread| sampler(format!("demand[{i}].{field}"), spread)).transpose()
@@ -343,9 +342,9 @@ fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
     };
     let source = busyness.as_ref().and_then(|b| b.shared.as_ref()).and_then(sharing).unwrap_or(i);
     let slow_down = demand.channel.as_ref().and_then(|name| scenario.channel.iter().find(|c| c.name == *name));
-    let limited = demand.channel.as_ref().filter(|name| scenario.trunks(name).is_some());
-    let trunks = limited.and_then(|name| scenario.channels().position(|channel| channel.name == *name));
-    let preferred = demand.channel.as_ref().map(|name| scenario.preferred_agents(name)).unwrap_or_default();
+    let limited = demand.channel.as_ref().filter(|name| whole.trunks(name).is_some());
+    let trunks = limited.and_then(|name| scenario.channel.iter().position(|channel| channel.name == *name));
+    let preferred = demand.channel.as_ref().map(|name| whole.preferred_agents(name)).unwrap_or_default();
     let group_of = |name: &str| scenario.group.iter().position(|group| group.name == name);
     // A channel that only has trunks or preferred agents slows nobody down.
     let slow_down = slow_down.filter(|channel| (trunks.is_none() && preferred.is_empty()) || channel.slow_down.len() > 1);
@@ -394,7 +393,7 @@ fn ranked(confidence: &[f64]) -> Vec<f64> {
     ranked
 }
 
-fn group(scenario: &Scenario, policy: &Policy, i: usize) -> Result<GroupSetup, SetupError> {
+fn group(scenario: &Scenario, policy: &WholePolicy, i: usize) -> Result<GroupSetup, SetupError> {
     let group = &scenario.group[i];
     let optional = |field: &str, spread: &Option<Spread>| {
         spread.as_ref().map(|spread| sampler(format!("group[{i}].{field}"), spread)).transpose()
@@ -402,7 +401,7 @@ fn group(scenario: &Scenario, policy: &Policy, i: usize) -> Result<GroupSetup, S
     let skills = group.skills.iter().map(|(skill, level)| Requirement { skill: skill.clone(), level: Level(*level) });
     let one = crate::scenario::Span::from_seconds(1.0).unwrap_or_default();
     let differ = Spread::LogNormal { mean: one, cv: group.handle_cv };
-    let serves = |demand: &Demand| group.may_get(demand, policy);
+    let serves = |demand: &Demand| may_get(group, demand, policy);
     let steps_away = group.steps_away.as_ref().map(|steps_away| {
         let back_after = sampler(format!("group[{i}].steps_away.back_after"), &steps_away.back_after)?;
         Ok((steps_away.share, back_after))

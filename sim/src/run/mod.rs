@@ -78,14 +78,14 @@ fn told_together(classes: &[String]) -> Vec<Vec<usize>> {
 
 /// The customer class of each demand.
 fn classes(setup: &Setup) -> Vec<String> {
-    let usual = &setup.policy().default_class;
-    setup.scenario().demand.iter().map(|demand| demand.class.as_ref().unwrap_or(usual).clone()).collect()
+    let usual = &setup.whole_policy().base().default_class;
+    setup.whole_scenario().base().demand.iter().map(|demand| demand.class.as_ref().unwrap_or(usual).clone()).collect()
 }
 
 impl Part {
     /// Nothing yet.
     pub fn new(setup: &Setup) -> Self {
-        let fairness = vec![FairnessSums::default(); setup.scenario().group.len()];
+        let fairness = vec![FairnessSums::default(); setup.whole_scenario().base().group.len()];
         let series = SeriesSums::new(setup.intervals());
         let together = told_together(&classes(setup));
         let waits = vec![WaitSums::default(); together.len()];

@@ -121,7 +121,7 @@ pub struct Outcome {
 impl Outcome {
     /// The outcome of a run.
     pub fn new(setup: &Setup, config_sha256: String, seed: u64, antithetic: bool, part: Part) -> Self {
-        let scenario = setup.scenario();
+        let scenario = setup.whole_scenario().base();
         let demands = scenario.demand.iter().map(|demand| demand.name.clone()).zip(classes(setup));
         let report = Report::new(
             demands.collect(),

@@ -1,23 +1,24 @@
 //! Reading a scenario and judging it: every fault at once, each with file, line, field and remedy.
 //!
-//! Two steps, because a policy is a file of its own: [`parse`] judges the scenario by itself, [`Scenario::check_against`] judges
-//! it beside the policy it names (queues, classes, skills that nobody has). What passes both can be run: no later code finds a
+//! Two steps, because a policy is a file of its own: [`WholeScenario::parse`] judges the scenario by itself, `check_against`
+//! judges it beside the policy it names (queues, classes, skills that nobody has). What passes both can be run: no later code finds a
 //! fault of the file. Limits are stated where they are checked; each is tested at it, one above and ten times above.
 
+use super::channel::{self, TRUNKS_MAX};
 use super::file::{Arrivals, Busyness, Callback, Demand, Profile, Repeat, Scenario};
 use super::groups::{Group, Shrinkage, Staffing};
 use super::machines;
+use super::peak_plans;
 use super::place;
 use super::quantity::Span;
+use super::serving::can_serve;
 use super::spread::Spread;
-use super::trunks::{self, TRUNKS_MAX};
+use super::spread_kind::SpreadKind;
+use super::whole::WholeScenario;
 use super::work;
 use std::collections::BTreeSet;
-use tidegate_core::policy::QueueRouting;
-use tidegate_core::policy::{FileFault, FileFaults};
+use tidegate_core::policy::{FileFault, FileFaults, WholePolicy};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
-use tidegate_model::policy::{Policy, Queue};
-use tidegate_model::{Level, SkillName};
 
 /// Longest scenario text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;
@@ -40,46 +41,44 @@ pub fn fault_at(file: &str, text: &str, field: &str, problem: impl Into<String>,
     FileFault { file: file.into(), line, column, field: field.into(), problem: problem.into(), remedy: remedy.into() }
 }
 
-/// Reads and judges a scenario. `file` is only named in errors.
-///
-/// # Errors
-/// Every fault found.
-pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
-    let mut faults = Faults::new(file, text);
-    if text.len() > TEXT_BYTES_MAX {
-        let problem = format!("{} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
-        faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
-        return Err(FileFaults(faults.found));
-    }
-    let (scenario, periods) = match super::peak_plans::split(text) {
-        Ok(parts) => parts,
-        Err(error) => {
-            let (line, column) = place::of_offset(text, error.span().map_or(0, |span| span.start));
-            let found = FileFault {
-                file: file.into(),
-                line,
-                column,
-                field: "scenario".into(),
-                problem: error.message().into(),
-                remedy: "`tidegate config schema --scenario` lists every field".into(),
-            };
-            return Err(FileFaults(vec![found]));
+impl WholeScenario {
+    /// Reads and judges a scenario. `file` is only named in errors.
+    ///
+    /// # Errors
+    /// Every fault found.
+    pub fn parse(file: &str, text: &str) -> Result<Self, FileFaults> {
+        let mut faults = Faults::new(file, text);
+        if text.len() > TEXT_BYTES_MAX {
+            let problem = format!("{} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
+            faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
+            return Err(FileFaults(faults.found));
         }
-    };
-    whole(&scenario, &mut faults);
-    trunks::check_used(&scenario, &mut faults);
-    super::preferred::check(&scenario, &mut faults);
-    super::peak_plans::check(&periods, &mut faults);
-    faults.done().map(|()| scenario)
-}
+        let scenario = match Self::read(text) {
+            Ok(scenario) => scenario,
+            Err(error) => {
+                let (line, column) = place::of_offset(text, error.span().map_or(0, |span| span.start));
+                let found = FileFault {
+                    file: file.into(),
+                    line,
+                    column,
+                    field: "scenario".into(),
+                    problem: error.message().into(),
+                    remedy: "`tidegate config schema --scenario` lists every field".into(),
+                };
+                return Err(FileFaults(vec![found]));
+            }
+        };
+        whole(&scenario, &mut faults);
+        channel::check_references(&scenario, &mut faults);
+        faults.done().map(|()| scenario)
+    }
 
-impl Scenario {
-    /// Judges the scenario by itself, as [`parse`] does, when it was made by a program.
+    /// Judges the scenario by itself, as [`Self::parse`] does, when it was made by a program.
     ///
     /// # Errors
     /// Every fault found; without a text all stand at line 1.
     pub fn check(&self) -> Result<(), FileFaults> {
-        let mut faults = Faults::new(&self.name, "");
+        let mut faults = Faults::new(&self.base.name, "");
         whole(self, &mut faults);
         faults.done()
     }
@@ -88,17 +87,18 @@ impl Scenario {
     ///
     /// # Errors
     /// Every name that the policy does not know, and every demand that nobody can ever answer.
-    pub fn check_against(&self, policy: &Policy, file: &str, text: &str) -> Result<(), FileFaults> {
+    pub fn check_against(&self, whole_policy: &WholePolicy, file: &str, text: &str) -> Result<(), FileFaults> {
+        let (scenario, policy) = (self.base(), whole_policy.base());
         let mut faults = Faults::new(file, text);
         let known = |names: &[String], name: &String| names.contains(name);
-        for (i, group) in self.group.iter().enumerate() {
+        for (i, group) in scenario.group.iter().enumerate() {
             for skill in group.skills.keys().filter(|skill| !known(&policy.skills, skill)) {
                 faults.unknown(&format!("group[{i}].skills.{skill}"), skill, &policy.skills);
             }
         }
         let queues: Vec<String> = policy.queues.iter().map(|queue| queue.name.clone()).collect();
         let classes: Vec<String> = policy.classes.iter().map(|class| class.name.clone()).collect();
-        for (i, demand) in self.demand.iter().enumerate() {
+        for (i, demand) in scenario.demand.iter().enumerate() {
             for skill in demand.needs.keys().filter(|skill| !known(&policy.skills, skill)) {
                 faults.unknown(&format!("demand[{i}].needs.{skill}"), skill, &policy.skills);
             }
@@ -110,8 +110,9 @@ impl Scenario {
                 faults.unknown(&format!("demand[{i}].queue"), name, &queues);
                 continue;
             };
-            let can = |group: &Group| (0..queue.steps.len()).any(|step| group.can_serve(demand, queue, step));
-            if !self.group.iter().any(can) && !self.wholly_contained(&demand.name) {
+            let routing = whole_policy.routing(name);
+            let can = |group: &Group| (0..queue.steps.len()).any(|step| can_serve(group, demand, queue, routing, step));
+            if !scenario.group.iter().any(can) && !scenario.wholly_contained(&demand.name) {
                 let problem = format!("no group has the skills and units that queue \"{name}\" and `needs` ask for at any step");
                 faults.add(
                     &format!("demand[{i}]"),
@@ -120,42 +121,21 @@ impl Scenario {
                 );
             }
         }
-        if let Some(goals) = &self.fairness {
-            goals.check_against(self, policy, &mut faults);
+        if let Some(goals) = &scenario.fairness {
+            goals.check_against(scenario, policy, &mut faults);
         }
+        peak_plans::check_against(self, whole_policy, &mut faults);
         faults.done()
     }
+}
 
+impl Scenario {
     fn wholly_contained(&self, demand: &str) -> bool {
         self.ai.iter().any(|pool| pool.ends(demand).is_some_and(|share| share >= 1.0))
     }
 }
 
-impl Group {
-    /// Whether the group's agents may get such a contact at any step of one of its [queues](Demand::queues).
-    pub fn may_get(&self, demand: &Demand, policy: &Policy) -> bool {
-        demand.queues(policy).any(|queue| (0..queue.steps.len()).any(|step| self.can_serve(demand, queue, step)))
-    }
-
-    /// Whether the group's agents may get such a contact at this step of its queue.
-    pub fn can_serve(&self, demand: &Demand, queue: &Queue, step: usize) -> bool {
-        let has = |skill: &str, level: u8| self.skills.get(skill).is_some_and(|l| *l >= level);
-        let routing = QueueRouting::of(queue);
-        let needed = |skill: &str, level: u8| routing.needed_level(queue, step, SkillName::of(skill), Level(level));
-        self.units >= demand.weight
-            && demand.needs.iter().all(|(skill, level)| needed(skill, *level).is_none_or(|level| has(skill, level.0)))
-            && queue.steps.get(step).is_some_and(|step| step.admits(|skill, level| has(skill, level.0)))
-    }
-}
-
 impl Demand {
-    /// Its queue, and those that it can overflow into by expected wait.
-    pub fn queues<'p>(&self, policy: &'p Policy) -> impl Iterator<Item = &'p Queue> {
-        let named = |name: &str| policy.queues.iter().find(|queue| queue.name == name);
-        let next = move |queue: &&Queue| named(QueueRouting::of(queue).overflow_wait_over.and(queue.overflow.as_deref())?);
-        std::iter::successors(named(self.queue_name()), next).take(policy.queues.len())
-    }
-
     /// The policy's queue that it waits in.
     pub fn queue_name(&self) -> &str {
         self.queue.as_deref().unwrap_or(&self.name)
@@ -233,7 +213,9 @@ impl<'a> Faults<'a> {
     }
 }
 
-fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
+fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
+    let scenario = whole.base();
+    peak_plans::check(whole.peak_periods(), faults);
     faults.span_above_zero("length", scenario.length);
     if scenario.warm_up.ms() + scenario.cool_down.ms() >= scenario.length.ms() && scenario.length.whole_ms() > 0 {
         faults.add("warm_up", "warm-up and cool-down leave nothing to count", "shorten them, or increase length");
@@ -250,13 +232,13 @@ fn whole(scenario: &Scenario, faults: &mut Faults<'_>) {
     faults.count("demand", scenario.demand.len() as u64, 1, ROWS_MAX as u64);
     faults.count("group", scenario.group.len() as u64, 0, ROWS_MAX as u64);
     faults.count("ai", scenario.ai.len() as u64, 0, ROWS_MAX as u64);
-    faults.count("channel", scenario.channels().count() as u64, 0, ROWS_MAX as u64);
+    faults.count("channel", scenario.channel.len() as u64, 0, ROWS_MAX as u64);
     faults.names("demand", scenario.demand.iter().map(|d| &d.name));
     faults.names("group", scenario.group.iter().map(|g| &g.name));
     faults.names("ai", scenario.ai.iter().map(|a| &a.name));
-    faults.names("channel", scenario.channels().map(|c| &c.name));
-    for (i, channel) in scenario.channels().enumerate() {
-        if let Some(trunks) = (i < ROWS_MAX).then(|| scenario.trunks(&channel.name)).flatten() {
+    faults.names("channel", scenario.channel.iter().map(|c| &c.name));
+    for (i, channel) in scenario.channel.iter().enumerate() {
+        if let Some(trunks) = (i < ROWS_MAX).then(|| whole.trunks(&channel.name)).flatten() {
             faults.count(&format!("channel[{i}].trunks"), trunks.into(), 1, TRUNKS_MAX.into());
         }
         let field = format!("channel[{i}].slow_down");
@@ -305,8 +287,8 @@ fn demand_alone(at: &str, demand: &Demand, scenario: &Scenario, faults: &mut Fau
     for (skill, level) in &demand.needs {
         faults.count(&path(&format!("needs.{skill}")), (*level).into(), 1, 10);
     }
-    if let Some(channel) = demand.channel.as_ref().filter(|name| !scenario.channels().any(|c| c.name == **name)) {
-        let names: Vec<String> = scenario.channels().map(|c| c.name.clone()).collect();
+    if let Some(channel) = demand.channel.as_ref().filter(|name| !scenario.channel.iter().any(|c| c.name == **name)) {
+        let names: Vec<String> = scenario.channel.iter().map(|c| c.name.clone()).collect();
         faults.unknown(&path("channel"), channel, &names);
     }
     if let Some(arrivals) = &demand.arrivals {
@@ -424,19 +406,19 @@ fn profile(at: &str, profile: &Profile, length: Span, faults: &mut Faults<'_>) {
 /// `ends` says whether the quantity may be for ever.
 pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Faults<'_>) {
     let path = |field: &str| format!("{at}.{field}");
-    match spread_ {
-        Spread::Constant { .. } => {}
-        Spread::Exponential { mean } => faults.span_above_zero(&path("mean"), *mean),
-        Spread::LogNormal { mean, cv } | Spread::Gamma { mean, cv } => {
+    match &SpreadKind::from(spread_) {
+        SpreadKind::Constant { .. } | SpreadKind::Uniform { .. } => {}
+        SpreadKind::Exponential { mean } => faults.span_above_zero(&path("mean"), *mean),
+        SpreadKind::LogNormal { mean, cv } | SpreadKind::Gamma { mean, cv } => {
             faults.span_above_zero(&path("mean"), *mean);
             faults.positive(&path("cv"), *cv);
         }
-        Spread::Weibull { scale, shape } => {
+        SpreadKind::Weibull { scale, shape } => {
             faults.span_above_zero(&path("scale"), *scale);
             faults.positive(&path("shape"), *shape);
         }
-        Spread::Empirical { values } => faults.count(&path("values"), values.len() as u64, 1, 10_000_000),
-        Spread::Table { at: moments, survival, rest } => {
+        SpreadKind::Empirical { values } => faults.count(&path("values"), values.len() as u64, 1, 10_000_000),
+        SpreadKind::Table { at: moments, survival, rest } => {
             if moments.len() != survival.len() || moments.is_empty() {
                 faults.add(
                     &path("survival"),
@@ -460,7 +442,7 @@ pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Fa
                 faults.span_above_zero(&path("rest"), *rest);
             }
         }
-        Spread::Mixture { part } => {
+        SpreadKind::Mixture { part } => {
             let sum: f64 = part.iter().map(|p| p.share).sum();
             if part.is_empty() || (sum - 1.0).abs() > 1e-9 {
                 faults.add(&path("part"), format!("the shares sum to {sum}, expected 1"), "");

@@ -78,8 +78,8 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ai: Vec<AiPool>,
     /// Channels with limited trunks, or on which an agent handles several contacts at once.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "super::trunks")]
-    #[schemars(with = "Vec<super::trunks::Written>")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::compat::channels")]
+    #[schemars(with = "Vec<super::channel::ChannelTable>")]
     pub channel: Vec<Channel>,
     /// Targets and costs for `tidegate plan`; `simulate` ignores them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -272,7 +272,7 @@ pub struct Callback {
     pub attempt: Span,
 }
 
-/// A channel on which an agent can handle several contacts at once. For its trunks see [`Scenario::trunks`].
+/// A channel on which an agent can handle several contacts at once. For its trunks see [`WholeScenario::trunks`](super::WholeScenario::trunks).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Channel {

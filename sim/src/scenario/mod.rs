@@ -1,13 +1,13 @@
 //! Scenarios: what comes, who answers, by which policy, for how long. One TOML file, the same for people and for `calibrate`.
 //!
-//! - [`file`](Scenario): the tables of the file as types, each field with its unit and its default;
-//! - [`parse`]: reading, with file, line, field and remedy for every fault, and every cross-reference checked;
-//! - [`Scenario::to_toml`]: writing, so that what was fitted can be read again without loss;
+//! - [`WholeScenario`]: all that a file says. It is read with file, line, field and remedy for every fault, and written without loss;
+//! - [`Scenario`]: its base, the tables of the file as types, each field with its unit and its default;
 //! - [`schema`]: the JSON Schema of a file.
 //!
 //! The policy is a file of its own and the very one that a live router loads. Nothing here draws a number or knows an event:
 //! `workload` turns a checked scenario into streams of contacts, `floor` drives the deciding core with them.
 
+mod channel;
 mod check;
 mod fair;
 mod file;
@@ -19,28 +19,31 @@ mod peak;
 mod peak_plans;
 mod place;
 mod plan;
-mod preferred;
 mod quantity;
 mod rules;
+pub(crate) mod serving;
 mod spread;
-mod trunks;
-mod uniform;
+pub(crate) mod spread_kind;
+mod whole;
 mod work;
 
-pub use check::{ROWS_MAX, TEXT_BYTES_MAX, fault_at, parse};
+pub use crate::compat::{parse, peak_periods};
+pub(crate) use channel::{ChannelSettings, ChannelTable};
+pub use channel::{PreferredAgent, TRUNKS_MAX};
+pub use check::{ROWS_MAX, TEXT_BYTES_MAX, fault_at};
 pub use fair::FairnessGoals;
 pub use file::{Arrivals, AtEnd, Busyness, Callback, Channel, Demand, Phase, Profile, Repeat, Scenario, Transfer};
 pub use groups::{AiPool, Group, Learning, Outage, Pause, Shift, Shrinkage, ShrinkageCode, Staffing, StepsAway};
 pub use machines::QUESTIONS_MAX;
 pub use moment::{Moment, MomentError};
 pub use peak::{PEAK_MAX, PeakError};
-pub use peak_plans::{PeakPeriod, peak_periods};
+pub use peak_plans::PeakPeriod;
 pub use plan::{Over, Plan, Slots, Target};
-pub use preferred::PreferredAgent;
 pub use quantity::{ClockTime, QuantityError, Rate, SPAN_MAX_S, Span};
 pub use rules::{BreakRule, Cover, People, ShiftRule};
 pub use spread::{Part, Spread};
-pub use trunks::TRUNKS_MAX;
+pub(crate) use spread_kind::SpreadKind;
+pub use whole::WholeScenario;
 pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 
 /// The JSON Schema of a scenario file.
@@ -48,14 +51,4 @@ pub fn schema() -> serde_json::Value {
     let mut schema = schemars::schema_for!(Scenario).to_value();
     peak_plans::add_to_schema(&mut schema);
     schema
-}
-
-impl Scenario {
-    /// The file's text. Reading it gives this scenario again.
-    ///
-    /// # Errors
-    /// What the writer says; a scenario that [`parse`] gave can always be written.
-    pub fn to_toml(&self) -> Result<String, toml::ser::Error> {
-        toml::to_string(self)
-    }
 }

@@ -6,22 +6,19 @@
 //! from = "30min"
 //! lasts = "2h"
 //! ```
-//! [`Scenario`] is exhaustive and cannot gain a field, so these tables are read apart from it, by [`peak_periods`].
 
 use super::check::{Faults, ROWS_MAX};
-use super::file::Scenario;
 use super::quantity::Span;
+use super::serving::can_serve;
+use super::whole::WholeScenario;
 use schemars::JsonSchema;
-use serde::Deserialize;
-use serde::de::IntoDeserializer as _;
-use tidegate_core::policy::{FileFaults, PeakAction, PeakPlan};
-use tidegate_model::policy::Policy;
-use toml::de::{DeTable, Deserializer, Error};
+use serde::{Deserialize, Serialize};
+use tidegate_core::policy::{PeakAction, WholePolicy};
 
-const KEY: &str = "peak_plan";
+pub(super) const KEY: &str = "peak_plan";
 
 /// A period in which one of the policy's peak plans is switched on.
-#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct PeakPeriod {
@@ -47,18 +44,6 @@ impl PeakPeriod {
     }
 }
 
-/// Reads a scenario file's two parts.
-pub(super) fn split(text: &str) -> Result<(Scenario, Vec<PeakPeriod>), Error> {
-    let mut document = DeTable::parse(text)?;
-    let periods = document.get_mut().remove(KEY).map(|tables| Vec::deserialize(tables.into_deserializer())).transpose()?;
-    Ok((Scenario::deserialize(Deserializer::from(document))?, periods.unwrap_or_default()))
-}
-
-/// The periods in the text of a scenario; none if [`parse`](super::parse) cannot read the text.
-pub fn peak_periods(text: &str) -> Vec<PeakPeriod> {
-    if text.contains(KEY) { split(text).map(|(_, periods)| periods).unwrap_or_default() } else { Vec::new() }
-}
-
 pub(super) fn check(periods: &[PeakPeriod], faults: &mut Faults<'_>) {
     faults.count(KEY, periods.len() as u64, 0, ROWS_MAX as u64);
     for (i, period) in periods.iter().enumerate().take(ROWS_MAX) {
@@ -67,43 +52,38 @@ pub(super) fn check(periods: &[PeakPeriod], faults: &mut Faults<'_>) {
     }
 }
 
-impl Scenario {
-    /// Checks periods against the policy's plans: each names one, and someone can serve what it diverts.
-    pub(crate) fn check_peak_periods(
-        &self,
-        periods: &[PeakPeriod],
-        (policy, plans): (&Policy, &[PeakPlan]),
-        file: &str,
-        text: &str,
-    ) -> Result<(), FileFaults> {
-        let mut faults = Faults::new(file, text);
-        check(periods, &mut faults);
-        for (i, period) in periods.iter().enumerate().take(ROWS_MAX) {
-            let field = format!("{KEY}[{i}].name");
-            let Some(plan) = plans.iter().find(|plan| plan.name == period.name) else {
-                faults.unknown(&field, &period.name, &plans.iter().map(|plan| plan.name.clone()).collect::<Vec<_>>());
-                continue;
-            };
-            for rule in &plan.rules {
-                let Some(to) = policy.queues.iter().find(|queue| rule.to.as_ref() == Some(&queue.name)) else { continue };
-                let stranded = self.demand.iter().filter(|demand| demand.queue_name() == rule.queue).find(|demand| {
-                    let class = demand.class.as_ref().unwrap_or(&policy.default_class);
-                    let needs_person = policy.classes.iter().any(|c| c.name == *class && (c.people_only || c.direct));
-                    let has_pool = self.ai.iter().any(|pool| pool.containment.contains_key(&demand.name));
-                    let stays = rule.action == PeakAction::AiFirst && (has_pool || needs_person || !demand.needs.is_empty());
-                    !stays && !self.group.iter().any(|group| (0..to.steps.len()).any(|step| group.can_serve(demand, to, step)))
-                });
-                if let Some(demand) = stranded {
-                    let problem = format!("no group can serve demand \"{}\" in queue \"{}\"", demand.name, to.name);
-                    faults.add(&field, problem, "add such a [[group]], or an [[ai]] pool for ai-first");
-                }
+/// Checks periods against the policy's plans: each names one, and someone can serve what it diverts.
+pub(super) fn check_against(whole: &WholeScenario, policy: &WholePolicy, faults: &mut Faults<'_>) {
+    let (scenario, periods, base, plans) = (whole.base(), whole.peak_periods(), policy.base(), policy.peak_plans());
+    for (i, period) in periods.iter().enumerate().take(ROWS_MAX) {
+        let field = format!("{KEY}[{i}].name");
+        let Some(plan) = plans.iter().find(|plan| plan.name == period.name) else {
+            faults.unknown(&field, &period.name, &plans.iter().map(|plan| plan.name.clone()).collect::<Vec<_>>());
+            continue;
+        };
+        for rule in &plan.rules {
+            let Some(to) = base.queues.iter().find(|queue| rule.to.as_ref() == Some(&queue.name)) else { continue };
+            let routing = policy.routing(&to.name);
+            let stranded = scenario.demand.iter().filter(|demand| demand.queue_name() == rule.queue).find(|demand| {
+                let class = demand.class.as_ref().unwrap_or(&base.default_class);
+                let needs_person = base.classes.iter().any(|c| c.name == *class && (c.people_only || c.direct));
+                let has_pool = scenario.ai.iter().any(|pool| pool.containment.contains_key(&demand.name));
+                let stays = rule.action == PeakAction::AiFirst && (has_pool || needs_person || !demand.needs.is_empty());
+                !stays
+                    && !scenario
+                        .group
+                        .iter()
+                        .any(|group| (0..to.steps.len()).any(|step| can_serve(group, demand, to, routing, step)))
+            });
+            if let Some(demand) = stranded {
+                let problem = format!("no group can serve demand \"{}\" in queue \"{}\"", demand.name, to.name);
+                faults.add(&field, problem, "add such a [[group]], or an [[ai]] pool for ai-first");
             }
         }
-        faults.done()
     }
 }
 
-/// Adds the tables to the JSON Schema of a [`Scenario`].
+/// Adds the tables to the JSON Schema of a scenario.
 pub(super) fn add_to_schema(schema: &mut serde_json::Value) {
     let mut period = schemars::schema_for!(PeakPeriod);
     period.remove("$schema");

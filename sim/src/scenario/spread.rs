@@ -5,13 +5,13 @@
 //! never give up, unless `rest` says how long they stay on average.
 
 use super::quantity::Span;
-use super::uniform::Written;
+use super::spread_kind::SpreadKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A probability distribution of a duration. For a uniform one see [`Spread::uniform`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(try_from = "Written", into = "Written")]
+#[serde(try_from = "SpreadKind", into = "SpreadKind")]
 pub enum Spread {
     /// Always the same.
     Constant {

@@ -9,20 +9,26 @@ use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Output, Presence, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Requirement};
-use tidegate_model::{CommandId, QueueName, SkillName};
+use tidegate_model::{CommandId, QueueName, ReasonName, SkillName};
 
 /// `arrival` is the entry by which `machine` has just come. O(seats × skills).
 pub(super) fn retell(machine: &Tenant, arrival: &Entry<'_>, witness: &mut dyn Witness) {
-    let Some((policy, hash)) = machine.policy().zip(machine.policy_hash()) else { return };
+    let Some((whole, hash)) = machine.whole_policy().zip(machine.policy_hash()) else { return };
+    let policy = whole.base();
     let mut tell = |input: Input<'_>, output: Option<Output>| {
         let entry = Entry { input, ..*arrival };
         witness.entry(&entry);
         output.into_iter().for_each(|output| witness.output(&entry, &output));
     };
     tell(
-        Input::Admin(Admin::Policy { hash, plan: &payload::policy(policy) }),
+        Input::Admin(Admin::Policy { hash, plan: &whole.encode(whole.required_version()) }),
         Some(Output::PolicyActive { hash, steps_remapped: 0 }),
     );
+    for plan in whole.peak_plans() {
+        if let Some(until) = machine.peak_plan_until(&plan.name).filter(|until| *until > arrival.at) {
+            tell(Input::Admin(Admin::PeakPlan { name: ReasonName::of(&plan.name), lasts: until.since(arrival.at) }), None);
+        }
+    }
     for view in machine.accounts() {
         let queue = policy.queues.iter().map(|queue| &queue.name).find(|name| QueueName::of(name) == view.queue);
         let profile = AccountProfile {

@@ -101,7 +101,8 @@ pub enum PlayError {
 /// [`PlayError`].
 pub fn play(script: &Script, options: Play) -> Result<BankRun, PlayError> {
     let mut floor = Floor::new(script, options);
-    floor.open(&tidegate_core::policy::encode(&policy::policy()?));
+    let policy = policy::whole_policy()?;
+    floor.open(&policy.encode(policy.required_version()));
     floor.run();
     Ok(floor.close())
 }

@@ -12,7 +12,7 @@ mod arrival;
 mod entries;
 mod follow;
 mod parity;
-mod recorded;
+pub(crate) mod recorded;
 mod replay;
 
 pub mod bank;

@@ -9,13 +9,14 @@ use super::follow::TenantReport;
 use super::replay::ReplayReport;
 use std::collections::BTreeMap;
 use tidegate_core::payload;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Output, Presence, Rescind, SeatNotice};
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::record::ContactRecord;
 use tidegate_model::task::{Task, TaskAction};
-use tidegate_model::{AccountId, ClaimId, ContactId, Level, SeatId, SkillName, TenantId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ContactId, Level, ReasonName, SeatId, SkillName, TenantId, Timestamp};
 
 /// Sees a replay as it goes.
 pub trait Witness {
@@ -73,6 +74,17 @@ pub struct Recorded {
     pub span: Option<(Timestamp, Timestamp)>,
 }
 
+/// One tenant's day with its whole policy.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct WholeRecording {
+    /// Contacts and agents. Its own `policy` is not set.
+    pub base: Recorded,
+    /// The policy that was active last.
+    pub policy: Option<WholePolicy>,
+    /// When peak plans were on: each plan with the start and the end. Those of one plan do not overlap.
+    pub peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
+}
+
 /// Writes down every tenant of a replay.
 #[derive(Debug, Default)]
 pub struct Recorder {
@@ -83,6 +95,8 @@ pub struct Recorder {
 #[derive(Debug, Default)]
 struct Tenant {
     recorded: Recorded,
+    policy: Option<WholePolicy>,
+    peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
     hash: Option<[u8; 32]>,
     seats: BTreeMap<SeatId, Seat>,
     offered: BTreeMap<ClaimId, Timestamp>,
@@ -99,10 +113,10 @@ struct Seat {
     ready: Vec<(Timestamp, Timestamp)>,
 }
 
-impl Recorder {
+impl WholeRecording {
     /// What was written down, each tenant with what the replay kept of its contacts.
-    pub fn finish(self, replay: &ReplayReport) -> BTreeMap<TenantId, Recorded> {
-        self.tenants.into_iter().map(|(id, tenant)| (id, tenant.finish(replay.tenants.get(&id)))).collect()
+    pub fn by_tenant(recorder: Recorder, replay: &ReplayReport) -> BTreeMap<TenantId, Self> {
+        recorder.tenants.into_iter().map(|(id, tenant)| (id, tenant.finish(replay.tenants.get(&id)))).collect()
     }
 }
 
@@ -131,7 +145,14 @@ impl Witness for Recorder {
             },
             Input::Admin(Admin::Policy { plan, .. }) => {
                 // What the machine refuses it says itself: `PolicyActive` counts.
-                tenant.recorded.policy = payload::read_policy(plan).or(tenant.recorded.policy.take());
+                tenant.policy = WholePolicy::decode(plan).or(tenant.policy.take());
+            }
+            Input::Admin(Admin::PeakPlan { name, lasts }) => {
+                // A switch replaces the plan's earlier expiry.
+                if let Some((.., until)) = tenant.peak_periods.iter_mut().rfind(|(plan, ..)| *plan == name) {
+                    *until = entry.at.min(*until);
+                }
+                tenant.peak_periods.extend((lasts.0 > 0).then(|| (name, entry.at, entry.at + lasts)));
             }
             Input::Admin(Admin::Agent { seat, profile }) => {
                 if let Some(profile) = payload::read_agent(profile) {
@@ -218,7 +239,7 @@ impl Tenant {
         }
     }
 
-    fn finish(mut self, report: Option<&TenantReport>) -> Recorded {
+    fn finish(mut self, report: Option<&TenantReport>) -> WholeRecording {
         let end = self.recorded.span.map_or(Timestamp(0), |(_, last)| last);
         for (id, mut seat) in std::mem::take(&mut self.seats) {
             seat.ready.extend(seat.since.map(|since| (since, end)));
@@ -229,6 +250,6 @@ impl Tenant {
         if let Some(report) = report {
             (self.recorded.contacts, self.recorded.open) = (report.contacts.clone(), report.ledger.open());
         }
-        self.recorded
+        WholeRecording { base: self.recorded, policy: self.policy, peak_periods: self.peak_periods }
     }
 }

@@ -5,7 +5,7 @@
 //! tables alone.
 
 use crate::kernel::sample::{Distribution, SampleError, Uniform, pick, standard_exponential};
-use crate::scenario::Spread;
+use crate::scenario::{Spread, SpreadKind};
 
 /// A distribution of a span in milliseconds.
 #[derive(Clone, Debug)]
@@ -37,22 +37,20 @@ impl Sampler {
     /// # Errors
     /// A parameter that [`crate::scenario::parse`] would have refused.
     pub fn new(spread: &Spread) -> Result<Self, SampleError> {
-        if let Some((min, max)) = spread.as_uniform() {
-            return Ok(Self(Kind::Between { min: min.ms(), width: max.ms() - min.ms() }));
-        }
-        Ok(Self(match spread {
-            Spread::Constant { value } => Kind::Constant(value.ms()),
-            Spread::Exponential { mean } => {
+        Ok(Self(match &SpreadKind::from(spread) {
+            SpreadKind::Uniform { min, max } => Kind::Between { min: min.ms(), width: max.ms() - min.ms() },
+            SpreadKind::Constant { value } => Kind::Constant(value.ms()),
+            SpreadKind::Exponential { mean } => {
                 Distribution::exponential(mean.ms())?;
                 Kind::Exponential(mean.ms())
             }
-            Spread::LogNormal { mean, cv } => {
+            SpreadKind::LogNormal { mean, cv } => {
                 let variance = libm::log1p(cv * cv);
                 Kind::Plain(Distribution::log_normal(libm::log(mean.ms()) - variance / 2.0, variance.sqrt())?)
             }
-            Spread::Gamma { mean, cv } => Kind::Plain(Distribution::gamma(1.0 / (cv * cv), mean.ms() * cv * cv)?),
-            Spread::Weibull { scale, shape } => Kind::Plain(Distribution::weibull(*shape, scale.ms())?),
-            Spread::Empirical { values } => {
+            SpreadKind::Gamma { mean, cv } => Kind::Plain(Distribution::gamma(1.0 / (cv * cv), mean.ms() * cv * cv)?),
+            SpreadKind::Weibull { scale, shape } => Kind::Plain(Distribution::weibull(*shape, scale.ms())?),
+            SpreadKind::Empirical { values } => {
                 if values.is_empty() {
                     return Err(SampleError::Empty);
                 }
@@ -60,12 +58,12 @@ impl Sampler {
                 values.sort_by(f64::total_cmp);
                 Kind::Values(values)
             }
-            Spread::Table { at, survival, rest } => Kind::Table {
+            SpreadKind::Table { at, survival, rest } => Kind::Table {
                 at: at.iter().map(|at| at.ms()).collect(),
                 survival: survival.clone(),
                 rest: rest.map_or(f64::INFINITY, |rest| rest.ms()),
             },
-            Spread::Mixture { part } => {
+            SpreadKind::Mixture { part } => {
                 let mut sum = 0.0;
                 let mut parts = Vec::with_capacity(part.len());
                 for one in part {
@@ -80,8 +78,10 @@ impl Sampler {
     /// An exponential one that gives a long span for the random number for which one of `other` does, where that takes one number a sample.
     #[must_use]
     pub fn in_step_with(self, other: &Spread) -> Self {
-        match (self.0, other) {
-            (Kind::Exponential(mean), Spread::LogNormal { .. } | Spread::Empirical { .. }) => Self(Kind::RisingExponential(mean)),
+        match (self.0, SpreadKind::from(other)) {
+            (Kind::Exponential(mean), SpreadKind::LogNormal { .. } | SpreadKind::Uniform { .. } | SpreadKind::Empirical { .. }) => {
+                Self(Kind::RisingExponential(mean))
+            }
             (kind, _) => Self(kind),
         }
     }

@@ -551,7 +551,7 @@ fn routing_settings_decide_alike_and_each_one_matters() {
         let (differences, decisions) = compare(&setup, &policy);
         assert!(decisions > 1_500 && differences == 0, "case {case}: {differences} of {decisions} decisions differ");
     }
-    // Set up from a plain `Policy`, as every planning command does.
+    // Set up from a released `Policy`, which carries these settings too.
     let digest = |policy: &str| {
         let setup = setup_of(policy, &scenario).0;
         setup.replicate(5, 0, false, &mut setup.tallies()).digest

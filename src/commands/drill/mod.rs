@@ -124,7 +124,7 @@ pub fn run(args: &Drill, lang: Lang) -> Result<(), Failure> {
     let texts = simulate::texts_in(&path, lang)?;
     let mut options = Options::new(args.scale, args.speed, args.channels);
     (options.seed, options.shard) = (args.seed, args.shard.unwrap_or((1, 1)));
-    let script = Script::new(texts.scenario, &texts.policy, options)?;
+    let script = Script::from_whole(texts.scenario, &texts.policy, options)?;
     if args.prepare {
         return prepare(args, &script, lang);
     }

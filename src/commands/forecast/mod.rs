@@ -156,8 +156,8 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         return Err(Failure::Input(anyhow!("{}: unique_id: {names}: {remedy} {known}", path.display())));
     }
     let scenario = args.scenario.as_deref().map(|path| simulate::read_in(path, lang)).transpose()?;
-    let mut scenario = scenario.map(|(setup, _)| setup.scenario().clone());
-    let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, days_of)));
+    let mut scenario = scenario.map(|(setup, _)| setup.whole_scenario().clone());
+    let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, |scenario| days_of(scenario.base()))));
     let last = series.iter().filter_map(|series| series.days.keys().next_back()).max().map_or(0, |day| day.0);
     let first = args.begin.unwrap_or(DayNumber(last + i64::from(!args.today)));
     let notes = inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
@@ -177,7 +177,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         write_intervals(path, args, &forecasts, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
-        put(from, scenario, &forecasts, args.keep_aht, lang)?;
+        put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
         plan::write_staffed(from, to, scenario.clone())?;
     }
     if args.json {

@@ -21,11 +21,11 @@ use anyhow::{Context, anyhow};
 use serde::Serialize;
 use std::io::Write;
 use std::path::Path;
-use tidegate_plan::solve::{Options, Solution, SolveError, solve};
-use tidegate_plan::{Effort, PlanError, Question, Stage, Standing};
+use tidegate_plan::solve::{Options, Solution, SolveError};
+use tidegate_plan::{PlanError, Planner, Stage, Standing};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::scenario::{Scenario, fault_at};
+use tidegate_sim::scenario::{Scenario, WholeScenario, fault_at};
 
 /// What the command answers.
 #[derive(Debug, Serialize)]
@@ -45,15 +45,20 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         Some(times) => simulate::read_at_peak(&args.scenario, times, lang)?,
         None => simulate::read_in(&args.scenario, lang)?,
     };
-    let options = options::read(args, setup.scenario(), lang)?;
+    let options = options::read(args, setup.whole_scenario().base(), lang)?;
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
-    let mut applied = options.apply(setup.scenario()).map_err(|error| input(&error))?;
+    let mut applied = options.apply(setup.whole_scenario().base()).map_err(|error| input(&error))?;
     if let (Some(plan), Some(day)) = (&mut applied.plan, options.first_day) {
         // A workbook has dates and no time zone, so its clock stands for UTC.
         let minute = applied.start.seconds() / 60;
         plan.begins = format!("{}T{:02}:{:02}Z", DayNumber(day).date(), minute / 60, minute % 60).parse().ok();
     }
-    let setup = Setup::with_policy(applied, &args.scenario.display().to_string(), "", setup.policy().clone());
+    let setup = Setup::from_whole(
+        setup.whole_scenario().with_base(applied),
+        &args.scenario.display().to_string(),
+        "",
+        setup.whole_policy().clone(),
+    );
     let setup = setup.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     let crew = Threads::new(args.threads, 0, None);
     match &args.roster {
@@ -72,10 +77,10 @@ fn score(
     crew: &Threads,
     lang: Lang,
 ) -> Result<(), Failure> {
-    let scenario = setup.scenario();
+    let scenario = setup.whole_scenario().base();
     let (returned, roster) = shifts::returned(args, file, setup, options, hash, crew, lang)?;
     if let Some(path) = &args.output {
-        write_staffed(&args.scenario, path, roster.on(scenario))?;
+        write_staffed(&args.scenario, path, setup.whole_scenario().with_base(roster.on(scenario)))?;
     }
     shifts::files(args, scenario, setup, None, Some(&roster), crew)?;
     print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
@@ -94,30 +99,24 @@ fn broken_rules(lang: Lang) -> Failure {
 
 /// Makes the plan, prints it, and writes its files.
 fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
-    let scenario = setup.scenario();
+    let scenario = setup.whole_scenario().base();
     shifts::check_files(args, scenario, options)?;
     eprintln!(
         "{} {}",
         crew.count(),
         lang.say("threads; Ctrl-C gives the best plan so far", "个线程；按 Ctrl-C 可得到目前最好的方案")
     );
-    let question = Question {
-        scenario,
-        policy: setup.policy(),
-        crew,
-        seed: args.seed.unwrap_or(scenario.seed),
-        effort: Effort::default(),
-        watch: &|stage, left| crew.expects(doing(stage, lang), left),
-    };
+    let (seed, watch) = (args.seed.unwrap_or(scenario.seed), |stage, left| crew.expects(doing(stage, lang), left));
+    let planner = Planner::of(setup, crew).with_seed(seed).with_progress(&watch);
     // A wrong question is told before minutes of search.
     let asked = args.why.as_deref().map(|asked| why::Asked::new(scenario, asked, &args.order)).transpose()?;
-    let solution = solve(&question, options).map_err(|error| match error {
+    let solution = planner.solve(options).map_err(|error| match error {
         SolveError::Plan(error) => refused(&args.scenario, scenario, error, lang),
         error => Failure::Input(anyhow!("{}: {error}", args.scenario.display())),
     })?;
     let why = asked.map(|asked| {
         crew.expects(lang.say("staffing breakdown: ", "人数构成：").into(), 0);
-        why::why(setup, &solution.plan, asked, question.seed, crew)
+        why::why(setup, &solution.plan, asked, seed, crew)
     });
     crew.done();
     // A plan that cannot be taken apart is a plan: it is printed, and then what went wrong.
@@ -126,7 +125,7 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
         Err(failure) => (None, Some(failure)),
     };
     let answer = Answer { config_sha256, solution, why };
-    let Solution { plan, shifts: made, staffed, .. } = &answer.solution;
+    let Solution { plan, shifts: made, .. } = &answer.solution;
     if made.is_none() && !options.shifts.is_empty() {
         let words =
             "the period is too long for shifts at this interval; only the requirement is planned, within each group's hours";
@@ -134,7 +133,7 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
     }
     // A file that cannot be written costs no plan: it is printed all the same.
     let written = [
-        args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, staffed.clone())),
+        args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, answer.solution.whole_staffed().clone())),
         args.report.iter().try_for_each(|page| page::write(args, page, &answer, setup, crew, lang)),
         shifts::files(args, &plan.slotted(scenario), setup, Some(&plan.staffing()), made.as_ref().map(|made| &made.roster), crew),
         Some(&args.scenario)
@@ -225,11 +224,11 @@ fn refused(path: &Path, scenario: &Scenario, error: PlanError, lang: Lang) -> Fa
 }
 
 /// The scenario with the plan's agents, its policy inside: it may stand in another directory.
-pub fn write_staffed(from: &Path, to: &Path, mut staffed: Scenario) -> Result<(), Failure> {
-    if let Some(name) = staffed.policy.take() {
+pub fn write_staffed(from: &Path, to: &Path, mut staffed: WholeScenario) -> Result<(), Failure> {
+    if let Some(name) = staffed.base_mut().policy.take() {
         let beside = from.parent().unwrap_or(Path::new("")).join(name);
         let policy = std::fs::read_to_string(&beside).with_context(|| format!("{} cannot be read again", beside.display()))?;
-        staffed.policy_text = Some(policy);
+        staffed.base_mut().policy_text = Some(policy);
     }
     let text = staffed.to_toml().context("the scenario cannot be written as TOML")?;
     std::fs::write(to, text)

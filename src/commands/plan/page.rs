@@ -12,7 +12,8 @@ use anyhow::{Context, anyhow};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_report::{PlanPage, Reason};
+use tidegate_report::Reason;
+use tidegate_report::internal::plan_page;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Figure, Outcome, RunConfig, simulate};
 
@@ -30,24 +31,17 @@ struct Why {
 
 /// Plays the staffed scenario and writes the page.
 pub fn write(args: &Plan, page: &Path, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<(), Failure> {
-    let (solution, staffed) = (&answer.solution, answer.solution.staffed.clone());
-    let replications = u64::from(staffed.replications.max(REPLICATIONS_MIN));
+    let (solution, staffed) = (&answer.solution, answer.solution.whole_staffed().clone());
+    let replications = u64::from(staffed.base().replications.max(REPLICATIONS_MIN));
     let seed = solution.plan.seed.wrapping_add(1);
-    let played = Setup::with_policy(staffed, &args.scenario.display().to_string(), "", setup.policy().clone());
+    let played = Setup::from_whole(staffed, &args.scenario.display().to_string(), "", setup.whole_policy().clone());
     let played = played.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     crew.expects(lang.say("simulation for the report: ", "报告仿真：").into(), replications);
     let part = simulate(&played, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);
     crew.done();
     let reasons = answer.why.as_ref().map(|why| reasons(why, lang)).transpose()?.unwrap_or_default();
-    let html = PlanPage {
-        staffed: played.scenario(),
-        plan: &solution.plan,
-        shifts: solution.shifts.as_ref(),
-        reasons: &reasons,
-        proof: &Outcome::new(&played, answer.config_sha256.clone(), seed, false, part),
-        language: results::language(lang),
-    };
-    results::put(page, &html.to_html_with(solution))
+    let proof = Outcome::new(&played, answer.config_sha256.clone(), seed, false, part);
+    results::put(page, &plan_page(solution, &reasons, &proof, results::language(lang)))
 }
 
 /// The steps from the load to the plan's people, as a planner adds them up.

@@ -15,10 +15,10 @@ use std::io::Write;
 use std::path::Path;
 use tidegate_exchange::columns::write_table;
 use tidegate_exchange::roster::Defaults;
-use tidegate_plan::Staffing;
-use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, need, read_roster, roster_day, rules, write_roster};
-use tidegate_plan::roster::{Checks, Repaired, Roster, Scored, Stage, score_with};
+use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, read_roster, roster_day, rules, write_roster};
+use tidegate_plan::roster::{Checks, Repaired, Roster, Scored};
 use tidegate_plan::solve::{Options, Solution};
+use tidegate_plan::{Planner, Staffing};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::Scenario;
 
@@ -48,10 +48,6 @@ pub struct Returned {
     pub scored: Scored,
 }
 
-fn stage<'a>(scenario: &'a Scenario, setup: &'a Setup, crew: &'a Threads, seed: u64) -> Stage<'a> {
-    Stage { scenario, policy: setup.policy(), crew, seed, replications: u64::from(scenario.replications) }
-}
-
 /// Refuses files that cannot be made, before the search.
 pub fn check_files(args: &Plan, scenario: &Scenario, options: &Options) -> Result<(), Failure> {
     let Some(plan) = &scenario.plan else { return Ok(()) };
@@ -78,7 +74,7 @@ pub fn returned(
     crew: &Threads,
     lang: Lang,
 ) -> Result<(Returned, Roster), Failure> {
-    let scenario = setup.scenario();
+    let scenario = setup.whole_scenario().base();
     let shown = file.display().to_string();
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
@@ -88,9 +84,8 @@ pub fn returned(
         faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));
         Failure::Input(anyhow!("{faults}"))
     })?;
-    let stage = stage(scenario, setup, crew, args.seed.unwrap_or(scenario.seed));
-    crew.expects(String::new(), stage.replications);
-    let scored = score_with(&stage, &roster, options);
+    crew.expects(String::new(), scenario.replications.into());
+    let scored = Planner::of(setup, crew).with_seed(args.seed.unwrap_or(scenario.seed)).score(&roster, options);
     crew.done();
     let (scored, checks) = scored.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     let hours = roster.hours(scenario.group.len());
@@ -111,8 +106,9 @@ pub fn files(
 ) -> Result<(), Failure> {
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
     if let (Some(path), Some(agents)) = (&args.need, agents) {
-        let stage = stage(scenario, setup, crew, args.seed.unwrap_or(scenario.seed));
-        let need = need(&stage, agents).map_err(|error| input(&error))?;
+        let whole = setup.whole_scenario().with_base(scenario.clone());
+        let planner = Planner::new(&whole, setup.whole_policy(), crew).with_seed(args.seed.unwrap_or(scenario.seed));
+        let need = planner.need(agents).map_err(|error| input(&error))?;
         crew.done();
         write(path, serde_json::to_string_pretty(&need).context("numbers and names are JSON")?.as_bytes())?;
     }

@@ -107,6 +107,7 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
     ),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
+    ("tidegate-plan", &["tidegate-harness"]),
 ];
 
 /// Rooms whose whole tree, tests included, has no async runtime, socket stack or actor framework.

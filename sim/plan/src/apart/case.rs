@@ -51,7 +51,7 @@ pub(super) struct Load {
 
 impl<'a> Case<'a> {
     pub(super) fn new(question: &'a Question<'a>) -> Result<Self, ApartError> {
-        let whole = question.setup.scenario();
+        let whole = question.setup.whole_scenario().base();
         let length = whole.length.ms();
         let counted = Window { from: whole.warm_up.ms(), until: length - whole.cool_down.ms() };
         let asked = question.span.map(|(from, until)| Window { from: from.ms(), until: until.ms().min(length) });
@@ -61,7 +61,7 @@ impl<'a> Case<'a> {
         }
         let shape = Shape::new(&question.people, length, window).ok_or(ApartError::Nobody)?;
         let span = |ms: f64| Span::from_seconds(ms / 1_000.0).unwrap_or_default();
-        let mut played = Scenario { plan: None, ..whole.clone() };
+        let mut played = whole.clone();
         played.demand.iter_mut().for_each(|demand| leave_out_lost(whole, demand, &shape.closed(length)));
         let mut flat = played.clone();
         flat.demand = played.demand.iter().map(|demand| steady(whole, demand, window)).collect();
@@ -211,8 +211,7 @@ impl<'a> Case<'a> {
     }
 
     fn ready(&self, scenario: Scenario) -> Result<Setup, ApartError> {
-        let setup = Setup::with_policy(scenario, &self.question.setup.scenario().name, "", self.question.setup.policy().clone());
-        setup.map_err(|error| ApartError::Setup(error.to_string()))
+        self.question.setup.with_base(scenario).map_err(|error| ApartError::Setup(error.to_string()))
     }
 
     /// The people's shape: the plan's; a desk's by its work and a reserve for its chance.

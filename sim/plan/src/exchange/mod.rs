@@ -14,8 +14,9 @@ mod need;
 mod roster;
 mod rules;
 
+pub use crate::compat::need;
 pub use calendar::calendar;
-pub use need::{Gain, Need, NeedError, SkillSet, need};
+pub use need::{Gain, Need, NeedError, SkillSet};
 pub use roster::{
     ROSTER_BYTES_MAX, ROSTER_COLUMNS, ROSTER_ROWS_MAX, RosterFault, RosterFaults, read_roster, roster_day, write_roster,
 };

@@ -7,14 +7,13 @@
 //! fit a linear program. Flat figures are there too, for tools that know only those.
 
 use super::{NoMoment, begins};
-use crate::Staffing;
-use crate::roster::Stage;
 use crate::shifts::presence;
+use crate::{Planner, Staffing};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use thiserror::Error;
-use tidegate_sim::floor::{IntervalOutcome, Setup, SetupError};
+use tidegate_sim::floor::{IntervalOutcome, SetupError};
 use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::run::Part;
 use tidegate_sim::scenario::Moment;
@@ -88,58 +87,61 @@ pub struct Need {
     pub replications: u64,
 }
 
-/// Measures what agents are worth around a plan.
-///
-/// # Errors
-/// [`NeedError`].
-pub fn need(stage: &Stage<'_>, staff: &Staffing<u32>) -> Result<Need, NeedError> {
-    let scenario = stage.scenario;
-    let begins = begins(scenario)?;
-    let plan = scenario.plan.as_ref().ok_or(NoMoment)?;
-    let runs = Runs { stage, staff, grids: (staff.interval.whole_ms() / scenario.grid.whole_ms().max(1)).max(1) as usize };
-    let as_planned = runs.play(staff)?;
-    let intervals = staff.agents.first().map_or(0, Vec::len);
-    let mut skill_sets = Vec::new();
-    for (g, group) in scenario.group.iter().enumerate() {
-        let target = &staff.agents[g];
-        let step = |at: usize| (target[at] / 20).max(1);
-        let base: Vec<u32> = (0..intervals).map(|at| target[at].saturating_sub(step(at) * STEPS / 2)).collect();
-        // By interval and step, contacts served in time in each replication around the interval.
-        let mut seen: Vec<Vec<Vec<f64>>> = vec![Vec::new(); intervals];
-        for level in 0..=STEPS {
-            for first in 0..APART.min(intervals) {
-                let places: Vec<usize> = (first..intervals).step_by(APART).collect();
-                let mut tried = staff.clone();
-                places.iter().for_each(|at| tried.agents[g][*at] = base[*at] + level * step(*at));
-                let rows = if tried == *staff { as_planned.clone() } else { runs.play(&tried)? };
-                places.iter().for_each(|at| seen[*at].push(rows.iter().map(|row| runs.around(row, *at)).collect()));
+impl Planner<'_> {
+    /// Measures what agents are worth around a plan.
+    ///
+    /// # Errors
+    /// [`NeedError`].
+    pub fn need(&self, staff: &Staffing<u32>) -> Result<Need, NeedError> {
+        let scenario = self.scenario.base();
+        let begins = begins(scenario)?;
+        let plan = scenario.plan.as_ref().ok_or(NoMoment)?;
+        let runs =
+            Runs { planner: self, staff, grids: (staff.interval.whole_ms() / scenario.grid.whole_ms().max(1)).max(1) as usize };
+        let as_planned = runs.play(staff)?;
+        let intervals = staff.agents.first().map_or(0, Vec::len);
+        let mut skill_sets = Vec::new();
+        for (g, group) in scenario.group.iter().enumerate() {
+            let target = &staff.agents[g];
+            let step = |at: usize| (target[at] / 20).max(1);
+            let base: Vec<u32> = (0..intervals).map(|at| target[at].saturating_sub(step(at) * STEPS / 2)).collect();
+            // By interval and step, contacts served in time in each replication around the interval.
+            let mut seen: Vec<Vec<Vec<f64>>> = vec![Vec::new(); intervals];
+            for level in 0..=STEPS {
+                for first in 0..APART.min(intervals) {
+                    let places: Vec<usize> = (first..intervals).step_by(APART).collect();
+                    let mut tried = staff.clone();
+                    places.iter().for_each(|at| tried.agents[g][*at] = base[*at] + level * step(*at));
+                    let rows = if tried == *staff { as_planned.clone() } else { runs.play(&tried)? };
+                    places.iter().for_each(|at| seen[*at].push(rows.iter().map(|row| runs.around(row, *at)).collect()));
+                }
             }
+            let gain = seen.iter().enumerate().map(|(at, levels)| curve(levels, base[at], step(at))).collect();
+            skill_sets.push(SkillSet {
+                name: group.name.clone(),
+                skills: group.skills.clone(),
+                cost_an_hour: plan.cost.get(&group.name).copied().unwrap_or(1.0),
+                presence: presence(group),
+                base_staff: base,
+                target: target.clone(),
+                gain,
+            });
         }
-        let gain = seen.iter().enumerate().map(|(at, levels)| curve(levels, base[at], step(at))).collect();
-        skill_sets.push(SkillSet {
-            name: group.name.clone(),
-            skills: group.skills.clone(),
-            cost_an_hour: plan.cost.get(&group.name).copied().unwrap_or(1.0),
-            presence: presence(group),
-            base_staff: base,
-            target: target.clone(),
-            gain,
-        });
+        let moment = |at: usize| begins.later((at as u64 * staff.interval.whole_ms() / 1_000) as i64).unwrap_or(begins);
+        Ok(Need {
+            format: "tidegate-need/1",
+            scenario: scenario.name.clone(),
+            interval_min: staff.interval.seconds() / 60.0,
+            intervals: (0..intervals).map(moment).collect(),
+            skill_sets,
+            seed: self.seed,
+            replications: self.replications.max(2),
+        })
     }
-    let moment = |at: usize| begins.later((at as u64 * staff.interval.whole_ms() / 1_000) as i64).unwrap_or(begins);
-    Ok(Need {
-        format: "tidegate-need/1",
-        scenario: scenario.name.clone(),
-        interval_min: staff.interval.seconds() / 60.0,
-        intervals: (0..intervals).map(moment).collect(),
-        skill_sets,
-        seed: stage.seed,
-        replications: stage.replications.max(2),
-    })
 }
 
 struct Runs<'a> {
-    stage: &'a Stage<'a>,
+    planner: &'a Planner<'a>,
     staff: &'a Staffing<u32>,
     /// Intervals of the scenario's grid in one of the plan.
     grids: usize,
@@ -148,8 +150,8 @@ struct Runs<'a> {
 impl Runs<'_> {
     /// The series of each replication, in order.
     fn play(&self, staff: &Staffing<u32>) -> Result<Vec<Vec<IntervalOutcome>>, NeedError> {
-        let Stage { scenario, policy, crew, seed, replications } = *self.stage;
-        let setup = Setup::with_policy(staff.on(scenario), "", "", policy.clone()).map_err(NeedError::Setup)?;
+        let Planner { scenario, crew, seed, replications, .. } = *self.planner;
+        let setup = self.planner.setup(staff.on(scenario.base())).map_err(NeedError::Setup)?;
         let numbers: Vec<u64> = (0..replications.max(2)).collect();
         let rows = Mutex::new(BTreeMap::new());
         let one = |_: &mut Part, number: u64| {

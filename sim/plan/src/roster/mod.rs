@@ -9,10 +9,11 @@ mod play;
 mod repair;
 pub(crate) mod rules;
 
+pub use crate::compat::{RosterStage as Stage, repair, score, score_with};
 pub use contract::{Availability, CONTRACT_COLUMNS, Contract, ContractFaults, read_contracts};
-pub use play::{Checks, RosterError, Scored, Stage, score, score_with};
+pub use play::{Checks, RosterError, Scored};
 pub(crate) use repair::repair_with;
-pub use repair::{ROUNDS_MAX, Repaired, repair};
+pub use repair::{ROUNDS_MAX, Repaired};
 
 use crate::shifts::{clock, named};
 use crate::solve::Options;

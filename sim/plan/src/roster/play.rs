@@ -5,6 +5,7 @@
 //! the scenario that [`Roster::on`] makes.
 
 use super::Roster;
+use crate::Planner;
 use crate::goal::{Goal, Run, Seen, goals};
 use crate::levers::{Levers, serves};
 use crate::planned::{Held, held};
@@ -12,25 +13,9 @@ use crate::shifts::ShiftsError;
 use crate::solve::{Occupancy, Options};
 use serde::Serialize;
 use thiserror::Error;
-use tidegate_model::policy::Policy;
 use tidegate_sim::floor::{Setup, SetupError};
-use tidegate_sim::run::{Crew, Outcome, Part, Report};
-use tidegate_sim::scenario::{AtEnd, Scenario};
-
-/// Who plays, and how much.
-#[derive(Clone, Copy)]
-pub struct Stage<'a> {
-    /// The scenario, with its `[plan]`.
-    pub scenario: &'a Scenario,
-    /// Its policy.
-    pub policy: &'a Policy,
-    /// Whoever plays.
-    pub crew: &'a dyn Crew,
-    /// The seed.
-    pub seed: u64,
-    /// Replications of the first look; up to sixteen times as many where that does not decide.
-    pub replications: u64,
-}
+use tidegate_sim::run::{Outcome, Part, Report};
+use tidegate_sim::scenario::AtEnd;
 
 /// What the floor made of a roster.
 #[derive(Clone, Debug, Serialize)]
@@ -82,20 +67,14 @@ pub enum RosterError {
     Shifts(ShiftsError),
 }
 
-/// Plays a roster.
-///
-/// # Errors
-/// [`RosterError`].
-pub fn score(stage: &Stage<'_>, roster: &Roster) -> Result<Scored, RosterError> {
-    Ok(score_with(stage, roster, &Options::default())?.0)
-}
-
-/// As [`score`], under the options' occupancy cap.
-///
-/// # Errors
-/// [`RosterError`].
-pub fn score_with(stage: &Stage<'_>, roster: &Roster, options: &Options) -> Result<(Scored, Checks), RosterError> {
-    Ok(look(stage, options, roster, LOOKS_TIMES, 1)?.scored(stage))
+impl Planner<'_> {
+    /// Simulates a roster, under the options' occupancy cap.
+    ///
+    /// # Errors
+    /// [`RosterError`].
+    pub fn score(&self, roster: &Roster, options: &Options) -> Result<(Scored, Checks), RosterError> {
+        Ok(look(self, options, roster, LOOKS_TIMES, 1)?.scored(self))
+    }
 }
 
 /// A roster as it was seen.
@@ -115,8 +94,8 @@ impl Looked {
         self.lost.iter().map(|lost| (-lost).max(0.0)).sum()
     }
 
-    pub fn scored(self, stage: &Stage<'_>) -> (Scored, Checks) {
-        let outcome = Outcome::new(&self.setup, String::new(), stage.seed, false, self.part);
+    pub fn scored(self, planner: &Planner<'_>) -> (Scored, Checks) {
+        let outcome = Outcome::new(&self.setup, String::new(), planner.seed, false, self.part);
         let replications = outcome.replications.len() as u64;
         let Outcome { report, seed, digest, .. } = outcome;
         (Scored { targets: self.targets, holds: self.holds, report, seed, replications, digest }, self.checks)
@@ -124,29 +103,29 @@ impl Looked {
 }
 
 /// Plays up to `times` as many replications as the first look has. The n-th roster that is judged for one answer may err with α / (n (n + 1)).
-pub(super) fn look(stage: &Stage<'_>, options: &Options, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
-    let scenario = stage.scenario;
+pub(super) fn look(planner: &Planner<'_>, options: &Options, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
+    let scenario = planner.scenario.base();
     let plan = scenario.plan.as_ref().ok_or(RosterError::NoPlan)?;
-    let setup = Setup::with_policy(roster.on(scenario), "", "", stage.policy.clone()).map_err(RosterError::Setup)?.by_demand();
+    let setup = planner.setup(roster.on(scenario)).map_err(RosterError::Setup)?.by_demand();
     let levers = Levers::new(scenario, plan);
     let intervals = scenario.length.whole_ms().div_ceil(scenario.grid.whole_ms()) as usize;
     let mut asked = goals(scenario, &plan.target, intervals, options.max_occupancy);
     asked.retain(|goal| !goal.is_left_over());
     if scenario.at_end == AtEnd::Finish && !plan.target.is_empty() {
-        let served = |d: &usize| scenario.group.iter().any(|group| serves(stage.policy, group, &scenario.demand[*d]));
+        let served = |d: &usize| scenario.group.iter().any(|group| serves(planner.policy, group, &scenario.demand[*d]));
         asked.extend((0..scenario.demand.len()).filter(served).map(|d| Goal::left_over(Some(d), LEFT_OVER_MAX)));
     }
-    let first = stage.replications.max(2);
+    let first = planner.replications.max(2);
     let judged = f64::from(nth) * (f64::from(nth) + 1.0);
     let (mut run, mut from, mut until, mut k) = (Run::new(&setup, &asked), 0, first, 1.0);
     loop {
         let error = (1.0 - plan.confidence) / (k * (k + 1.0)) / judged;
-        run.play(&setup, &asked, stage.crew, stage.seed, from..until);
+        run.play(&setup, &asked, planner.crew, planner.seed, from..until);
         let seen = Seen::new(&asked, &levers, &run);
         let mut counted = asked.iter().zip(&seen.sums).filter(|(goal, sums)| goal.counts(sums));
         let holds = counted.clone().all(|(goal, sums)| goal.at_least(sums, error) >= 0.0);
         let missed = counted.any(|(goal, sums)| goal.surplus(sums) + 2.0 * goal.error(sums).unwrap_or(0.0) < 0.0);
-        if holds || missed || 2 * until > times * first || stage.crew.stopped() {
+        if holds || missed || 2 * until > times * first || planner.crew.stopped() {
             let targets = held(scenario, plan, &asked, &seen, error);
             let lost = lost(&asked, &seen, &levers, error);
             let occupancy = options.max_occupancy.map(|cap| Occupancy::new(cap, scenario, &asked, &seen, error));

@@ -5,10 +5,10 @@
 //! of its own. Where they hold at once, less than the requirement is tried. The result says whether the targets hold, whatever became of the rounds.
 
 use super::Roster;
-use super::play::{Checks, LOOKS_TIMES, Looked, RosterError, Scored, Stage, look};
-use crate::Staffing;
+use super::play::{Checks, LOOKS_TIMES, Looked, RosterError, Scored, look};
 use crate::shifts::{Cover, Why, cover_with};
 use crate::solve::Options;
+use crate::{Planner, Staffing};
 use serde::Serialize;
 
 /// Rounds of repair at most.
@@ -33,24 +33,22 @@ pub struct Repaired {
 }
 
 /// Covers a requirement with shifts, plays them, and raises what is missed until the targets hold or rounds are used up.
-///
-/// # Errors
-/// [`RosterError`].
-pub fn repair(stage: &Stage<'_>, need: &Staffing<f64>) -> Result<Repaired, RosterError> {
-    Ok(repair_with(stage, need, &Options::default())?.0)
-}
-
-/// As [`repair`], under these options.
-pub(crate) fn repair_with(stage: &Stage<'_>, need: &Staffing<f64>, options: &Options) -> Result<(Repaired, Checks), RosterError> {
+pub(crate) fn repair_with(
+    planner: &Planner<'_>,
+    need: &Staffing<f64>,
+    options: &Options,
+) -> Result<(Repaired, Checks), RosterError> {
     let task = Task { required: need, options };
     // Customers of its own for each round: those of a search have chosen what it found.
-    let fresh =
-        |round: usize| Stage { seed: stage.seed.wrapping_add((round as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15)), ..*stage };
+    let fresh = |round: usize| Planner {
+        seed: planner.seed.wrapping_add((round as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15)),
+        ..*planner
+    };
     let mut best = task.attempt(&fresh(0), need.clone(), LOOKS_TIMES, 1)?;
     let mut rounds = 0;
-    while !best.looked.holds && rounds < ROUNDS_MAX && !stage.crew.stopped() {
+    while !best.looked.holds && rounds < ROUNDS_MAX && !planner.crew.stopped() {
         rounds += 1;
-        let Some(better) = raised(stage, task, &best)? else { break };
+        let Some(better) = raised(planner, task, &best)? else { break };
         best = task.attempt(&fresh(rounds), better, LOOKS_TIMES, rounds as u32 + 1)?;
     }
     // Whole shifts are there before and after they are needed, so a part of the requirement may do: the least that still holds, by halving.
@@ -60,7 +58,7 @@ pub(crate) fn repair_with(stage: &Stage<'_>, need: &Staffing<f64>, options: &Opt
         let share = 0.5 * (low + high);
         let agents = whole.agents.iter().map(|of| of.iter().map(|agents| agents * share).collect()).collect();
         let part = Staffing { interval: whole.interval, agents };
-        let covered = task.cover(stage, part)?;
+        let covered = task.cover(planner, part)?;
         // Shifts that have been judged already, or save nothing, are not played.
         if missed.contains(&covered.1.shifts) {
             low = share;
@@ -77,7 +75,7 @@ pub(crate) fn repair_with(stage: &Stage<'_>, need: &Staffing<f64>, options: &Opt
         }
     }
     let Tried { need, cover, roster, looked, seed } = best;
-    let (scored, checks) = looked.scored(&Stage { seed, ..*stage });
+    let (scored, checks) = looked.scored(&Planner { seed, ..*planner });
     Ok((Repaired { cover, scored, rounds, need: need.agents, roster }, checks))
 }
 
@@ -100,24 +98,24 @@ struct Task<'a> {
 type Covered = (Staffing<f64>, Cover, Roster);
 
 impl Task<'_> {
-    fn cover(self, stage: &Stage<'_>, need: Staffing<f64>) -> Result<Covered, RosterError> {
+    fn cover(self, planner: &Planner<'_>, need: Staffing<f64>) -> Result<Covered, RosterError> {
         let (cover, roster) =
-            cover_with(stage.scenario, stage.policy, &need, self.required, self.options).map_err(RosterError::Shifts)?;
+            cover_with(planner.scenario.base(), planner.policy, &need, self.required, self.options).map_err(RosterError::Shifts)?;
         Ok((need, cover, roster))
     }
 
-    fn play(self, stage: &Stage<'_>, (need, cover, roster): Covered, times: u64, nth: u32) -> Result<Tried, RosterError> {
-        let looked = look(stage, self.options, &roster, times, nth)?;
-        Ok(Tried { need, cover, roster, looked, seed: stage.seed })
+    fn play(self, planner: &Planner<'_>, (need, cover, roster): Covered, times: u64, nth: u32) -> Result<Tried, RosterError> {
+        let looked = look(planner, self.options, &roster, times, nth)?;
+        Ok(Tried { need, cover, roster, looked, seed: planner.seed })
     }
 
-    fn attempt(self, stage: &Stage<'_>, need: Staffing<f64>, times: u64, nth: u32) -> Result<Tried, RosterError> {
-        self.play(stage, self.cover(stage, need)?, times, nth)
+    fn attempt(self, planner: &Planner<'_>, need: Staffing<f64>, times: u64, nth: u32) -> Result<Tried, RosterError> {
+        self.play(planner, self.cover(planner, need)?, times, nth)
     }
 }
 
 /// The requirement with more of the group that helps most for its price; none when no group helps.
-fn raised(stage: &Stage<'_>, task: Task<'_>, from: &Tried) -> Result<Option<Staffing<f64>>, RosterError> {
+fn raised(planner: &Planner<'_>, task: Task<'_>, from: &Tried) -> Result<Option<Staffing<f64>>, RosterError> {
     let lost = &from.looked.lost;
     let minutes = from.need.interval.whole_ms() / 60_000;
     // Asking for more where no further shift can be had would only inflate the gap.
@@ -142,7 +140,7 @@ fn raised(stage: &Stage<'_>, task: Task<'_>, from: &Tried) -> Result<Option<Staf
     if groups.len() == 1 {
         return Ok(more(0));
     }
-    let same = Stage { seed: from.seed, ..*stage };
+    let same = Planner { seed: from.seed, ..*planner };
     let before = look(&same, task.options, &from.roster, 1, 1)?.missing();
     let mut best: Option<(f64, Staffing<f64>)> = None;
     for need in groups.filter_map(more) {

@@ -19,6 +19,8 @@ pub(crate) use kinds::{open, repeats};
 pub use why::{Gap, Why};
 pub(crate) use why::{clock, no_further_shift};
 
+pub use crate::compat::cover;
+
 use crate::Staffing;
 use crate::roster::rules::{Rules, Stint};
 use crate::roster::{Away, Contract, Duty, Person, Roster};
@@ -28,7 +30,7 @@ use people::{Job, Team};
 use program::{Found, Limits, Program, Row, Taken};
 use serde::Serialize;
 use thiserror::Error;
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_sim::scenario::{Group, Plan, Scenario, ShiftRule, ShrinkageCode};
 
 /// Why there is no cover. Rules that contradict themselves are faults of the scenario; these show only beside a requirement.
@@ -130,14 +132,6 @@ pub struct Cover {
     pub price_at_least: f64,
 }
 
-/// The cheapest cover of a requirement: agents needed at work, by group and interval.
-///
-/// # Errors
-/// [`ShiftsError`]; a requirement that cannot be covered is answered with gaps.
-pub fn cover(scenario: &Scenario, policy: &Policy, need: &Staffing<f64>) -> Result<Cover, ShiftsError> {
-    Ok(cover_with(scenario, policy, need, need, &Options::default())?.0)
-}
-
 /// Whether shifts can be planned at all, whatever the requirement.
 pub(crate) fn check(scenario: &Scenario, options: &Options) -> Result<(), ShiftsError> {
     let plan = scenario.plan.as_ref().ok_or(ShiftsError::NoKind)?;
@@ -147,7 +141,7 @@ pub(crate) fn check(scenario: &Scenario, options: &Options) -> Result<(), Shifts
 /// A cover of `need`, and who works it. What `need` has above `required` is not counted in the gaps.
 pub(crate) fn cover_with(
     scenario: &Scenario,
-    policy: &Policy,
+    policy: &WholePolicy,
     need: &Staffing<f64>,
     required: &Staffing<f64>,
     options: &Options,

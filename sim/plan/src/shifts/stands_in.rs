@@ -2,11 +2,12 @@
 //!
 //! Read off the policy's own steps, so that an agent with more skills counts for one with fewer exactly where the router would use him so.
 
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
+use tidegate_sim::internal::{can_serve, queues};
 use tidegate_sim::scenario::{Demand, Group, Scenario};
 
 /// By group: those for which it can stand in.
-pub(super) fn stands_in(scenario: &Scenario, policy: &Policy) -> Vec<Vec<usize>> {
+pub(super) fn stands_in(scenario: &Scenario, policy: &WholePolicy) -> Vec<Vec<usize>> {
     let gets: Vec<Vec<bool>> = scenario.group.iter().map(|group| given(scenario, policy, group)).collect();
     let covers =
         |mine: &[bool], theirs: &[bool]| theirs.contains(&true) && mine.iter().zip(theirs).all(|(mine, theirs)| *mine || !theirs);
@@ -18,10 +19,10 @@ pub(super) fn stands_in(scenario: &Scenario, policy: &Policy) -> Vec<Vec<usize>>
 }
 
 /// By demand and step of its queue: whether the group may be given it then.
-fn given(scenario: &Scenario, policy: &Policy, group: &Group) -> Vec<bool> {
+fn given(scenario: &Scenario, policy: &WholePolicy, group: &Group) -> Vec<bool> {
     let of = |demand: &Demand| {
-        let steps = demand.queues(policy).flat_map(|queue| (0..queue.steps.len()).map(move |step| (queue, step)));
-        steps.map(|(queue, step)| group.can_serve(demand, queue, step)).collect::<Vec<_>>()
+        let steps = queues(demand, policy).flat_map(|queue| (0..queue.steps.len()).map(move |step| (queue, step)));
+        steps.map(|(queue, step)| can_serve(group, demand, queue, policy.routing(&queue.name), step)).collect::<Vec<_>>()
     };
     scenario.demand.iter().flat_map(of).collect()
 }

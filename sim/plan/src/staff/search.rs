@@ -160,7 +160,7 @@ pub(super) fn play(
         let mut scenario = block.scenario.clone();
         let by_interval = Some(agents[block.rows.clone()].to_vec());
         scenario.group[0].staffing = Staffing { by_interval, grid: Some(scenario.grid), ..Staffing::default() };
-        let setup = Setup::with_policy(scenario, "staffing", "", workload.policy.clone())?;
+        let setup = Setup::from_whole(scenario.into(), "staffing", "", workload.policy.clone())?;
         // Every round and block has customers of its own, and none that `simulate` uses with a small seed.
         let seed = seed ^ (((round + 1) << 32) + block.rows.start as u64).wrapping_mul(0xD1B5_4A32_D192_ED03);
         let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);

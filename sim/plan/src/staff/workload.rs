@@ -7,13 +7,14 @@ use super::input::{DURATION_MAX_S, INTERVALS_MAX, SHRINKAGE, is_shrinkage};
 use super::{Deferred, Interval, Options, StaffError, deferred, result};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use tidegate_model::policy::{Policy, Selection};
+use tidegate_core::policy::{QueueSelection, WholePolicy};
+use tidegate_model::policy::Selection;
 use tidegate_sim::calibrate::handle::Lengths;
 use tidegate_sim::calibrate::scenario::planned_day;
 use tidegate_sim::calibrate::{Calibration, DayNumber};
 use tidegate_sim::floor::SetupError;
 use tidegate_sim::forecast::ahead::busyness;
-use tidegate_sim::scenario::{self, Channel, Profile, Scenario, Span, Spread, Staffing};
+use tidegate_sim::scenario::{Channel, Profile, Scenario, Span, Spread, Staffing, WholeScenario};
 
 const DAY_S: i64 = 86_400;
 const CV_MAX: f64 = 3.0;
@@ -72,7 +73,7 @@ pub(super) struct Workload {
     /// By queue and time.
     pub rows: Vec<Row>,
     pub blocks: Vec<Block>,
-    pub policy: Policy,
+    pub policy: WholePolicy,
     pub patience_s: Option<f64>,
     /// One factor for each chat that an agent may have; `[1.0]` for calls.
     pub slow_down: Vec<f64>,
@@ -172,7 +173,7 @@ impl Workload {
     }
 
     fn of_rows(rows: Vec<Row>, options: &Options) -> Result<Self, StaffError> {
-        let mut template = scenario::parse("staffing", ONE_QUEUE).map_err(SetupError::Scenario)?;
+        let mut template = WholeScenario::parse("staffing", ONE_QUEUE).map_err(SetupError::Scenario)?.base().clone();
         let slow_down = options.factors().unwrap_or_else(|| vec![1.0]);
         apply(&mut template, options, &slow_down);
         let block = |range: Range<usize>| {
@@ -301,10 +302,10 @@ pub(crate) fn set_concurrency(scenario: &mut Scenario, slow_down: &[f64]) {
 }
 
 /// Reads a policy. Chats go to the agent who has the fewest, as the chat formula assumes.
-pub(crate) fn policy(text: &str, slow_down: &[f64]) -> Result<Policy, SetupError> {
-    let mut policy = tidegate_core::policy::parse("policy", text).map_err(SetupError::Policy)?;
+pub(crate) fn policy(text: &str, slow_down: &[f64]) -> Result<WholePolicy, SetupError> {
+    let mut policy = WholePolicy::parse("policy", text).map_err(SetupError::Policy)?;
     if slow_down.len() > 1 {
-        policy.selection = Selection::LeastLoaded;
+        policy.set_selection(QueueSelection::By(Selection::LeastLoaded));
     }
     Ok(policy)
 }

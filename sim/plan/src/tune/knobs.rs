@@ -4,6 +4,7 @@
 //! Knobs that cannot matter are left out: the weight of a single queue, the slope of a single class, the choice among agents
 //! who are alike.
 
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::Millis;
 use tidegate_model::limits::STEPS_MAX;
 use tidegate_model::policy::{ONE_Q16, Policy, Queue, Selection, Step};
@@ -68,10 +69,10 @@ fn has_late(queue: &Queue) -> bool {
 }
 
 /// The knobs of a policy that can matter in a scenario.
-pub fn knobs(policy: &Policy, scenario: &Scenario) -> Vec<Knob> {
-    let mut knobs = Vec::new();
+pub(crate) fn knobs(whole: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
+    let (policy, mut knobs) = (whole.base(), Vec::new());
     // A random choice of agent is a decision about fairness, and stays.
-    if !policy.is_random() && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
+    if !whole.is_random() && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
         knobs.extend([Knob::Selection, Knob::LevelWeight]);
     }
     let (queues, classes) = (policy.queues.len(), policy.classes.len());
@@ -173,20 +174,25 @@ const ORDERS_MAX: usize = 3;
 
 /// What anybody would try first, each with its name: first come first served with each way to choose an agent, and strict
 /// orders of the queues (each queue first, where there are more than three). Classes are equal, steps as they are.
-pub fn simple(policy: &Policy) -> Vec<(String, Policy)> {
-    let mut plain = policy.clone();
+pub(crate) fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
+    let mut plain = policy.base().clone();
     for class in &mut plain.classes {
         (class.head_start, class.slope_q16) = (Millis(0), ONE_Q16);
     }
     for queue in &mut plain.queues {
         (queue.weight_ms, queue.overdue_after) = (0, None);
     }
+    if with_base(policy, plain.clone()).check().is_err() {
+        // Steps of unequal urgency need their overdue tiers.
+        plain.queues.iter_mut().zip(&policy.base().queues).for_each(|(queue, given)| queue.overdue_after = given.overdue_after);
+    }
     plain.selection = Selection::LongestIdle;
     let names: &[&str] =
-        if plain.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
+        if policy.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
     let choices = SELECTIONS.into_iter().zip(names);
-    let mut simple: Vec<(String, Policy)> =
-        choices.map(|(selection, name)| (format!("first come, {name}"), Policy { selection, ..plain.clone() })).collect();
+    let mut simple: Vec<(String, WholePolicy)> = choices
+        .map(|(selection, name)| (format!("first come, {name}"), with_base(policy, Policy { selection, ..plain.clone() })))
+        .collect();
     let queues = plain.queues.len();
     if queues < 2 {
         return simple;
@@ -198,9 +204,16 @@ pub fn simple(policy: &Policy) -> Vec<(String, Policy)> {
             strict.queues[*queue].weight_ms = (order.len() - place) as i64 * DAY;
         }
         let names: Vec<&str> = order.iter().map(|queue| strict.queues[*queue].name.as_str()).collect();
-        simple.push((format!("strictly {}", names.join(", ")), strict));
+        simple.push((format!("strictly {}", names.join(", ")), with_base(policy, strict)));
     }
     simple
+}
+
+/// The same settings with a changed copy of the policy's base.
+pub(super) fn with_base(policy: &WholePolicy, base: Policy) -> WholePolicy {
+    let mut changed = policy.clone();
+    *changed.base_mut() = base;
+    changed
 }
 
 fn permutations(of: usize) -> Vec<Vec<usize>> {

@@ -1,28 +1,29 @@
 //! Tuning: the numbers of a policy, searched so that the floor does better by goals with weights.
 //!
-//! [`tune`] goes in three steps, each with customers that the one before has not seen: a pattern search over the [`Knob`]s
+//! [`tune_whole`] goes in three steps, each with customers that the one before has not seen: a pattern search over the [`Knob`]s
 //! under common random numbers; the best of the simple policies ([`simple`]: first come first served, and strict orders of the
 //! queues); and the finalists against that one and the given one, selected by Kim and Nelson's procedure. A search finds what
-//! was lucky with its customers; only the last step says what a policy is worth. [`rewrite`] puts the outcome into the given
+//! was lucky with its customers; only the last step says what a policy is worth. [`rewrite_whole`] puts the outcome into the given
 //! file, whose names and comments stay, for the live router to load.
 //!
 //! What is tuned is what a policy file says. An agent's cost stands in the roster and stays as it is. Nothing here knows files.
 
-mod knobs;
+pub(crate) mod knobs;
 mod search;
 mod text;
 
-pub use knobs::{Knob, knobs, simple};
-pub use text::{Change, RewriteError, changes, rewrite};
+pub use crate::compat::{Tuned, knobs, rewrite, simple, tune};
+pub use knobs::Knob;
+pub use text::{Change, RewriteError, changes, rewrite_whole};
 
 use crate::compare::{CompareError, Comparison, Contender, Question, compare};
 use crate::merit::Objective;
 use search::{Played, search};
 use thiserror::Error;
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::{Setup, SetupError};
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::scenario::WholeScenario;
 
 /// How a policy is tuned.
 #[derive(Clone, Debug, PartialEq)]
@@ -56,17 +57,35 @@ pub enum TuneError {
     Compare(#[from] CompareError),
 }
 
-/// What came of it.
+/// The result of [`tune_whole`].
 #[derive(Clone, Debug)]
-pub struct Tuned {
-    /// The policy that won; the given one where nothing surely better was found.
-    pub policy: Policy,
-    /// Policies that the search looked at.
-    pub looks: usize,
-    /// The simple ones among each other.
-    pub simple: Comparison,
-    /// The best of them, the given one and the tuned ones, with customers that nobody had seen.
-    pub finals: Comparison,
+pub struct WholeTuned {
+    pub(crate) policy: WholePolicy,
+    pub(crate) looks: usize,
+    pub(crate) simple: Comparison,
+    pub(crate) finals: Comparison,
+}
+
+impl WholeTuned {
+    /// The policy that won; the given one where nothing significantly better was found.
+    pub const fn policy(&self) -> &WholePolicy {
+        &self.policy
+    }
+
+    /// How many policies the search evaluated.
+    pub const fn looks(&self) -> usize {
+        self.looks
+    }
+
+    /// The simple policies, compared with each other.
+    pub const fn simple(&self) -> &Comparison {
+        &self.simple
+    }
+
+    /// The best of them, the given one and the tuned one, compared on traffic that the search has not seen.
+    pub const fn finals(&self) -> &Comparison {
+        &self.finals
+    }
 }
 
 /// What the given policy is called in the finals.
@@ -78,13 +97,18 @@ pub const TUNED: &str = "tuned";
 ///
 /// # Errors
 /// [`TuneError`].
-pub fn tune(scenario: &Scenario, policy: &Policy, tuning: &Tuning, crew: &dyn Crew) -> Result<Tuned, TuneError> {
-    let knobs = knobs(policy, scenario);
+pub fn tune_whole(
+    scenario: &WholeScenario,
+    policy: &WholePolicy,
+    tuning: &Tuning,
+    crew: &dyn Crew,
+) -> Result<WholeTuned, TuneError> {
+    let knobs = knobs::knobs(policy, scenario.base());
     if knobs.is_empty() {
         return Err(TuneError::NoKnobs);
     }
-    let contender = |name: &str, policy: &Policy| {
-        let setup = Setup::with_policy(scenario.clone(), "the scenario", "", policy.clone())?;
+    let contender = |name: &str, policy: &WholePolicy| {
+        let setup = Setup::from_whole(scenario.clone(), "the scenario", "", policy.clone())?;
         let config_sha256 = String::new();
         Ok::<Contender, SetupError>(Contender { name: name.to_owned(), setup, config_sha256 })
     };
@@ -95,7 +119,7 @@ pub fn tune(scenario: &Scenario, policy: &Policy, tuning: &Tuning, crew: &dyn Cr
         most: tuning.most,
         indifference: None,
     };
-    let plain = simple(policy);
+    let plain = knobs::simple(policy);
     let contenders: Vec<Contender> = plain.iter().map(|(name, policy)| contender(name, policy)).collect::<Result<_, _>>()?;
     let simple = compare(&contenders, &question(tuning.seed.wrapping_add(1)), crew)?;
     let best = simple.selection.as_ref().and_then(|selection| selection.places.first()).ok_or(CompareError::Stopped)?;
@@ -114,7 +138,7 @@ pub fn tune(scenario: &Scenario, policy: &Policy, tuning: &Tuning, crew: &dyn Cr
     }
     if finalists.len() == 1 {
         // The search came back to where it began: the simple policy is the given one and the best.
-        return Ok(Tuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple });
+        return Ok(WholeTuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple });
     }
     let contenders: Vec<Contender> = finalists.iter().map(|(name, policy)| contender(name, policy)).collect::<Result<_, _>>()?;
     let finals = compare(&contenders, &question(tuning.seed.wrapping_add(2)), crew)?;
@@ -125,5 +149,5 @@ pub fn tune(scenario: &Scenario, policy: &Policy, tuning: &Tuning, crew: &dyn Cr
     let given = selection.places.iter().find(|place| named(&place.name) == Some(policy));
     let stays = given.is_some_and(|given| given.left || libm::fabs(given.figure - best.figure) < selection.indifference);
     let winner = named(&best.name).filter(|_| !stays).unwrap_or(policy).clone();
-    Ok(Tuned { policy: winner, looks: played.looks(), simple, finals })
+    Ok(WholeTuned { policy: winner, looks: played.looks(), simple, finals })
 }

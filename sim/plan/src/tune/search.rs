@@ -7,29 +7,29 @@
 //!
 //! Source: R. Hooke, T. A. Jeeves, Journal of the ACM 8 (1961) 212-229.
 
+use super::knobs::with_base;
 use super::{Knob, Tuning};
 use crate::compare::play;
 use crate::merit::Prices;
 use std::collections::BTreeMap;
-use tidegate_core::policy::{check, encode};
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::scenario::WholeScenario;
 
 /// Rungs of the first stride.
 const STRIDE: usize = 4;
 
 /// What has been played, by policy.
 pub(super) struct Played<'a> {
-    scenario: &'a Scenario,
+    scenario: &'a WholeScenario,
     tuning: &'a Tuning,
     crew: &'a dyn Crew,
     scores: BTreeMap<Vec<u8>, Option<f64>>,
 }
 
 impl<'a> Played<'a> {
-    pub(super) fn new(scenario: &'a Scenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
+    pub(super) fn new(scenario: &'a WholeScenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
         Self { scenario, tuning, crew, scores: BTreeMap::new() }
     }
 
@@ -38,12 +38,12 @@ impl<'a> Played<'a> {
     }
 
     /// The policy's score; `None` for one that no router would load, and past the last look.
-    fn score(&mut self, policy: &Policy) -> Option<f64> {
-        let key = encode(policy);
+    fn score(&mut self, policy: &WholePolicy) -> Option<f64> {
+        let key = policy.encode(policy.required_version());
         if let Some(known) = self.scores.get(&key) {
             return *known;
         }
-        if self.scores.len() >= self.tuning.looks || self.crew.stopped() || check(policy).is_err() {
+        if self.scores.len() >= self.tuning.looks || self.crew.stopped() || policy.check().is_err() {
             return None;
         }
         let score = self.play(policy);
@@ -51,26 +51,26 @@ impl<'a> Played<'a> {
         score
     }
 
-    fn play(&self, policy: &Policy) -> Option<f64> {
-        let setup = Setup::with_policy(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
+    fn play(&self, policy: &WholePolicy) -> Option<f64> {
+        let setup = Setup::from_whole(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
         let numbers: Vec<u64> = (0..self.tuning.replications).collect();
         let part = play(&setup, self.tuning.seed, &numbers, self.crew);
-        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario))?.estimate)
+        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario.base()))?.estimate)
     }
 }
 
 /// The best policy that is found uphill of `from`, with its score.
-pub(super) fn search(from: &Policy, knobs: &[Knob], played: &mut Played<'_>) -> Option<(Policy, f64)> {
+pub(super) fn search(from: &WholePolicy, knobs: &[Knob], played: &mut Played<'_>) -> Option<(WholePolicy, f64)> {
     let mut best = (from.clone(), played.score(from)?);
     let mut stride = STRIDE;
     while stride > 0 {
         let before = best.1;
         for knob in knobs {
-            let ladder = knob.ladder(&best.0);
-            let here = ladder.binary_search(&knob.value(&best.0)).unwrap_or(0);
+            let ladder = knob.ladder(best.0.base());
+            let here = ladder.binary_search(&knob.value(best.0.base())).unwrap_or(0);
             let rungs = [here.checked_add(stride).filter(|up| *up < ladder.len()), here.checked_sub(stride)];
             for rung in rungs.into_iter().flatten() {
-                let policy = knob.set(&best.0, ladder[rung]);
+                let policy = with_base(&best.0, knob.set(best.0.base(), ladder[rung]));
                 if let Some(score) = played.score(&policy)
                     && score > best.1
                 {

@@ -7,7 +7,7 @@ use super::Knob;
 use super::knobs::LATE;
 use serde::Serialize;
 use thiserror::Error;
-use tidegate_core::policy::{FileFaults, parse};
+use tidegate_core::policy::{FileFaults, WholePolicy};
 use tidegate_model::policy::{ONE_Q16, Policy, Queue, Selection, Step};
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
 
@@ -122,15 +122,16 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
     Some(())
 }
 
-/// The text of `from` with the numbers of `to`, under a comment of these lines.
+/// A policy's text with the numbers of `tuned`, under a comment of these lines.
 ///
 /// # Errors
 /// [`RewriteError`].
-pub fn rewrite(file: &str, text: &str, to: &Policy, comment: &[String]) -> Result<String, RewriteError> {
-    let from = parse(file, text)?;
+pub fn rewrite_whole(file: &str, text: &str, tuned: &WholePolicy, comment: &[String]) -> Result<String, RewriteError> {
+    let given = WholePolicy::parse(file, text)?;
+    let (from, to) = (given.base(), tuned.base());
     let mut document: DocumentMut = text.parse().map_err(|_| RewriteError::Differs)?;
-    for knob in all(&from).into_iter().filter(|knob| knob.value(&from) != knob.value(to)) {
-        let place = place(knob, &from);
+    for knob in all(from).into_iter().filter(|knob| knob.value(from) != knob.value(to)) {
+        let place = place(knob, from);
         let not_found = || RewriteError::NotFound { field: place.field() };
         let mut table: &mut dyn TableLike = document.as_table_mut();
         for (rows, name) in &place.rows {
@@ -141,13 +142,13 @@ pub fn rewrite(file: &str, text: &str, to: &Policy, comment: &[String]) -> Resul
             None => drop(table.remove(place.key)),
         }
     }
-    for (queue, before, late) in lates(&from, to) {
+    for (queue, before, late) in lates(from, to) {
         let not_found = || RewriteError::NotFound { field: format!("queue \"{}\".step", queue.name) };
         add_late(&mut document, queue, before, late).ok_or_else(not_found)?;
     }
     let head: String = comment.iter().map(|line| format!("# {line}\n")).collect();
     let written = head + &document.to_string();
-    if parse(file, &written)? == *to { Ok(written) } else { Err(RewriteError::Differs) }
+    if WholePolicy::parse(file, &written)? == *tuned { Ok(written) } else { Err(RewriteError::Differs) }
 }
 
 /// Where a number stands: rows by table and name, then the key.

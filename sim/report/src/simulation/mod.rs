@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use thiserror::Error;
 use tidegate_sim::run::{self, DemandReport, Outcome};
-use tidegate_sim::scenario::Scenario;
+use tidegate_sim::scenario::{Scenario, WholeScenario};
 
 /// A simulation's page.
 #[derive(Clone, Copy, Debug)]
@@ -90,45 +90,45 @@ pub fn read_simulation(page: &str) -> Result<ReadSimulation, ReadError> {
 /// What every section looks at.
 pub(crate) struct View<'a> {
     pub(crate) outcome: &'a Outcome,
+    pub(crate) whole: &'a WholeScenario,
+    /// Its base.
     pub(crate) scenario: &'a Scenario,
     pub(crate) file: &'a str,
     pub(crate) words: &'a Words,
     pub(crate) clock: Clock,
 }
 
-impl SimulationPage<'_> {
-    /// The file.
-    ///
-    /// # Panics
-    /// When the outcome is of another scenario: their demands or groups differ in number.
-    pub fn to_html(&self) -> String {
-        let Self { outcome, scenario, file, language } = *self;
-        let (report, words) = (&outcome.report, Words::new(language));
-        assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
-        assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
-        let view = View { outcome, scenario, file, words: &words, clock: Clock::of(scenario) };
-        let sections = [
-            view.summary(),
-            view.day(),
-            view.waits(),
-            view.demands(),
-            view.agents(),
-            view.ai(),
-            view.exits(),
-            view.validity(Some(view.commands())),
-        ];
-        let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
-        let json = "integers, floats and names are JSON";
-        let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(outcome).expect(json);
-        Page {
-            title: &words.text("title", &[("scenario", &crate::html::visible_name(&scenario.name))]),
-            header: view.header(),
-            main: sections.into_iter().collect(),
-            footer: words.say("footer", &[("version", &Html::text(VERSION))]),
-            data: Some(&data),
-        }
-        .to_html(&words)
+/// The page of an outcome. `file` is the scenario's, as the commands on the page name it.
+///
+/// # Panics
+/// When the outcome is of another scenario: their demands or groups differ in number.
+pub fn simulation_page(outcome: &Outcome, scenario: &WholeScenario, file: &str, language: Language) -> String {
+    let (whole, scenario) = (scenario, scenario.base());
+    let (report, words) = (&outcome.report, Words::new(language));
+    assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
+    assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
+    let view = View { outcome, whole, scenario, file, words: &words, clock: Clock::of(scenario) };
+    let sections = [
+        view.summary(),
+        view.day(),
+        view.waits(),
+        view.demands(),
+        view.agents(),
+        view.ai(),
+        view.exits(),
+        view.validity(Some(view.commands())),
+    ];
+    let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
+    let json = "integers, floats and names are JSON";
+    let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(outcome).expect(json);
+    Page {
+        title: &words.text("title", &[("scenario", &crate::html::visible_name(&scenario.name))]),
+        header: view.header(),
+        main: sections.into_iter().collect(),
+        footer: words.say("footer", &[("version", &Html::text(VERSION))]),
+        data: Some(&data),
     }
+    .to_html(&words)
 }
 
 impl View<'_> {

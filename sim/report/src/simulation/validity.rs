@@ -7,6 +7,7 @@ use super::View;
 use crate::blocks::{Table, facts, paragraph, section};
 use crate::html::Html;
 use crate::number::{span, whole};
+use tidegate_sim::internal::SpreadKind;
 use tidegate_sim::scenario::{Arrivals, AtEnd, Demand, Group, Spread};
 
 /// Where an input comes from, the best known first.
@@ -20,13 +21,13 @@ enum Source {
 const SOURCES: [Source; 3] = [Source::Observed, Source::Estimated, Source::Stated];
 
 fn spread(spread: &Spread) -> Source {
-    match spread {
-        Spread::Empirical { .. } if spread.as_uniform().is_some() => Source::Stated,
-        Spread::Empirical { .. } => Source::Observed,
-        Spread::Table { .. } => Source::Estimated,
-        Spread::Mixture { part } => part.iter().map(|part| self::spread(&part.spread)).max().unwrap_or(Source::Stated),
-        Spread::Constant { .. } | Spread::Exponential { .. } | Spread::LogNormal { .. } => Source::Stated,
-        Spread::Gamma { .. } | Spread::Weibull { .. } => Source::Stated,
+    match SpreadKind::from(spread) {
+        SpreadKind::Uniform { .. } => Source::Stated,
+        SpreadKind::Empirical { .. } => Source::Observed,
+        SpreadKind::Table { .. } => Source::Estimated,
+        SpreadKind::Mixture { part } => part.iter().map(|part| self::spread(&part.spread)).max().unwrap_or(Source::Stated),
+        SpreadKind::Constant { .. } | SpreadKind::Exponential { .. } | SpreadKind::LogNormal { .. } => Source::Stated,
+        SpreadKind::Gamma { .. } | SpreadKind::Weibull { .. } => Source::Stated,
     }
 }
 
@@ -107,7 +108,7 @@ impl View<'_> {
 
     fn left_out(&self) -> Vec<Html> {
         let (words, scenario) = (self.words, self.scenario);
-        let lines = if scenario.has_trunks() { "out-blocked" } else { "out-lines" };
+        let lines = if self.whole.has_trunks() { "out-blocked" } else { "out-lines" };
         let mut items: Vec<Html> =
             ["out-offers", "out-affinity", "out-policy", lines].into_iter().map(|key| words.say(key, &[])).collect();
         let steady = |demand: &Demand| demand.arrivals.as_ref().is_some_and(|a| a.busyness.is_none() && a.recorded.is_none());

@@ -1,0 +1,131 @@
+//! [`WholeScenario`]: a scenario with all its settings, as one value, and how it is read and written.
+
+use super::channel::{ChannelSettings, ChannelTable, PreferredAgent};
+use super::fair::FairnessGoals;
+use super::file::Scenario;
+use super::peak_plans::{self, PeakPeriod};
+use super::plan::Plan;
+use serde::de::{Error as _, IntoDeserializer as _};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use toml::de::DeTable;
+
+/// Everything that a scenario file says.
+///
+/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents or peak periods.
+#[derive(Clone, Debug, PartialEq)]
+pub struct WholeScenario {
+    pub(crate) base: Scenario,
+    pub(crate) channels: ChannelSettings,
+    pub(crate) peak_periods: Vec<PeakPeriod>,
+}
+
+impl WholeScenario {
+    /// Demands, groups, pools and targets.
+    pub const fn base(&self) -> &Scenario {
+        &self.base
+    }
+
+    /// The same, to change. A channel's trunks and preferred agents are found by its name, so set them again after a rename.
+    pub const fn base_mut(&mut self) -> &mut Scenario {
+        &mut self.base
+    }
+
+    /// The same settings with a changed copy of the [`base`](Self::base).
+    #[must_use]
+    pub fn with_base(&self, base: Scenario) -> Self {
+        Self { base, channels: self.channels.clone(), peak_periods: self.peak_periods.clone() }
+    }
+
+    /// The number of trunks of a channel; `None` for no limit.
+    pub fn trunks(&self, channel: &str) -> Option<u32> {
+        self.channels.trunks.get(channel).copied()
+    }
+
+    /// Whether any channel has a limited number of trunks.
+    pub fn has_trunks(&self) -> bool {
+        !self.channels.trunks.is_empty()
+    }
+
+    /// Limits the trunks of one of the scenario's channels, or lifts the limit.
+    pub fn set_trunks(&mut self, channel: &str, trunks: Option<u32>) {
+        self.channels.trunks.remove(channel);
+        self.channels.trunks.extend(trunks.map(|trunks| (channel.to_owned(), trunks)));
+    }
+
+    /// The preferred agents that each contact of a channel comes with.
+    pub fn preferred_agents(&self, channel: &str) -> &[PreferredAgent] {
+        self.channels.preferred_agents.get(channel).map_or(&[], Vec::as_slice)
+    }
+
+    /// Replaces the preferred agents of one of the scenario's channels.
+    pub fn set_preferred_agents(&mut self, channel: &str, agents: Vec<PreferredAgent>) {
+        self.channels.preferred_agents.remove(channel);
+        self.channels.preferred_agents.extend((!agents.is_empty()).then(|| (channel.to_owned(), agents)));
+    }
+
+    /// When the policy's peak plans are switched on.
+    pub fn peak_periods(&self) -> &[PeakPeriod] {
+        &self.peak_periods
+    }
+
+    /// Replaces the peak periods.
+    pub fn set_peak_periods(&mut self, periods: Vec<PeakPeriod>) {
+        self.peak_periods = periods;
+    }
+
+    /// The file's text. Reading it gives this scenario again.
+    ///
+    /// # Errors
+    /// A number that TOML cannot hold; a scenario that [`Self::parse`] gave can always be written.
+    pub fn to_toml(&self) -> std::io::Result<String> {
+        toml::to_string(self).map_err(std::io::Error::other)
+    }
+
+    /// Reads a text without checking it. Errors keep their place in the text, which [`Deserialize`] cannot do.
+    pub(crate) fn read(text: &str) -> Result<Self, toml::de::Error> {
+        let mut document = DeTable::parse(text)?;
+        let mut take = |key: &str| document.get_mut().remove(key).map(|tables| tables.into_deserializer());
+        let periods = take(peak_plans::KEY).map(Vec::deserialize).transpose()?;
+        let channels = take("channel").map(Vec::deserialize).transpose()?;
+        Ok(Self::of_tables(Scenario::deserialize(toml::de::Deserializer::from(document))?, channels, periods))
+    }
+
+    fn of_tables(base: Scenario, channels: Option<Vec<ChannelTable>>, periods: Option<Vec<PeakPeriod>>) -> Self {
+        let (channel, channels) = ChannelSettings::split(channels.unwrap_or_default());
+        Self { base: Scenario { channel, ..base }, channels, peak_periods: periods.unwrap_or_default() }
+    }
+}
+
+impl<'de> Deserialize<'de> for WholeScenario {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let read = |mut document: serde_json::Map<String, serde_json::Value>| {
+            let periods = document.remove(peak_plans::KEY).map(Vec::deserialize).transpose()?;
+            let channels = document.remove("channel").map(Vec::deserialize).transpose()?;
+            serde_json::from_value(document.into()).map(|base| Self::of_tables(base, channels, periods))
+        };
+        read(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
+    }
+}
+
+impl Serialize for WholeScenario {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        /// The tables in the order of a file.
+        #[derive(Serialize)]
+        struct File<'a> {
+            #[serde(flatten)]
+            base: Scenario,
+            #[serde(skip_serializing_if = "Vec::is_empty")]
+            channel: Vec<ChannelTable>,
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            peak_plan: &'a [PeakPeriod],
+            #[serde(skip_serializing_if = "Option::is_none")]
+            plan: Option<Plan>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            fairness: Option<FairnessGoals>,
+        }
+        let mut base = self.base.clone();
+        let channel = self.channels.join(std::mem::take(&mut base.channel));
+        File { channel, peak_plan: &self.peak_periods, plan: base.plan.take(), fairness: base.fairness.take(), base }
+            .serialize(serializer)
+    }
+}
