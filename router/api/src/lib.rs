@@ -4,10 +4,11 @@
 
 #![forbid(unsafe_code)]
 
+mod compat;
 #[cfg(test)]
 #[path = "../../cluster/src/golden_check_tests.rs"]
 mod golden_check_tests;
 pub mod http;
 
-pub use tidegate_access::oidc;
 pub use tidegate_diagnostics::{explain, metrics};
+pub use tidegate_people::oidc;

@@ -12,7 +12,7 @@ use metrics_exporter_prometheus::PrometheusBuilder;
 use tidegate_cell::cell::Intake;
 use tidegate_cluster::Cluster;
 use tidegate_core::Ledger;
-use tidegate_core::ledger::exit_slugs;
+use tidegate_core::ledger::ExitTotals;
 use tidegate_core::tenant::SeatView;
 use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
@@ -27,6 +27,7 @@ use tokio::time::Instant;
 struct TenantFigures {
     id: TenantId,
     ledger: Ledger,
+    exits: ExitTotals,
     pressure: Vec<(&'static str, u64, u64)>,
     queues: Vec<(String, u32, u32)>,
     conversations: u32,
@@ -93,7 +94,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
     let mut tenants = Vec::new();
     for id in node.cell().status().tenants {
         let figures = node.glance(id, until, move |machine| {
-            let names = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
+            let names = machine.base_policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
             // Queues stand in the order of the policy's.
             let queues = machine
                 .queues()
@@ -104,11 +105,17 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
             TenantFigures {
                 id,
                 ledger: machine.ledger(),
+                exits: machine.exit_totals(),
                 pressure: machine.pressure(),
                 queues,
                 conversations: machine.conversations(),
                 seats: machine.seats(),
-                classes: machine.policy().into_iter().flat_map(|policy| &policy.classes).map(|class| class.name.clone()).collect(),
+                classes: machine
+                    .base_policy()
+                    .into_iter()
+                    .flat_map(|policy| &policy.classes)
+                    .map(|class| class.name.clone())
+                    .collect(),
             }
         });
         // A tenant that cannot be asked now (a busy cell) is missing from this scrape, which its alert sees.
@@ -423,7 +430,7 @@ fn ledger(figures: &TenantFigures) {
     let ledger = &figures.ledger;
     describe_counter!("tidegate_contacts_offered_total", "Contacts offered, including refused ones");
     counter!("tidegate_contacts_offered_total", "tenant" => tenant.clone()).absolute(ledger.offered);
-    for (exit, count) in exit_slugs().into_iter().zip(ledger.exits) {
+    for (exit, count) in figures.exits.iter() {
         counter!("tidegate_contacts_exited_total", "tenant" => tenant.clone(), "exit" => exit).absolute(count);
     }
     for (owner, count) in [

@@ -59,7 +59,7 @@ impl Notices {
                 }
                 let closure = ear.node.query(ear.tenant, move |machine| {
                     let account = machine.accounts().into_iter().find(|view| view.account == record.account)?;
-                    Closure::of(machine.policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
+                    Closure::of(machine.base_policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
                 });
                 send(ear, record.conversation, at, Notice::Closed(closure.await.ok().flatten())).await;
             }
@@ -70,7 +70,7 @@ impl Notices {
     async fn waiting_policy(&mut self, ear: &Ear) -> Option<&Policy> {
         let waits = |policy: &&Policy| policy.queues.iter().any(|queue| queue.hours.is_some() && queue.closed == Closed::Wait);
         if !self.is_current
-            && let Ok(policy) = ear.node.query(ear.tenant, move |machine| machine.policy().filter(waits).cloned()).await
+            && let Ok(policy) = ear.node.query(ear.tenant, move |machine| machine.base_policy().filter(waits).cloned()).await
         {
             (self.is_current, self.waiting_policy) = (true, policy);
         }

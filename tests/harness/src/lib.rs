@@ -2,9 +2,11 @@
 //!
 //! [`lease_ports`] gives ports that no other test takes, [`require`] skips a test whose peer is not installed,
 //! [`tune_node`] fits a node to a shared machine, and [`tries_seed`] shortens the longest simulations.
+//! [`http`] is the raw HTTP client.
 //! [`sample_policy`] and [`sample_scenario`] write random files for property tests.
 #![forbid(unsafe_code)]
 
+pub mod http;
 mod ports;
 mod samples;
 mod seeds;

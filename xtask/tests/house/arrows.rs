@@ -65,11 +65,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-store",
         ],
     ),
-    ("tidegate-access", &["tidegate-http", "tidegate-model", "tidegate-store"]),
+    ("tidegate-people", &["tidegate-core", "tidegate-http", "tidegate-model", "tidegate-node", "tidegate-store"]),
     (
         "tidegate-api",
         &[
-            "tidegate-access",
+            "tidegate-people",
             "tidegate-diagnostics",
             "tidegate-cell",
             "tidegate-cluster",
@@ -105,6 +105,7 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
         "tidegate-router",
         &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
     ),
+    ("tidegate-channels", &["tidegate-harness"]),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
     ("tidegate-plan", &["tidegate-harness"]),

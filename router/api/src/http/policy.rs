@@ -99,7 +99,7 @@ async fn activate(
     let before = api.node(tenant).policy_hash(tenant).await.ok().flatten();
     let done = api.node(tenant).activate(tenant, source, expected, dry_run).await.map_err(|error| problem(&error))?;
     if done.activated && before != Some(done.hash) {
-        super::workplace::record_activation(api, tenant, before, &done, by).await;
+        api.people().record_activation(tenant, before, &done, by).await;
     }
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })
@@ -218,10 +218,10 @@ pub(super) async fn validate(Path(tenant): Path<String>, asked: Asked, body: Bod
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let text = text(&asked.headers, body).await?;
     let hash = blake3::hash(text.as_bytes()).to_hex().to_string();
-    match tidegate_core::policy::parse("policy.toml", &text) {
+    match tidegate_core::policy::WholePolicy::parse("policy.toml", &text) {
         Err(errors) => Ok(Json(PolicyChecked { valid: false, hash, faults: errors.0.len(), errors: faults(&errors), swap: None })),
         Ok(policy) => {
-            let swap = swap_effect(&asked.api, tenant, &policy).await?;
+            let swap = swap_effect(&asked.api, tenant, policy.base()).await?;
             Ok(Json(PolicyChecked { valid: true, hash, faults: 0, errors: Vec::new(), swap: Some(swap) }))
         }
     }
@@ -261,7 +261,7 @@ pub(super) fn activated_shape() -> RefOr<Schema> {
 }
 
 pub(super) fn hex(hash: &[u8; 32]) -> String {
-    blake3::Hash::from(*hash).to_hex().to_string()
+    data_encoding::HEXLOWER.encode(hash)
 }
 
 pub(super) fn etag(hash: &[u8; 32]) -> String {

@@ -136,7 +136,7 @@ impl Ingress for NodeHandle {
         let now = self.at(tenant).inner.cell.log_time();
         Box::pin(self.query(tenant, move |machine| {
             let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
-            Closure::of(machine.policy()?, if queue.is_none() { own() } else { queue }, now.shifted(machine.clock_offset_ms()))
+            Closure::of(machine.base_policy()?, if queue.is_none() { own() } else { queue }, now.shifted(machine.clock_offset_ms()))
         }))
     }
 

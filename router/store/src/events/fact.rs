@@ -326,10 +326,19 @@ pub enum Fact {
         /// The code.
         code: ReasonName,
     },
+    /// The offer was withdrawn because a colleague accepted the contact first. It has the type of [`Self::OfferWithdrawn`].
+    #[non_exhaustive]
+    OfferTaken {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// From whom.
+        seat: SeatId,
+        /// The offer.
+        offer: OfferId,
+    },
 }
-
-/// The first 21 of [`EVENT_TYPES`]. Its length is part of the public API, so it cannot grow.
-pub const KINDS: [&str; 21] = *EVENT_TYPES.first_chunk().expect("types are only added");
 
 /// Every type of event, by name, in the order of [`Fact`].
 pub const EVENT_TYPES: &[&str] = &[
@@ -367,20 +376,14 @@ impl Fact {
         EVENT_TYPES[self.place()]
     }
 
-    /// Its place in [`KINDS`]. A newer type has that of `webhook.ping`, which readers ignore; use [`Self::name`] instead.
-    #[must_use]
-    pub const fn kind(&self) -> usize {
-        if self.place() < KINDS.len() { self.place() } else { Self::Ping.place() }
-    }
-
-    pub(super) const fn place(&self) -> usize {
+    pub(crate) const fn place(&self) -> usize {
         match self {
             Self::ConversationOpened { .. } => 0,
             Self::ConversationClosed { .. } => 1,
             Self::ContactBegan { .. } => 2,
             Self::ContactQueued { .. } => 3,
             Self::ContactOffered { .. } => 4,
-            Self::OfferWithdrawn { .. } => 5,
+            Self::OfferWithdrawn { .. } | Self::OfferTaken { .. } => 5,
             Self::ContactAssigned { .. } => 6,
             Self::ContactTransferred { .. } => 7,
             Self::ContactEnded(_) => 8,
@@ -422,6 +425,7 @@ impl Fact {
             | Self::MessageFromAgent { conversation, .. }
             | Self::ContactEscalated { conversation, .. }
             | Self::ContactUpdated { conversation, .. }
+            | Self::OfferTaken { conversation, .. }
             | Self::OfferDeclined { conversation, .. }
             | Self::Disposition { conversation, .. }
             | Self::WrapUp { conversation, .. }

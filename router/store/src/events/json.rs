@@ -102,6 +102,9 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         Fact::OfferWithdrawn { contact, seat, offer, why, .. } => json!({
             "contact": id(contact.0), "seat": id(seat.0), "offer": id(offer.0), "why": withdrawn(why),
         }),
+        Fact::OfferTaken { contact, seat, offer, .. } => {
+            json!({ "contact": id(contact.0), "seat": id(seat.0), "offer": id(offer.0), "why": "taken" })
+        }
         Fact::ContactAssigned { contact, seat, claim, .. } => {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0) })
         }
@@ -134,7 +137,7 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0) })
         }
         Fact::PolicyActivated { hash, steps_remapped } => {
-            let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+            let hash = data_encoding::HEXLOWER.encode(&hash[..]);
             json!({ "hash": hash, "steps_remapped": steps_remapped })
         }
         Fact::ContactPoisoned { contact } => json!({ "contact": id(contact.0) }),

@@ -21,6 +21,7 @@ mod voice;
 
 pub use plan::Plan;
 
+use super::runtime;
 use crate::cli::Demo;
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -36,10 +37,10 @@ use std::time::Duration;
 use tidegate_model::limits::Limits;
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::auth::Role;
-use tidegate_router::cell::{CellConfig, Retain};
-use tidegate_router::live::LiveConfig;
+use tidegate_router::cell::Retain;
+use tidegate_router::internal::{CellBuilder, NodeBuilder};
 use tidegate_router::log_time::ClockMode;
-use tidegate_router::node::{NodeConfig, PolicyText, TenantConfig};
+use tidegate_router::node::{PolicyText, TenantConfig};
 use tidegate_server::Account;
 use tidegate_server::Server;
 use tidegate_server::channels::Accounts;
@@ -59,6 +60,22 @@ const START: Timestamp = Timestamp(86_400_000);
 const LEAD: Duration = Duration::from_millis(1_500);
 /// How long everything may take to come to rest after the script has ended, in wall time.
 const REST: Duration = Duration::from_secs(30);
+
+/// Runs `tidegate demo`.
+pub fn command(args: &Demo, lang: Lang) -> Result<(), Failure> {
+    if args.ai {
+        return runtime()?.block_on(talks::run(args, lang));
+    }
+    let plan = Plan::read(args, lang).map_err(Failure::Input)?;
+    let runtime = runtime()?;
+    if let Some(file) = &args.node {
+        return runtime.block_on(cluster::node(args, &plan, file, args.since));
+    }
+    match args.cluster {
+        Some(nodes) => runtime.block_on(cluster::run(args, plan, nodes, lang)),
+        None => runtime.block_on(run(args, plan, lang)),
+    }
+}
 
 /// Plays the plan and judges it.
 pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
@@ -157,14 +174,12 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
     }
-    let cell = CellConfig {
-        clock: ClockMode::Scaled { start: START, speed: plan.speed },
+    let cell = CellBuilder::default()
+        .with_clock(ClockMode::Scaled { start: START, speed: plan.speed })
         // The whole log is replayed in the twin at the end: nothing of it may be given back.
-        retain: Retain::All,
-        keep_decisions: true,
-        segment_bytes: 16 << 20,
-        ..CellConfig::default()
-    };
+        .with_retain(Retain::All)
+        .with_keep_decisions(true)
+        .with_segment_bytes(16 << 20);
     let tenant = TenantConfig {
         id: TENANT,
         limits: Limits::SMALL,
@@ -172,18 +187,7 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
         policy: Some(PolicyText { file: bank::POLICY_FILE.into(), text: bank::POLICY_TEXT.into() }),
         agents: agents.into_iter().collect(),
     };
-    let node = NodeConfig {
-        name: "demo".into(),
-        cell,
-        live: LiveConfig::default(),
-        tenants: vec![tenant],
-        push: Vec::new(),
-        policy_texts: None,
-        events: None,
-        webhooks: None,
-        traces: None,
-        keys: None,
-    };
+    let node = NodeBuilder::new("demo".into(), cell, vec![tenant]);
     let mut accounts = Accounts::default();
     accounts.put::<Web>(
         Account { tenant: TENANT, account: customer::account(line.is_some()), name: customer::INBOX.into() },
