@@ -109,6 +109,7 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
     ("tidegate-channels", &["tidegate-email", "tidegate-harness", "tidegate-voice"]),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
+    ("tidegate-plan", &["tidegate-harness"]),
 ];
 
 /// Rooms whose whole tree, tests included, has no async runtime, socket stack or actor framework.
