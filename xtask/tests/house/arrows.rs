@@ -104,7 +104,15 @@ const ALLOWED: &[(&str, &[&str])] = &[
 const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
     (
         "tidegate-router",
-        &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-replica", "tidegate-sim"],
+        &[
+            "tidegate-core",
+            "tidegate-harness",
+            "tidegate-journal",
+            "tidegate-matcher",
+            "tidegate-model",
+            "tidegate-replica",
+            "tidegate-sim",
+        ],
     ),
     ("tidegate-channels", &["tidegate-email", "tidegate-harness", "tidegate-voice"]),
     ("tidegate-rig", &["tidegate-harness"]),
