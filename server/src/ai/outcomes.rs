@@ -3,7 +3,6 @@
 use crate::data_dir::log::Log;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_core::payload;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Output;
