@@ -143,14 +143,16 @@ fn plan_begins_with_the_run_that_simulate_gives() {
 
 #[test]
 fn planned_shifts_are_written_as_they_were_simulated() {
-    for (seed, policy, _) in samples().take(1) {
-        let setup = read(&format!("{}shift = [{{ name = 'all', lasts = '20min' }}]", sample_scenario(seed)), &policy);
-        let solution = ok(Planner::of(&setup, &Alone).with_effort(LITTLE).solve(&Options::default()));
-        let scored = &solution.shifts.as_ref().expect("shifts").scored;
-        let written = read(&ok(solution.whole_staffed().to_toml()), &policy).by_demand();
-        assert_eq!(written.whole_scenario().peak_periods(), setup.whole_scenario().peak_periods());
-        assert_eq!(run(&written, scored.seed, scored.replications).digest, scored.digest, "seed {seed}");
-    }
+    let has_all = |whole: &WholeScenario| {
+        whole.has_trunks() && !whole.peak_periods().is_empty() && !whole.preferred_agents("accounts").is_empty()
+    };
+    let (seed, policy, _) = samples().find(|(.., setup)| has_all(setup.whole_scenario())).expect("a sample with these settings");
+    let setup = read(&format!("{}shift = [{{ name = 'all', lasts = '20min' }}]", sample_scenario(seed)), &policy);
+    let solution = ok(Planner::of(&setup, &Alone).with_effort(LITTLE).solve(&Options::default()));
+    let scored = &solution.shifts.as_ref().expect("shifts").scored;
+    let written = read(&ok(solution.whole_staffed().to_toml()), &policy).by_demand();
+    assert_eq!(written.whole_scenario().peak_periods(), setup.whole_scenario().peak_periods());
+    assert_eq!(run(&written, scored.seed, scored.replications).digest, scored.digest, "seed {seed}");
 }
 
 #[test]
