@@ -4,7 +4,7 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const SOURCES: [&str; 11] = [
+const SOURCES: [&str; 12] = [
     "router/cell/src/",
     "router/store/src/",
     "router/cluster/src/",
@@ -14,6 +14,7 @@ const SOURCES: [&str; 11] = [
     "router/people/src/",
     "router/api/src/",
     "http/src/",
+    "channels/src/",
     "server/src/",
     "src/",
 ];
