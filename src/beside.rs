@@ -6,13 +6,13 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 /// A file that is written beside another, and takes its place when it is whole.
-pub struct Beside {
+pub(crate) struct Beside {
     place: PathBuf,
     part: PathBuf,
 }
 
 impl Beside {
-    pub fn new(place: &Path) -> Result<Self, Failure> {
+    pub(crate) fn new(place: &Path) -> Result<Self, Failure> {
         let name = place.file_name().ok_or_else(|| Failure::Input(anyhow!("{} is not a file name", place.display())))?;
         let mut part = std::ffi::OsString::from(".");
         part.push(name);
@@ -20,17 +20,17 @@ impl Beside {
         Ok(Self { place: place.to_owned(), part: place.with_file_name(part) })
     }
 
-    pub fn create(&self) -> Result<File, Failure> {
+    pub(crate) fn create(&self) -> Result<File, Failure> {
         let file = File::create(&self.part);
         Ok(file.with_context(|| format!("{} cannot be written; check that its directory exists", self.place.display()))?)
     }
 
     /// Where it is written until then.
-    pub fn part(&self) -> &Path {
+    pub(crate) fn part(&self) -> &Path {
         &self.part
     }
 
-    pub fn take_place(&self) -> Result<(), Failure> {
+    pub(crate) fn take_place(&self) -> Result<(), Failure> {
         let moved = std::fs::rename(&self.part, &self.place);
         Ok(moved.with_context(|| format!("{} cannot be replaced; close it in other programs", self.place.display()))?)
     }

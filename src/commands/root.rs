@@ -11,7 +11,7 @@ use std::path::PathBuf;
 /// Tidegate (潮闸): a contact router and contact-centre simulator that share one routing engine.
 #[derive(Debug, Parser)]
 #[command(name = "tidegate", version, propagate_version = true, arg_required_else_help = true)]
-pub struct Cli {
+pub(crate) struct Cli {
     /// Language of help, errors and reports.
     #[arg(long, global = true, value_enum, env = "TIDEGATE_LANG", default_value = "en")]
     pub lang: Lang,
@@ -36,7 +36,7 @@ impl Cli {
 
 /// What to do.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// Play a day of contact-centre traffic through a live node and verify the result.
     Demo(Demo),
     /// Start a node: router, web chat, agent desk and admin API.

@@ -15,19 +15,19 @@ use tidegate_channels::provider::Account;
 use tidegate_model::policy::AccountProfile;
 
 /// The file that holds [`secret`], as settings name it.
-pub const SECRET_FILE: &str = "secret";
+pub(crate) const SECRET_FILE: &str = "secret";
 
 /// Long enough for any token or password.
-pub fn secret() -> String {
+pub(crate) fn secret() -> String {
     SECRET.repeat(2)
 }
 
-pub fn account() -> Account {
+pub(crate) fn account() -> Account {
     Account { tenant: TENANT, account: ACCOUNT, name: "contract".to_owned() }
 }
 
 /// The checked account, and the directory of its files.
-pub fn checked<C: Channel>(channel: &C, mut settings: Value) -> (Vec<(Account, C::Config)>, TempDir) {
+pub(crate) fn checked<C: Channel>(channel: &C, mut settings: Value) -> (Vec<(Account, C::Config)>, TempDir) {
     let directory = tempfile::tempdir().expect("a directory");
     std::fs::write(directory.path().join(SECRET_FILE), secret()).expect("a file");
     (settings["name"], settings["account"]) = (json!(account().name), json!(ACCOUNT.0));
@@ -37,13 +37,13 @@ pub fn checked<C: Channel>(channel: &C, mut settings: Value) -> (Vec<(Account, C
     (vec![(account(), config.expect("a configuration"))], directory)
 }
 
-pub fn host(port: &Reference) -> Host {
+pub(crate) fn host(port: &Reference) -> Host {
     let mut ports = ports(port);
     ports.blobs = Some(Arc::new(Memory::new(port.clone(), 1 << 20)));
     Host::new(ports, Arc::new(port.clone()), Arc::new(TokenAuthority::new(ring(1), system_clock())), [7; 32])
 }
 
 /// Waits for an event. The limit only turns a hang into a failure.
-pub async fn eventually<T>(what: &str, event: impl Future<Output = T>) -> T {
+pub(crate) async fn eventually<T>(what: &str, event: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(60), event).await.unwrap_or_else(|_| panic!("{what} never came"))
 }

@@ -8,11 +8,11 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 /// The messages, which outlive a server. A message's UID is its position, from 1.
-pub type Folder = watch::Sender<Vec<String>>;
+pub(crate) type Folder = watch::Sender<Vec<String>>;
 
 /// What the client was last seen to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Client {
+pub(crate) enum Client {
     Working,
     /// It has dealt with this many messages, and waits for more.
     Idle(usize),
@@ -20,7 +20,7 @@ pub enum Client {
 }
 
 /// Serves one connection at a time, on a free port.
-pub async fn serve(folder: Folder) -> (SocketAddr, watch::Receiver<Client>) {
+pub(crate) async fn serve(folder: Folder) -> (SocketAddr, watch::Receiver<Client>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let (address, (client, seen)) = (listener.local_addr().expect("an address"), watch::channel(Client::Working));
     tokio::spawn(async move {
