@@ -17,16 +17,17 @@ use std::io::Write;
 use tidegate_core::policy::WholePolicy;
 use tidegate_plan::compare::{Contender, Question, compare};
 use tidegate_plan::day::{Day, Facts, Held};
+use tidegate_plan::internal::{recorded_day, recorded_policy, recorded_scenario};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::internal::WholeRecording;
 use tidegate_sim::twin::{Keep, Recorder};
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     let shown = args.journal.display();
-    let day = Day::from_whole(recorded(args, lang)?, args.within)
+    let day = recorded_day(recorded(args, lang)?, args.within)
         .map_err(|error| Failure::Input(anyhow!("{shown} cannot be simulated: {error}")))?;
     let name = lang.say("as recorded", "按记录").to_owned();
-    let own = day.whole_policy();
+    let own = recorded_policy(&day);
     let mut contenders = vec![contender(&day, name, &shown.to_string(), own, &own.encode(own.required_version()))?];
     for path in &args.policies {
         let (file, text) = policy_text(path).map_err(Failure::Input)?;
@@ -81,7 +82,7 @@ fn recorded(args: &Replay, lang: Lang) -> Result<WholeRecording, Failure> {
 
 /// The day under a policy. `text` is what its hash is taken of.
 fn contender(day: &Day, name: String, file: &str, policy: &WholePolicy, text: &[u8]) -> Result<Contender, Failure> {
-    let scenario = day.whole_scenario(policy);
+    let scenario = recorded_scenario(day, policy);
     let written = scenario.to_toml().context("the day cannot be written as a scenario")?;
     let config_sha256 = config_sha256(written.as_bytes(), text);
     let setup = Setup::from_whole(scenario, file, &written, policy.clone()).map_err(|error| {

@@ -162,8 +162,7 @@ impl Day {
     ///
     /// # Errors
     /// [`DayError`].
-    #[doc(hidden)]
-    pub fn from_whole(recording: WholeRecording, within: Span) -> Result<Self, DayError> {
+    pub(crate) fn from_whole(recording: WholeRecording, within: Span) -> Result<Self, DayError> {
         let WholeRecording { base: recorded, policy, peak_periods } = recording;
         let policy = policy.ok_or(DayError::NoPolicy)?;
         let mut kinds: BTreeMap<Kind, Vec<ContactRecord>> = BTreeMap::new();
@@ -191,8 +190,7 @@ impl Day {
     }
 
     /// The policy by which the record came about.
-    #[doc(hidden)]
-    pub fn whole_policy(&self) -> &WholePolicy {
+    pub(crate) fn whole_policy(&self) -> &WholePolicy {
         &self.policy
     }
 
@@ -229,8 +227,7 @@ impl Day {
 
     /// The day as a scenario for this policy; `policy_text` is named by whoever has one. A policy that lacks a queue or class
     /// of the record is refused when the scenario is set up.
-    #[doc(hidden)]
-    pub fn whole_scenario(&self, policy: &WholePolicy) -> WholeScenario {
+    pub(crate) fn whole_scenario(&self, policy: &WholePolicy) -> WholeScenario {
         let mut scenario = WholeScenario::from(self.base(policy.base()));
         // A plan that this policy does not have stays off.
         let period = |(name, from, until): &(ReasonName, Timestamp, Timestamp)| {

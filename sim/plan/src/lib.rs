@@ -34,6 +34,8 @@ mod planned;
 mod planner;
 
 mod compat;
+#[doc(hidden)]
+pub mod internal;
 
 pub mod apart;
 pub mod backtest;

@@ -11,7 +11,7 @@ use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
-use tidegate_plan::day::Day;
+use tidegate_plan::internal::{recorded_day, recorded_policy, recorded_scenario};
 use tidegate_plan::merit::Goal;
 use tidegate_plan::roster::{Duty, Person, Roster};
 use tidegate_plan::solve::Options;
@@ -247,9 +247,9 @@ fn a_recorded_day_keeps_its_policy_its_date_and_its_peak_periods() {
         recording.base.agents.insert(SeatId(1), AgentProfile { name: "a".into(), skills: Vec::new(), units: 1, cost_ms: 0 });
         recording.base.signed_in.push(SignedIn { seat: SeatId(1), ready: vec![(at(0), at(3_600))] });
 
-        let day = ok(Day::from_whole(recording, Span::ZERO));
-        assert_eq!(*day.whole_policy(), policy, "seed {seed}");
-        let setup = ok(Setup::from_whole(day.whole_scenario(&policy), "", "", policy));
+        let day = ok(recorded_day(recording, Span::ZERO));
+        assert_eq!(*recorded_policy(&day), policy, "seed {seed}");
+        let setup = ok(Setup::from_whole(recorded_scenario(&day, &policy), "", "", policy));
         let scenario = setup.whole_scenario();
         let periods: Vec<_> =
             scenario.peak_periods().iter().map(|period| (period.from.whole_ms(), period.lasts.whole_ms())).collect();

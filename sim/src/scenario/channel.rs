@@ -56,9 +56,9 @@ fn no_slow_down() -> Vec<f64> {
 /// What the tables say beyond a [`Channel`], by the channel's name.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ChannelSettings {
-    pub trunks: BTreeMap<String, u32>,
+    pub(crate) trunks: BTreeMap<String, u32>,
     /// No list is empty.
-    pub preferred_agents: BTreeMap<String, Vec<PreferredAgent>>,
+    pub(crate) preferred_agents: BTreeMap<String, Vec<PreferredAgent>>,
 }
 
 impl ChannelSettings {
