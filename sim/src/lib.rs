@@ -51,8 +51,7 @@ pub mod kernel;
 pub mod scenario;
 pub mod workload;
 
-#[doc(hidden)]
-pub mod ahead;
+mod ahead;
 pub mod floor;
 pub mod run;
 
@@ -81,4 +80,9 @@ pub mod internal {
     pub use crate::scenario::serving::{can_serve, may_get, queues};
     pub use crate::scenario::spread_kind::SpreadKind;
     pub use crate::twin::recorded::WholeRecording;
+
+    /// The look-ahead.
+    pub mod ahead {
+        pub use crate::ahead::*;
+    }
 }

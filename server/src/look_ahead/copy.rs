@@ -14,7 +14,7 @@ use tidegate_router::http::Problem;
 use tidegate_router::node::NodeHandle;
 use tidegate_router::statistics::WINDOW;
 use tidegate_router::statistics::recent::{Recent, Spells};
-use tidegate_sim::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Snapshot, Spell};
+use tidegate_sim::internal::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Snapshot, Spell};
 
 /// Conversation slots that one query looks at.
 const SLOTS: u32 = 2_048;

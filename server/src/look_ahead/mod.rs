@@ -10,7 +10,7 @@ use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_router::http::{Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::ahead::{self, ForecastError, Proposal, Question, Traffic};
+use tidegate_sim::internal::ahead::{self, ForecastError, Proposal, Question, Traffic};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
