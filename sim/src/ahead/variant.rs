@@ -211,8 +211,11 @@ mod tests {
     #[test]
     fn the_active_and_the_proposed_policy_are_played_with_every_setting() {
         let read = |text: String| WholePolicy::parse("policy", &text).expect("a valid policy");
-        // The one setting that a run from a live state replaces; see `Setup::for_resuming`.
-        let played = |seed| read(tidegate_harness::sample_policy(seed).replace("no-ready-agent", "no-seat"));
+        // The one setting that a run from a live state replaces; see `Setup::for_resuming`. A `preferred_score` implies it.
+        let played = |seed| {
+            let text = tidegate_harness::sample_policy(seed).replace("no-ready-agent", "no-seat");
+            read(text.replace("preferred_score", "skip_if = 'no-seat'\npreferred_score"))
+        };
         let traffic = Traffic { per_hour: [("sales".to_owned(), 60.0)].into(), ..Traffic::default() };
         for seed in 0..40 {
             let snapshot = Snapshot {
