@@ -80,5 +80,6 @@ pub mod auth {
 #[doc(hidden)]
 pub mod internal {
     pub use tidegate_cell::internal::CellBuilder;
+    pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_node::internal::NodeBuilder;
 }

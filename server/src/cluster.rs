@@ -15,7 +15,7 @@ use tidegate_journal::RealDisk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
-use tidegate_router::cluster::{ClusterConfig, Transport};
+use tidegate_router::cluster::Transport;
 use tidegate_router::internal::NodeBuilder;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
@@ -100,7 +100,7 @@ pub async fn join(membership: &Membership, cells: Vec<(NodeBuilder, RealDisk)>, 
     let (first, _) = cells.first().context("a node without a cell")?;
     let link = connect(membership).await?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
-    let mut cluster = ClusterConfig::for_cell(nodes, membership.me, entropy()?, first.cell());
+    let mut cluster = tidegate_router::internal::config_for_cell(nodes, membership.me, entropy()?, first.cell());
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
     let joined = NodeBuilder::join_cells(cells, cluster, link.carrier.clone(), &Handle::current()).await;

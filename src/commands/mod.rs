@@ -44,7 +44,7 @@ pub mod wechat_sim;
 mod workbook;
 
 pub use help::parse;
-pub use root::Cli;
+pub(crate) use root::Cli;
 
 use crate::failure::Failure;
 use crate::logs::Logs;

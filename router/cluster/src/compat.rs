@@ -9,6 +9,6 @@ impl ClusterConfig {
     /// each start.
     #[must_use]
     pub fn new(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellConfig) -> Self {
-        Self::for_cell(nodes, me, entropy, &cell.clone().into())
+        crate::internal::config_for_cell(nodes, me, entropy, &cell.clone().into())
     }
 }

@@ -23,6 +23,8 @@ mod conditional;
 mod gateway;
 mod health;
 mod hints;
+#[doc(hidden)]
+pub mod internal;
 mod keyring;
 mod leader_term;
 mod log;
@@ -79,9 +81,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
+use tidegate_cell::cell::{CellHandle, CellSink, Intake, RecoveryReport, StartError};
 use tidegate_cell::internal::CellBuilder;
-use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire};
@@ -134,25 +135,6 @@ pub struct ClusterConfig {
     pub decides: u32,
     /// The file that records which tenant lives in which cell. Without it that is the caller's to keep the same, everywhere and for ever.
     pub placement: Option<PathBuf>,
-}
-
-impl ClusterConfig {
-    /// As [`Self::new`], for a cell's whole configuration.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn for_cell(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellBuilder) -> Self {
-        let mut log = tidegate_replica::Config::new(me, entropy);
-        log.journal.segment_bytes = cell.segment_bytes();
-        log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes() / 2);
-        log.retain = match cell.retain() {
-            Retain::All => tidegate_replica::Retain::All,
-            Retain::Bytes(bytes) => tidegate_replica::Retain::Bytes(bytes),
-        };
-        log.limits.parts = log.limits.parts.max(cell.batch_entries());
-        // A batch may be longer than it should by its last entry.
-        log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes() + 2 * ENTRY_BYTES_MAX);
-        Self { nodes, log, decides: SEM_VERSION, placement: None }
-    }
 }
 
 /// Why a node did not join its cluster.

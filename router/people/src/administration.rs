@@ -77,14 +77,12 @@ pub enum TotpRule {
     Required,
 }
 
-impl SignInRules {
-    /// The default life of a session, in seconds: a shift.
-    pub const DEFAULT_SESSION_S: u64 = 8 * 3_600;
-}
+/// The default life of a session, in seconds: a shift.
+pub const DEFAULT_SESSION_S: u64 = 8 * 3_600;
 
 impl Default for SignInRules {
     fn default() -> Self {
-        Self { session_s: Self::DEFAULT_SESSION_S, rejects_common_passwords: false, totp: TotpRule::Off }
+        Self { session_s: DEFAULT_SESSION_S, rejects_common_passwords: false, totp: TotpRule::Off }
     }
 }
 

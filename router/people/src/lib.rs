@@ -26,7 +26,7 @@ mod users;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::administration::{Administration, AgentKey, SignInRules, TotpRule};
+    pub use crate::administration::{Administration, AgentKey, DEFAULT_SESSION_S, SignInRules, TotpRule};
     pub use crate::agents::LoginChange;
     pub use crate::error::{Conflict, Error, SeatError};
     pub use crate::policy_text::{Change, EditedText};

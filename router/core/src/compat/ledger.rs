@@ -22,7 +22,7 @@ pub const fn exit_slugs() -> [&'static str; EXITS] {
     ]
 }
 
-/// Place of an exit in [`Ledger::exits`].
+/// Place of an exit in [`Ledger::exits`](crate::Ledger::exits).
 pub const fn exit_place(exit: Exit) -> usize {
     match exit {
         Exit::Served => 0,

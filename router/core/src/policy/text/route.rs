@@ -79,7 +79,7 @@ pub(super) struct RawRoute {
     skills_from: Option<String>,
 }
 
-/// The rules of a policy file that [`parse`](super::parse) accepts.
+/// The rules of a policy file that [`WholePolicy::parse`](super::WholePolicy::parse) accepts.
 pub fn routes(text: &str) -> Vec<Route> {
     toml::from_str(text).map_or_else(|_| Vec::new(), |raw| build(&raw, &mut Faults::new("", text)))
 }
