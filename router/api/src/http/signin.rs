@@ -17,7 +17,7 @@
 use super::audit::Security;
 use super::checks::Query;
 use super::errors::to_problem;
-use super::{Api, SignInRules, TotpRule};
+use super::{Api, TotpRule};
 use crate::oidc::{OidcError, Person, Provider};
 use axum::Json;
 use axum::extract::{ConnectInfo, Extension, RawQuery, State};
