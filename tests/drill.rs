@@ -127,6 +127,22 @@ fn refusals_are_counted_and_a_contact_that_the_drill_did_not_make_fails_it() {
 }
 
 #[test]
+fn a_scenarios_peak_plan_is_switched_on_and_off_on_the_node() {
+    let place = Place::new();
+    let plan = "[[queue]]\nname = 'spare'\n[[peak_plan]]\nname = '双11'\n\
+                rule = [{ queue = 'orders', wait_over = '10s', action = 'overflow', to = 'spare' }]\n'''\n[[demand]]";
+    let period = "[[peak_plan]]\nname = '双11'\nfrom = '20s'\nlasts = '1min'\n";
+    fs::write(place.path("rush.toml"), SCENARIO.replace("'''\n[[demand]]", plan) + period).expect("written");
+    let node = place.node(|text| text);
+    place.drill(&["--against", &node.base(), "--channels", "web", "--json"]).ends(0, &[]);
+    let token = fs::read_to_string(place.path("setup/admin.token")).expect("read");
+    let audit = node.admin_request("GET", "/v1/audit?limit=1000", token.trim(), "application/json", "").json().to_string();
+    assert!(audit.contains("peak_plan.on"), "{audit}");
+    // Once before the drill begins, and once at the end of the period.
+    assert!(audit.matches("peak_plan.off").count() >= 2, "{audit}");
+}
+
+#[test]
 fn a_drill_runs_against_a_node_with_tls() {
     let place = Place::new();
     crate::support::nginx::certify(place.0.path());
