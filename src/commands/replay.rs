@@ -9,25 +9,40 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
-use tidegate_core::internal::exit_totals;
-use tidegate_model::record::Exit;
-use tidegate_sim::twin::Keep;
+use std::collections::BTreeMap;
+use tidegate_core::Tenant;
+use tidegate_core::ledger::ExitTotals;
+use tidegate_model::TenantId;
+use tidegate_model::codec::Entry;
+use tidegate_model::output::Output;
+use tidegate_sim::twin::{Keep, Witness};
+
+/// Each tenant's totals by exit at the end of the log.
+#[derive(Default)]
+struct Totals(BTreeMap<TenantId, ExitTotals>);
+
+impl Witness for Totals {
+    fn entry(&mut self, _: &Entry<'_>) {}
+    fn output(&mut self, _: &Entry<'_>, _: &Output) {}
+    fn finished(&mut self, tenant: &Tenant) {
+        self.0.insert(tenant.id(), tenant.exit_totals());
+    }
+}
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     if !args.policies.is_empty() {
         return recorded::run(args, lang);
     }
-    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut (), lang)
+    let mut totals = Totals::default();
+    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut totals, lang)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     let tenants: Vec<_> = report
         .tenants
         .iter()
         .map(|(id, t)| {
-            let cancelled = t.contacts.iter().filter(|record| matches!(record.exit, Exit::Cancelled(_))).count();
-            let exits = exit_totals(&t.ledger.exits, cancelled as u64);
+            let exits = totals.0.get(id).into_iter().flat_map(ExitTotals::iter);
             let exits: serde_json::Map<_, _> = exits
-                .iter()
                 .filter(|(name, count)| *name != "cancelled" || *count > 0)
                 .map(|(name, count)| (name.to_owned(), json!(count)))
                 .collect();

@@ -125,5 +125,5 @@ fn replay<D: Disk>(
             }
         }
     }
-    Ok(replay.finish())
+    Ok(replay.finish_before(witness))
 }

@@ -24,6 +24,8 @@ pub trait Witness {
     fn entry(&mut self, entry: &Entry<'_>);
     /// It put this out.
     fn output(&mut self, entry: &Entry<'_>, output: &Output);
+    /// The replay of a directory has ended, and left a tenant in this state.
+    fn finished(&mut self, _tenant: &tidegate_core::Tenant) {}
 }
 
 /// Nobody looks.

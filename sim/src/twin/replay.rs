@@ -183,6 +183,12 @@ impl Replay {
         }
     }
 
+    /// As [`Self::finish`], and shows the witness each tenant.
+    pub(super) fn finish_before(self, witness: &mut dyn Witness) -> ReplayReport {
+        self.machines.values().for_each(|follower| witness.finished(follower.machine()));
+        self.finish()
+    }
+
     /// The report. O(state).
     pub fn finish(self) -> ReplayReport {
         ReplayReport {

@@ -81,8 +81,11 @@ async fn record(archive: &Path) {
     }
     post(&node, "contacts", json!({ "account": 1, "queue": "experts" })).await;
     assert_eq!(get(&node, "contacts/3").await["offers"], 2, "the snapshot holds simultaneous offers");
+    assert_eq!(pick(&get(&node, "metrics").await["ledger"]["exits"], "cancelled refused"), json!([1, 0]));
     assert!(node.terminate().0.success());
-    std::fs::write(site.path("replay.json"), replay(&site)["tenants"][0].to_string()).expect("written");
+    let replayed = &replay(&site)["tenants"][0];
+    assert_eq!(pick(&replayed["exits"], "cancelled refused"), json!([1, 0]));
+    std::fs::write(site.path("replay.json"), replayed.to_string()).expect("written");
     tar(&site, "-czf", archive, &["data", "policy.toml", "replay.json"]);
 }
 
