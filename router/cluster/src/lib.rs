@@ -469,7 +469,13 @@ impl Cluster {
 
     /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
     pub fn end_bootstrap(&self) {
-        self.inner.bootstrapped.store(true, Ordering::Release);
+        if !self.inner.bootstrapped.load(Ordering::Acquire) {
+            let cluster = self.clone();
+            self.inner.runtime.spawn(async move {
+                cluster.raise_new_tenants().await;
+                cluster.inner.bootstrapped.store(true, Ordering::Release);
+            });
+        }
     }
 
     /// Whether this node leads and takes inputs.

@@ -8,9 +8,13 @@ use super::Cluster;
 use std::time::Duration;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::{NodeId, TenantId};
+use tokio::time::{Instant, sleep};
 
 /// How often a leader looks.
 const LOOK: Duration = Duration::from_millis(250);
+/// How long a new cluster's readiness waits to hear every node's version, and how often it looks.
+const FIRST_WAIT: Duration = Duration::from_secs(3);
+const FIRST_LOOK: Duration = Duration::from_millis(20);
 
 impl Cluster {
     /// The newest version that every node has said to know; nothing while a voter was never heard. A spare gateway that is
@@ -21,6 +25,24 @@ impl Cluster {
         let known = |node: &NodeId| peers.get(node).filter(|peer| peer.was_heard()).map(|peer| peer.news.decides);
         let known = |node: &NodeId| known(node).or(self.is_gateway(*node).then_some(u32::MAX));
         others.iter().try_fold(self.inner.decides, |least, node| Some(least.min(known(node)?)))
+    }
+
+    /// Raises the tenants that still have a new machine's version 1. Otherwise a new cluster would be ready and refuse tasks, mail
+    /// and calls until [`Self::keep_versions`] next looks.
+    pub(super) async fn raise_new_tenants(&self) {
+        let Some(cell) = self.inner.cell.get() else { return };
+        let until = Instant::now() + FIRST_WAIT;
+        for tenant in cell.tenants() {
+            if !matches!(cell.query(tenant, |machine| machine.version()).await, Ok(1)) {
+                continue;
+            }
+            while self.known_by_all().is_none() && Instant::now() < until {
+                sleep(FIRST_LOOK).await;
+            }
+            if let Some(known) = self.known_by_all().filter(|known| *known > 1) {
+                let _or_at_the_next_look = cell.submit(tenant, &Input::Admin(Admin::Version(known))).await;
+            }
+        }
     }
 
     /// Raises what tenants are decided by, whenever this node leads.

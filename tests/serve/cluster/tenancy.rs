@@ -25,11 +25,24 @@ fn streams_end_at_every_node() {
 }
 
 #[test]
+fn a_new_cluster_is_ready_only_with_the_newest_routing_logic() {
+    let stand = stand(2, 2);
+    for at in 0..3 {
+        stand.until(at, "the node to serve", |status| status["ready"] == true);
+        for tenant in [1, 2] {
+            assert_eq!(stand.get(at, &format!("/v1/tenants/{tenant}/metrics"))["version"], tidegate_core::SEM_VERSION);
+        }
+    }
+}
+
+#[test]
 fn a_tenant_that_is_left_out_of_the_configuration_stays_in_its_cell_and_can_erase() {
     let mut stand = stand(2, 2);
     let token = std::fs::read_to_string(stand.token_file()).expect("a token");
     stand.until(0, "the node to serve", |status| status["ready"] == true);
-    let made = post(stand.node(0), token.trim(), "tenants/2/contacts", json!({ "account": 1, "customer": "wei" })).json();
+    let made = post(stand.node(0), token.trim(), "tenants/2/contacts", json!({ "account": 1, "customer": "wei" }));
+    assert_eq!(made.status, 201, "{}", made.text);
+    let made = made.json();
     for at in 0..3 {
         stand.kill(at);
         let without = stand.configuration(at).replace(&tenant(2, "policy.toml"), "");
