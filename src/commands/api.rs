@@ -40,7 +40,7 @@ Chinese. A name always has the same status and meaning. Match on `type`: `title`
 所有 HTTP 错误均采用 RFC 9457 格式。`type` 为 `/problems/<name>`，节点在该路径提供中英文说明。同一名称的状态码和含义保持不变。
 程序请按 `type` 判断；`title` 和 `detail` 供人阅读，措辞可能调整。
 
-This page is generated from `router/model/src/problem/table.rs` by `tidegate api problems > docs/reference/problems.md`.
+This page is generated from `router/model/src/problem/table` by `tidegate api problems > docs/reference/problems.md`.
 ";
 
 /// All error types on one page, with a table for each language.

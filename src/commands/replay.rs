@@ -43,7 +43,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
         .map(|(id, t)| {
             let exits = totals.0.get(id).into_iter().flat_map(ExitTotals::iter);
             let exits: serde_json::Map<_, _> = exits
-                .filter(|(name, count)| *name != "cancelled" || *count > 0)
+                .filter(|(name, count)| *count > 0 || tidegate_core::ledger::exit_slugs().contains(name))
                 .map(|(name, count)| (name.to_owned(), json!(count)))
                 .collect();
             json!({

@@ -147,7 +147,7 @@ impl Witness for Reader<'_> {
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
             Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) if call.event == CallEvent::Speech => call.text,
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
-            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }) => mail.text,
+            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. }, .. }) => mail.text,
             _ => return,
         };
         let body = if self.keys.is_empty() { Some(body.to_vec()) } else { self.keys.iter().find_map(|keys| keys.text(body)) };

@@ -114,7 +114,7 @@ fn every_slug_of_the_sources_has_its_row() {
         for start in ["Problem::new(", "Problem::of(", "Self::of(", "Problem::not_found("] {
             for rest in text.split(start).skip(1) {
                 let Some(slug) = rest.trim_start().strip_prefix('"').and_then(|rest| rest.split('"').next()) else { continue };
-                assert!(known(slug), "{}: the problem {slug:?} has no row in router/model/src/problem/table.rs", file.display());
+                assert!(known(slug), "{}: the problem {slug:?} has no row in router/model/src/problem/table", file.display());
                 found.insert(slug.to_owned());
             }
         }

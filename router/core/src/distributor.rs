@@ -549,6 +549,7 @@ impl Distributor {
             overdue: false,
             last_call: Timestamp::NEVER,
             is_called_back: false,
+            is_woken: false,
         };
         let standing = Standing { kind, wait };
         match self.standing.get_mut(ticket.0 as usize) {

@@ -28,8 +28,8 @@ impl ExitTotals {
 pub struct Ledger {
     /// Contacts that came in, refused ones included.
     pub offered: u64,
-    /// Contacts that left, by exit; the order is that of [`exit_slugs`]. Cancelled contacts are among the refused here, but not in
-    /// [`ExitTotals`].
+    /// Contacts that left, by exit; the order is that of [`exit_slugs`]. Newer exits count as the nearest older one here
+    /// ([`exit_place`]), but not in [`ExitTotals`].
     pub exits: [u64; EXITS],
     /// With a bot.
     pub with_bot: u64,
@@ -37,7 +37,7 @@ pub struct Ledger {
     pub waiting: u64,
     /// Offered to a seat.
     pub in_offer: u64,
-    /// With a seat.
+    /// With a seat, or pending.
     pub in_service: u64,
     /// In the manual lane after a poisoned decision.
     pub manual: u64,

@@ -61,7 +61,7 @@ mod timers;
 /// Shared with other Tidegate crates only; not covered by the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::compat::exit_totals;
+    pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::policy::text::parse_with_desk;
 
     /// The latest entry that a tenant has begun to handle.
@@ -82,4 +82,4 @@ pub use tenant::{
 /// once every replica can: a log means for ever what it meant when it was written.
 ///
 /// `internal/since.rs` in `tidegate-model` lists what each version added.
-pub const SEM_VERSION: u32 = 9;
+pub const SEM_VERSION: u32 = 10;

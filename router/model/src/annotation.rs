@@ -25,6 +25,11 @@ pub enum Annotation {
 impl Annotation {
     /// The place is the number in entries and indexes.
     pub const ALL: &[Self] = &[Self::Profile, Self::Tags];
+
+    /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
+    pub const fn since(self) -> u32 {
+        if matches!(self, Self::Profile | Self::Tags) { ANNOTATIONS_SINCE } else { crate::internal::since::OUTCOMES }
+    }
 }
 
 /// What a customer's page says about them. None of it is verified.

@@ -11,23 +11,22 @@
 //! A follower can prefetch by the key at offset 24 and the id at offset 40 without decoding. [`decode`] is total: any bytes
 //! give an entry or a [`CodecError`] that names the offset; it allocates nothing and borrows bodies from the input.
 
+mod seat;
 mod task;
 
 use crate::call::{Call, CallEvent};
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
-    AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
-    Seq, TenantId, Term,
+    AccountId, CellId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, SeatId, Seq, TenantId, Term,
 };
 use crate::input::{
-    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct, SeatAct,
-    SeatInput, TransferTo,
+    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
 };
 use crate::limits::Limits;
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
-use crate::output::{About, Gravity, HandOver, Role};
+use crate::output::{About, Gravity, Role};
 use crate::provider::Undelivered;
 use crate::survey::Word;
 use crate::time::{Millis, Timestamp};
@@ -159,6 +158,13 @@ mod kind {
     pub const RECORDING: u8 = 81;
     pub const ANNOTATE: u8 = 82;
     pub const TASK: u8 = 83;
+    // Seats' acts go on here.
+    pub const FORWARD_MAIL: u8 = 96;
+    pub const SNOOZE: u8 = 97;
+    pub const TAKE: u8 = 98;
+    pub const CANCEL: u8 = 99;
+    pub const NOT_CONNECTED: u8 = 100;
+    pub const AWAY: u8 = 101;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -215,6 +221,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::SEND_FILE
                 | kind::MAIL
                 | kind::SEND_MAIL
+                | kind::FORWARD_MAIL
                 | kind::CALL
                 | kind::RECORDING
                 | kind::ANNOTATE
@@ -358,67 +365,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 }
             }
         }
-        Input::Seat(s) => {
-            let (kind, argument) = match s.act {
-                SeatAct::SignIn => (kind::SIGN_IN, 0),
-                SeatAct::SignOut => (kind::SIGN_OUT, 0),
-                SeatAct::Ready => (kind::READY, 0),
-                SeatAct::Pause { reason } => (kind::PAUSE, reason.0),
-                SeatAct::Accept { offer } => (kind::ACCEPT, offer.0),
-                SeatAct::Decline { offer, .. } => (kind::DECLINE, offer.0),
-                SeatAct::Send { claim, .. } => (kind::SEND, claim.0),
-                SeatAct::End { claim } => (kind::END, claim.0),
-                SeatAct::WrapUp { claim, .. } => (kind::WRAP_UP, claim.0),
-                SeatAct::Transfer { claim, to: TransferTo::Queue(_) } => (kind::TRANSFER_QUEUE, claim.0),
-                SeatAct::Transfer { claim, to: TransferTo::Seat(_) } => (kind::TRANSFER_SEAT, claim.0),
-                SeatAct::LinkDown => (kind::LINK_DOWN, 0),
-                SeatAct::LinkUp => (kind::LINK_UP, 0),
-                SeatAct::LeaseEnd => (kind::LEASE_END, 0),
-                SeatAct::SendFile { claim, .. } => (kind::SEND_FILE, claim.0),
-                SeatAct::LeavesAt { at } => (kind::LEAVES_AT, at.0),
-                SeatAct::Pick { .. } => (kind::PICK, 0),
-                SeatAct::Assign { .. } => (kind::ASSIGN, 0),
-                SeatAct::CallbackMissed { claim } => (kind::CALLBACK_MISSED, claim.0),
-                SeatAct::CallbackDeclined { claim } => (kind::CALLBACK_DECLINED, claim.0),
-                SeatAct::Invite { claim, .. } => (kind::INVITE, claim.0),
-                SeatAct::Join { .. } => (kind::JOIN, 0),
-                SeatAct::Whisper { claim, .. } => (kind::WHISPER, claim.0),
-                SeatAct::Order { claim, .. } => (kind::ORDER, claim.0),
-                SeatAct::TimeOut { claim } => (kind::TIME_OUT, claim.0),
-                SeatAct::HandOver { claim, .. } => (kind::HAND_OVER, claim.0),
-                SeatAct::SendMail { claim, .. } => (kind::SEND_MAIL, claim.0),
-            };
-            w.head(tenant, kind, 0, u128::from(s.seat.0), s.command.0, argument);
-            match &s.act {
-                SeatAct::Decline { reason, .. } | SeatAct::WrapUp { code: reason, .. } => w.u64(reason.0),
-                SeatAct::Transfer { to: TransferTo::Queue(queue), .. } => w.u64(queue.0),
-                SeatAct::Transfer { to: TransferTo::Seat(seat), .. } => w.u64(seat.0),
-                SeatAct::Invite { seat, role, .. } => {
-                    w.u64(seat.0);
-                    w.out.push(*role as u8);
-                }
-                SeatAct::Join { conversation, role } => {
-                    w.out.extend_from_slice(&conversation.0.to_le_bytes());
-                    w.out.push(*role as u8);
-                }
-                SeatAct::Send { body, .. } | SeatAct::Whisper { body, .. } => w.out.extend_from_slice(body),
-                SeatAct::SendFile { file, .. } => file.encode(w.out),
-                SeatAct::SendMail { mail, .. } => mail.encode(w.out),
-                SeatAct::HandOver { queue, why, .. } => {
-                    w.u64(queue.0);
-                    w.out.push(*why as u8);
-                }
-                SeatAct::Order { kind, urgent, note, .. } => {
-                    w.u64(kind.0);
-                    w.out.push(u8::from(*urgent));
-                    w.out.extend_from_slice(note);
-                }
-                SeatAct::Pick { conversation } | SeatAct::Assign { conversation } => {
-                    w.out.extend_from_slice(&conversation.0.to_le_bytes())
-                }
-                _ => {}
-            }
-        }
+        Input::Seat(s) => seat::encode(&mut w, tenant, s),
         Input::Effects(results) => {
             w.head(tenant, kind::EFFECTS, 0, 0, 0, 0);
             w.out.extend_from_slice(results.packed);
@@ -586,7 +533,9 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let argument = r.u64()?;
     let input = match kind {
         kind::BEGIN..=kind::FLAG | kind::CALL..=kind::TASK => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL => Input::Seat(seat_input(&mut r, kind, key, id, argument)?),
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::AWAY => {
+            Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
+        }
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
         kind::POLICY => Input::Admin(Admin::Policy { hash: r.take()?, plan: r.rest() }),
         kind::AGENT => Input::Admin(Admin::Agent { seat: SeatId(narrow(key)?), profile: r.rest() }),
@@ -693,56 +642,6 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         other => return Err(CodecError::Kind(other)),
     };
     Ok(Inbound { account, conversation: ConversationId(key), event: EventId(id), customer: CustomerId(argument), known_n, act })
-}
-
-fn seat_input<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argument: u64) -> Result<SeatInput<'a>, CodecError> {
-    let offer = OfferId(argument);
-    let claim = ClaimId(argument);
-    let act = match kind {
-        kind::SIGN_IN => SeatAct::SignIn,
-        kind::SIGN_OUT => SeatAct::SignOut,
-        kind::READY => SeatAct::Ready,
-        kind::PAUSE => SeatAct::Pause { reason: ReasonName(argument) },
-        kind::ACCEPT => SeatAct::Accept { offer },
-        kind::DECLINE => SeatAct::Decline { offer, reason: ReasonName(r.u64()?) },
-        kind::SEND => SeatAct::Send { claim, body: r.rest() },
-        kind::END => SeatAct::End { claim },
-        kind::WRAP_UP => SeatAct::WrapUp { claim, code: ReasonName(r.u64()?) },
-        kind::TRANSFER_QUEUE => SeatAct::Transfer { claim, to: TransferTo::Queue(QueueName(r.u64()?)) },
-        kind::TRANSFER_SEAT => SeatAct::Transfer { claim, to: TransferTo::Seat(SeatId(r.u64()?)) },
-        kind::LINK_DOWN => SeatAct::LinkDown,
-        kind::LINK_UP => SeatAct::LinkUp,
-        kind::LEASE_END => SeatAct::LeaseEnd,
-        kind::SEND_FILE => SeatAct::SendFile { claim, file: r.file()? },
-        kind::LEAVES_AT => SeatAct::LeavesAt { at: Timestamp(argument) },
-        kind::PICK => SeatAct::Pick { conversation: ConversationId(r.u128()?) },
-        kind::ASSIGN => SeatAct::Assign { conversation: ConversationId(r.u128()?) },
-        kind::CALLBACK_MISSED => SeatAct::CallbackMissed { claim },
-        kind::CALLBACK_DECLINED => SeatAct::CallbackDeclined { claim },
-        kind::INVITE => SeatAct::Invite { claim, seat: SeatId(r.u64()?), role: r.role()? },
-        kind::JOIN => SeatAct::Join { conversation: ConversationId(r.u128()?), role: r.role()? },
-        kind::WHISPER => SeatAct::Whisper { claim, body: r.rest() },
-        kind::ORDER => {
-            let kind = ReasonName(r.u64()?);
-            let offset = r.at;
-            let urgent = match r.u8()? {
-                0 => false,
-                1 => true,
-                _ => return Err(CodecError::Field { offset }),
-            };
-            SeatAct::Order { claim, kind, urgent, note: r.rest() }
-        }
-        kind::SEND_MAIL => SeatAct::SendMail { claim, mail: r.mail()? },
-        kind::TIME_OUT => SeatAct::TimeOut { claim },
-        kind::HAND_OVER => {
-            let queue = QueueName(r.u64()?);
-            let offset = r.at;
-            let why = HandOver::ALL.get(usize::from(r.u8()?)).copied().ok_or(CodecError::Field { offset })?;
-            SeatAct::HandOver { claim, queue, why }
-        }
-        other => return Err(CodecError::Kind(other)),
-    };
-    Ok(SeatInput { seat: SeatId(narrow(key)?), command: CommandId(id), act })
 }
 
 const EFFECT_RESULT_BYTES: usize = 9;

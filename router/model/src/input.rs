@@ -265,7 +265,7 @@ pub struct SeatInput<'a> {
 pub enum SeatAct<'a> {
     /// The agent signs in; the seat starts paused.
     SignIn,
-    /// The agent signs out: open offers and claims go back with their seniority.
+    /// The agent signs out: open offers and claims go back with their seniority, except that they keep those of asynchronous queues.
     SignOut,
     /// Ready for contacts; also ends NotResponding.
     Ready,
@@ -335,7 +335,8 @@ pub enum SeatAct<'a> {
         /// Whose contact.
         conversation: ConversationId,
     },
-    /// A supervisor gives the seat a waiting contact, whatever its skills and its room: it takes the units that are free.
+    /// A supervisor gives the seat a waiting contact, whatever its skills and its room: it takes the units that are free. A contact that
+    /// is pending, or waits for a signed-out assignee, only changes its assignee, who need not be signed in.
     Assign {
         /// Whose contact.
         conversation: ConversationId,
@@ -405,6 +406,51 @@ pub enum SeatAct<'a> {
         /// The message.
         mail: Mail<'a>,
     },
+    /// As [`Self::SendMail`], but to third parties only, so it does not answer the customer. From version 10 of the deciding code, as
+    /// are all acts below.
+    ForwardMail {
+        /// The claim.
+        claim: ClaimId,
+        /// The message.
+        mail: Mail<'a>,
+    },
+    /// In an asynchronous queue: the claim ends without wrap-up, and the contact is pending for this agent until the customer writes.
+    Snooze {
+        /// The claim.
+        claim: ClaimId,
+        /// The log time at which it wakes in any case, within a year. Required while the customer is owed an answer.
+        until: Option<Timestamp>,
+    },
+    /// The assignee resumes a pending or woken contact, or an agent reopens the conversation's last contact as a new, internal one.
+    /// Either is theirs at once, whatever their skills and room.
+    Take {
+        /// The conversation.
+        conversation: ConversationId,
+        /// The contact that the agent has in mind. If the conversation has moved on to another, the act is refused.
+        contact: ContactId,
+    },
+    /// As [`Self::End`], with an exit that only the agent or the channel knows.
+    Close {
+        /// The claim.
+        claim: ClaimId,
+        /// How it ends.
+        exit: Closing,
+    },
+    /// While an agent is away, their conversations wake for anyone. It also works signed out. [`Self::Ready`] ends it.
+    Away {
+        /// Whether they are away from now on.
+        is_away: bool,
+    },
+}
+
+/// The exits of [`SeatAct::Close`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Closing {
+    /// For one of [`CANCELLED_BY_AGENT`](crate::record::CANCELLED_BY_AGENT).
+    Cancelled(ReasonName),
+    /// For one of [`NOT_CONNECTED`](crate::record::NOT_CONNECTED). Only for an outbound contact.
+    NotConnected(ReasonName),
 }
 
 /// Target of a transfer.

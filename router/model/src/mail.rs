@@ -64,11 +64,18 @@ pub enum Origin {
     Program,
     /// An absence notice or a delivery report about this thread. It begins no contact, and its text is no message.
     Notice,
-    /// The request's preferred agent, who starts a new thread. It is sent, and begins no contact.
+    /// The request's preferred agent, who starts a new thread. It is sent. In an asynchronous queue it begins an outbound contact
+    /// that is pending for that agent; in any other it begins none.
     Agent,
+    /// Somebody other than the thread's customer. It wakes a pending contact, or begins an internal one for the request's preferred
+    /// agent. No answer is owed to it. From version 10 of the deciding code.
+    ThirdParty,
+    /// A report that a reply by the request's preferred agent did not reach the customer. As [`Self::ThirdParty`], but its text is no
+    /// message, and the answer is owed again. From version 10 of the deciding code.
+    Bounce,
 }
 
 impl Origin {
     /// The place is the number in entries.
-    pub(crate) const ALL: [Self; 4] = [Self::Person, Self::Program, Self::Notice, Self::Agent];
+    pub(crate) const ALL: [Self; 6] = [Self::Person, Self::Program, Self::Notice, Self::Agent, Self::ThirdParty, Self::Bounce];
 }

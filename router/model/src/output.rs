@@ -11,6 +11,7 @@ mod handover;
 mod item;
 mod moved;
 mod progress;
+mod wake;
 
 pub use chain::{Chain, Swift, Words};
 pub use explained::About;
@@ -19,6 +20,7 @@ pub use handover::HandOver;
 pub use item::Item;
 pub use moved::Moved;
 pub use progress::Progress;
+pub use wake::Wake;
 
 use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, EffectId, OfferId, SeatId, Seq};
 use crate::name::{QueueName, ReasonName};
@@ -193,6 +195,10 @@ pub enum Refusal {
     QueueInUse,
     /// Another cell decides for the tenant, or is about to: give the input there. Not even a counter has changed.
     Elsewhere,
+    /// The customer is owed an answer, so a snooze needs a time.
+    AnswerOwed,
+    /// Only a person's written contact in an asynchronous queue can be snoozed.
+    NotAsync,
 }
 
 /// Which limit.
@@ -225,6 +231,8 @@ pub enum LimitKind {
     Orders,
     /// Conversations of one customer, or identities of one conversation.
     Links,
+    /// Pending contacts.
+    Pending,
 }
 
 /// A notice to a seat's desk.
@@ -308,6 +316,16 @@ pub enum SeatNotice {
         conversation: ConversationId,
         /// The item's number.
         n: u32,
+    },
+    /// A conversation that the agent keeps without a claim has become pending, woken, ended or gone to somebody else.
+    Assignment {
+        /// The conversation.
+        conversation: ConversationId,
+    },
+    /// The agent is away, or back.
+    Away {
+        /// Which.
+        is_away: bool,
     },
 }
 
@@ -544,6 +562,8 @@ impl Refusal {
             Self::Unfit => 13,
             Self::QueueInUse => 14,
             Self::Elsewhere => 15,
+            Self::AnswerOwed => 16,
+            Self::NotAsync => 17,
             Self::Limit(kind) => 0x100 + kind as u64,
             Self::Rule(reason) => reason.0 | (1 << 63),
         }
@@ -567,6 +587,8 @@ impl Refusal {
             Self::Unfit => "unfit",
             Self::QueueInUse => "queue-in-use",
             Self::Elsewhere => "busy",
+            Self::AnswerOwed => "answer-owed",
+            Self::NotAsync => "not-async",
             Self::Limit(_) => "limit-reached",
             Self::Rule(_) => "refused-by-rule",
         }
@@ -630,6 +652,11 @@ impl SeatNotice {
                 chain.wide(conversation.0);
                 chain.word(u64::from(n));
             }
+            Self::Assignment { conversation } => {
+                chain.word(11);
+                chain.wide(conversation.0);
+            }
+            Self::Away { is_away } => chain.word(12 + u64::from(is_away)),
         }
     }
 }

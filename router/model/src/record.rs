@@ -32,14 +32,62 @@ pub enum Exit {
     Refused(ReasonName),
     /// A fault of ours.
     Failed,
-    /// The platform withdrew it. It counts neither as abandoned nor towards the service level.
+    /// The platform withdrew it, or an agent closed it for one of [`CANCELLED_BY_AGENT`]. It counts neither as abandoned nor
+    /// towards the service level.
     Cancelled(ReasonName),
+    /// The customer wrote, an agent had the contact, and it ended without a reply or a call. It counts against the service level.
+    Missed,
+    /// An outbound call reached nobody, for one of [`NOT_CONNECTED`].
+    NotConnected(ReasonName),
+    /// The caller hung up in a keypad menu. It counts towards no rate.
+    AbandonedInMenu,
+}
+
+/// Why a call did not connect.
+pub const NOT_CONNECTED: &[&str] = &["busy", "no_answer", "rejected", "invalid", "failed"];
+/// Why an agent cancels a contact.
+pub const CANCELLED_BY_AGENT: &[&str] = &["spam", "no_reply_needed", "merged"];
+
+/// The text of every reason that an exit may have without a policy or a platform naming it.
+pub fn built_in_reasons() -> impl Iterator<Item = &'static str> {
+    crate::hours::REASONS.into_iter().chain(NOT_CONNECTED.iter().chain(CANCELLED_BY_AGENT).copied())
+}
+
+/// Who began a contact.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Direction {
+    /// The customer, or a platform for them. Callbacks are inbound too.
+    #[default]
+    Inbound,
+    /// An agent, by dialling or by starting an e-mail thread.
+    Outbound,
+    /// Neither: a reply bounced, a third party wrote, or an agent reopened the conversation.
+    Internal,
+}
+
+impl Direction {
+    /// All of them.
+    pub const ALL: &[Self] = &[Self::Inbound, Self::Outbound, Self::Internal];
+
+    /// A short name for programs.
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Inbound => "inbound",
+            Self::Outbound => "outbound",
+            Self::Internal => "internal",
+        }
+    }
 }
 
 impl Exit {
-    /// Why it was refused or cancelled; none for any other exit.
+    /// Why it was refused, cancelled or not connected; none for any other exit.
     pub const fn reason(self) -> ReasonName {
-        if let Self::Refused(reason) | Self::Cancelled(reason) = self { reason } else { ReasonName::NONE }
+        if let Self::Refused(reason) | Self::Cancelled(reason) | Self::NotConnected(reason) = self {
+            reason
+        } else {
+            ReasonName::NONE
+        }
     }
 
     /// The same exit with this reason, if it takes one.
@@ -48,6 +96,7 @@ impl Exit {
         match self {
             Self::Refused(_) => Self::Refused(reason),
             Self::Cancelled(_) => Self::Cancelled(reason),
+            Self::NotConnected(_) => Self::NotConnected(reason),
             other => other,
         }
     }
@@ -65,6 +114,9 @@ impl Exit {
             Self::Refused(reason) => reason.0 | (1 << 63),
             Self::Failed => 9,
             Self::Cancelled(reason) => reason.0 >> 2 | (1 << 62),
+            Self::Missed => 10,
+            Self::NotConnected(reason) => reason.0 >> 3 | (1 << 61),
+            Self::AbandonedInMenu => 11,
         }
     }
 
@@ -81,6 +133,9 @@ impl Exit {
             Self::Refused(_) => "refused",
             Self::Failed => "failed",
             Self::Cancelled(_) => "cancelled",
+            Self::Missed => "missed",
+            Self::NotConnected(_) => "not_connected",
+            Self::AbandonedInMenu => "abandoned_in_menu",
         }
     }
 }
@@ -231,7 +286,7 @@ pub struct ContactRecord {
     pub class: ClassName,
     /// First event.
     pub began_at: Timestamp,
-    /// When it asked for an agent, if it did.
+    /// When it first asked for an agent, if it did. Outbound and internal contacts never do.
     pub requested_at: Option<Timestamp>,
     /// First offer.
     pub offered_at: Option<Timestamp>,

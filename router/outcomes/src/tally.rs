@@ -9,7 +9,7 @@
 use crate::metrics::{Passage, ServiceLevel, Summary, WaitFigures};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
-use tidegate_core::internal::exit_totals;
+use tidegate_core::internal::{NewerExits, exit_totals};
 use tidegate_core::ledger::{EXITS, exit_place};
 use tidegate_model::Millis;
 use tidegate_model::level::LevelCounts;
@@ -178,21 +178,21 @@ pub struct TallyRecord {
 pub struct Tally {
     within_ms: u64,
     counts: Counts,
-    /// Cancelled contacts, for which [`Counts`] has no place of their own.
-    cancelled: u64,
+    /// The exits for which [`Counts`] has no place of their own.
+    newer: NewerExits,
     waits: [Waits; 3],
 }
 
 impl Tally {
     /// An empty tally with this acceptable wait.
     pub fn new(within_ms: u64) -> Self {
-        Self { within_ms, counts: Counts::default(), cancelled: 0, waits: Default::default() }
+        Self { within_ms, counts: Counts::default(), newer: NewerExits::default(), waits: Default::default() }
     }
 
     /// Counts one passage. O(1), no allocation after the first of its kind.
     #[inline]
     pub fn record(&mut self, passage: &Passage) {
-        self.cancelled += u64::from(matches!(passage.exit, Exit::Cancelled(_)));
+        self.newer.count(passage.exit);
         if let Some((kind, waited)) = self.counts.add(passage, self.within_ms) {
             self.waits[kind as usize].record(waited, 1);
         }
@@ -210,13 +210,13 @@ impl Tally {
     pub fn merge(&mut self, other: &Self) {
         assert_eq!(self.within_ms, other.within_ms, "service levels of different waits do not add up");
         self.counts = self.counts.plus(&other.counts);
-        self.cancelled += other.cancelled;
+        self.newer.0.iter_mut().zip(other.newer.0).for_each(|(sum, more)| *sum += more);
         for (mine, theirs) in self.waits.iter_mut().zip(&other.waits) {
             mine.merge(theirs);
         }
     }
 
-    /// The tally as data; [`Self::restore`] gives it back, with cancelled contacts counted as refused.
+    /// The tally as data; [`Self::restore`] gives it back, with newer exits counted as the nearest older ones.
     pub fn to_record(&self) -> TallyRecord {
         TallyRecord {
             counts: self.counts,
@@ -252,7 +252,7 @@ impl Tally {
         let mut all = self.waits[0].clone();
         all.merge(&self.waits[1]);
         all.merge(&self.waits[2]);
-        let exits = exit_totals(&self.counts.exits, self.cancelled);
+        let exits = exit_totals(&self.counts.exits, self.newer);
         Summary {
             contacts,
             offered,

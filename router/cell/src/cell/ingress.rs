@@ -347,10 +347,12 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
             Err(what) => return invalid(format!("file: {what}")),
         },
         Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
-        | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }) => match mail.file_ref().map(|file| file.check()) {
-            Ok(Ok(())) => mail.text.len(),
-            _ => return invalid("mail: its file is not valid".into()),
-        },
+        | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. }, .. }) => {
+            match mail.file_ref().map(|file| file.check()) {
+                Ok(Ok(())) => mail.text.len(),
+                _ => return invalid("mail: its file is not valid".into()),
+            }
+        }
         Input::Admin(Admin::Policy { plan, .. }) => plan.len(),
         Input::Admin(Admin::Agent { profile, .. } | Admin::Account { profile, .. }) => profile.len(),
         Input::Admin(Admin::Names { names }) => names.len(),

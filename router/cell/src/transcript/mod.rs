@@ -389,7 +389,7 @@ pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
     match codec::decode(entry).map(|entry| entry.input) {
         Ok(
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
-            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. }, .. }),
+            | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. }, .. }),
         ) => {
             if is_file {
                 mail.file

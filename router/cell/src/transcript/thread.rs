@@ -12,7 +12,7 @@ use super::{Added, IndexError};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::identity::Evidence;
-use tidegate_model::output::{About, Gravity, HandOver, Item, Role};
+use tidegate_model::output::{About, Gravity, HandOver, Item, Role, Wake};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
 use tidegate_model::survey::{Questions, Word};
@@ -83,6 +83,13 @@ const PEAK_OFFER: u8 = 41;
 const ANNOTATED: u8 = 42;
 const TASK_DATA: u8 = 43;
 const CANCELLED: u8 = 44;
+const PENDING: u8 = 45;
+const WOKEN: u8 = 46;
+const FROM_THIRD_PARTY: u8 = 47;
+const TO_THIRD_PARTY: u8 = 48;
+const MISSED: u8 = 49;
+const NOT_CONNECTED: u8 = 50;
+const ABANDONED_IN_MENU: u8 = 51;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -229,7 +236,26 @@ impl Thread {
                 self.items.push(about as u8);
             }
             Item::Identity { by, stands } => self.tagged(if stands { PROVED } else { TAKEN_BACK }, by as u64),
+            Item::Pending { seat, until } => {
+                self.tagged(PENDING, seat.0);
+                varint(&mut self.items, until.map_or(0, |until| until.0));
+            }
+            Item::Woken { why, since } => {
+                self.tagged(WOKEN, since.0);
+                self.items.push(why as u8);
+            }
+            Item::FromThirdParty => {
+                self.items.push(FROM_THIRD_PARTY);
+                self.position(added.body);
+            }
+            Item::ToThirdParty { seat } => {
+                self.tagged(TO_THIRD_PARTY, seat.0);
+                self.position(added.body);
+            }
             Item::Ended { exit } => match exit {
+                Exit::Missed => self.items.push(MISSED),
+                Exit::NotConnected(reason) => self.named(NOT_CONNECTED, reason.0),
+                Exit::AbandonedInMenu => self.items.push(ABANDONED_IN_MENU),
                 Exit::Cancelled(reason) => self.named(CANCELLED, reason.0),
                 Exit::Refused(reason) => {
                     self.tagged(ENDED, REFUSED);
@@ -419,6 +445,25 @@ impl Walk<'_> {
                 Item::TaskData { reference }
             }
             CANCELLED => Item::Ended { exit: Exit::Cancelled(ReasonName(self.word()?)) },
+            MISSED => Item::Ended { exit: Exit::Missed },
+            NOT_CONNECTED => Item::Ended { exit: Exit::NotConnected(ReasonName(self.word()?)) },
+            ABANDONED_IN_MENU => Item::Ended { exit: Exit::AbandonedInMenu },
+            PENDING => {
+                Item::Pending { seat: SeatId(self.varint()?), until: Some(self.varint()?).filter(|at| *at > 0).map(Timestamp) }
+            }
+            WOKEN => {
+                let since = Timestamp(self.varint()?);
+                Item::Woken { why: *Wake::ALL.get(usize::from(self.byte()?))?, since }
+            }
+            FROM_THIRD_PARTY => {
+                position = self.position()?;
+                Item::FromThirdParty
+            }
+            TO_THIRD_PARTY => {
+                let seat = SeatId(self.varint()?);
+                position = self.position()?;
+                Item::ToThirdParty { seat }
+            }
             PEAK_OFFER => self.byte().map(|bits| Item::PeakOffer { callback: bits & 1 != 0, message: bits & 2 != 0 })?,
             SENT => Item::Sent { n: u32::try_from(self.varint()?).ok()? },
             IN_DOUBT => Item::InDoubt { n: u32::try_from(self.varint()?).ok()? },
@@ -517,6 +562,14 @@ mod tests {
             any::<u64>().prop_map(|s| Item::FromSeat { seat: SeatId(s) }),
             Just(Item::FileFromCustomer),
             Just(Item::Address),
+            Just(Item::FromThirdParty),
+            any::<u64>().prop_map(|s| Item::ToThirdParty { seat: SeatId(s) }),
+            (any::<u64>(), proptest::option::of(1_u64..))
+                .prop_map(|(s, at)| Item::Pending { seat: SeatId(s), until: at.map(Timestamp) }),
+            (proptest::sample::select(super::Wake::ALL), any::<u64>())
+                .prop_map(|(why, at)| Item::Woken { why, since: Timestamp(at) }),
+            proptest::sample::select(&[Exit::Missed, Exit::NotConnected(ReasonName(7)), Exit::AbandonedInMenu][..])
+                .prop_map(|exit| Item::Ended { exit }),
             (0_usize..2).prop_map(|kind| Item::Annotated { kind: super::Annotation::ALL[kind] }),
             any::<u64>().prop_map(|s| Item::FileFromSeat { seat: SeatId(s) }),
             any::<u64>().prop_map(|s| Item::Assigned { seat: SeatId(s) }),

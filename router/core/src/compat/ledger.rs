@@ -1,6 +1,8 @@
-//! The released array of exits, whose length is fixed, as an adapter of [`ExitTotals`]. It counts cancelled contacts as refused.
+//! The released array of exits, whose length is fixed, as an adapter of [`ExitTotals`]. It counts each newer exit as the
+//! nearest older one.
 
 use crate::ledger::ExitTotals;
+use serde::{Deserialize, Serialize};
 use tidegate_model::ReasonName;
 use tidegate_model::record::Exit;
 
@@ -27,22 +29,40 @@ pub const fn exit_place(exit: Exit) -> usize {
     match exit {
         Exit::Served => 0,
         Exit::AbandonedWaiting => 1,
-        Exit::AbandonedWithBot => 2,
+        Exit::AbandonedWithBot | Exit::AbandonedInMenu => 2,
         Exit::CustomerLeft => 3,
-        Exit::TimedOut => 4,
+        Exit::TimedOut | Exit::Missed => 4,
         Exit::CallbackDeclined => 5,
-        Exit::CallbackNotReached => 6,
-        // The number of exits is part of the public API, so these two share a place.
+        Exit::CallbackNotReached | Exit::NotConnected(_) => 6,
         Exit::Refused(_) | Exit::Cancelled(_) => 7,
         // `Failed`, and any exit that a later version of the model adds before this one knows it.
         _ => 8,
     }
 }
 
-/// The totals behind a released array that counts `cancelled` contacts among the refused.
-pub fn exit_totals(exits: &[u64; EXITS], cancelled: u64) -> ExitTotals {
+/// The exits that have no place of their own in the released array.
+const NEWER: [Exit; 4] =
+    [Exit::Cancelled(ReasonName::NONE), Exit::Missed, Exit::NotConnected(ReasonName::NONE), Exit::AbandonedInMenu];
+
+/// How many of a released array's contacts left by each newer exit: cancelled, missed, not connected and abandoned in a menu.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct NewerExits(pub [u64; NEWER.len()]);
+
+impl NewerExits {
+    /// Counts a contact, if its exit is one of them.
+    #[inline]
+    pub fn count(&mut self, exit: Exit) {
+        if let Some(place) = NEWER.iter().position(|newer| *newer == exit.with_reason(ReasonName::NONE)) {
+            self.0[place] += 1;
+        }
+    }
+}
+
+/// The totals behind a released array.
+pub fn exit_totals(exits: &[u64; EXITS], newer: NewerExits) -> ExitTotals {
     let mut exits = *exits;
-    let refused = &mut exits[exit_place(Exit::Cancelled(ReasonName::NONE))];
-    *refused = refused.saturating_sub(cancelled);
-    ExitTotals(exit_slugs().into_iter().zip(exits).chain([(Exit::Cancelled(ReasonName::NONE).slug(), cancelled)]).collect())
+    for (exit, count) in NEWER.into_iter().zip(newer.0) {
+        exits[exit_place(exit)] = exits[exit_place(exit)].saturating_sub(count);
+    }
+    ExitTotals(exit_slugs().into_iter().zip(exits).chain(NEWER.map(Exit::slug).into_iter().zip(newer.0)).collect())
 }

@@ -6,7 +6,7 @@ mod ledger;
 mod payload;
 mod policy;
 
-pub use ledger::{EXITS, exit_place, exit_slugs, exit_totals};
+pub use ledger::{EXITS, NewerExits, exit_place, exit_slugs, exit_totals};
 pub(crate) use payload::read_old_policy;
 pub use payload::{
     encode, encode_with_options, encode_with_peak_plans, read_policy, read_policy_with_options, read_policy_with_peak_plans,

@@ -70,7 +70,7 @@ impl From<Policy> for WholePolicy {
 }
 
 impl WholePolicy {
-    /// The policy for a function that takes a [`Policy`]. It lacks the options and the peak plans.
+    /// The policy for a function that takes a [`Policy`]. It lacks the options, the peak plans and `async`.
     pub fn to_released(&self) -> Policy {
         let mut policy = self.base.clone();
         if self.is_random {

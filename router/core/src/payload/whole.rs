@@ -17,13 +17,21 @@ const QUEUE_ROUTING: u8 = 3;
 const EXCLUDE_FOR: u8 = 4;
 const DEADLINES_IN_OPENING_HOURS: u8 = 5;
 const PEAK_PLANS: u8 = 6;
+const ASYNC_QUEUES: u8 = 7;
 
 pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     if version < since::SECTIONS {
         return compat::encode_with_peak_plans(&policy.to_released(), policy.options, &policy.peak_plans);
     }
     // No `..`, so that a new field does not compile until it is written.
-    let WholePolicy { base, is_random, routing, options: Options { exclude_for, deadlines_in_opening_hours }, peak_plans } = policy;
+    let WholePolicy {
+        base,
+        is_random,
+        routing,
+        options: Options { exclude_for, deadlines_in_opening_hours },
+        peak_plans,
+        async_queues,
+    } = policy;
     let mut bytes = alloc::vec![FORMAT];
     let mut sections = Writer(&mut bytes);
     sections.value(BASE, base);
@@ -32,6 +40,7 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     sections.value_if(*exclude_for != Options::default().exclude_for, EXCLUDE_FOR, exclude_for);
     sections.value_if(*deadlines_in_opening_hours, DEADLINES_IN_OPENING_HOURS, deadlines_in_opening_hours);
     sections.value_if(!peak_plans.is_empty(), PEAK_PLANS, peak_plans);
+    sections.value_if(!async_queues.is_empty(), ASYNC_QUEUES, async_queues);
     sections.end();
     bytes
 }
@@ -65,6 +74,7 @@ fn read_sections(bytes: &[u8]) -> Result<WholePolicy, Malformed> {
             deadlines_in_opening_hours: sections.value_or_default(DEADLINES_IN_OPENING_HOURS)?,
         },
         peak_plans: sections.value_or_default(PEAK_PLANS)?,
+        async_queues: sections.value_or_default(ASYNC_QUEUES)?,
     };
     sections.end().map(|()| policy)
 }

@@ -3,6 +3,7 @@
 //! A policy is read and judged outside the machine, travels in an entry as data, and is compiled again by each replica from
 //! that data: compilation is pure and total, so replicas agree. The text's BLAKE3 names the version.
 
+mod asynchronous;
 pub(crate) mod capacity;
 pub(crate) mod check;
 mod desk;
@@ -21,6 +22,7 @@ mod whole;
 pub use crate::compat::{
     check, encode, encode_with_options, encode_with_peak_plans, parse, parse_whole, parse_with_options, parse_with_peak_plans,
 };
+pub use asynchronous::AsyncQueue;
 pub use check::PolicyFault;
 pub use nearest::nearest;
 pub use options::Options;

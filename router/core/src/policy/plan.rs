@@ -6,7 +6,7 @@
 use super::capacity::Capacity;
 use super::check::PolicyFault;
 use super::places::Places;
-use super::{Options, QueueRouting, StepRouting, WholePolicy};
+use super::{AsyncQueue, Options, QueueRouting, StepRouting, WholePolicy};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -66,6 +66,7 @@ pub(crate) struct QueuePlan {
     /// To how many agents a contact is offered at once.
     pub(crate) offer_to: u8,
     pub(crate) follow_up_within: Option<Millis>,
+    pub(crate) asynchronous: Option<AsyncQueue>,
     pub(crate) takes: Option<Millis>,
     /// By which mark its lanes tell a seat without room; none where units are all there is to it.
     pub(crate) marked_as: Option<QueueName>,
@@ -122,6 +123,13 @@ impl QueuePlan {
         self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at.shifted(self.clock_offset_ms)))
     }
 
+    /// When the queue will have been open for `span` since `from`. A queue that never opens again counts every hour.
+    pub(crate) fn after_open(&self, policy: &Policy, from: Timestamp, span: Millis) -> Timestamp {
+        let hours = self.hours.map(|hours| &policy.hours[usize::from(hours)]);
+        let open = hours.map(|hours| hours.after_open(from.shifted(self.clock_offset_ms), span).shifted(-self.clock_offset_ms));
+        open.filter(|at| *at != Timestamp::NEVER).unwrap_or(from + span)
+    }
+
     /// When `span` has passed since `from`, on this queue's clock.
     #[inline]
     pub(crate) fn after(&self, from: Timestamp, span: Millis) -> Timestamp {
@@ -167,7 +175,13 @@ impl Plan {
         let places = Places::of(policy);
         let queue = |q: &tidegate_model::policy::Queue| {
             let plan = queue_plan(q, whole.routing(&q.name), policy, &places);
-            QueuePlan { marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)), ..plan }
+            let asynchronous = whole.async_queue(&q.name);
+            QueuePlan {
+                marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)),
+                follow_up_within: plan.follow_up_within.or(asynchronous.map(|_| super::asynchronous::FOLLOW_UP_WITHIN)),
+                asynchronous,
+                ..plan
+            }
         };
         let queues = policy.queues.iter().map(queue).collect();
         let class = |c: &tidegate_model::policy::Class| ClassPlan {
@@ -350,6 +364,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, pol
         overflow_wait_over: routing.overflow_wait_over,
         offer_to: routing.offer_to.unwrap_or(1),
         follow_up_within: routing.follow_up_within,
+        asynchronous: None,
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,

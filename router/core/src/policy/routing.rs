@@ -57,7 +57,8 @@ pub struct QueueRouting {
     pub offer_to: Option<u8>,
     /// New contacts go to the overflow queue while the expected wait is longer than this.
     pub overflow_wait_over: Option<Millis>,
-    /// For how long after a served contact a message returns to its queue, class and agent; none for two minutes.
+    /// For how long after a served contact a message returns to its queue, class and agent; none for two minutes, or
+    /// seven days in an asynchronous queue.
     pub follow_up_within: Option<Millis>,
     /// By the name of the step.
     pub steps: BTreeMap<String, StepRouting>,
@@ -89,6 +90,8 @@ pub(super) fn check(queue: &Queue, policy: &WholePolicy, skills: &BTreeSet<&str>
         return Err(fault(at("offer_to"), alloc::format!("expected 1 to {OFFERS_AT_ONCE_MAX}, found {count}")));
     }
     span(at("follow_up_within"), routing.follow_up_within.unwrap_or_default(), Millis(0))?;
+    let assignee_wait = policy.async_queue(&queue.name).and_then(|settings| settings.assignee_wait());
+    span(at("assignee_wait"), assignee_wait.unwrap_or_default(), Millis(0))?;
     if let Some(wait) = routing.overflow_wait_over {
         span(at("overflow_wait_over"), wait, Millis(0))?;
         if queue.overflow.is_none() {

@@ -5,10 +5,10 @@
 //! conversations nor tickets, and ask the market one thing only: whether a signed-in seat has the skills of a lane.
 
 use super::plan::{ClassPlan, LenderPlan, QueuePlan, StepPlan, leaving_mark};
-use super::{capacity, routing};
+use super::{AsyncQueue, capacity, routing};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, LaneId, LaneSpec, Market, Skill, Tier};
-use tidegate_model::policy::{AI_SKILL, SkipIf, WAIT_CAP_MS};
+use tidegate_model::policy::{AI_SKILL, Policy, SkipIf, WAIT_CAP_MS};
 use tidegate_model::{Level, Millis, SkillName, Timestamp};
 
 /// What the rules know of a waiting contact.
@@ -25,12 +25,20 @@ pub(crate) struct Wait {
     pub(crate) last_call: Timestamp,
     /// The customer is called back: no patience ends it.
     pub(crate) is_called_back: bool,
+    /// It has had an assignee, so it is served however long that takes.
+    pub(crate) is_woken: bool,
 }
 
 /// How long a contact may wait before it is overdue because its customer can be answered for `answerable_for` only: until a sixth of that is
 /// left, a shift of eight hours of the two days that WeChat gives.
 pub(crate) const fn last_call(answerable_for: Millis) -> Millis {
     Millis(answerable_for.0 - answerable_for.0 / 6)
+}
+
+/// Until when a contact that wakes at `at` waits for its assignee alone. The wait counts the queue's opening hours only.
+pub(crate) fn assignee_until(queue: &QueuePlan, policy: &Policy, at: Timestamp, is_mail: bool) -> Timestamp {
+    let usual = if is_mail { AsyncQueue::MAIL_WAIT } else { AsyncQueue::CHAT_WAIT };
+    queue.after_open(policy, at, queue.asynchronous.and_then(|settings| settings.assignee_wait()).unwrap_or(usual))
 }
 
 /// What has come due of a wait.
@@ -128,7 +136,7 @@ pub(crate) fn deadline(queue: &QueuePlan, wait: &Wait) -> Timestamp {
     let overdue = if wait.overdue { Timestamp::NEVER } else { after(queue.overdue_after).min(wait.last_call) };
     let lasts = queue.steps[usize::from(wait.step)].lasts;
     let step_until = lasts.map_or(Timestamp::NEVER, |l| queue.after(wait.step_entered_at, l));
-    let gives_up = if wait.is_called_back { Timestamp::NEVER } else { after(queue.gives_up_after) };
+    let gives_up = if wait.is_called_back || wait.is_woken { Timestamp::NEVER } else { after(queue.gives_up_after) };
     overdue.min(gives_up).min(step_until).min(wait.reserved_until)
 }
 
@@ -136,7 +144,7 @@ pub(crate) fn deadline(queue: &QueuePlan, wait: &Wait) -> Timestamp {
 pub(crate) fn due(queue: &QueuePlan, wait: &Wait, at: Timestamp) -> WaitDue {
     let due = |after: Option<Millis>| after.is_some_and(|s| queue.after(wait.requested_at, s) <= at);
     let lasts = queue.steps[usize::from(wait.step)].lasts;
-    if !wait.is_called_back && due(queue.gives_up_after) {
+    if !wait.is_called_back && !wait.is_woken && due(queue.gives_up_after) {
         WaitDue::GiveUp
     } else if wait.reserved_until <= at {
         WaitDue::FreeReservation

@@ -2,7 +2,7 @@
 
 use super::check::{PolicyFault, check_whole};
 use super::routing::DEFAULT_LEVEL_WEIGHT;
-use super::{FileFaults, Options, PeakPlan, QueueRouting, QueueSelection, StepRouting};
+use super::{AsyncQueue, FileFaults, Options, PeakPlan, QueueRouting, QueueSelection, StepRouting};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -35,12 +35,21 @@ pub struct WholePolicy {
     pub(crate) routing: BTreeMap<String, QueueRouting>,
     pub(crate) options: Options,
     pub(crate) peak_plans: Vec<PeakPlan>,
+    /// By the queue's name.
+    pub(crate) async_queues: BTreeMap<String, AsyncQueue>,
 }
 
 impl WholePolicy {
     /// These basic settings, with all others at their defaults.
     pub(crate) fn with_base(base: Policy) -> Self {
-        Self { base, is_random: false, routing: BTreeMap::new(), options: Options::default(), peak_plans: Vec::new() }
+        Self {
+            base,
+            is_random: false,
+            routing: BTreeMap::new(),
+            options: Options::default(),
+            peak_plans: Vec::new(),
+            async_queues: BTreeMap::new(),
+        }
     }
 
     /// Reads and checks a policy file. `file` is only named in errors.
@@ -77,7 +86,9 @@ impl WholePolicy {
     /// The setting that needs the newest version of the deciding code: that version, and its field in the file.
     pub fn newest_setting(&self) -> Option<(u32, String)> {
         let routed = self.base.queues.iter().find(|queue| self.routing.contains_key(&queue.name));
+        let asynchronous = self.base.queues.iter().find(|queue| self.async_queues.contains_key(&queue.name));
         let settings = [
+            asynchronous.map(|queue| (since::ASYNC_QUEUES, alloc::format!("queue \"{}\".async", queue.name))),
             (!self.peak_plans.is_empty()).then(|| (since::PEAK_PLANS, "peak_plan".into())),
             self.is_random.then(|| (since::POLICY_OPTIONS, "selection".into())),
             self.options.deadlines_in_opening_hours.then(|| (since::POLICY_OPTIONS, "deadlines_in_opening_hours".into())),
@@ -92,7 +103,8 @@ impl WholePolicy {
         &self.base
     }
 
-    /// The same, to change. A queue's [`routing`](Self::routing) is found by its name, so set it again after a rename.
+    /// The same, to change. A queue's [`routing`](Self::routing) and [`async_queue`](Self::async_queue) are found by its name, so set them
+    /// again after a rename.
     pub const fn base_mut(&mut self) -> &mut Policy {
         &mut self.base
     }
@@ -132,6 +144,19 @@ impl WholePolicy {
         } else {
             self.routing.insert(queue.into(), routing);
         }
+    }
+
+    /// A queue's settings, if it is asynchronous.
+    pub fn async_queue(&self, queue: &str) -> Option<AsyncQueue> {
+        self.async_queues.get(queue).copied()
+    }
+
+    /// Makes a queue asynchronous, or with `None` live.
+    pub fn set_async_queue(&mut self, queue: &str, settings: Option<AsyncQueue>) {
+        match settings {
+            Some(settings) => self.async_queues.insert(queue.into(), settings),
+            None => self.async_queues.remove(queue),
+        };
     }
 
     /// `exclude_for` and `deadlines_in_opening_hours`.

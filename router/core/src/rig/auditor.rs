@@ -125,6 +125,10 @@ impl Auditor {
                     // Handed on, or given back: whoever had it has it no longer.
                     known.owner = Owner::Waits;
                 }
+                Item::Woken { since, .. } => {
+                    let contact = *self.open.get(conversation).ok_or("a conversation without a contact wakes")?;
+                    self.contact(contact)?.asked = Some(*since);
+                }
                 _ => {}
             },
             Output::Decision(record) => {

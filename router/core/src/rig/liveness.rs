@@ -4,7 +4,7 @@
 //! exclusions, reservations or holds, so whichever of them fails to end shows as a pair that lasts too long.
 
 use crate::policy::WholePolicy;
-use crate::tenant::{AgentView, OpenContact, OpenStage};
+use crate::tenant::{AgentView, ContactState, OpenContact, OpenStage};
 use crate::{OwnerRole, Tenant};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -81,6 +81,10 @@ fn pairs(tenant: &Tenant) -> Vec<Pair> {
     for contact in tenant.open_contacts(0, u32::MAX).0.iter().filter(|contact| contact.stage == OpenStage::Waiting) {
         let view = tenant.conversation(contact.conversation).and_then(|conversation| conversation.contact);
         let Some(view) = view.filter(|view| view.role == OwnerRole::Waiting) else { continue };
+        if tenant.contact_status(contact.conversation).is_some_and(|status| status.state() == ContactState::Reserved) {
+            // The policy keeps it for its assignee.
+            continue;
+        }
         let weight = accounts.iter().find(|account| account.account == contact.account).map_or(1, |account| account.weight);
         let able = idle.iter().filter(|agent| agent.units >= weight && could_serve(policy, agent, contact, view.step));
         pairs.extend(able.map(|agent| (contact.contact, contact.offers, agent.seat)));

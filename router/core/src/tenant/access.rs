@@ -124,6 +124,7 @@ impl Tenant {
             AccessChange::Remove => {
                 access.disabled = false;
                 access.removals += 1;
+                self.remove_assignee(id);
                 self.seat_index.remove(u128::from(id.0), slot);
                 self.seats.remove(slot);
             }
@@ -131,6 +132,7 @@ impl Tenant {
         }
         self.dirty_seats.mark(slot);
         self.access.0.insert(id, access);
+        self.review_assignments(id);
     }
 }
 

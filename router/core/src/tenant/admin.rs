@@ -67,6 +67,9 @@ impl Tenant {
         if !first && named.filter(|(_, waiting)| **waiting > 0).any(|(old, _)| plan.heir(old.name).is_none()) {
             return Err(Refusal::QueueInUse);
         }
+        if self.strands_assignments(&plan) {
+            return Err(Refusal::QueueInUse);
+        }
         if !self.swap_lanes_fit(&plan) {
             return Err(Refusal::Limit(LimitKind::Lanes));
         }

@@ -25,7 +25,7 @@ pub enum OwnerRole {
     Waiting,
     /// An offer is out.
     Offered,
-    /// A seat serves it.
+    /// A seat serves it, or it is [pending](super::ContactState::Pending).
     InService,
     /// A decision about it failed; people look after it.
     Manual,
@@ -58,7 +58,7 @@ pub struct ContactView {
     pub offered_at: Option<Timestamp>,
     /// When a seat took it.
     pub assigned_at: Option<Timestamp>,
-    /// The seat of the offer or claim; none otherwise.
+    /// The seat of the offer or claim, or the assignee of a pending contact; none otherwise.
     pub seat: SeatId,
     /// The offer, or the claim's number; none otherwise.
     pub offer: OfferId,
@@ -183,7 +183,7 @@ impl Tenant {
             Owner::Bot => Some(OwnerRole::Bot),
             Owner::Lane => Some(OwnerRole::Waiting),
             Owner::Offer => Some(OwnerRole::Offered),
-            Owner::Seat => Some(OwnerRole::InService),
+            Owner::Seat | Owner::Pending => Some(OwnerRole::InService),
             Owner::Manual => Some(OwnerRole::Manual),
             Owner::Aside if self.is_called_back(slot) => Some(OwnerRole::Callback),
             // It waits for a place in its queue.
@@ -194,6 +194,7 @@ impl Tenant {
             let some = |at: Timestamp| (at != Timestamp::NEVER).then_some(at);
             let engaged = matches!(role, OwnerRole::Offered | OwnerRole::InService);
             let engagement = self.engagements.get(c.engagement).filter(|_| engaged);
+            let assignee = self.assignee(slot).filter(|_| c.owner == Owner::Pending);
             ContactView {
                 contact: c.contact,
                 role,
@@ -205,7 +206,7 @@ impl Tenant {
                 requested_at: some(c.requested_at),
                 offered_at: some(c.offered_at),
                 assigned_at: some(c.assigned_at),
-                seat: engagement.and_then(|e| self.seats.get(e.seat)).map_or(SeatId::NONE, |s| s.id),
+                seat: engagement.and_then(|e| self.seats.get(e.seat)).map_or(assignee.unwrap_or_default(), |s| s.id),
                 offer: engagement.map_or(OfferId::NONE, |e| e.id),
                 offers: c.offers,
             }

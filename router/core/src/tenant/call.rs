@@ -1,6 +1,7 @@
 //! Calls: which node holds each, calls that agents dial, and agents whose audio fails.
 
 use super::Tenant;
+use super::dialogue::Start;
 use super::inbound::Asked;
 use super::state::{NOWHERE, Owner, Seat, Stage};
 use crate::policy::capacity::UNITS_MAX;
@@ -119,12 +120,8 @@ impl Tenant {
             Err(Refusal::Unfit)
         } else if !self.offer_fits() || agent.engaged.len() >= usize::from(UNITS_MAX) {
             Err(Refusal::Limit(LimitKind::Engagements))
-        } else if self.market.tickets_free() == 0 {
-            Err(Refusal::Limit(LimitKind::Tickets))
-        } else if !self.plan.as_ref().is_some_and(|plan| self.lane_set_fits(plan, &asked)) {
-            Err(Refusal::Limit(LimitKind::Lanes))
         } else {
-            Ok(Asked { preferred: SeatId::NONE, refused: None, ..asked })
+            self.check_room(Asked { preferred: SeatId::NONE, refused: None, ..asked })
         }
     }
 
@@ -145,6 +142,7 @@ impl Tenant {
         match event {
             CallEvent::Started | CallEvent::Dialled => drop(self.calls.0.insert(id, node)),
             CallEvent::Ended => drop(self.calls.0.remove(&id)),
+            CallEvent::Answered => self.customer_answered(slot, 0),
             CallEvent::Unreachable => {
                 if let Some((claim, agent)) = self.claim_in(slot, seat).zip(self.seat_slot(seat)) {
                     if self.seats.get(agent).is_some_and(|agent| agent.presence == Presence::Ready) {
@@ -159,14 +157,25 @@ impl Tenant {
             self.call_changed(slot);
         }
         if let Some(asked) = begins {
-            self.begin_for(slot, seat, &asked);
+            self.begin_for(slot, Start::Outbound, seat, &asked);
         }
         self.rearm(slot);
     }
 
     /// Begins a contact and assigns it in one step, so that nobody else is offered it.
-    fn begin_for(&mut self, slot: u32, seat: SeatId, asked: &Asked) {
-        self.begin(slot, tidegate_model::input::FirstOwner::Queue, asked);
+    pub(super) fn begin_for(&mut self, slot: u32, start: Start, seat: SeatId, asked: &Asked) {
+        self.open_contact(slot, start);
+        if self.has_outcomes() {
+            // Nobody waits, so a peak plan has nothing to offer.
+            self.enqueue(slot, asked, self.at, None);
+        } else {
+            self.route_new(slot, tidegate_model::input::FirstOwner::Queue, asked);
+        }
+        self.hand_to(slot, seat);
+    }
+
+    /// Gives a waiting contact to a signed-in agent, whatever their skills and room.
+    pub(super) fn hand_to(&mut self, slot: u32, seat: SeatId) {
         let ticket = self.conversations.get(slot).map_or(NOWHERE, |c| c.ticket);
         let market = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).map_or(NOWHERE, |agent| agent.market);
         match self.market.hand_out(TicketSlot(ticket), SeatSlot(market), self.at) {

@@ -39,6 +39,7 @@ impl Tenant {
     pub(super) fn call_back(&mut self, slot: u32, due: Timestamp) {
         let attempts = self.beside.callbacks.get(&slot).map_or(0, |callback| callback.attempts);
         self.beside.callbacks.insert(slot, Callback { due, attempts });
+        self.unassign(slot);
         self.item(slot, Item::CallbackAsked { due });
         let Some(c) = self.conversations.get(slot) else { return };
         let owner = c.owner;
@@ -66,7 +67,7 @@ impl Tenant {
     pub(super) fn may_come_back(&self, slot: u32) -> bool {
         match self.beside.callbacks.get(&slot) {
             Some(callback) => callback.due <= self.at,
-            None => !self.is_unanswerable(slot),
+            None => !self.is_unanswerable(slot) && self.absent_assignee_until(slot).is_none(),
         }
     }
 
@@ -131,7 +132,7 @@ impl Tenant {
         let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
         let asked = Asked { queue: c.queue, class: c.class, weight: c.weight, extra, preferred: SeatId::NONE, refused: None };
         let seniority = c.requested_at;
-        self.enqueue(slot, &asked, seniority, None);
+        self.enqueue_for_assignee(slot, &asked, seniority);
     }
 
     /// The agent reached nobody: it is tried again, or the contact leaves.

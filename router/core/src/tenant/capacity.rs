@@ -202,6 +202,9 @@ impl Tenant {
 
     /// The customer has been silent for long: most of his units are free for others.
     pub(super) fn falls_quiet(&mut self, slot: u32) {
+        if self.try_pending(slot) {
+            return;
+        }
         self.park(slot, Parked::Quiet);
         let Some(seat) = self.engagements.get(slot).map(|e| e.seat) else { return };
         self.looks_on(seat);

@@ -1,7 +1,7 @@
-//! The hash that tells a repeated customer event from a conflicting one.
+//! The hash that tells a repeated event or command from a conflicting one.
 
 use tidegate_model::identity::Witness;
-use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::input::{Closing, ContactRequest, FirstOwner, Inbound, InboundAct, SeatAct, TransferTo};
 use tidegate_model::output::Chain;
 
 /// A hash of what the customer did, bodies included: a repeat has the same, a conflict another.
@@ -89,6 +89,138 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
         }
         InboundAct::Task(task) => chain.word(34 | u64::from(task.fingerprint) << 8),
         _ => chain.word(5),
+    }
+    (chain.0 >> 32) as u32
+}
+
+/// The same for a seat's command.
+pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
+    let mut chain = Chain::default();
+    match *act {
+        SeatAct::SignIn => chain.word(1),
+        SeatAct::SignOut => chain.word(2),
+        SeatAct::Ready => chain.word(3),
+        SeatAct::Pause { reason } => {
+            chain.word(4);
+            chain.word(reason.0);
+        }
+        SeatAct::Accept { offer } => {
+            chain.word(5);
+            chain.word(offer.0);
+        }
+        SeatAct::Decline { offer, reason } => {
+            chain.word(6);
+            chain.word(offer.0);
+            chain.word(reason.0);
+        }
+        SeatAct::Send { claim, body } => {
+            chain.word(7);
+            chain.word(claim.0);
+            chain.bytes(body);
+        }
+        SeatAct::End { claim } => {
+            chain.word(8);
+            chain.word(claim.0);
+        }
+        SeatAct::WrapUp { claim, code } => {
+            chain.word(9);
+            chain.word(claim.0);
+            chain.word(code.0);
+        }
+        SeatAct::Transfer { claim, to } => {
+            chain.word(10);
+            chain.word(claim.0);
+            match to {
+                TransferTo::Queue(name) => chain.word(name.0),
+                TransferTo::Seat(seat) => chain.word(!seat.0),
+            }
+        }
+        SeatAct::SendFile { claim, file } => {
+            chain.word(12);
+            chain.word(claim.0);
+            file.fold(&mut chain);
+        }
+        SeatAct::LeavesAt { at } => {
+            chain.word(13);
+            chain.word(at.0);
+        }
+        SeatAct::Pick { conversation } => {
+            chain.word(14);
+            chain.wide(conversation.0);
+        }
+        SeatAct::Assign { conversation } => {
+            chain.word(15);
+            chain.wide(conversation.0);
+        }
+        SeatAct::Invite { claim, seat, role } => {
+            chain.word(18);
+            chain.word(claim.0);
+            chain.word(seat.0);
+            chain.word(role as u64);
+        }
+        SeatAct::Join { conversation, role } => {
+            chain.word(19);
+            chain.wide(conversation.0);
+            chain.word(role as u64);
+        }
+        SeatAct::Whisper { claim, body } => {
+            chain.word(20);
+            chain.word(claim.0);
+            chain.bytes(body);
+        }
+        SeatAct::CallbackMissed { claim } => {
+            chain.word(16);
+            chain.word(claim.0);
+        }
+        SeatAct::CallbackDeclined { claim } => {
+            chain.word(17);
+            chain.word(claim.0);
+        }
+        SeatAct::Order { claim, kind, urgent, note } => {
+            chain.word(21);
+            chain.word(claim.0);
+            chain.word(kind.0);
+            chain.word(u64::from(urgent));
+            chain.bytes(note);
+        }
+        SeatAct::TimeOut { claim } => {
+            chain.word(22);
+            chain.word(claim.0);
+        }
+        SeatAct::HandOver { claim, queue, why } => {
+            chain.word(23);
+            chain.word(claim.0);
+            chain.word(queue.0);
+            chain.word(why as u64);
+        }
+        SeatAct::SendMail { claim, mail } => {
+            chain.word(24);
+            chain.word(claim.0);
+            chain.bytes(mail.text);
+        }
+        SeatAct::ForwardMail { claim, mail } => {
+            chain.word(25);
+            chain.word(claim.0);
+            chain.bytes(mail.text);
+        }
+        SeatAct::Snooze { claim, until } => {
+            chain.word(26);
+            chain.word(claim.0);
+            // The time itself is left out: a retry of "in an hour" names a later one.
+            chain.word(until.is_some().into());
+        }
+        SeatAct::Take { conversation, contact } => {
+            chain.word(27);
+            chain.wide(conversation.0);
+            chain.word(contact.0);
+        }
+        SeatAct::Close { claim, exit: Closing::Cancelled(reason) | Closing::NotConnected(reason) } => {
+            chain.word(28);
+            chain.word(claim.0);
+            chain.word(reason.0);
+        }
+        SeatAct::Away { is_away } => chain.word(29 + u64::from(is_away)),
+        _ => chain.word(11),
     }
     (chain.0 >> 32) as u32
 }

@@ -141,6 +141,7 @@ impl Tenant {
         self.fold_peak(&mut chain);
         self.fold_clock(&mut chain);
         self.routing.fold(&mut chain);
+        self.assignments.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }
@@ -170,6 +171,7 @@ fn fold_conversation(chain: &mut Chain, c: &Conversation) {
     }
     chain.word(c.queue_name.0);
     chain.word(c.class_name.0);
+    c.dialogue.fold(chain);
 }
 
 fn fold_seat(chain: &mut Chain, s: &Seat) {

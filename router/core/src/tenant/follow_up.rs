@@ -3,12 +3,13 @@
 //! While a conversation has no contact, its `reserved_until` holds the end of that period.
 
 use super::Tenant;
+use super::dialogue::Start;
 use super::inbound::Asked;
 use super::state::Conversation;
 use tidegate_model::input::{ContactRequest, FirstOwner};
 use tidegate_model::internal::since;
 use tidegate_model::output::{Progress, Refusal};
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::{Millis, SeatId, Timestamp};
 
 /// Unless the queue sets `follow_up_within`.
 const FOLLOW_UP_WITHIN: Millis = Millis(120_000);
@@ -29,6 +30,17 @@ impl Tenant {
         }
     }
 
+    /// Until when a conversation without a contact stays in memory for a follow-up.
+    pub(super) fn follow_up_until(&self, c: &Conversation) -> Option<Timestamp> {
+        Some(c.reserved_until).filter(|until| self.has_outcomes() && *until != Timestamp::NEVER)
+    }
+
+    /// The agent who had the last contact, unless they were its assignee and have been removed since.
+    pub(super) fn last_agent(&self, c: &Conversation) -> SeatId {
+        let slot = self.conversation_slot(c.id).filter(|slot| self.assignments.all.contains_key(slot));
+        slot.map_or(c.seat, |slot| self.assignee(slot).unwrap_or_default())
+    }
+
     /// Routes by `usual` unless the message is a follow-up, and also if the earlier queue is now gone, closed or full.
     pub(super) fn plan_opening(
         &self,
@@ -41,7 +53,7 @@ impl Tenant {
         let same = recent.map(|c| ContactRequest {
             queue: c.queue_name,
             class: c.class_name,
-            preferred: c.seat,
+            preferred: self.last_agent(c),
             tags: usual.tags,
             ..Default::default()
         });
@@ -52,11 +64,13 @@ impl Tenant {
     }
 
     pub(super) fn commit_opening(&mut self, slot: u32, Opening { asked, is_follow_up }: Opening) {
-        self.open_contact(slot);
+        self.open_contact(slot, if is_follow_up { Start::FollowUp } else { Start::Inbound });
         if let (true, Some(plan), Some(c)) = (is_follow_up, &self.plan, self.conversations.get(slot)) {
             let class = plan.classes[usize::from(asked.class)].name;
             self.report(slot, Progress::FollowUp { account: c.account, class, seat: asked.preferred });
         }
-        self.route_new(slot, FirstOwner::Queue, &asked);
+        if !(is_follow_up && self.return_to_assignee(slot, &asked)) {
+            self.route_new(slot, FirstOwner::Queue, &asked);
+        }
     }
 }

@@ -5,8 +5,10 @@
 
 use super::callback::AGAIN_AFTER;
 use super::content::content_of;
+use super::dialogue::Start;
 use super::follow_up::Opening;
-use super::state::{Conversation, Customer, Extra, NOWHERE, Owner, Step};
+use super::mail::Begins;
+use super::state::{Conversation, Extra, NOWHERE, Owner, Step};
 use super::{Delta, Tenant};
 use crate::dedup::Kept;
 use crate::policy::check::SPAN_MAX;
@@ -19,9 +21,8 @@ use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
-use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::record::Exit;
 use tidegate_model::survey::Word;
 use tidegate_model::{
     AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp,
@@ -65,7 +66,7 @@ enum Act {
         origin: Origin,
         agent: SeatId,
         retry_minutes: u16,
-        begins: Option<Opening>,
+        begins: Option<Begins>,
     },
     Call(super::call::Change),
     Recording {
@@ -162,10 +163,14 @@ impl Tenant {
             }
             InboundAct::Mail { origin, request, retry_minutes, .. } if self.version >= since::MAIL => {
                 let begins = match origin {
+                    Origin::ThirdParty | Origin::Bounce if !self.has_outcomes() => Err(Refusal::Malformed),
                     Origin::Agent if self.seat_slot(request.preferred).is_none() => Err(Refusal::UnknownSeat),
                     Origin::Agent if self.effects.room() == 0 => Err(Refusal::Limit(LimitKind::Effects)),
-                    Origin::Person | Origin::Program if owner == Owner::Nobody => {
-                        self.plan_opening(resident.filter(|_| *origin == Origin::Person), request, asked).map(Some)
+                    Origin::Person | Origin::Program if owner == Owner::Nobody => self
+                        .plan_opening(resident.filter(|_| *origin == Origin::Person), request, asked)
+                        .map(|opening| Some(Begins::Inbound(opening))),
+                    Origin::Agent | Origin::ThirdParty | Origin::Bounce if owner == Owner::Nobody && self.has_outcomes() => {
+                        self.plan_other_mail(*origin, resident, request.preferred, asked(request, false))
                     }
                     _ => Ok(None),
                 };
@@ -181,7 +186,7 @@ impl Tenant {
                 self.plan_task(plan, (account, resident), task, asked).map(Act::Task)
             }
             InboundAct::Address { .. } => Ok(Act::Address),
-            InboundAct::Annotate { kind, .. } if self.version >= since::ANNOTATIONS => Ok(Act::Annotate(*kind)),
+            InboundAct::Annotate { kind, .. } if self.version >= kind.since() => Ok(Act::Annotate(*kind)),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
             InboundAct::Answer { .. } if resident.is_none() && inbound.known_n == 0 => Err(Refusal::NotOpen),
             InboundAct::Answer { contact, word } => Ok(Act::Answer { contact: *contact, word: *word }),
@@ -208,7 +213,7 @@ impl Tenant {
                 Owner::Lane | Owner::Offer | Owner::Aside if *after <= SPAN_MAX => Ok(Act::CallBack { after: *after }),
                 Owner::Nobody => Err(Refusal::NotOpen),
                 Owner::Lane | Owner::Offer | Owner::Aside => Err(Refusal::Malformed),
-                Owner::Bot | Owner::Seat | Owner::Manual => Err(Refusal::Unfit),
+                Owner::Bot | Owner::Seat | Owner::Manual | Owner::Pending => Err(Refusal::Unfit),
             },
             InboundAct::Leave if owner == Owner::Nobody => Err(Refusal::NotOpen),
             InboundAct::Leave => Ok(Act::Leave),
@@ -265,15 +270,18 @@ impl Tenant {
                 Err(reason) => asked.refused = Some(reason),
             }
         }
-        if asked.refused.is_none() && waits {
-            if self.market.tickets_free() == 0 {
-                return Err(Refusal::Limit(LimitKind::Tickets));
-            }
-            if !self.lane_set_fits(plan, &asked) {
-                return Err(Refusal::Limit(LimitKind::Lanes));
-            }
+        if asked.refused.is_none() && waits { self.check_room(asked) } else { Ok(asked) }
+    }
+
+    /// The request, if a ticket and its lanes are free.
+    pub(super) fn check_room(&self, asked: Asked) -> Result<Asked, Refusal> {
+        if self.market.tickets_free() == 0 {
+            Err(Refusal::Limit(LimitKind::Tickets))
+        } else if self.plan.as_ref().is_some_and(|plan| self.lane_set_fits(plan, &asked)) {
+            Ok(asked)
+        } else {
+            Err(Refusal::Limit(LimitKind::Lanes))
         }
-        Ok(asked)
     }
 
     fn last_seat_of(&self, plan: &Plan, customer: CustomerId) -> SeatId {
@@ -329,6 +337,7 @@ impl Tenant {
             Act::Open { opening, item } => {
                 self.commit_opening(slot, opening);
                 self.said(slot, item, change.late);
+                self.customer_wrote(slot);
             }
             Act::Ask { asked } => match asked.refused {
                 Some(reason) => self.exit(slot, Exit::Refused(reason)),
@@ -336,19 +345,13 @@ impl Tenant {
             },
             Act::Say { item } => {
                 self.said(slot, item, change.late);
+                self.customer_wrote(slot);
                 self.rearm(slot);
                 self.customer_speaks(slot);
             }
             Act::Mail { origin, agent, retry_minutes, begins } => {
                 self.mailboxes.set(change.account, retry_minutes);
-                if let Some(opening) = begins {
-                    self.commit_opening(slot, opening);
-                }
-                self.mail_items(slot, origin, agent);
-                self.rearm(slot);
-                if speaks && begins.is_none() {
-                    self.customer_speaks(slot);
-                }
+                self.commit_mail(slot, origin, agent, begins);
             }
             Act::Call(call) => {
                 let is_speech = call.is_customer_speech();
@@ -373,6 +376,7 @@ impl Tenant {
             }
             Act::Undelivered { n, why } => {
                 self.item(slot, Item::Undelivered { n, why });
+                self.undelivered(slot, n, why);
                 self.rearm(slot);
             }
             Act::Flag { rule, gravity, shows } => {
@@ -407,11 +411,11 @@ impl Tenant {
     }
 
     pub(super) fn begin(&mut self, slot: u32, with: FirstOwner, asked: &Asked) {
-        self.open_contact(slot);
+        self.open_contact(slot, Start::Inbound);
         self.route_new(slot, with, asked);
     }
 
-    pub(super) fn open_contact(&mut self, slot: u32) {
+    pub(super) fn open_contact(&mut self, slot: u32, start: Start) {
         let contact = ContactId(self.next_contact);
         self.next_contact += 1;
         self.ledger.offered += 1;
@@ -428,7 +432,9 @@ impl Tenant {
         c.queue_name = QueueName::NONE;
         c.owner = Owner::Bot;
         self.ledger.with_bot += 1;
+        self.assignments.all.remove(&slot);
         self.item(slot, Item::Began { contact });
+        self.start_dialogue(slot, start);
     }
 
     pub(super) fn route_new(&mut self, slot: u32, with: FirstOwner, asked: &Asked) {
@@ -499,161 +505,6 @@ impl Tenant {
         (seat.market != NOWHERE).then_some(SeatSlot(seat.market))
     }
 
-    fn customer_leaves(&mut self, slot: u32) {
-        let Some(c) = self.conversations.get(slot) else { return };
-        let unserved = if self.is_called_back(slot) { Exit::CallbackDeclined } else { Exit::AbandonedWaiting };
-        match c.owner {
-            Owner::Bot => self.exit(slot, Exit::AbandonedWithBot),
-            Owner::Lane | Owner::Manual | Owner::Aside => self.exit(slot, unserved),
-            Owner::Offer => {
-                self.withdraw_offers(slot, tidegate_model::output::Rescind::CustomerLeft);
-                self.exit(slot, unserved);
-            }
-            Owner::Seat => {
-                let engagement = c.engagement;
-                self.exit(slot, Exit::CustomerLeft);
-                self.end_segment(engagement);
-            }
-            Owner::Nobody => {}
-        }
-    }
-
-    /// The contact leaves by this exit: its record is written, its conversation stays for what may come.
-    pub(super) fn exit(&mut self, slot: u32, exit: Exit) {
-        // The item first: while the seat still owns the contact, its desk sees the end.
-        self.item(slot, Item::Ended { exit });
-        self.leave_owner(slot);
-        self.leave_lane_set(slot);
-        self.routing.preferred.remove(&slot);
-        if self.is_called_back(slot) {
-            self.beside.callbacks.remove(&slot);
-        }
-        let (at, version) = (self.at, self.version);
-        let Some(c) = self.conversations.get_mut(slot) else { return };
-        // A contact that silence ended would take its thread along in the same entry. Whoever writes in that moment was numbered without the
-        // item above, and two items of his thread would have one number.
-        if version >= since::IDLE_AFTER_EXIT {
-            c.last_event_at = at;
-        }
-        let some = |t: Timestamp| (t != Timestamp::NEVER).then_some(t);
-        let record = ContactRecord {
-            contact: c.contact,
-            conversation: c.id,
-            account: c.account,
-            customer: c.customer,
-            queue: c.queue_name,
-            class: c.class_name,
-            began_at: c.began_at,
-            requested_at: some(c.requested_at),
-            offered_at: some(c.offered_at),
-            assigned_at: some(c.assigned_at),
-            ended_at: self.at,
-            exit,
-            seat: c.seat,
-            offers: c.offers,
-            segments: c.segments,
-        };
-        self.contact_index.remove(c.contact.0.into(), slot);
-        c.contact = ContactId::NONE;
-        c.engagement = NOWHERE;
-        let (customer, seat, served) = (c.customer, c.seat, exit == Exit::Served);
-        self.customer_index.prefetch(u128::from(customer.0));
-        self.ledger.exits[crate::ledger::exit_place(exit)] += 1;
-        self.cancelled += u64::from(matches!(exit, Exit::Cancelled(_)) && self.version >= since::CANCELLED_TOTAL);
-        self.emit(Output::Contact(record));
-        self.await_follow_up(slot, served);
-        if self.is_order(slot) {
-            self.order_left(slot, record.contact, served);
-        } else if served {
-            self.remember(customer, seat);
-            let questions = self.plan.as_ref().and_then(|plan| plan.survey(record.queue, record.contact));
-            if let Some(questions) = questions.filter(|_| self.can_be_asked(record.account)) {
-                self.item(slot, Item::Surveyed { contact: record.contact, questions });
-            }
-        }
-        self.rearm(slot);
-    }
-
-    /// Whether the customers of an account see questions: those who read the transcript do.
-    pub(super) fn can_be_asked(&self, account: AccountId) -> bool {
-        self.account(account).is_some_and(|account| account.delivery == Delivery::View)
-    }
-
-    /// Takes the contact from whoever owns it, in the ledger and in the market.
-    pub(super) fn leave_owner(&mut self, slot: u32) {
-        self.dirty_conversations.mark(slot);
-        let Some(c) = self.conversations.get_mut(slot) else { return };
-        let owner = core::mem::take(&mut c.owner);
-        let ticket = core::mem::replace(&mut c.ticket, NOWHERE);
-        let queue = usize::from(c.queue);
-        match owner {
-            Owner::Nobody => {}
-            Owner::Bot => self.ledger.with_bot -= 1,
-            Owner::Lane | Owner::Aside => self.ledger.waiting -= 1,
-            Owner::Offer => self.ledger.in_offer -= 1,
-            Owner::Seat => self.ledger.in_service -= 1,
-            Owner::Manual => self.ledger.manual -= 1,
-        }
-        if matches!(owner, Owner::Lane | Owner::Offer) {
-            self.queue_lengths[queue] -= 1;
-        }
-        if ticket != NOWHERE {
-            self.remove_ticket(TicketSlot(ticket));
-        }
-        if owner == Owner::Seat {
-            self.dismiss_guests(slot);
-        }
-    }
-
-    /// After a poisoned decision: people look after this contact; everything else goes on.
-    pub(super) fn park_for_people(&mut self, slot: u32) -> ContactId {
-        let Some(c) = self.conversations.get(slot) else { return ContactId::NONE };
-        let (owner, contact) = (c.owner, c.contact);
-        match owner {
-            Owner::Nobody => return ContactId::NONE,
-            Owner::Manual => return contact,
-            Owner::Offer => self.withdraw_offers(slot, tidegate_model::output::Rescind::TimedOut),
-            // In service it has its agent; a poisoned message costs itself alone.
-            Owner::Seat => return contact,
-            Owner::Bot | Owner::Lane | Owner::Aside => {}
-        }
-        self.leave_owner(slot);
-        if let Some(c) = self.conversations.get_mut(slot) {
-            c.owner = Owner::Manual;
-        }
-        self.leave_lane_set(slot);
-        self.ledger.manual += 1;
-        self.rearm(slot);
-        contact
-    }
-
-    fn remember(&mut self, customer: CustomerId, seat: SeatId) {
-        if customer.is_none() || self.limits.customers == 0 {
-            return;
-        }
-        let known = Customer { id: customer, seat, served_at: self.at };
-        let key = u128::from(customer.0);
-        if let Some(slot) = self.customer_index.find(key, |s| self.customers.get(s).is_some_and(|c| c.id == customer)) {
-            if let Some(place) = self.customers.get_mut(slot) {
-                *place = known;
-            }
-            return;
-        }
-        if self.customers.room() == 0 {
-            // The clock hand forgets the customer whose turn it is: the same one on every replica.
-            let hand = self.customer_hand % self.customers.end().max(1);
-            self.customer_hand = hand + 1;
-            if let Some(old) = self.customers.remove(hand) {
-                self.customer_index.remove(u128::from(old.id.0), hand);
-            }
-            if let Some(next) = self.customers.get(hand + 1) {
-                self.customer_index.prefetch(u128::from(next.id.0));
-            }
-        }
-        let slot = self.customers.insert(known);
-        self.customer_index.insert(key, slot);
-    }
-
     /// Adds a numbered item to the conversation's transcript.
     pub(super) fn item(&mut self, slot: u32, item: Item) {
         self.add_item(slot, item, item.is_for_customer());
@@ -681,6 +532,12 @@ impl Tenant {
         let keeps_live = self.keeps_live();
         let review = self.conversations.get(slot).map_or(Timestamp::NEVER, |c| self.next_review(TicketSlot(c.ticket)));
         let Some(plan) = &self.plan else { return };
+        let kept = self.conversations.get(slot).and_then(|c| match c.owner {
+            Owner::Pending => Some(self.pending_deadline(plan, slot, c)),
+            Owner::Aside => self.absent_assignee_until(slot),
+            Owner::Nobody => self.follow_up_until(c),
+            _ => None,
+        });
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
         let on_call = self.calls.has(c.id).then(|| self.at + Millis(3_600_000));
@@ -696,7 +553,7 @@ impl Tenant {
             }
             Owner::Aside => match callback {
                 Some(callback) => callback.due.min(order.unwrap_or(Timestamp::NEVER)),
-                None if unanswerable => idle,
+                None if unanswerable || kept.is_some() => kept.unwrap_or(idle),
                 // A customer who keeps writing must not put off the next attempt.
                 None if keeps_live => c.timer.deadline.min(self.at + AGAIN_AFTER),
                 None => self.at + AGAIN_AFTER,
@@ -705,7 +562,11 @@ impl Tenant {
             // The offer has its own.
             Owner::Offer => Timestamp::NEVER,
             // A reply that is still being tried needs its conversation for the result.
-            Owner::Nobody => self.mailboxes.retry_for(c.account).map_or(idle, |span| idle.max(c.last_event_at + span + Millis(1))),
+            Owner::Nobody => {
+                let retried = self.mailboxes.retry_for(c.account).map(|span| c.last_event_at + span + Millis(1));
+                retried.into_iter().chain(kept).fold(idle, Timestamp::max)
+            }
+            Owner::Pending => kept.unwrap_or(idle),
             Owner::Bot | Owner::Seat | Owner::Manual => idle,
         };
         self.timers.set(&mut c.timer, Timed::Conversation(slot), deadline);
@@ -715,6 +576,7 @@ impl Tenant {
     pub(super) fn forget(&mut self, slot: u32) {
         self.close_order(slot);
         self.beside.answered.remove(&slot);
+        self.assignments.all.remove(&slot);
         if let Some(c) = self.conversations.remove(slot) {
             self.conversation_index.remove(c.id.0, slot);
             self.dirty_conversations.mark(slot);
@@ -782,7 +644,9 @@ pub(super) fn is_direct(plan: &Plan, request: &ContactRequest) -> bool {
 /// How long a conversation may be without an event: as its class says, once it has asked for an agent.
 pub(super) fn idle_close_after(plan: &Plan, c: &Conversation) -> Millis {
     match c.owner {
-        Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside => plan.classes[usize::from(c.class)].idle_close_after,
+        Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside | Owner::Pending => {
+            plan.classes[usize::from(c.class)].idle_close_after
+        }
         Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.base.idle_close_after,
     }
 }

@@ -189,7 +189,11 @@ impl Tenant {
             Change::LookOn { from, left } => self.look_on(from, left),
             Change::Offer { face, choice, again } => {
                 let before = self.engagements.room();
+                let returning = self.is_return(&choice).then(|| self.engagements.next_slot());
                 self.offer(face, &choice);
+                if let Some(engagement) = returning {
+                    self.accept(engagement);
+                }
                 match again {
                     // Only an offer starts the round anew: so it ends.
                     Some(Step::LookAgain { from, left }) if self.engagements.room() < before => self.look_on(from, left),
@@ -436,7 +440,12 @@ impl Tenant {
                 return;
             };
             let conversation = self.ticket_owner[ticket.0 as usize];
-            self.free_reservation(conversation);
+            let waits = self.conversations.get(conversation).is_some_and(|c| c.owner == Owner::Lane);
+            if waits && self.absent_assignee_until(conversation).is_some() {
+                self.set_aside(conversation);
+            } else {
+                self.free_reservation(conversation);
+            }
         }
         self.steps.push_front(Step::LeaveMarket { seat: slot });
     }
@@ -465,7 +474,7 @@ impl Tenant {
         let mut carried = Vec::new();
         for slot in cursor..end {
             let Some(c) = self.conversations.get(slot) else { continue };
-            if !matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside) {
+            if !matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside | Owner::Pending) {
                 continue;
             }
             self.probe(c.id);
@@ -516,12 +525,12 @@ impl Tenant {
         c.class = carry.asked.class;
         c.lane_set = set;
         // The time elapsed in the step is kept with its name; a step entered by mapping begins anew.
-        if carry.remapped || matches!(c.owner, Owner::Seat | Owner::Aside) {
+        if carry.remapped || matches!(c.owner, Owner::Seat | Owner::Aside | Owner::Pending) {
             c.step_entered_at = self.at;
         }
         c.step = carry.step;
         let (owner, contact) = (c.owner, c.contact);
-        if matches!(owner, Owner::Seat | Owner::Aside) {
+        if matches!(owner, Owner::Seat | Owner::Aside | Owner::Pending) {
             return false;
         }
         self.queue_lengths[usize::from(carry.asked.queue)] += 1;

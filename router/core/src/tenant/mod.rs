@@ -13,6 +13,8 @@
 mod access;
 mod accounts;
 mod admin;
+mod assignment;
+mod assignment_view;
 mod beside;
 mod browse;
 mod call;
@@ -20,7 +22,9 @@ mod callback;
 mod capacity;
 mod clock;
 mod content;
+mod dialogue;
 mod digest;
+mod ending;
 mod eviction;
 mod explain;
 mod follow_up;
@@ -50,6 +54,7 @@ mod views;
 pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
 #[doc(hidden)]
 pub use accounts::ACCOUNT_REMOVAL;
+pub use assignment_view::{ContactState, ContactStatus};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
@@ -132,8 +137,8 @@ pub struct Tenant {
     next_offer: u64,
     next_effect: u64,
     ledger: Ledger,
-    /// Cancelled contacts, for which the released ledger has no place of their own.
-    cancelled: u64,
+    /// The exits for which the released ledger has no place of their own.
+    newer_exits: crate::compat::NewerExits,
     held_back: HeldBack,
     beside: Beside,
     liveness: liveness::Liveness,
@@ -143,6 +148,7 @@ pub struct Tenant {
     access: access::AccessTable,
     mailboxes: mail::Mailboxes,
     calls: call::Calls,
+    assignments: assignment::Assignments,
     peak: Peak,
     clock_offset_ms: i64,
     steps: VecDeque<Step>,
@@ -227,7 +233,7 @@ impl Tenant {
             next_offer: 1,
             next_effect: 1,
             ledger: Ledger::default(),
-            cancelled: 0,
+            newer_exits: Default::default(),
             held_back: HeldBack::default(),
             beside: Beside::default(),
             liveness: liveness::Liveness::default(),
@@ -237,6 +243,7 @@ impl Tenant {
             access: access::AccessTable::default(),
             mailboxes: mail::Mailboxes::default(),
             calls: call::Calls::default(),
+            assignments: assignment::Assignments::default(),
             peak: Peak::default(),
             clock_offset_ms: 0,
             steps: VecDeque::new(),
@@ -633,7 +640,7 @@ impl Tenant {
         let (owner, contact, engagement) = (c.owner, c.contact, c.engagement);
         match owner {
             Owner::Nobody => self.forget(slot),
-            Owner::Manual => self.exit(slot, Exit::Failed),
+            Owner::Manual | Owner::Pending => self.exit(slot, Exit::Failed),
             Owner::Seat => {
                 self.exit(slot, Exit::Failed);
                 self.end_segment(engagement);

@@ -4,7 +4,7 @@
 //! mistyped skill reads back as it was written. No decision reads it. Names that nothing uses any more are dropped as new ones come.
 
 use super::Tenant;
-use super::state::Owner::{Aside, Lane, Offer, Seat};
+use super::state::Owner::{Aside, Lane, Offer, Pending, Seat};
 use crate::policy::plan::Plan;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -53,8 +53,9 @@ impl Tenant {
     /// The skills that a conversation's contact requires in addition to its queue's; none unless it waits or is being served.
     pub fn contact_skills(&self, conversation: ConversationId) -> Vec<(SkillName, Level)> {
         let c = self.conversation_slot(conversation).and_then(|slot| self.conversations.get(slot));
-        let set =
-            c.filter(|c| matches!(c.owner, Lane | Offer | Seat | Aside)).and_then(|c| self.lane_sets.get(c.lane_set as usize));
+        let set = c
+            .filter(|c| matches!(c.owner, Lane | Offer | Seat | Aside | Pending))
+            .and_then(|c| self.lane_sets.get(c.lane_set as usize));
         set.into_iter().flat_map(|set| set.extra).filter(|(skill, _)| !skill.is_none()).collect()
     }
 

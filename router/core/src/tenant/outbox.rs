@@ -62,6 +62,9 @@ impl Tenant {
         if let Some(slot) = slot {
             self.dirty_conversations.mark(slot);
             self.item(slot, item);
+            if let EffectResult::Failed(why) = result {
+                self.undelivered(slot, n, why);
+            }
         }
     }
 

@@ -4,6 +4,8 @@
 //! nothing twice. A cut connection stops new offers and keeps claims; a sign-out or a lease that ends gives open contacts
 //! back to their queues at their seniority.
 
+use super::assignment::Take;
+use super::content::command_content;
 use super::guests::Guest;
 use super::inbound::Asked;
 use super::order::NewOrder;
@@ -15,10 +17,8 @@ use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
 use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
-use tidegate_model::output::{
-    Chain, HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, Rescind, Role, SeatNotice,
-};
-use tidegate_model::record::{Exit, Face};
+use tidegate_model::output::{HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, Rescind, Role, SeatNotice};
+use tidegate_model::record::{Direction, Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
 
 #[derive(Debug)]
@@ -34,6 +34,7 @@ enum Content {
     Text,
     File,
     Mail,
+    Forward,
 }
 
 #[derive(Debug)]
@@ -58,6 +59,11 @@ enum Act {
     Whisper { engagement: u32 },
     CallbackDeclined { engagement: u32 },
     Order(NewOrder),
+    Snooze { engagement: u32, until: Option<Timestamp> },
+    Take(Take),
+    Reassign { conversation: u32, to: SeatId },
+    Close { engagement: u32, exit: Exit },
+    Away(bool),
 }
 
 impl Change {
@@ -72,7 +78,7 @@ impl Tenant {
         let Some(slot) = self.seat_slot(input.seat) else { return Delta::Refuse(Refusal::UnknownSeat) };
         let Some(seat) = self.seats.get(slot) else { return Delta::Refuse(Refusal::UnknownSeat) };
         seat.prefetch_next_answer();
-        let content = content_of(&input.act);
+        let content = command_content(&input.act);
         let kept = if input.command.is_none() { None } else { seat.answer_to(input.command) };
         if let Some(kept) = kept {
             return Delta::Repeat(if kept.content == content { kept.outcome } else { Outcome::Conflict });
@@ -95,6 +101,24 @@ impl Tenant {
             }
             return Ok(Act::SignIn);
         }
+        match *act {
+            SeatAct::ForwardMail { .. }
+            | SeatAct::Snooze { .. }
+            | SeatAct::Take { .. }
+            | SeatAct::Close { .. }
+            | SeatAct::Away { .. }
+                if !self.has_outcomes() =>
+            {
+                return Err(Refusal::Malformed);
+            }
+            SeatAct::Away { is_away } => return Ok(Act::Away(is_away)),
+            SeatAct::Assign { conversation } => {
+                if let Some(planned) = self.plan_reassignment(seat.id, conversation) {
+                    return planned.map(|conversation| Act::Reassign { conversation, to: seat.id });
+                }
+            }
+            _ => {}
+        }
         if !seat.signed_in() {
             return Err(Refusal::NotSignedIn);
         }
@@ -113,10 +137,14 @@ impl Tenant {
                 let engagement = self.engagement_of(slot, offer, Stage::Offered).ok_or(Refusal::OfferGone)?;
                 Act::Decline { engagement, progress: Progress::Declined { seat: seat.id, offer, reason } }
             }
-            SeatAct::Send { claim, .. } | SeatAct::SendFile { claim, .. } | SeatAct::SendMail { claim, .. } => {
+            SeatAct::Send { claim, .. }
+            | SeatAct::SendFile { claim, .. }
+            | SeatAct::SendMail { claim, .. }
+            | SeatAct::ForwardMail { claim, .. } => {
                 let content = match act {
                     SeatAct::SendMail { .. } if self.version < since::MAIL => return Err(Refusal::Malformed),
                     SeatAct::SendMail { .. } => Content::Mail,
+                    SeatAct::ForwardMail { .. } => Content::Forward,
                     SeatAct::SendFile { .. } => Content::File,
                     _ => Content::Text,
                 };
@@ -158,6 +186,16 @@ impl Tenant {
             SeatAct::CallbackDeclined { claim } => Act::CallbackDeclined { engagement: self.called_back(slot, claim)? },
             SeatAct::Order { claim, kind, urgent, note } => {
                 Act::Order(self.plan_order(slot, claim, kind, urgent, !note.is_empty())?)
+            }
+            SeatAct::Snooze { claim, until } => {
+                let engagement = self.own(slot, claim)?;
+                self.plan_snooze(engagement, until)?;
+                Act::Snooze { engagement, until }
+            }
+            SeatAct::Take { conversation, contact } => Act::Take(self.plan_take(slot, conversation, contact)?),
+            SeatAct::Close { claim, exit } => {
+                let engagement = self.own(slot, claim)?;
+                Act::Close { engagement, exit: self.plan_closing(engagement, exit)? }
             }
             // Sign-in is handled above; acts of a later model are not understood.
             _ => return Err(Refusal::Malformed),
@@ -222,14 +260,7 @@ impl Tenant {
             }
         };
         let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
-        let asked = Asked { queue, class: c.class, weight: c.weight, extra, preferred, refused: None };
-        if self.market.tickets_free() == 0 {
-            return Err(Refusal::Limit(LimitKind::Tickets));
-        }
-        if !self.lane_set_fits(plan, &asked) {
-            return Err(Refusal::Limit(LimitKind::Lanes));
-        }
-        Ok(asked)
+        self.check_room(Asked { queue, class: c.class, weight: c.weight, extra, preferred, refused: None })
     }
 
     pub(super) fn commit_seat(&mut self, change: Change) -> Outcome {
@@ -240,7 +271,12 @@ impl Tenant {
         match change.act {
             Act::SignIn => self.sign_in(slot),
             Act::SignOut => self.sign_out(slot),
-            Act::Present(presence) => self.present(slot, presence),
+            Act::Present(presence) => {
+                if presence == Presence::Ready {
+                    self.set_away(slot, false);
+                }
+                self.present(slot, presence);
+            }
             Act::Linked(linked) => {
                 if let Some(seat) = self.seats.get_mut(slot) {
                     seat.linked = linked;
@@ -277,6 +313,11 @@ impl Tenant {
             Act::Whisper { engagement } => (contact, n) = self.whisper(engagement),
             Act::CallbackDeclined { engagement } => contact = self.end(engagement, Exit::CallbackDeclined),
             Act::Order(order) => (contact, n) = self.make_order(&order),
+            Act::Snooze { engagement, until } => contact = self.snooze(engagement, until),
+            Act::Take(take) => contact = self.commit_take(slot, take),
+            Act::Reassign { conversation, to } => contact = self.reassign(conversation, to),
+            Act::Close { engagement, exit } => contact = self.end(engagement, exit),
+            Act::Away(is_away) => self.set_away(slot, is_away),
         }
         let outcome = Outcome::Done { contact, n };
         if !change.command.is_none() {
@@ -336,6 +377,7 @@ impl Tenant {
             seat.market = market;
         }
         self.present(slot, Presence::Paused { reason: ReasonName::NONE });
+        self.review_assignments(id);
     }
 
     pub(super) fn present(&mut self, slot: u32, presence: Presence) {
@@ -386,7 +428,11 @@ impl Tenant {
         for engagement in engaged {
             match self.engagements.get(engagement).map(|e| e.stage) {
                 Some(Stage::Offered) => self.return_offer(engagement, Rescind::SeatGone),
-                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => self.give_back(engagement, SeatId::NONE),
+                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => {
+                    if !self.keep_over_sign_out(engagement) {
+                        self.give_back(engagement, SeatId::NONE);
+                    }
+                }
                 Some(Stage::WrapUp) => self.release(engagement),
                 None => {}
             }
@@ -396,7 +442,7 @@ impl Tenant {
         self.notify(id, SeatNotice::Presence { presence: Presence::SignedOut });
     }
 
-    fn accept(&mut self, slot: u32) -> ContactId {
+    pub(super) fn accept(&mut self, slot: u32) -> ContactId {
         if let Some(role) = self.guest_role(slot) {
             return self.guest_joins(slot, role);
         }
@@ -418,7 +464,7 @@ impl Tenant {
         c.assigned_at = c.assigned_at.min(at);
         c.segments = c.segments.saturating_add(1);
         c.last_event_at = at;
-        let (queue, conversation_id) = (usize::from(c.queue), c.id);
+        let (queue, conversation_id, direction) = (usize::from(c.queue), c.id, c.dialogue.direction);
         self.ledger.in_offer -= 1;
         self.ledger.in_service += 1;
         self.queue_lengths[queue] -= 1;
@@ -426,6 +472,11 @@ impl Tenant {
         self.routing.preferred.remove(&conversation);
         self.notify(seat_id, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Assigned { seat: seat_id });
+        self.assign_on_accept(conversation, seat_id);
+        // A call that an agent dials has yet to be answered.
+        if direction != Direction::Outbound && self.is_call(conversation) {
+            self.customer_answered(conversation, 0);
+        }
         self.rearm(conversation);
         self.withdraw_offers_beside_call(seat, conversation_id);
         if self.parks() {
@@ -493,18 +544,26 @@ impl Tenant {
     fn send(&mut self, slot: u32, content: Content) -> (ContactId, u32) {
         let Some(engagement) = self.engagements.get(slot) else { return (ContactId::NONE, 0) };
         let (contact, conversation) = (engagement.contact, engagement.conversation);
-        let seat = self.seats.get(engagement.seat).map_or(SeatId::NONE, |s| s.id);
+        let (seat, is_ai) = self.seats.get(engagement.seat).map_or((SeatId::NONE, false), |s| (s.id, s.is_ai()));
         if let Some(c) = self.conversations.get_mut(conversation) {
             c.last_event_at = self.at;
         }
         self.dirty_conversations.mark(conversation);
+        let n = self.conversations.get(conversation).map_or(0, |c| c.n + 1);
         match content {
             Content::Text => self.item(conversation, Item::FromSeat { seat }),
             Content::File => self.item(conversation, Item::FileFromSeat { seat }),
             Content::Mail => self.mail_items(conversation, Origin::Agent, seat),
+            Content::Forward => {
+                self.item(conversation, Item::Mail { seat, automatic: false });
+                self.item(conversation, Item::ToThirdParty { seat });
+            }
         }
         self.rearm(conversation);
-        self.expect_customer(slot);
+        if !matches!(content, Content::Forward) {
+            self.customer_answered(conversation, if is_ai { 0 } else { n });
+            self.expect_customer(slot);
+        }
         (contact, self.conversations.get(conversation).map_or(0, |c| c.n))
     }
 
@@ -573,6 +632,10 @@ impl Tenant {
             self.item(conversation, Item::HandedOver { why });
         }
         self.item(conversation, Item::Transferred);
+        self.unassign(conversation);
+        if why.is_some() || from.is_some_and(|from| self.is_ai(from)) {
+            self.forget_replies(conversation);
+        }
         let seniority = self.conversations.get(conversation).map_or(self.at, |c| c.requested_at);
         self.enqueue_with_offer(conversation, asked, seniority, from);
         if let Some(from) = from {
@@ -618,113 +681,4 @@ impl Tenant {
 /// The slot that an offer's number carries in its low 24 bits.
 pub(super) const fn offer_slot(offer: OfferId) -> u32 {
     (offer.0 & 0xff_ffff) as u32
-}
-
-fn content_of(act: &SeatAct<'_>) -> u32 {
-    let mut chain = Chain::default();
-    match *act {
-        SeatAct::SignIn => chain.word(1),
-        SeatAct::SignOut => chain.word(2),
-        SeatAct::Ready => chain.word(3),
-        SeatAct::Pause { reason } => {
-            chain.word(4);
-            chain.word(reason.0);
-        }
-        SeatAct::Accept { offer } => {
-            chain.word(5);
-            chain.word(offer.0);
-        }
-        SeatAct::Decline { offer, reason } => {
-            chain.word(6);
-            chain.word(offer.0);
-            chain.word(reason.0);
-        }
-        SeatAct::Send { claim, body } => {
-            chain.word(7);
-            chain.word(claim.0);
-            chain.bytes(body);
-        }
-        SeatAct::End { claim } => {
-            chain.word(8);
-            chain.word(claim.0);
-        }
-        SeatAct::WrapUp { claim, code } => {
-            chain.word(9);
-            chain.word(claim.0);
-            chain.word(code.0);
-        }
-        SeatAct::Transfer { claim, to } => {
-            chain.word(10);
-            chain.word(claim.0);
-            match to {
-                TransferTo::Queue(name) => chain.word(name.0),
-                TransferTo::Seat(seat) => chain.word(!seat.0),
-            }
-        }
-        SeatAct::SendFile { claim, file } => {
-            chain.word(12);
-            chain.word(claim.0);
-            file.fold(&mut chain);
-        }
-        SeatAct::LeavesAt { at } => {
-            chain.word(13);
-            chain.word(at.0);
-        }
-        SeatAct::Pick { conversation } => {
-            chain.word(14);
-            chain.wide(conversation.0);
-        }
-        SeatAct::Assign { conversation } => {
-            chain.word(15);
-            chain.wide(conversation.0);
-        }
-        SeatAct::Invite { claim, seat, role } => {
-            chain.word(18);
-            chain.word(claim.0);
-            chain.word(seat.0);
-            chain.word(role as u64);
-        }
-        SeatAct::Join { conversation, role } => {
-            chain.word(19);
-            chain.wide(conversation.0);
-            chain.word(role as u64);
-        }
-        SeatAct::Whisper { claim, body } => {
-            chain.word(20);
-            chain.word(claim.0);
-            chain.bytes(body);
-        }
-        SeatAct::CallbackMissed { claim } => {
-            chain.word(16);
-            chain.word(claim.0);
-        }
-        SeatAct::CallbackDeclined { claim } => {
-            chain.word(17);
-            chain.word(claim.0);
-        }
-        SeatAct::Order { claim, kind, urgent, note } => {
-            chain.word(21);
-            chain.word(claim.0);
-            chain.word(kind.0);
-            chain.word(u64::from(urgent));
-            chain.bytes(note);
-        }
-        SeatAct::TimeOut { claim } => {
-            chain.word(22);
-            chain.word(claim.0);
-        }
-        SeatAct::HandOver { claim, queue, why } => {
-            chain.word(23);
-            chain.word(claim.0);
-            chain.word(queue.0);
-            chain.word(why as u64);
-        }
-        SeatAct::SendMail { claim, mail } => {
-            chain.word(24);
-            chain.word(claim.0);
-            chain.bytes(mail.text);
-        }
-        _ => chain.word(11),
-    }
-    (chain.0 >> 32) as u32
 }

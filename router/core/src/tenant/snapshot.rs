@@ -40,6 +40,9 @@ const PEAK: u8 = 9;
 const ROUTING: u8 = 10;
 const CLOCK_OFFSET: u8 = 11;
 const CANCELLED: u8 = 12;
+const NEWER_EXITS: u8 = 13;
+const DIALOGUES: u8 = 14;
+const ASSIGNMENTS: u8 = 15;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -90,7 +93,11 @@ impl Tenant {
         sections.value_if(!self.peak.is_empty(), PEAK, &self.peak);
         sections.value_if(!self.routing.is_empty(), ROUTING, &self.routing);
         sections.value_if(self.clock_offset_ms != 0, CLOCK_OFFSET, &self.clock_offset_ms);
-        sections.value_if(self.cancelled != 0, CANCELLED, &self.cancelled);
+        let [cancelled, others @ ..] = self.newer_exits.0;
+        sections.value_if(cancelled != 0, CANCELLED, &cancelled);
+        sections.value_if(others != [0; 3], NEWER_EXITS, &others);
+        sections.value_if(self.has_outcomes(), DIALOGUES, &self.dialogues());
+        sections.value_if(!self.assignments.is_empty(), ASSIGNMENTS, &self.assignments);
         sections.end();
     }
 
@@ -119,7 +126,11 @@ impl Tenant {
         t.peak.index();
         t.restore_routing(sections.value_or_default(ROUTING)?)?;
         t.set_clock_offset(sections.value_or_default(CLOCK_OFFSET)?);
-        t.cancelled = sections.value_or_default(CANCELLED)?;
+        let [cancelled, others @ ..] = &mut t.newer_exits.0;
+        *cancelled = sections.value_or_default(CANCELLED)?;
+        *others = sections.value_or_default(NEWER_EXITS)?;
+        t.restore_dialogues(sections.value_or_default(DIALOGUES)?)?;
+        t.restore_assignments(sections.value_or_default(ASSIGNMENTS)?)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

@@ -3,6 +3,7 @@
 //! Plain data with the few readings that belong to one record alone. Slots (`u32`) point between records; each record is
 //! owned by one of the small machines in the sibling files and changed by its commits only.
 
+use super::dialogue::Dialogue;
 use crate::index::hash;
 use crate::policy::wait::{self, Wait};
 use crate::timers::Timer;
@@ -39,8 +40,10 @@ pub(crate) enum Owner {
     Seat,
     /// A decision about it panicked; people look after it.
     Manual,
-    /// Nobody, until its callback is due or its customer can be answered again.
+    /// Nobody, until its callback is due, its customer can be answered again, or its assignee signs in.
     Aside,
+    /// Its assignee, without a claim: it waits for the customer or is snoozed.
+    Pending,
 }
 
 /// One customer's thread and its open contact.
@@ -77,6 +80,9 @@ pub(crate) struct Conversation {
     pub(crate) reserved_until: Timestamp,
     pub(crate) queue_name: QueueName,
     pub(crate) class_name: ClassName,
+    /// Snapshots keep it in a section of its own.
+    #[serde(skip)]
+    pub(crate) dialogue: Dialogue,
 }
 
 impl Conversation {
@@ -109,6 +115,7 @@ impl Conversation {
             reserved_until: Timestamp::NEVER,
             queue_name: QueueName::NONE,
             class_name: ClassName::NONE,
+            dialogue: Dialogue::default(),
         }
     }
 
@@ -123,6 +130,7 @@ impl Conversation {
             overdue: self.overdue,
             last_call: last_call.map_or(Timestamp::NEVER, |span| self.last_event_at + span),
             is_called_back,
+            is_woken: self.dialogue.has_woken,
         }
     }
 }

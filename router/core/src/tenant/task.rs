@@ -1,6 +1,7 @@
 //! A platform's commands about a contact: create it with data, change it, cancel it. From version 8 on.
 
 use super::Tenant;
+use super::dialogue::Start;
 use super::inbound::{Asked, is_direct};
 use super::state::{Account, Conversation, Owner, Step};
 use crate::policy::plan::Plan;
@@ -96,7 +97,7 @@ impl Tenant {
     pub(super) fn commit_task(&mut self, slot: u32, change: Change) {
         match change {
             Change::Create { with, asked, data, preferred } => {
-                self.open_contact(slot);
+                self.open_contact(slot, Start::Inbound);
                 if !preferred.is_empty() {
                     self.routing.preferred.insert(slot, preferred);
                 }

@@ -10,7 +10,7 @@ use crate::policy::wait::{self, WaitDue};
 use crate::timers::Timed;
 use tidegate_matcher::market::TicketSlot;
 use tidegate_model::input::EffectResult;
-use tidegate_model::output::Rescind;
+use tidegate_model::output::{Rescind, Wake};
 use tidegate_model::record::Exit;
 use tidegate_model::{EffectId, Millis, SeatId, Timestamp};
 
@@ -27,6 +27,8 @@ pub(super) enum Change {
     NextStep { conversation: u32, step: u8 },
     OfferExpired { engagement: u32 },
     ComesBack { conversation: u32 },
+    SnoozeOver { conversation: u32 },
+    CloseByTimer { conversation: u32 },
     OrderDue { conversation: u32 },
     WrapUpOver { engagement: u32 },
     EffectInDoubt { effect: u32 },
@@ -60,13 +62,23 @@ impl Tenant {
         // The customer of an interrupted claim is waiting, too.
         let is_interrupted = || self.engagements.get(c.engagement).is_some_and(|e| e.stage == Stage::Interrupted);
         match c.owner {
-            Owner::Nobody if idle => Change::Forget { conversation },
+            Owner::Nobody if idle && self.follow_up_until(c).is_none_or(|until| until <= self.at) => {
+                Change::Forget { conversation }
+            }
+            Owner::Pending if self.pending_deadline(plan, slot, c) > self.at => Change::Rearm { conversation },
+            Owner::Pending if self.wakes_at(slot).is_some() => Change::SnoozeOver { conversation },
+            Owner::Pending => Change::CloseByTimer { conversation },
+            // In an asynchronous queue, silence never ends a contact that is owed an answer.
+            Owner::Seat if idle && self.is_keepable(slot) && c.dialogue.is_answered => Change::CloseByTimer { conversation },
+            Owner::Seat if idle && self.is_keepable(slot) => Change::Requeue { engagement: c.engagement },
             Owner::Bot if idle => Change::Exit { conversation, exit: Exit::TimedOut },
             Owner::Manual if idle => Change::Exit { conversation, exit: Exit::Failed },
             Owner::Seat if idle && self.keeps_live() && is_interrupted() => Change::Requeue { engagement: c.engagement },
             Owner::Seat if idle => Change::SegmentTimedOut { conversation, engagement: c.engagement },
             Owner::Aside if self.may_come_back(slot) => Change::ComesBack { conversation },
-            Owner::Aside if idle && !self.is_called_back(slot) => Change::Exit { conversation, exit: Exit::TimedOut },
+            Owner::Aside if idle && !self.is_called_back(slot) && self.absent_assignee_until(slot).is_none() => {
+                Change::Exit { conversation, exit: Exit::TimedOut }
+            }
             Owner::Lane => {
                 let queue = &plan.queues[usize::from(c.queue)];
                 match wait::due(queue, &c.wait(is_order || self.is_called_back(slot), self.answerable_for(c.account)), self.at) {
@@ -120,6 +132,8 @@ impl Tenant {
                 }
             }
             Change::ComesBack { conversation } => self.comes_back(conversation),
+            Change::SnoozeOver { conversation } => self.wake_if_pending(conversation, Wake::Snooze),
+            Change::CloseByTimer { conversation } => self.close_by_timer(conversation),
             Change::OrderDue { conversation } => self.order_is_due(conversation),
             Change::OfferExpired { engagement } => self.return_offer(engagement, Rescind::Expired),
             Change::WrapUpOver { engagement } => self.release(engagement),

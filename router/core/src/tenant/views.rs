@@ -85,7 +85,7 @@ pub enum OpenStage {
     WithBot,
     /// It waits, offers out included.
     Waiting,
-    /// A seat.
+    /// A seat, also while the contact is pending.
     Served(SeatId),
 }
 
@@ -110,7 +110,7 @@ impl Tenant {
                 Owner::Nobody => continue,
                 Owner::Bot | Owner::Manual => OpenStage::WithBot,
                 Owner::Lane | Owner::Offer | Owner::Aside => OpenStage::Waiting,
-                Owner::Seat => OpenStage::Served(c.seat),
+                Owner::Seat | Owner::Pending => OpenStage::Served(c.seat),
             };
             open.push(OpenContact {
                 conversation: c.id,
@@ -145,7 +145,7 @@ impl Tenant {
 
     /// Contacts that left, by exit. Those cancelled before version 9 of the deciding code count as refused.
     pub fn exit_totals(&self) -> ExitTotals {
-        crate::compat::exit_totals(&self.ledger.exits, self.cancelled)
+        crate::compat::exit_totals(&self.ledger.exits, self.newer_exits)
     }
 
     /// The ledger.
@@ -260,6 +260,7 @@ impl Tenant {
             ("effects", self.effects.len(), l.effects),
             ("customers", self.customers.len(), l.customers),
             ("identified_conversations", self.beside.identities.len() as u32, l.customers),
+            ("pending_contacts", self.assignments.pending, l.conversations / 2),
             ("pending_inputs", self.backlog.len() as u32, l.pending_inputs),
         ];
         slabs.iter().map(|&(name, used, limit)| (name, u64::from(used), u64::from(limit))).collect()
@@ -292,6 +293,7 @@ impl Tenant {
                 }
                 Owner::Aside => counted.waiting += 1,
                 Owner::Manual => counted.manual += 1,
+                Owner::Pending => counted.in_service += 1,
                 Owner::Offer => {
                     counted.in_offer += 1;
                     if !engaged.is_some_and(|e| e.conversation == slot && e.contact == c.contact && e.stage == Stage::Offered) {
@@ -324,6 +326,9 @@ impl Tenant {
         }
         if !self.are_offers_accounted_for() {
             return Err("I1: the offers that are out are not those of the offered contacts");
+        }
+        if !self.are_assignments_sound() {
+            return Err("a pending contact holds capacity or has no end, or assignees are not those that were indexed");
         }
         if !self.are_lane_contacts_counted() {
             return Err("a lane set does not count the contacts that refer to it");

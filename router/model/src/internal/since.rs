@@ -69,3 +69,8 @@ pub const SECTIONS: u32 = 9;
 pub const CANCELLED_TOTAL: u32 = 9;
 /// An output says that an offer was lost to a colleague.
 pub const TAKEN_OFFERS: u32 = 9;
+/// Queues may be asynchronous: an agent keeps a conversation without using capacity. Contacts can be snoozed, resumed and reopened.
+pub const ASYNC_QUEUES: u32 = 10;
+/// Contacts have a direction, and may end as missed, not connected or abandoned in a menu. A bounced reply reopens its conversation.
+/// E-mail may come from and go to third parties. There are more kinds of annotation than profiles and tags.
+pub const OUTCOMES: u32 = 10;

@@ -2,7 +2,7 @@
 //!
 //! Bodies are not here: the log has them. It refuses to know who may read what; the channels leave out what is not for customers.
 
-use super::{About, Gravity, HandOver, Role, Words};
+use super::{About, Gravity, HandOver, Role, Wake, Words};
 use crate::call::CallEvent;
 use crate::identity::Evidence;
 use crate::ids::{ContactId, ConversationId, SeatId};
@@ -210,6 +210,27 @@ pub enum Item {
         /// A short hash of the reference; 0 for none.
         reference: u32,
     },
+    /// The contact waits for the customer or is snoozed, and uses no capacity: for agents alone. It repeats when the assignee changes.
+    Pending {
+        /// The assignee.
+        seat: SeatId,
+        /// The log time at which it wakes in any case.
+        until: Option<Timestamp>,
+    },
+    /// The contact needs an agent again, and [`Self::Queued`] follows: for agents alone.
+    Woken {
+        /// Why.
+        why: Wake,
+        /// Its seniority: the time of its oldest unanswered message, or of this item.
+        since: Timestamp,
+    },
+    /// The text of an e-mail that somebody other than the customer wrote. It follows its [`Self::Mail`].
+    FromThirdParty,
+    /// The text of an e-mail that went to third parties only. It follows its [`Self::Mail`].
+    ToThirdParty {
+        /// The agent who sent it.
+        seat: SeatId,
+    },
 }
 
 impl Item {
@@ -217,6 +238,7 @@ impl Item {
     pub const fn has_body(self) -> bool {
         matches!(self, Self::FromCustomer | Self::FromSeat { .. } | Self::Whispered { .. } | Self::Explained { .. } | Self::Address)
             || matches!(self, Self::Call { .. } | Self::Annotated { .. } | Self::TaskData { .. })
+            || matches!(self, Self::FromThirdParty | Self::ToThirdParty { .. })
             || self.is_file()
     }
 
@@ -310,6 +332,20 @@ impl Item {
             Self::PeakOffer { callback, message } => chain.word(41 | u64::from(callback) << 8 | u64::from(message) << 9),
             Self::Annotated { kind } => chain.word(42 | (kind as u64) << 8),
             Self::TaskData { reference } => chain.word(43 | u64::from(reference) << 8),
+            Self::Pending { seat, until } => {
+                chain.word(44);
+                chain.word(seat.0);
+                chain.word(until.unwrap_or(Timestamp::NEVER).0);
+            }
+            Self::Woken { why, since } => {
+                chain.word(45 | (why as u64) << 8);
+                chain.word(since.0);
+            }
+            Self::FromThirdParty => chain.word(46),
+            Self::ToThirdParty { seat } => {
+                chain.word(47);
+                chain.word(seat.0);
+            }
             Self::Sent { n } => {
                 chain.word(37);
                 chain.word(u64::from(n));

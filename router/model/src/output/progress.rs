@@ -1,8 +1,9 @@
 //! What happens to a contact that neither its transcript nor a seat's notices say. From version 8 of the deciding code.
 
 use super::Words;
+use crate::record::Direction;
 use crate::task::Skills;
-use crate::{AccountId, ClaimId, ClassName, OfferId, QueueName, ReasonName, SeatId};
+use crate::{AccountId, ClaimId, ClassName, ContactId, OfferId, QueueName, ReasonName, SeatId};
 
 /// See [`Output::Progress`](super::Output::Progress).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -62,6 +63,18 @@ pub enum Progress {
         /// The offer.
         offer: OfferId,
     },
+    /// What kind of contact has just begun; it follows [`Item::Began`](super::Item::Began). Left out for a written, inbound contact that
+    /// reopens nothing. From version 10 of the deciding code.
+    Opened {
+        /// Who began it.
+        direction: Direction,
+        /// The ended contact whose matter it continues, if any.
+        reopens: ContactId,
+        /// Whether it began as a call. Its time with a bot is then time in a keypad menu.
+        is_call: bool,
+    },
+    /// The customer was answered and wrote no more, so it is about to end as served. From version 10 of the deciding code.
+    ClosedByTimer,
 }
 
 impl Progress {
@@ -73,6 +86,8 @@ impl Progress {
             Self::Declined { seat, offer, reason } => [4, seat.0, offer.0, reason.0],
             Self::Disposition { seat, claim, code } => [5, seat.0, claim.0, code.0],
             Self::OfferTaken { seat, offer } => [6, seat.0, offer.0, 0],
+            Self::Opened { direction, reopens, is_call } => [7, direction as u64, reopens.0, is_call.into()],
+            Self::ClosedByTimer => [8, 0, 0, 0],
         };
         words.into_iter().for_each(|word| chain.word(word));
         if let Self::Updated { skills, .. } = self {

@@ -279,10 +279,15 @@ fn check_seat(input: &SeatInput<'_>) -> Result<(), PortError> {
     match input.act {
         SeatAct::Accept { offer } | SeatAct::Decline { offer, .. } => named("offer", offer.is_none()),
         SeatAct::End { claim } | SeatAct::WrapUp { claim, .. } | SeatAct::Transfer { claim, .. } => named("claim", claim.is_none()),
-        SeatAct::TimeOut { claim } | SeatAct::HandOver { claim, .. } => named("claim", claim.is_none()),
+        SeatAct::TimeOut { claim }
+        | SeatAct::Snooze { claim, .. }
+        | SeatAct::Close { claim, .. }
+        | SeatAct::HandOver { claim, .. } => named("claim", claim.is_none()),
         SeatAct::Send { claim, body } => named("claim", claim.is_none()).and_then(|()| check_body(body)),
-        SeatAct::SendMail { claim, mail } => named("claim", claim.is_none()).and_then(|()| check_body(mail.text)),
-        SeatAct::Pick { conversation } => named("conversation", conversation.is_none()),
+        SeatAct::SendMail { claim, mail } | SeatAct::ForwardMail { claim, mail } => {
+            named("claim", claim.is_none()).and_then(|()| check_body(mail.text))
+        }
+        SeatAct::Pick { conversation } | SeatAct::Take { conversation, .. } => named("conversation", conversation.is_none()),
         SeatAct::Order { claim, note: b"", .. } => named("claim", claim.is_none()),
         SeatAct::Order { claim, note, .. } => named("claim", claim.is_none()).and_then(|()| check_body(note)),
         SeatAct::SendFile { claim, file } => named("claim", claim.is_none()).and_then(|()| check_file(&file)),

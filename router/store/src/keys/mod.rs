@@ -502,7 +502,7 @@ impl Keys {
                     // The note of an order is about the customer: it goes with his words.
                     SeatAct::Order { claim, note, .. } if !note.is_empty() => (claim, Words::Text(note)),
                     SeatAct::SendFile { claim, file } => (claim, Words::Name(file.name)),
-                    SeatAct::SendMail { claim, mail } => (claim, Words::Mail(*mail)),
+                    SeatAct::SendMail { claim, mail } | SeatAct::ForwardMail { claim, mail } => (claim, Words::Mail(*mail)),
                     _ => return None,
                 };
                 let conversation = self.inner.claims.lock().known.get(&(tenant, *claim)).copied().unwrap_or_default();

@@ -2,6 +2,7 @@
 
 use super::faults::{Declared, Faults, Number};
 use super::who;
+use crate::policy::AsyncQueue;
 use crate::policy::routing::{EVERY_SKILL, QueueRouting, QueueSelection, StepRouting, Unavailable};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -45,6 +46,10 @@ pub(super) struct RawQueue {
     offer_to: Option<u8>,
     #[serde(default)]
     follow_up_within: Option<Spanned<String>>,
+    #[serde(default, rename = "async")]
+    is_async: bool,
+    #[serde(default)]
+    assignee_wait: Option<Spanned<String>>,
     #[serde(default)]
     takes: Option<Spanned<String>>,
     #[serde(default)]
@@ -196,6 +201,14 @@ pub(super) fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>
         overflow_wait_over: faults.optional("queue.overflow_wait_over", raw.overflow_wait_over.as_ref()),
         steps: raw.step.iter().map(|raw| (raw.name.clone(), step(raw))).collect(),
     }
+}
+
+pub(super) fn async_queue(raw: &RawQueue, faults: &mut Faults<'_>) -> Option<AsyncQueue> {
+    if let Some(wait) = raw.assignee_wait.as_ref().filter(|_| !raw.is_async) {
+        faults.add(wait.span().start, "queue.assignee_wait", "has no effect without async".into(), "add async = true".into());
+    }
+    raw.is_async
+        .then(|| AsyncQueue::default().with_assignee_wait(faults.optional("queue.assignee_wait", raw.assignee_wait.as_ref())))
 }
 
 /// What a quiet contact keeps of its units: all of them, unless the policy says less.

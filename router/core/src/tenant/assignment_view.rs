@@ -1,0 +1,175 @@
+//! What may be read of a contact's dialogue and assignee: [`ContactStatus`].
+
+use super::Tenant;
+use super::state::Owner;
+use alloc::vec::Vec;
+use tidegate_model::record::Direction;
+use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, SeatId, Timestamp};
+
+/// Where an open contact stands for the agents.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum ContactState {
+    /// With a bot, in a menu, or set aside after a fault.
+    Automated,
+    /// It waits for any agent.
+    Waiting,
+    /// It waits for its assignee alone, until [`ContactStatus::until`].
+    Reserved,
+    /// An agent has a claim on it.
+    Active,
+    /// It waits for the customer.
+    Pending,
+    /// It waits for the customer, or until [`ContactStatus::until`].
+    Snoozed,
+}
+
+impl ContactState {
+    /// A short name for programs.
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::Automated => "automated",
+            Self::Waiting => "waiting",
+            Self::Reserved => "reserved",
+            Self::Active => "active",
+            Self::Pending => "pending",
+            Self::Snoozed => "snoozed",
+        }
+    }
+}
+
+/// An open contact's state, assignee and debt to its customer. Times are log time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ContactStatus {
+    conversation: ConversationId,
+    contact: ContactId,
+    account: AccountId,
+    queue: QueueName,
+    n: u32,
+    state: ContactState,
+    direction: Direction,
+    assignee: Option<SeatId>,
+    until: Option<Timestamp>,
+    is_answer_owed: bool,
+    unanswered_since: Option<Timestamp>,
+    last_event_at: Timestamp,
+    can_snooze: bool,
+}
+
+impl ContactStatus {
+    /// Its conversation.
+    pub const fn conversation(&self) -> ConversationId {
+        self.conversation
+    }
+
+    /// The contact.
+    pub const fn contact(&self) -> ContactId {
+        self.contact
+    }
+
+    /// Its channel account.
+    pub const fn account(&self) -> AccountId {
+        self.account
+    }
+
+    /// Its queue; none with a bot.
+    pub const fn queue(&self) -> QueueName {
+        self.queue
+    }
+
+    /// The newest transcript number.
+    pub const fn n(&self) -> u32 {
+        self.n
+    }
+
+    /// Where it stands.
+    pub const fn state(&self) -> ContactState {
+        self.state
+    }
+
+    /// Who began it.
+    pub const fn direction(&self) -> Direction {
+        self.direction
+    }
+
+    /// The person who keeps it in an asynchronous queue. They stay the assignee until another agent accepts it.
+    pub const fn assignee(&self) -> Option<SeatId> {
+        self.assignee
+    }
+
+    /// When its snooze or its reservation ends.
+    pub const fn until(&self) -> Option<Timestamp> {
+        self.until
+    }
+
+    /// Whether the customer has had no reply since they asked or last wrote. Always true before version 10 of the deciding code.
+    pub const fn is_answer_owed(&self) -> bool {
+        self.is_answer_owed
+    }
+
+    /// Since when the answer is owed; known only for a contact that has had an assignee.
+    pub const fn unanswered_since(&self) -> Option<Timestamp> {
+        self.unanswered_since
+    }
+
+    /// The time of its newest event.
+    pub const fn last_event_at(&self) -> Timestamp {
+        self.last_event_at
+    }
+
+    /// Whether the agent who has a claim on it may snooze it.
+    pub const fn can_snooze(&self) -> bool {
+        self.can_snooze
+    }
+}
+
+impl Tenant {
+    /// The open contact of a conversation. O(log conversations).
+    pub fn contact_status(&self, conversation: ConversationId) -> Option<ContactStatus> {
+        self.status_at(self.conversation_slot(conversation)?)
+    }
+
+    /// The open contacts whose assignee this agent is, with or without a claim. O(their number).
+    pub fn assigned_to(&self, seat: SeatId) -> Vec<ContactStatus> {
+        self.assignments.open_of(seat).into_iter().filter_map(|slot| self.status_at(slot)).collect()
+    }
+
+    /// Whether an agent is away.
+    pub fn is_away(&self, seat: SeatId) -> bool {
+        self.assignments.away.contains(&seat)
+    }
+
+    /// How many contacts are pending or snoozed. The ledger counts them as in service.
+    pub const fn pending(&self) -> u32 {
+        self.assignments.pending
+    }
+
+    fn status_at(&self, slot: u32) -> Option<ContactStatus> {
+        let (c, of) = (self.conversations.get(slot)?, self.assignments.all.get(&slot));
+        let assignee = self.assignee(slot);
+        let is_reserved = assignee.is_some() && self.liveness.transfers.get(&c.ticket).copied() == assignee;
+        let (state, until) = match c.owner {
+            Owner::Nobody => return None,
+            Owner::Bot | Owner::Manual => (ContactState::Automated, None),
+            Owner::Seat => (ContactState::Active, None),
+            Owner::Pending => self.wakes_at(slot).map_or((ContactState::Pending, None), |at| (ContactState::Snoozed, Some(at))),
+            _ if is_reserved || self.absent_assignee_until(slot).is_some() => (ContactState::Reserved, of?.reserved_until),
+            Owner::Lane | Owner::Offer | Owner::Aside => (ContactState::Waiting, None),
+        };
+        Some(ContactStatus {
+            conversation: c.id,
+            contact: c.contact,
+            account: c.account,
+            queue: c.queue_name,
+            n: c.n,
+            state,
+            direction: c.dialogue.direction,
+            assignee,
+            until,
+            is_answer_owed: !c.dialogue.is_answered,
+            unanswered_since: of.filter(|_| !c.dialogue.is_answered).map(|of| of.unanswered_since),
+            last_event_at: c.last_event_at,
+            can_snooze: self.is_keepable(slot),
+        })
+    }
+}

@@ -1,0 +1,206 @@
+//! Who began a contact and who has spoken in it, and the exit that this makes true. From version 10 on.
+//!
+//! The core reads no text. It knows that the customer wrote, that a reply left, and that a reply bounced.
+
+use super::Tenant;
+use super::inbound::Asked;
+use super::state::{Conversation, Owner};
+use alloc::vec::Vec;
+use serde::{Deserialize, Serialize};
+use tidegate_model::input::{Closing, ContactRequest, FirstOwner};
+use tidegate_model::internal::since;
+use tidegate_model::output::{Chain, Progress, Refusal, Wake};
+use tidegate_model::provider::Undelivered;
+use tidegate_model::record::{Direction, Exit};
+use tidegate_model::{ContactId, ReasonName, SeatId};
+
+/// An outbound call that ends without a reason from its channel was given up while it rang.
+const NO_ANSWER: ReasonName = ReasonName::of("no_answer");
+
+/// What is known of a conversation's open contact, or else of its last one. The default is that of a contact from before version 10.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Dialogue {
+    /// The contact; none if it began before version 10.
+    pub(super) contact: ContactId,
+    /// The transcript number of a person's last reply, until it bounces; 0 for none.
+    last_reply: u32,
+    /// Replies that have not bounced. Speaking on a call counts as one.
+    replies: u8,
+    pub(super) direction: Direction,
+    began_as_call: bool,
+    is_follow_up: bool,
+    has_written: bool,
+    /// Whether the customer is owed nothing.
+    pub(super) is_answered: bool,
+    pub(super) has_woken: bool,
+}
+
+/// How a contact begins.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Start {
+    Inbound,
+    FollowUp,
+    Outbound,
+    Bounce,
+    ThirdParty,
+    Reopened,
+}
+
+impl Dialogue {
+    pub(super) fn fold(&self, chain: &mut Chain) {
+        if *self != Self::default() {
+            let flags = [self.began_as_call, self.is_follow_up, self.has_written, self.is_answered, self.has_woken];
+            let flags = flags.into_iter().fold(self.direction as u64, |bits, flag| bits << 1 | u64::from(flag));
+            chain.word(self.contact.0);
+            chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | flags);
+        }
+    }
+
+    /// What an exit really was. `owner` has the contact as it ends.
+    fn true_exit(&self, exit: Exit, owner: Owner) -> Exit {
+        let had_agent = matches!(owner, Owner::Seat | Owner::Pending);
+        match exit {
+            Exit::AbandonedWithBot | Exit::TimedOut if owner == Owner::Bot && self.began_as_call => Exit::AbandonedInMenu,
+            // They were served before their last wait.
+            Exit::AbandonedWaiting if self.has_woken && self.replies > 0 => Exit::CustomerLeft,
+            Exit::Served | Exit::CustomerLeft | Exit::TimedOut if had_agent && self.replies == 0 => match self.direction {
+                Direction::Outbound if self.began_as_call => Exit::NotConnected(NO_ANSWER),
+                _ if self.has_written && !self.is_follow_up => Exit::Missed,
+                _ => exit,
+            },
+            exit => exit,
+        }
+    }
+}
+
+impl Tenant {
+    pub(super) const fn has_outcomes(&self) -> bool {
+        self.version >= since::OUTCOMES
+    }
+
+    /// Call when a contact has just been opened.
+    #[inline]
+    pub(super) fn start_dialogue(&mut self, slot: u32, start: Start) {
+        let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= since::OUTCOMES) else { return };
+        let (before, is_call) = (c.dialogue, self.calls.has(c.id));
+        let new = Dialogue { contact: c.contact, began_as_call: is_call, ..Dialogue::default() };
+        c.dialogue = match start {
+            Start::Inbound => new,
+            Start::FollowUp => Dialogue { is_follow_up: true, ..new },
+            Start::Outbound => Dialogue { direction: Direction::Outbound, is_answered: true, ..new },
+            Start::Bounce => Dialogue { direction: Direction::Internal, ..new },
+            Start::ThirdParty => Dialogue { direction: Direction::Internal, is_answered: true, ..new },
+            // Reopening answers nobody.
+            Start::Reopened => {
+                Dialogue { contact: c.contact, direction: Direction::Internal, began_as_call: is_call, has_woken: false, ..before }
+            }
+        };
+        let direction = c.dialogue.direction;
+        if start != Start::Inbound || is_call {
+            let reopens = if matches!(start, Start::Inbound | Start::Outbound) { ContactId::NONE } else { before.contact };
+            self.report(slot, Progress::Opened { direction, reopens, is_call });
+        }
+    }
+
+    /// The dialogue of an open contact, if this version keeps one.
+    fn dialogue(&mut self, slot: u32) -> Option<&mut Dialogue> {
+        let c = self.conversations.get_mut(slot).filter(|c| self.version >= since::OUTCOMES && c.owner != Owner::Nobody)?;
+        Some(&mut c.dialogue)
+    }
+
+    #[inline]
+    pub(super) fn customer_wrote(&mut self, slot: u32) {
+        let Some(dialogue) = self.dialogue(slot) else { return };
+        // The earlier replies of an older contact are not known.
+        dialogue.has_written = !dialogue.contact.is_none();
+        self.owe_answer(slot);
+        self.wake_if_pending(slot, Wake::Reply);
+    }
+
+    fn owe_answer(&mut self, slot: u32) {
+        if self.dialogue(slot).is_some_and(|dialogue| core::mem::take(&mut dialogue.is_answered)) {
+            self.note_unanswered(slot);
+        }
+    }
+
+    /// The customer was answered. `n` is the item if a person sent one, which may still bounce, and otherwise 0.
+    #[inline]
+    pub(super) fn customer_answered(&mut self, slot: u32, n: u32) {
+        if let Some(dialogue) = self.dialogue(slot) {
+            (dialogue.replies, dialogue.last_reply, dialogue.is_answered) = (dialogue.replies.saturating_add(1), n, true);
+        }
+    }
+
+    /// An AI agent has given up, so nothing that it said counts as an answer.
+    pub(super) fn forget_replies(&mut self, slot: u32) {
+        if let Some(dialogue) = self.dialogue(slot) {
+            (dialogue.replies, dialogue.is_answered) = (0, false);
+        }
+    }
+
+    /// A message did not reach the customer. If it was a person's last reply, the answer is owed again.
+    pub(super) fn undelivered(&mut self, slot: u32, n: u32, why: Undelivered) {
+        // No agent can do anything about a provider that takes no more answers.
+        let can_be_repeated = !matches!(why, Undelivered::Spent | Undelivered::TooLate);
+        let Some(c) = self.conversations.get(slot).filter(|c| can_be_repeated && c.dialogue.last_reply == n) else { return };
+        let is_kept = self.mailboxes.retry_for(c.account).is_some() || self.assignee(slot).is_some();
+        if c.owner != Owner::Nobody {
+            self.reply_bounced(slot);
+        } else if let Some(asked) = self.plan_reopening(c, self.last_agent(c)).ok().filter(|_| is_kept) {
+            self.begin_internal(slot, Start::Bounce, &asked);
+        }
+    }
+
+    pub(super) fn reply_bounced(&mut self, slot: u32) {
+        let Some(dialogue) = self.dialogue(slot) else { return };
+        if core::mem::take(&mut dialogue.last_reply) != 0 {
+            dialogue.replies = dialogue.replies.saturating_sub(1);
+        }
+        self.owe_answer(slot);
+        self.wake_if_pending(slot, Wake::Bounce);
+    }
+
+    /// The request of an internal contact in the queue and class of the last one. Opening hours and queue lengths do not apply.
+    pub(super) fn plan_reopening(&self, c: &Conversation, preferred: SeatId) -> Result<Asked, Refusal> {
+        let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
+        let account = self.account(c.account).ok_or(Refusal::UnknownAccount)?;
+        let queue = plan.heir(c.queue_name).or(plan.queue(account.queue)).unwrap_or(plan.default_queue);
+        let class = plan.class(c.class_name).unwrap_or(plan.default_class);
+        let extra = ContactRequest::default().skills;
+        self.check_room(Asked { queue, class, weight: account.weight, extra, preferred, refused: None })
+    }
+
+    pub(super) fn begin_internal(&mut self, slot: u32, start: Start, asked: &Asked) {
+        self.open_contact(slot, start);
+        if !self.return_to_assignee(slot, asked) {
+            self.route_new(slot, FirstOwner::Queue, asked);
+        }
+    }
+
+    /// The exit that [`SeatAct::Close`](tidegate_model::input::SeatAct::Close) asks for.
+    pub(super) fn plan_closing(&self, engagement: u32, closing: Closing) -> Result<Exit, Refusal> {
+        let c = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation)).ok_or(Refusal::ClaimGone)?;
+        match closing {
+            Closing::Cancelled(reason) => Ok(Exit::Cancelled(reason)),
+            Closing::NotConnected(reason) if c.dialogue.direction == Direction::Outbound => Ok(Exit::NotConnected(reason)),
+            _ => Err(Refusal::Unfit),
+        }
+    }
+
+    /// The exit of a contact that is about to end by `exit`, given who has spoken in it.
+    #[inline]
+    pub(super) fn true_exit(&self, slot: u32, exit: Exit) -> Exit {
+        self.conversations.get(slot).map_or(exit, |c| c.dialogue.true_exit(exit, c.owner))
+    }
+
+    pub(super) fn dialogues(&self) -> Vec<(u32, Dialogue)> {
+        self.conversations.iter().map(|(slot, c)| (slot, c.dialogue)).filter(|(_, of)| *of != Dialogue::default()).collect()
+    }
+
+    pub(super) fn restore_dialogues(&mut self, dialogues: Vec<(u32, Dialogue)>) -> Result<(), crate::fields::Malformed> {
+        for (slot, dialogue) in dialogues {
+            self.conversations.get_mut(slot).ok_or(crate::fields::Malformed)?.dialogue = dialogue;
+        }
+        Ok(())
+    }
+}
