@@ -11,11 +11,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
-use tidegate_model::hours::REASONS;
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::record::Exit;
+use tidegate_model::record::{CANCELLED_BY_AGENT, Exit, built_in_reasons};
 use tidegate_model::survey::Question;
 use tidegate_model::{ConversationId, TenantId};
 
@@ -200,6 +199,9 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::Annotated { kind: Annotation::Profile } if conversation.is_some() => {
             (frame.kind, frame.profile) = ("profile", text().map(|text| Profile::read(&text)));
         }
+        Item::Annotated { kind: Annotation::SignIn } if conversation.is_some() => {
+            (frame.kind, frame.text) = ("signed_in", text().and_then(|text| Some(text.split_once('\t')?.1.to_owned().into())));
+        }
         Item::Annotated { kind: Annotation::Tags } if conversation.is_some() => {
             (frame.kind, frame.tags) = ("tags", text().map(|text| annotation::tags(&text)));
         }
@@ -229,17 +231,40 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::PeakOffer { .. } => (frame.kind, frame.offers) = ("peak_offer", Some(item.item.offers().collect())),
         Item::CallbackAsked { due } => (frame.kind, frame.due) = ("callback_asked", Some(due.0)),
         Item::CallbackMissed { due } => (frame.kind, frame.due) = ("callback_missed", Some(due.0)),
+        Item::Pending { seat, until } if conversation.is_some() => {
+            (frame.kind, frame.seat, frame.due) = ("pending", Some(seat.to_string()), until.map(|until| until.0));
+        }
+        Item::Woken { why, .. } if conversation.is_some() => (frame.kind, frame.why) = ("woken", Some(why.slug())),
+        Item::FromThirdParty if conversation.is_some() => (frame.kind, frame.text) = ("from_third_party", text()),
+        Item::ToThirdParty { seat } if conversation.is_some() => {
+            (frame.kind, frame.seat, frame.text) = ("to_third_party", Some(seat.to_string()), text());
+        }
         Item::Ended { exit } => {
-            frame.kind = "ended";
-            frame.exit = Some(exit.slug());
-            if let Exit::Refused(reason) = exit {
-                let built_in = REASONS.into_iter().find(|text| ReasonName::of(text) == reason);
-                frame.reason = built_in.map(Arc::from).or_else(|| names.text(reason.0));
-            }
+            let exit = if conversation.is_some() { exit } else { exit_for_customer(exit) };
+            (frame.kind, frame.exit) = ("ended", Some(exit.slug()));
+            frame.reason = match exit {
+                Exit::Refused(reason) => built_in_reason(reason).map(Arc::from).or_else(|| names.text(reason.0)),
+                _ if conversation.is_some() => built_in_reason(exit.reason()).map(Arc::from),
+                _ => None,
+            };
         }
         _ => {}
     }
     to_json(&frame)
+}
+
+/// How an end was judged is for the staff. The customer sees an ordinary one.
+fn exit_for_customer(exit: Exit) -> Exit {
+    match exit {
+        Exit::Missed | Exit::NotConnected(_) => Exit::Served,
+        Exit::Cancelled(reason) if CANCELLED_BY_AGENT.iter().any(|text| ReasonName::of(text) == reason) => Exit::Served,
+        Exit::AbandonedInMenu => Exit::AbandonedWithBot,
+        exit => exit,
+    }
+}
+
+fn built_in_reason(reason: ReasonName) -> Option<&'static str> {
+    built_in_reasons().find(|text| ReasonName::of(text) == reason)
 }
 
 /// Serialises a frame of ours. These types hold only strings, numbers and booleans, so serialisation cannot fail.
@@ -251,8 +276,31 @@ pub(crate) fn to_json<T: Serialize>(frame: &T) -> String {
 mod tests {
     use super::*;
     use tidegate_model::identity::Evidence;
-    use tidegate_model::output::Role;
+    use tidegate_model::output::{Role, Wake};
     use tidegate_model::{QueueName, SeatId, Timestamp};
+
+    #[test]
+    fn customers_see_no_assignment_no_third_party_and_no_judgement_of_the_end() {
+        let (seat, reason, other) = (SeatId(26), ReasonName::of, r#""other"}"#);
+        let (ended, served) = (|exit| Item::Ended { exit }, r#""ended","exit":"served"}"#);
+        for (item, desk, customer) in [
+            (Item::Pending { seat, until: Some(Timestamp(9)) }, r#""pending","seat":"1a","due":9}"#, other),
+            (Item::Woken { why: Wake::Bounce, since: Timestamp(1) }, r#""woken","why":"bounce"}"#, other),
+            (Item::FromThirdParty, r#""from_third_party","text":"cost"}"#, other),
+            (Item::ToThirdParty { seat }, r#""to_third_party","seat":"1a","text":"cost"}"#, other),
+            (ended(Exit::Missed), r#""ended","exit":"missed"}"#, served),
+            (ended(Exit::Cancelled(reason("spam"))), r#""ended","exit":"cancelled","reason":"spam"}"#, served),
+            (ended(Exit::Cancelled(reason("paid"))), r#""ended","exit":"cancelled"}"#, r#""ended","exit":"cancelled"}"#),
+            (ended(Exit::NotConnected(reason("busy"))), r#""ended","exit":"not_connected","reason":"busy"}"#, served),
+            (ended(Exit::AbandonedInMenu), r#""ended","exit":"abandoned_in_menu"}"#, r#""ended","exit":"abandoned_with_bot"}"#),
+        ] {
+            let item = TranscriptItem { n: 1, at: Timestamp(5), item, body: Arc::from(&b"cost"[..]) };
+            for (conversation, expected) in [(Some(ConversationId(1)), desk), (None, customer)] {
+                let text = frame(TenantId(1), &item, conversation, &NameTable::default());
+                assert_eq!(text.split_once(r#""kind":"#).map(|(_, rest)| rest), Some(expected));
+            }
+        }
+    }
 
     #[test]
     fn shapes() {

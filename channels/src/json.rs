@@ -97,6 +97,23 @@ impl<'a> Object<'a> {
             .ok_or_else(|| Problem::field(field, format!("{field} is missing: a whole number from 0 to {max} expected")))
     }
 
+    /// True or false.
+    pub(crate) fn flag(&mut self, field: &'static str) -> Result<bool, Problem> {
+        match self.take(field) {
+            Some(Json::Bool(flag)) => Ok(flag),
+            _ => Err(Problem::field(field, format!("{field} must be true or false"))),
+        }
+    }
+
+    /// An id that frames give as a number and the HTTP API as a decimal string; either is taken.
+    pub(crate) fn decimal_id(&mut self, field: &'static str) -> Result<u64, Problem> {
+        let id = match self.take(field) {
+            Some(Json::Text(text)) => tidegate_http::fields::decimal(&text),
+            other => other.as_ref().and_then(whole),
+        };
+        id.filter(|id| *id != 0).ok_or_else(|| Problem::field(field, format!("{field} must be a whole number above 0")))
+    }
+
     /// Up to `count` strings of 1 to `max` bytes; none when absent.
     ///
     /// # Errors

@@ -18,7 +18,7 @@ import { known, t } from "./words.js";
  * @typedef {import("./console-names.js").View} View
  */
 
-const MESSAGES = ["from_customer", "from_seat", "whispered", "explained", "mail", "recording", "voicemail"];
+const MESSAGES = ["from_customer", "from_seat", "whispered", "explained", "mail", "recording", "voicemail", "from_third_party", "to_third_party"];
 /** Types that cannot carry a script. Any other file is only saved. */
 const IMAGE = /^image\/(png|jpeg|gif|webp)$/;
 const AUDIO = /^audio\/[\w-]+$/;
@@ -66,6 +66,7 @@ function eventText(item, name, view) {
     case "ended": return t("event-ended", { outcome: word(`outcome-${item.exit}`, item.exit) });
     case "joined": return t("event-joined", { name, role: word(`guest-${item.role}`, item.role) });
     case "handed_over": return t("event-handed_over", { why: word(`handed-${item.why}`, item.why) });
+    case "signed_in": return t("event-signed_in", { id: visibleName(item.text ?? "") });
     case "flagged": return finding(item);
     case "call": return word(`call-${item.event}`, item.event);
     case "answered": {
@@ -105,7 +106,7 @@ export function Transcript({ view, conversation, items, follows, match }) {
     const classes = ["message", (item.seat || item.item === "explained") && "ours", item.n === match && "match"];
     const kind = known(`message-${item.item}`) && t(`message-${item.item}`);
     return html`<li class=${classes.filter(Boolean).join(" ")} ...${marks}>
-      <div class="by">${!["explained", "recording"].includes(item.item) && html`<bdi>${name}</bdi>`}${kind && html`<b>${kind}</b>`}
+      <div class="by">${!["explained", "recording", "from_third_party"].includes(item.item) && html`<bdi>${name}</bdi>`}${kind && html`<b>${kind}</b>`}
         ${time}${evidence.has(item.n) && html`<b class="late">${t("flagged")}</b>`}</div>
       ${item.erased && html`<p class="hint">${item.expired ? t("expired") : t("erased")}</p>`}
       ${item.text && html`<p dir="auto">${richText(item.text)}</p>`}

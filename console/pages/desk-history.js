@@ -33,7 +33,8 @@ const KINDS = new Map([
   ["left", "gone"],
   ["answered", "answer"],
 ]);
-const SAME = ["began", "assigned", "transferred", "handed_over", "joined", "ended", "undelivered", "order_made", "tags", "call"];
+const SAME = ["began", "assigned", "transferred", "handed_over", "joined", "ended", "undelivered", "order_made", "tags", "call",
+  "from_third_party", "to_third_party"];
 
 /** @param {string} conversation Empty for the agent's own contacts. */
 const blank = (conversation) => ({

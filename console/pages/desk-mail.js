@@ -78,7 +78,7 @@ export function mailOf(item) {
  */
 export function withMails(items) {
   /** @param {number} at */
-  const hasText = (at) => items[at]?.kind === "mail" && items[at + 1]?.kind === (items[at].seat ? "agent" : "customer");
+  const hasText = (at) => items[at]?.kind === "mail" && (items[at].seat ? ["agent", "to_third_party"] : ["customer", "from_third_party"]).includes(items[at + 1]?.kind);
   /** @param {T} mail @param {string} kind */
   const result = (mail, kind) => items.find((item) => item.kind === kind && item.of === mail.n);
   return items.flatMap((item, at) => {

@@ -99,7 +99,7 @@ function Row({ chat }) {
   const last = chat.items.findLast((item) => (item.text || item.file) && !["call", "recording", "voicemail"].includes(item.kind));
   const waited = seat.unanswered(chat);
   const risk = seat.risk(chat);
-  const state = chat.ended ? t(leftovers(chat).length ? "unsent" : "item-ended") : chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";
+  const state = chat.ended ? t(leftovers(chat).length ? "unsent" : isKept(chat) ? "item-pending" : "item-ended") : chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";
   return html`<li><button class="row" data-claim=${chat.claim} data-conversation=${chat.conversation} data-risk=${risk} data-n=${chat.n}
       data-ended=${chat.ended} aria-current=${chat === ui.active} onClick=${() => act.go(chat)}>
     <span class="name"><bdi>${nameOf(chat)}</bdi>${chat.unread > 0 && html`<em>${chat.unread}</em>`}</span>
@@ -132,6 +132,12 @@ function Offer({ offer }) {
   </article>`;
 }
 
+/** @param {import("./desk-drafts.js").Chat} chat Whether its claim ended because it waits for the customer, or is snoozed. */
+const isKept = (chat) => !chat.role && chat.items.findLast((item) => ["pending", "assigned", "ended"].includes(item.kind))?.kind === "pending";
+
+/** @param {import("./desk-drafts.js").Chat} chat */
+const resume = ({ conversation, contact }) => seat.command("take", { conversation, contact });
+
 function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
   const items = withMails(written(chat.items)).slice(-ui.shown);
@@ -158,7 +164,8 @@ function Chat({ chat }) {
     <div>
       ${chat.hint && live && !chat.internal && html`<${Hint} hint=${chat.hint} />`}
       ${chat.wrapUntil && html`<${WrapUp} chat=${chat} />`}
-      ${chat.ended && html`<div class="over" role="status"><span>${t("failure-claim-gone")}</span>
+      ${chat.ended && html`<div class="over" role="status"><span>${t(isKept(chat) ? "kept" : "failure-claim-gone")}</span>
+        ${isKept(chat) && html`<button class="quiet" id="resume" onClick=${() => resume(chat)}>${t("kept-resume")}</button>`}
         <button class="quiet" id="dismiss" onClick=${act.dismiss}>${t(leftovers(chat).length ? "discard" : "close")} <kbd>Alt E</kbd></button></div>`}
     </div>
     <${Compose} chat=${chat} />
@@ -219,6 +226,11 @@ function bind(field) {
 export function Item({ item, customer = t("customer") }) {
   if (item.kind === "mail") return html`<${MailItem} item=${item} />`;
   if (["call", "recording", "voicemail"].includes(item.kind)) return html`<${CallItem} item=${item} />`;
+  if (["from_third_party", "to_third_party"].includes(item.kind)) {
+    return html`<li class=${item.seat ? "mine" : "theirs"} data-n=${item.n} data-kind=${item.kind}>
+      <span class="who">${t(`item-${item.kind}`)} <time>${clockText(item.at)}</time></span>
+      ${item.erased ? html`<p class="erased">${t("erased")}</p>` : html`<p><bdi>${richText(spoken(item))}</bdi></p>`}</li>`;
+  }
   if (["customer", "agent", "ai", "whisper"].includes(item.kind)) {
     // A handover note opens with the reason's code. The `handed_over` item that follows says it in words.
     const note = item.kind === "whisper" && item.ai ? item.text?.replace(/^.+?: [a-z]+(\n|$)/, "") : undefined;
@@ -243,6 +255,10 @@ export function Item({ item, customer = t("customer") }) {
       : t(item.kind === "joined" && advises(item.role) ? "item-advises" : `item-${item.kind}`, { name: item.ai ? t("ai") : agentName(item.seat, item.at) });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
+  if (item.kind === "signed_in") {
+    const words = t("item-signed_in", { id: visibleName(item.text ?? t("erased")) });
+    return html`<li class="event" data-n=${item.n} data-kind="signed_in">${words} <time>${clockText(item.at)}</time></li>`;
+  }
   if (item.kind === "answer") {
     const value = item.question === "solved" ? t(item.value ? "asked-yes" : "asked-no") : item.value;
     return html`<li class="event" data-n=${item.n} data-kind="answer">${t(`asked-${item.question}`)} ${value} <time>${clockText(item.at)}</time></li>`;
@@ -251,7 +267,7 @@ export function Item({ item, customer = t("customer") }) {
     const words = t(`item-${item.kind}`, { kind: visibleName(item.reason ?? ""), due: item.due ? dueText(item.due) : "" });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
-  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "transferred", "peak_offer", "callback_asked", "callback_missed", "ended", "in_doubt", "linked", "unlinked"].includes(item.kind) ? t(`item-${item.kind}`) : "";
+  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "transferred", "peak_offer", "callback_asked", "callback_missed", "ended", "in_doubt", "linked", "unlinked", "pending", "woken"].includes(item.kind) ? t(`item-${item.kind}`) : "";
   return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
 }
 

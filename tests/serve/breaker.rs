@@ -161,6 +161,30 @@ async fn a_customer_who_falls_silent_was_not_served() {
     node.drain().await.expect("drained");
 }
 
+/// A mind that has no answer to anything.
+struct Unsure;
+
+impl Mind for Unsure {
+    fn ask(&self, _: Question) -> BoxFuture<Result<Reply, Fault>> {
+        Box::pin(async { Ok(Reply { found: None, tokens: 0 }) })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_chat_that_times_out_without_an_answer_is_missed() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let disk = RealDisk::open(dir.path()).expect("a disk");
+    let node = Node::start(config(), disk, &tokio::runtime::Handle::current()).await.expect("a node");
+    let (stop, served) = seated(&node, Arc::new(Unsure), Millis(1_000)).await;
+    says(&node, 1, 1, InboundAct::Message { body: b"How do I track my order?" }).await;
+    let items = until(&node, 1, "the end", |item| matches!(item, Item::Ended { .. })).await;
+    let told: Vec<Item> = items.iter().map(|item| item.item).skip_while(|item| !matches!(item, Item::FromSeat { .. })).collect();
+    assert_eq!(told, [Item::FromSeat { seat: SEAT }, Item::Ended { exit: Exit::Missed }], "{items:?}");
+    stop.send(()).expect("it still serves");
+    served.await.expect("no panic").expect("a good end");
+    node.drain().await.expect("drained");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_offer_follows_the_breakers_opening() {
     let dir = tempfile::tempdir().expect("a temporary directory");

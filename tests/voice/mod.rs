@@ -3,6 +3,7 @@
 mod agents;
 mod golden;
 mod golden_recording;
+mod outcomes;
 mod path;
 mod peers;
 pub mod phone;

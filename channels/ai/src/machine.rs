@@ -145,6 +145,11 @@ impl Machine {
         self.talks.len()
     }
 
+    /// Whether the customer of a conversation has had no answer to any question.
+    pub(crate) fn is_unanswered(&self, conversation: ConversationId) -> bool {
+        self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
+    }
+
     /// The next thing to do; presence comes first.
     pub fn poll(&mut self, now: Timestamp) -> Option<Act> {
         let room = usize::from(self.gate.room(now));

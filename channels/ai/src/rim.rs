@@ -12,10 +12,11 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::input::{SeatAct, SeatInput};
+use tidegate_model::input::{Closing, SeatAct, SeatInput};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
-use tidegate_model::{ClassName, CommandId, ConversationId, Millis, SeatId, TenantId, Timestamp};
+use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, SeatId, TenantId, Timestamp};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -148,7 +149,12 @@ pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: imp
     loop {
         while let Some(act) = machine.poll(now()) {
             number += 1;
-            on_its_way.push(begin(&ports, &mind, number, act));
+            on_its_way.push(match act {
+                Act::Command(Some(conversation), Command::TimeOut(claim)) if machine.is_unanswered(conversation) => {
+                    Box::pin(end_unanswered(ports.clone(), number, conversation, claim))
+                }
+                act => begin(&ports, &mind, number, act),
+            });
         }
         let deadline = machine.next_deadline(now()).map(|at| started + Duration::from_millis(at.0));
         tokio::select! {
@@ -182,6 +188,13 @@ pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: imp
     }
     // No new offers; the contacts wait for the next run.
     ports.act(number + 1, SeatAct::LinkDown).await.map(drop).map_err(AiError::Closed)
+}
+
+/// Ends a chat that timed out as missed. The router reads no text, so it takes "I am not sure" for an answer.
+async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId, claim: ClaimId) -> Came {
+    let is_known = ports.ingress.logic_version(ports.tenant).await.is_ok_and(|version| version >= since::OUTCOMES);
+    let act = if is_known { SeatAct::Close { claim, exit: Closing::Unanswered } } else { SeatAct::TimeOut { claim } };
+    Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 
 fn begin(ports: &Ports, mind: &Arc<dyn Mind>, number: u64, act: Act) -> BoxFuture<Came> {

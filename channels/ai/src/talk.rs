@@ -9,10 +9,10 @@ use crate::letter;
 use crate::machine::AiAgent;
 use crate::mind::{BEFORE_MAX, Fault, Line, Modes, Question, Reply, Speaker};
 use std::collections::VecDeque;
-use tidegate_answers::dialogue::{Dialogue, LABELS, Patience, Reason, Turn, handed_over};
+use tidegate_answers::dialogue::{Dialogue, LABELS, NOT_SURE, Patience, Reason, Turn, handed_over};
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::call::CallEvent;
-use tidegate_model::output::{HandOver, Item};
+use tidegate_model::output::{HandOver, Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, SeatId, Timestamp};
 
@@ -92,6 +92,11 @@ pub(crate) struct Talk {
     is_on_call: bool,
     /// The caller has hung up and expects a call, which only a person makes.
     awaits_call: bool,
+    /// The contact needs attention for something that its customer did not ask: a third party's letter, a bounce, a snooze's end.
+    awaits_person: bool,
+    /// Whether it has said that it is not sure, and whether anybody has said anything else.
+    has_missed: bool,
+    has_helped: bool,
     /// Messages without an answer.
     heard: VecDeque<String>,
     lines: VecDeque<Line>,
@@ -128,6 +133,9 @@ impl Talk {
             has_called: false,
             is_on_call: false,
             awaits_call: false,
+            awaits_person: false,
+            has_missed: false,
+            has_helped: false,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
             deeds: VecDeque::new(),
@@ -142,6 +150,11 @@ impl Talk {
     /// What it was about, as far as this run knows.
     pub(crate) fn about(&self) -> Option<&str> {
         self.dialogue.as_ref()?.about()
+    }
+
+    /// Whether the customer has heard nothing but that their questions were not understood.
+    pub(crate) const fn is_unanswered(&self) -> bool {
+        self.has_missed && !self.has_helped
     }
 
     /// There are items up to `n`.
@@ -166,6 +179,7 @@ impl Talk {
         match item.item {
             Item::Began { .. } => {
                 (self.dialogue, self.greeting, self.is_back, self.awaits_call) = (None, None, false, false);
+                (self.awaits_person, self.has_missed, self.has_helped) = (false, false, false);
                 self.lost();
                 self.heard.clear();
                 self.lines.clear();
@@ -176,7 +190,11 @@ impl Talk {
                     self.given_back();
                 }
             }
+            Item::FromThirdParty => self.awaits_person = true,
+            Item::Woken { why, .. } => self.awaits_person = !matches!(why, Wake::Reply | Wake::SignedOut),
             Item::Transferred => {
+                // Whoever transfers the contact has seen to it.
+                self.awaits_person = false;
                 if self.mine
                     && let Some(dialogue) = &mut self.dialogue
                 {
@@ -201,6 +219,9 @@ impl Talk {
                 // The label is for customers.
                 let bare = LABELS.iter().find_map(|label| said.strip_prefix(label)).unwrap_or(&said);
                 self.line(Speaker::Agent, bare.to_owned());
+                // Only its first sentence: the rest differs on a call.
+                let is_miss = NOT_SURE.iter().filter_map(|text| text.split(['.', '。']).next()).any(|start| said.contains(start));
+                *(if is_miss && seat == self.seat { &mut self.has_missed } else { &mut self.has_helped }) = true;
                 if seat != self.seat {
                     self.heard.clear();
                 } else if item.n > self.own {
@@ -295,7 +316,9 @@ impl Talk {
         match self.marked {
             None => return Wants::Mark,
             Some(true) if self.dialogue.is_none() => return self.pass_on(),
-            Some(_) if self.awaits_call => return self.pass_on(),
+            Some(_) if self.awaits_call || self.awaits_person => return self.pass_on(),
+            // A bounce begins a contact in which nobody has written.
+            Some(_) if self.mail_is_automatic.is_some() && self.lines.is_empty() => return self.pass_on(),
             // Two programs must not answer each other.
             Some(_) if self.mail_is_automatic == Some(true) && !self.heard.is_empty() => {
                 let handed_over = self.pass_on();

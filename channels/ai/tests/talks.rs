@@ -9,7 +9,7 @@ use tidegate_ai::machine::{Act, Command, Machine, PAGE};
 use tidegate_ai::mind::Reply;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
-use tidegate_model::output::{HandOver, Item, Outcome, Presence};
+use tidegate_model::output::{HandOver, Item, Outcome, Presence, Wake};
 use tidegate_model::port::{OpenClaim, SeatSnapshot, TranscriptItem};
 use tidegate_model::record::Exit;
 use tidegate_model::{ClaimId, ClassName, ContactId, ConversationId, Millis, QueueName, SeatId, Timestamp};
@@ -233,5 +233,29 @@ fn whoever_is_marked_for_people_is_handed_over_without_a_word() {
         }
         assert!(thread.items.iter().any(|one| one.item == Item::HandedOver { why: HandOver::Marked }), "{:?}", thread.items);
         assert!(thread.is_over && thread.said(Item::FromSeat { seat: SEAT }).is_empty(), "{:?}", thread.items);
+    }
+}
+
+#[test]
+fn what_the_customer_did_not_ask_goes_to_a_person_at_once() {
+    let mail = |automatic| (Item::Mail { seat: SeatId::NONE, automatic }, "");
+    let snoozed = [(Item::FromCustomer, "Is shipping free?"), (Item::Woken { why: Wake::Snooze, since: NOW }, "")];
+    for items in [&[mail(false), (Item::FromThirdParty, "Is shipping free?")][..], &[mail(true)], &snoozed] {
+        let mut thread = Thread::assigned();
+        for (item, text) in items {
+            thread.add(*item, text);
+        }
+        let mut machine = thread.machine();
+        while let Some(act) = machine.poll(NOW) {
+            match act {
+                Act::Command(Some(_), command) => thread.carry_out(&mut machine, NOW, &command),
+                Act::Page(_, after) => machine.page(NOW, TALK, Ok(&thread.items[after as usize..])),
+                Act::Class(_) => machine.class(NOW, TALK, None),
+                Act::Ask(..) => panic!("nothing is to be answered: {items:?}"),
+                _ => {}
+            }
+        }
+        assert_eq!(thread.items.last().map(|last| last.item), Some(Item::Transferred), "{items:?}");
+        assert!(thread.said(Item::FromSeat { seat: SEAT }).is_empty(), "{:?}", thread.items);
     }
 }

@@ -143,6 +143,15 @@ pub enum DeskEvent {
     Catalogue(Value),
     /// The server is going down.
     Bye(Duration),
+    /// A conversation that the agent keeps without a claim has changed.
+    Assignment {
+        /// Which.
+        conversation: String,
+    },
+    /// The agent is away, or back.
+    Away(bool),
+    /// The list `mine` or `unassigned` should be read again; see [`DeskClient::watch_lists`].
+    ListChanged(String),
 }
 
 /// An agent's desk.
@@ -327,6 +336,78 @@ impl DeskClient {
         self.act(json!({"type": "transfer", "claim": claim, "to": {"seat": seat}})).await
     }
 
+    /// Keeps a conversation without a claim, until the customer writes or the duration has passed.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn snooze(&mut self, claim: &str, duration: Option<Duration>) -> Result<Ack, ClientError> {
+        let for_ms = duration.map(|duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX));
+        self.act(json!({"type": "snooze", "claim": claim, "for_ms": for_ms})).await
+    }
+
+    /// Resumes a contact that the agent keeps, or reopens their ended one; `Assigned` follows as an event.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn take(&mut self, conversation: &str, contact: u64) -> Result<Ack, ClientError> {
+        self.act(json!({"type": "take", "conversation": conversation, "contact": contact})).await
+    }
+
+    /// Takes a waiting contact out of turn; `Assigned` follows as an event.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn pick(&mut self, conversation: &str) -> Result<Ack, ClientError> {
+        self.act(json!({"type": "pick", "conversation": conversation})).await
+    }
+
+    /// Ends a contact as `spam` or `no_reply_needed`.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn close_as(&mut self, claim: &str, reason: &str) -> Result<Ack, ClientError> {
+        self.act(json!({"type": "close", "claim": claim, "reason": reason})).await
+    }
+
+    /// While an agent is away, their conversations wake for anyone.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn away(&mut self, is_away: bool) -> Result<Ack, ClientError> {
+        self.act(json!({"type": "away", "away": is_away})).await
+    }
+
+    /// Asks for [`DeskEvent::ListChanged`] for as long as this connection lasts.
+    ///
+    /// # Errors
+    /// A lost connection.
+    pub async fn watch_lists(&mut self) -> Result<(), ClientError> {
+        self.send_raw(&json!({"type": "watch_lists"})).await
+    }
+
+    /// A page of the list `mine` or `unassigned`, as the API gives it. `after` is the previous page's `next`.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn list(&self, list: &str, after: Option<&str>) -> Result<Value, ClientError> {
+        let after = after.map(|after| format!("&after={after}")).unwrap_or_default();
+        self.read(&format!("conversations?list={list}{after}")).await
+    }
+
+    /// Up to 100 items after a number, of a conversation whose assignee the agent is.
+    ///
+    /// # Errors
+    /// As [`Self::ready`].
+    pub async fn transcript(&self, conversation: &str, after: u32) -> Result<Vec<ItemSeen>, ClientError> {
+        let page = self.read(&format!("history?conversation={conversation}&of={conversation}&after={after}")).await?;
+        Ok(page["items"].as_array().into_iter().flatten().map(ItemSeen::from).collect())
+    }
+
+    async fn read(&self, path: &str) -> Result<Value, ClientError> {
+        let bytes = download(&self.link.base, &self.link.token, "/v1/desk", path).await?;
+        serde_json::from_slice(&bytes).map_err(|error| ClientError::Protocol { what: error.to_string() })
+    }
+
     /// Goes home.
     ///
     /// # Errors
@@ -432,6 +513,9 @@ impl Linked for DeskClient {
             Some("summary") => DeskEvent::Summary { conversation: text(frame, "conversation"), text: text(frame, "text") },
             Some("typing") => DeskEvent::Typing { conversation: text(frame, "conversation") },
             Some("catalogue") => DeskEvent::Catalogue(frame.clone()),
+            Some("assignment") => DeskEvent::Assignment { conversation: text(frame, "conversation") },
+            Some("away") => DeskEvent::Away(frame["away"] == true),
+            Some("list_changed") => DeskEvent::ListChanged(text(frame, "list")),
             Some("replaced") => return Err(ClientError::Replaced),
             Some("bye") => DeskEvent::Bye(Duration::from_millis(number(frame, "retry_after_ms"))),
             Some("error") => return Err(refused(&frame["problem"])),

@@ -1,344 +1,21 @@
-//! Frames of the desk protocol: what an agent's desk may say, and what the server says.
+//! Frames of the desk protocol: what the server says. What a desk may say is re-exported here.
 //!
-//! Every command carries the desk's own `command_id`: repeated after a cut it is answered as the first was. Decoding is as
-//! strict as the web's. Times are log time; an offer names the server's `now` beside its deadline, so that a desk counts
-//! down from the difference and never trusts its own clock. Field names: `docs/reference/protocol.md`.
+//! Times are log time; an offer names the server's `now` beside its deadline, so that a desk counts down from the difference and
+//! never trusts its own clock. Field names: `docs/reference/protocol.md`.
 
-use crate::attachment::{self, Named};
-use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX};
-use crate::connection::{BadFrame, acknowledged, hex_id};
+use crate::connection::acknowledged;
 use crate::item::{conversation_text, to_json};
-use crate::json::Object;
 use crate::names::NameTable;
-use crate::problem::{Problem, clip};
+use crate::problem::Problem;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_model::input::{SeatAct, TransferTo};
 use tidegate_model::output::{Outcome, Parked, Presence, Rescind, Role, SeatNotice};
 use tidegate_model::policy::Code;
-use tidegate_model::port::{Catalogue, CatalogueQueue, FileFacts, OfferContext, Replies, SeatSnapshot};
-use tidegate_model::{ClaimId, ConversationId, OfferId, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::port::{Catalogue, CatalogueQueue, OfferContext, Replies, SeatSnapshot};
+use tidegate_model::{ConversationId, Timestamp};
 
-/// What a desk says.
-#[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
-pub enum DeskFrame {
-    /// The agent's token, the resume token if it comes back, and the newest items that it has.
-    SignIn {
-        /// The agent's token.
-        token: String,
-        /// Given by the last welcome.
-        resume: Option<String>,
-        /// Newest number by conversation.
-        after: Vec<(ConversationId, u32)>,
-    },
-    /// A command.
-    Command(Command),
-    /// Send a conversation's items again, from after a number.
-    Follow {
-        /// Which; it must be served by this seat.
-        conversation: ConversationId,
-        /// Newest number that the desk has.
-        after: u32,
-    },
-    /// The agent is writing.
-    Typing {
-        /// In which claim.
-        claim: ClaimId,
-    },
-    /// A draft is not wanted.
-    Dismiss {
-        /// In which claim.
-        claim: ClaimId,
-        /// The number of the message that it answers.
-        n: u32,
-    },
-    /// Are you there?
-    Ping,
-}
-
-/// A command with the desk's own id.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Command {
-    /// Unique within the seat.
-    pub command_id: String,
-    /// The act.
-    pub act: DeskAct,
-}
-
-/// An agent's act, owned.
-#[derive(Clone, PartialEq, Debug)]
-#[non_exhaustive]
-pub enum DeskAct {
-    /// Ready for contacts.
-    Ready,
-    /// No new contacts.
-    Pause {
-        /// Why.
-        reason: ReasonName,
-    },
-    /// Takes an offer.
-    Accept {
-        /// Which.
-        offer: OfferId,
-    },
-    /// Refuses an offer.
-    Decline {
-        /// Which.
-        offer: OfferId,
-        /// Why.
-        reason: ReasonName,
-    },
-    /// Writes to the customer.
-    Send {
-        /// In which claim.
-        claim: ClaimId,
-        /// The text.
-        text: String,
-    },
-    /// Writes to the customer, with a draft in hand.
-    SendDrafted {
-        /// In which claim.
-        claim: ClaimId,
-        /// The text, as the agent wants it.
-        text: String,
-        /// The number of the message that the draft answers.
-        draft: u32,
-    },
-    /// Sends a file to the customer.
-    SendFile {
-        /// In which claim.
-        claim: ClaimId,
-        /// Which.
-        file: Named,
-    },
-    /// Ends the segment.
-    End {
-        /// Which claim.
-        claim: ClaimId,
-    },
-    /// Ends the wrap-up.
-    WrapUp {
-        /// Which claim.
-        claim: ClaimId,
-        /// Disposition.
-        code: ReasonName,
-    },
-    /// Hands the contact on.
-    Transfer {
-        /// Which claim.
-        claim: ClaimId,
-        /// Where to.
-        to: TransferTo,
-    },
-    /// Asks a colleague to take part.
-    Invite {
-        /// In which claim.
-        claim: ClaimId,
-        /// Whom.
-        seat: SeatId,
-        /// As what.
-        role: Role,
-    },
-    /// Says something to the agents of a contact alone.
-    Whisper {
-        /// In which claim.
-        claim: ClaimId,
-        /// The text.
-        text: String,
-    },
-    /// Makes an order of the customer's matter.
-    Order {
-        /// In which claim.
-        claim: ClaimId,
-        /// Which kind.
-        kind: ReasonName,
-        /// Whether the kind's shorter span counts.
-        urgent: bool,
-        /// What is to be done.
-        note: String,
-    },
-    /// Goes home.
-    SignOut,
-}
-
-impl DeskAct {
-    /// The act as the router takes it; for a file, with what was found of it.
-    pub fn act<'a>(&'a self, found: &'a FileFacts) -> SeatAct<'a> {
-        match self {
-            Self::Ready => SeatAct::Ready,
-            Self::Pause { reason } => SeatAct::Pause { reason: *reason },
-            Self::Accept { offer } => SeatAct::Accept { offer: *offer },
-            Self::Decline { offer, reason } => SeatAct::Decline { offer: *offer, reason: *reason },
-            Self::Send { claim, text } | Self::SendDrafted { claim, text, .. } => {
-                SeatAct::Send { claim: *claim, body: text.as_bytes() }
-            }
-            Self::SendFile { claim, .. } => SeatAct::SendFile { claim: *claim, file: found.as_ref() },
-            Self::End { claim } => SeatAct::End { claim: *claim },
-            Self::WrapUp { claim, code } => SeatAct::WrapUp { claim: *claim, code: *code },
-            Self::Transfer { claim, to } => SeatAct::Transfer { claim: *claim, to: *to },
-            Self::Invite { claim, seat, role } => SeatAct::Invite { claim: *claim, seat: *seat, role: *role },
-            Self::Whisper { claim, text } => SeatAct::Whisper { claim: *claim, body: text.as_bytes() },
-            Self::Order { claim, kind, urgent, note } => {
-                SeatAct::Order { claim: *claim, kind: *kind, urgent: *urgent, note: note.as_bytes() }
-            }
-            Self::SignOut => SeatAct::SignOut,
-        }
-    }
-}
-
-/// Reads a frame; reasons that it names become known to `names`.
-///
-/// # Errors
-/// [`Problem`] naming the field; with the command id where it could be read.
-pub fn decode(bytes: &[u8], names: &NameTable) -> Result<DeskFrame, BadFrame> {
-    let mut object = Object::parse(bytes)?;
-    let kind = object.text("type", SHORT_BYTES_MAX)?;
-    if let Some(plain) = decode_plain(&kind, &mut object) {
-        return plain.and_then(|frame| object.finish().map(|()| frame)).map_err(BadFrame::from);
-    }
-    let id = object.text("command_id", SHORT_BYTES_MAX)?.into_owned();
-    match command(&kind, &mut object, names).and_then(|act| object.finish().map(|()| act)) {
-        Ok(act) => Ok(DeskFrame::Command(Command { command_id: id, act })),
-        Err(problem) => Err(BadFrame { id: Some(id), problem: Box::new(problem) }),
-    }
-}
-
-fn decode_plain(kind: &str, object: &mut Object<'_>) -> Option<Result<DeskFrame, Problem>> {
-    Some(match kind {
-        "sign_in" => sign_in(object),
-        "follow" => follow(object),
-        "typing" => claim_of(object).map(|claim| DeskFrame::Typing { claim }),
-        "dismiss" => dismiss(object),
-        "ping" => Ok(DeskFrame::Ping),
-        "presence" | "accept" | "decline" | "send" | "end" | "wrap_up" | "transfer" | "invite" | "whisper" | "order"
-        | "sign_out" => {
-            return None;
-        }
-        other => Err(Problem::field(
-            "type",
-            format!(
-                "unknown type `{}`; expected one of: sign_in, presence, accept, decline, send, end, wrap_up, transfer, invite, whisper, \
-                 order, sign_out, follow, typing, dismiss, ping",
-                clip(other)
-            ),
-        )),
-    })
-}
-
-fn claim_of(object: &mut Object<'_>) -> Result<ClaimId, Problem> {
-    let missing = || Problem::field("claim", "claim is missing: 1 to 16 hexadecimal digits expected");
-    hex_id(object, "claim")?.map(ClaimId).ok_or_else(missing)
-}
-
-fn dismiss(object: &mut Object<'_>) -> Result<DeskFrame, Problem> {
-    let claim = claim_of(object)?;
-    let n = object
-        .opt_number("n", u64::from(u32::MAX))?
-        .ok_or_else(|| Problem::field("n", "n is missing: a message number expected"))?;
-    Ok(DeskFrame::Dismiss { claim, n: n as u32 })
-}
-
-fn sign_in(object: &mut Object<'_>) -> Result<DeskFrame, Problem> {
-    let token = object.text("token", crate::auth::TOKEN_BYTES_MAX)?.into_owned();
-    let resume = object.opt_text("resume", SHORT_BYTES_MAX)?.map(std::borrow::Cow::into_owned);
-    let mut after = Vec::new();
-    for (name, n) in object.counters("after", 64, 32)? {
-        after.push((conversation(&name, "after")?, n));
-    }
-    Ok(DeskFrame::SignIn { token, resume, after })
-}
-
-fn follow(object: &mut Object<'_>) -> Result<DeskFrame, Problem> {
-    let name = object.text("conversation", 32)?;
-    let after = object.opt_number("after", u64::from(u32::MAX))?.unwrap_or(0) as u32;
-    Ok(DeskFrame::Follow { conversation: conversation(&name, "conversation")?, after })
-}
-
-fn conversation(text: &str, field: &'static str) -> Result<ConversationId, Problem> {
-    match u128::from_str_radix(text, 16) {
-        Ok(id) if text.len() == 32 && !text.starts_with('+') => Ok(ConversationId(id)),
-        _ => Err(Problem::field(field, format!("{field} must have conversation ids of 32 hexadecimal digits as keys"))),
-    }
-}
-
-fn command(kind: &str, object: &mut Object<'_>, names: &NameTable) -> Result<DeskAct, Problem> {
-    let reason = |object: &mut Object<'_>, field: &'static str| -> Result<ReasonName, Problem> {
-        let text = object.opt_text(field, SHORT_BYTES_MAX)?;
-        names.learn(text.as_deref().unwrap_or_default());
-        Ok(ReasonName::of(text.as_deref().unwrap_or_default()))
-    };
-    let id = |object: &mut Object<'_>, field: &'static str| -> Result<u64, Problem> {
-        let missing = || Problem::field(field, format!("{field} is missing: 1 to 16 hexadecimal digits expected"));
-        hex_id(object, field)?.ok_or_else(missing)
-    };
-    let claim = |object: &mut Object<'_>| id(object, "claim").map(ClaimId);
-    let offer = |object: &mut Object<'_>| id(object, "offer").map(OfferId);
-    Ok(match kind {
-        "presence" => {
-            let state = object.text("state", SHORT_BYTES_MAX)?;
-            let reason = reason(object, "reason")?;
-            match &*state {
-                "ready" if reason.is_none() => DeskAct::Ready,
-                "ready" => return Err(Problem::field("reason", "reason is allowed only with state \"paused\"")),
-                "paused" => DeskAct::Pause { reason },
-                _ => return Err(Problem::field("state", "state must be \"ready\" or \"paused\"")),
-            }
-        }
-        "accept" => DeskAct::Accept { offer: offer(object)? },
-        "decline" => DeskAct::Decline { offer: offer(object)?, reason: reason(object, "reason")? },
-        "send" => {
-            let claim = claim(object)?;
-            match attachment::named(object)? {
-                Some(file) => DeskAct::SendFile { claim, file },
-                None => {
-                    let text = object.text("text", TEXT_BYTES_MAX)?.into_owned();
-                    match object.opt_number("draft", u64::from(u32::MAX))? {
-                        Some(draft) => DeskAct::SendDrafted { claim, text, draft: draft as u32 },
-                        None => DeskAct::Send { claim, text },
-                    }
-                }
-            }
-        }
-        "end" => DeskAct::End { claim: claim(object)? },
-        "wrap_up" => DeskAct::WrapUp { claim: claim(object)?, code: reason(object, "code")? },
-        "transfer" => {
-            let claim = claim(object)?;
-            let missing = || Problem::field("to", "to must be {\"queue\": name} or {\"seat\": id}");
-            let mut to = object.object("to")?.ok_or_else(missing)?;
-            let queue = to.opt_text("queue", SHORT_BYTES_MAX)?.map(|name| QueueName::of(&name));
-            let target = match (queue, hex_id(&mut to, "seat")?) {
-                (Some(queue), None) => TransferTo::Queue(queue),
-                (None, Some(seat)) => TransferTo::Seat(SeatId(seat)),
-                _ => return Err(missing()),
-            };
-            to.finish()?;
-            DeskAct::Transfer { claim, to: target }
-        }
-        "invite" => {
-            let (claim, seat) = (claim(object)?, SeatId(id(object, "seat")?));
-            let role = match &*object.text("role", SHORT_BYTES_MAX)? {
-                "consult" => Role::Consult,
-                "conference" => Role::Conference,
-                _ => return Err(Problem::field("role", "role must be \"consult\" or \"conference\"")),
-            };
-            DeskAct::Invite { claim, seat, role }
-        }
-        "whisper" => DeskAct::Whisper { claim: claim(object)?, text: object.text("text", TEXT_BYTES_MAX)?.into_owned() },
-        "order" => {
-            let (claim, kind) = (claim(object)?, reason(object, "kind")?);
-            let urgent = match object.opt_text("urgency", SHORT_BYTES_MAX)?.as_deref() {
-                None | Some("normal") => false,
-                Some("urgent") => true,
-                Some(_) => return Err(Problem::field("urgency", "urgency must be \"normal\" or \"urgent\"")),
-            };
-            let note = object.opt_text("text", TEXT_BYTES_MAX)?.map(std::borrow::Cow::into_owned).unwrap_or_default();
-            DeskAct::Order { claim, kind, urgent, note }
-        }
-        _ => DeskAct::SignOut,
-    })
-}
+pub use super::command::{Command, DeskAct, DeskFrame, SnoozeEnd, decode};
 
 /// What the server says, items apart.
 #[derive(Serialize, Debug)]
@@ -518,6 +195,21 @@ pub enum ServerFrame<'a> {
     },
     /// Answer to a ping.
     Pong,
+    /// A conversation that the agent keeps without a claim has become pending, woken, ended or gone to somebody else.
+    Assignment {
+        /// Which.
+        conversation: String,
+    },
+    /// The agent is away, or back.
+    Away {
+        /// Which.
+        away: bool,
+    },
+    /// A list that the desk watches should be read again.
+    ListChanged {
+        /// `mine` or `unassigned`.
+        list: &'static str,
+    },
 }
 
 impl ServerFrame<'_> {
@@ -744,6 +436,8 @@ pub(crate) fn notice(notice: &SeatNotice, card: Option<OfferCard>, names: &NameT
         SeatNotice::Invited { offer, by, role } => {
             ServerFrame::Invited { offer: offer.to_string(), by: (!by.is_none()).then(|| by.to_string()), role: role.slug() }
         }
+        SeatNotice::Assignment { conversation } => ServerFrame::Assignment { conversation: conversation_text(conversation) },
+        SeatNotice::Away { is_away } => ServerFrame::Away { away: is_away },
         _ => return None,
     };
     Some(frame.text())

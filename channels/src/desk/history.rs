@@ -65,7 +65,14 @@ pub(crate) async fn history(State(desk): State<Arc<DeskService>>, RawQuery(raw):
         return Ok(json(StatusCode::OK, &Others { conversation: conversation_text(conversation), others }));
     };
     let page = HistoryPage { of, after, max: PAGE };
-    let items = shared.desk_port.history_page(tenant, seat, conversation, page).await.map_err(foreign)?;
+    // An assignee reads their own conversation here while they have no claim on it.
+    let is_own = of == conversation && shared.desk_port.is_assignee(tenant, seat, of).await.map_err(foreign)?;
+    let items = if is_own {
+        shared.ingress.transcript(tenant, of, after, PAGE)
+    } else {
+        shared.desk_port.history_page(tenant, seat, conversation, page)
+    };
+    let items = items.await.map_err(foreign)?;
     let n = items.last().map_or(after, |item| item.n);
     let frame = |read| RawValue::from_string(item::frame(tenant, read, Some(of), &shared.config.names)).ok();
     let items = items.iter().filter_map(frame).collect();

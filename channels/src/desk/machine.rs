@@ -177,6 +177,10 @@ pub struct Machine {
     fetching: Option<ConversationId>,
     page: Option<(ConversationId, std::vec::IntoIter<TranscriptItem>)>,
     draining: Option<Millis>,
+    is_away: bool,
+    watches_lists: bool,
+    /// The versions of the agent's lists that the desk was last told of.
+    list_versions: Option<[u64; 2]>,
 }
 
 impl Machine {
@@ -211,6 +215,9 @@ impl Machine {
             fetching: None,
             page: None,
             draining: None,
+            is_away: false,
+            watches_lists: false,
+            list_versions: None,
         }
     }
 
@@ -282,6 +289,10 @@ impl Machine {
                 true
             }
             (DeskFrame::Typing { .. }, _) => true,
+            (DeskFrame::WatchLists, _) => {
+                self.watches_lists = true;
+                true
+            }
             // As typing: a draft that is gone needs no judgement.
             (DeskFrame::Dismiss { claim, n }, _) => {
                 if let Some(judged) = self.judged(claim, n, None) {
@@ -397,6 +408,22 @@ impl Machine {
         }
     }
 
+    /// The agent whose lists the desk watches, and whether it has been told of them yet.
+    pub(crate) fn list_watcher(&self) -> Option<(&AgentGrant, bool)> {
+        let Phase::Open { grant } = &self.phase else { return None };
+        self.watches_lists.then_some((grant, self.list_versions.is_some()))
+    }
+
+    /// The versions of the agent's lists were read. The first ones count as a change, so a desk misses none while it subscribes.
+    pub(crate) fn on_list_versions(&mut self, versions: [u64; 2]) {
+        let before = self.list_versions.replace(versions);
+        for (at, list) in ["mine", "unassigned"].into_iter().enumerate() {
+            if !self.is_closed() && before.is_none_or(|before| before[at] != versions[at]) {
+                self.out.push_back(Act::Send(ServerFrame::ListChanged { list }.text()));
+            }
+        }
+    }
+
     /// The seat was read.
     pub fn on_snapshot(&mut self, result: Result<SeatSnapshot, PortError>) {
         if !std::mem::take(&mut self.reading_snapshot) || !matches!(self.phase, Phase::Open { .. }) {
@@ -409,7 +436,7 @@ impl Machine {
                 return self.close(close::TRY_LATER, "agent state unavailable");
             }
         };
-        self.told = true;
+        (self.told, self.is_away) = (true, false);
         self.offers = seat.offers.iter().map(|open| open.offer).collect();
         self.claims = seat.claims.iter().map(|open| (open.claim, open.conversation)).collect();
         self.out.push_back(Act::Send(snapshot(&seat, &self.cards, &self.names)));
@@ -467,6 +494,7 @@ impl Machine {
             SeatNotice::WrapUp { claim, .. } | SeatNotice::Parked { claim, .. } | SeatNotice::Resumed { claim } => {
                 self.claims.contains_key(&claim)
             }
+            SeatNotice::Away { is_away } => std::mem::replace(&mut self.is_away, is_away) != is_away,
             SeatNotice::Released { claim } => match self.claims.remove(&claim) {
                 Some(conversation) => {
                     if !self.claims.values().any(|other| *other == conversation)

@@ -3,6 +3,7 @@
 //! [`frame`] says what is spoken, [`Machine`] how a desk's connection behaves (no I/O), `rim` moves bytes and keeps leases.
 //! The desk never decides: an accepted offer is a claim only when the router's notice says `assigned`.
 
+mod command;
 pub mod frame;
 pub mod hints;
 pub(crate) mod history;

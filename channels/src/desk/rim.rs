@@ -37,6 +37,8 @@ use super::seats::Link;
 const BIND_WAIT: Duration = Duration::from_secs(10);
 /// Longest pause between two attempts to tell the router about a link.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// Between two checks of the lists that a desk watches. They also change without any event, as when a queue relaxes its skills.
+const LISTS_EVERY: Duration = Duration::from_secs(2);
 
 /// `GET /v1/desk/ws`.
 pub(crate) async fn websocket(State(desk): State<Arc<DeskService>>, request: Request) -> Reply {
@@ -91,6 +93,7 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
     let mut fetch = None;
     let mut read = None;
     let mut catalogue = None;
+    let mut lists = None;
     let mut drain = desk.drain.subscribe();
     let mut part = Part::new(&desk.pending);
     if let Some(retry_after) = *drain.borrow_and_update() {
@@ -182,6 +185,9 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
             unwritten = 0;
             pipe.flush(limits.stall).await?;
         }
+        if lists.is_none() {
+            lists = machine.list_watcher().map(|(grant, was_told)| list_versions(shared, grant, was_told));
+        }
         part.set(machine.pending());
         let deadline = machine.next_deadline().unwrap_or_default().min(recheck.due());
         let wants_input = machine.wants_input();
@@ -204,6 +210,7 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
             Some((conversation, n, hint)) = hints.next() => machine.on_hint(conversation, n, &hint.unwrap_or_default()),
             Some((conversation, Some(text))) = summaries.next() => machine.on_summary(conversation, &text),
             frame = maybe(&mut catalogue) => machine.on_catalogue(frame),
+            versions = maybe(&mut lists) => machine.on_list_versions(versions),
             seat = maybe(&mut read) => {
                 if let (Ok(seat), Some(hold)) = (&seat, &hold) {
                     for open in &seat.offers {
@@ -211,6 +218,7 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
                     }
                 }
                 machine.on_snapshot(seat);
+                add_away(shared, hold.as_ref(), machine).await;
                 // Notices that were held back may go now.
                 sink.ring();
             }
@@ -244,6 +252,10 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
                         add_card(shared, hold.grant.tenant, *conversation, machine).await;
                     }
                     machine.on_notice(notice);
+                }
+                if mail.check_access {
+                    // The router may have dropped notices.
+                    add_away(shared, hold.as_ref(), machine).await;
                 }
                 if mail.policy_changed {
                     machine.on_policy_changed();
@@ -285,6 +297,30 @@ async fn add_card(shared: &Shared, tenant: TenantId, conversation: ConversationI
         let channel = shared.channel_name(tenant, context.account);
         machine.on_card(conversation, OfferCard::new(context, channel, &shared.config.names));
     }
+}
+
+/// A snapshot does not say whether the agent is away.
+async fn add_away(shared: &Shared, hold: Option<&Hold>, machine: &mut Machine) {
+    if let Some(Hold { grant, .. }) = hold.filter(|_| machine.wants_notices())
+        && let Ok(status) = shared.desk_port.status(grant.tenant, grant.seat).await
+    {
+        machine.on_notice(&SeatNotice::Away { is_away: status.is_away });
+    }
+}
+
+/// The versions of an agent's lists, as soon as the router gives them.
+fn list_versions(shared: &Shared, grant: &AgentGrant, mut pauses: bool) -> BoxFuture<[u64; 2]> {
+    let (port, tenant, seat) = (Arc::clone(&shared.desk_port), grant.tenant, grant.seat);
+    Box::pin(async move {
+        loop {
+            if std::mem::replace(&mut pauses, true) {
+                sleep(LISTS_EVERY).await;
+            }
+            if let Ok(versions) = port.list_versions(tenant, seat).await {
+                return versions;
+            }
+        }
+    })
 }
 
 fn catalogue_frame(shared: &Shared, tenant: TenantId, found: &Catalogue) -> String {

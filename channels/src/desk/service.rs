@@ -14,9 +14,10 @@ use crate::shared::Shared;
 use axum::routing::get;
 use std::sync::Arc;
 use tidegate_model::input::SeatInput;
-use tidegate_model::output::Outcome;
+use tidegate_model::internal::since;
+use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{AgentGrant, BoxFuture, FileFacts, FileOwner, PortError, Uploader};
-use tidegate_model::{ConversationId, Millis};
+use tidegate_model::{CommandId, ConversationId, Millis};
 
 /// The agents' desks on one node.
 pub struct DeskService {
@@ -80,6 +81,9 @@ impl Running for Arc<DeskService> {
 pub(super) fn command(shared: &Shared, grant: &AgentGrant, command: Command) -> BoxFuture<Result<Outcome, PortError>> {
     let AgentGrant { tenant, seat } = *grant;
     let id = ids::command(seat, &command.command_id);
+    if matches!(command.act, DeskAct::Snooze { .. } | DeskAct::Take { .. } | DeskAct::Close { .. } | DeskAct::Away { .. }) {
+        return assignment_command(shared, grant, id, command.act);
+    }
     let DeskAct::SendFile { claim, file } = command.act else {
         let none = FileFacts::default();
         let act = command.act.act(&none);
@@ -95,5 +99,31 @@ pub(super) fn command(shared: &Shared, grant: &AgentGrant, command: Command) -> 
         let act = DeskAct::SendFile { claim, file };
         let sent = port.command(tenant, SeatInput { seat, command: id, act: act.act(&facts) });
         sent.await
+    })
+}
+
+/// Hands over a command that came with asynchronous queues. Older nodes could not read it in the log.
+fn assignment_command(shared: &Shared, grant: &AgentGrant, id: CommandId, act: DeskAct) -> BoxFuture<Result<Outcome, PortError>> {
+    let AgentGrant { tenant, seat } = *grant;
+    let (version, port) = (shared.ingress.logic_version(tenant), Arc::clone(&shared.desk_port));
+    let invalid = |what: &str| PortError::Invalid { what: what.to_owned() };
+    Box::pin(async move {
+        if version.await? < since::ASYNC_QUEUES {
+            return Err(invalid("type: this command needs every node of the cluster to be upgraded"));
+        }
+        // The router lets any seat reopen any conversation, as a supervisor may.
+        if let DeskAct::Take { conversation, .. } = act
+            && !port.is_assignee(tenant, seat, conversation).await?
+        {
+            return Ok(Outcome::Refused(Refusal::Unfit));
+        }
+        let (clock, none) = (port.clock(tenant).await?, FileFacts::default());
+        let sent = port.command(tenant, SeatInput { seat, command: id, act: act.act_at(&none, clock) });
+        match sent.await? {
+            Outcome::Refused(Refusal::Malformed) if matches!(act, DeskAct::Snooze { .. }) => {
+                Err(invalid("until: expected a time in the future, at most a year from now"))
+            }
+            outcome => Ok(outcome),
+        }
     })
 }

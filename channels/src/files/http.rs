@@ -89,8 +89,13 @@ pub(crate) async fn desk_upload(State(files): State<Arc<FileService>>, RawQuery(
     answer(shared, result.await)
 }
 
-/// `GET /v1/desk/files/{file}`.
-pub(crate) async fn desk_download(State(files): State<Arc<FileService>>, Path(file): Path<String>, headers: HeaderMap) -> Response {
+/// `GET /v1/desk/files/{file}[?conversation=…]`.
+pub(crate) async fn desk_download(
+    State(files): State<Arc<FileService>>,
+    Path(file): Path<String>,
+    RawQuery(raw): RawQuery,
+    headers: HeaderMap,
+) -> Response {
     let shared = &*files.shared;
     let result = async {
         let AgentGrant { tenant, seat } = agent(shared, &headers).await?;
@@ -101,14 +106,28 @@ pub(crate) async fn desk_download(State(files): State<Arc<FileService>>, Path(fi
             Err(error) => return Err(Problem::port(&error)),
         };
         let mut served: Vec<ConversationId> = seen.claims.iter().map(|open| open.conversation).collect();
+        // An agent may keep thousands of conversations without a claim, so the request names the one to look in.
+        if let Some(kept) = named_conversation(raw.as_deref())?
+            && shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| Problem::port(&error))?
+        {
+            served.push(kept);
+        }
         // Files of a customer's other conversations are read with their words, and as long.
-        for open in &seen.claims {
-            let others = shared.desk_port.history(tenant, seat, open.conversation).await.unwrap_or_default();
+        for conversation in served.clone() {
+            let others = shared.desk_port.history(tenant, seat, conversation).await.unwrap_or_default();
             served.extend(others.iter().map(|other| other.conversation));
         }
         download(&files, tenant, &served, &file, &headers, held).await
     };
     answer(shared, result.await)
+}
+
+fn named_conversation(raw: Option<&str>) -> Result<Option<ConversationId>, Problem> {
+    let read = |(_, value): (&str, &str)| match u128::from_str_radix(value, 16) {
+        Ok(id) if value.len() == 32 && !value.starts_with('+') => Ok(ConversationId(id)),
+        _ => Err(Problem::parameter("conversation", "conversation must be 32 hexadecimal digits")),
+    };
+    parameters(raw).find(|(name, _)| *name == "conversation").map(read).transpose()
 }
 
 fn blobs(shared: &Shared) -> Result<&Arc<dyn Blobs>, Problem> {

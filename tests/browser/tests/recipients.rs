@@ -225,3 +225,28 @@ async fn a_suppliers_letter_changes_neither_the_recipient_nor_the_quote() {
     assert_eq!(browser.ask(&to).await, Value::from("wei@customer.example"));
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_woken_conversation_takes_neither_the_focus_nor_the_draft() {
+    let policy = patient().replacen("offer_timeout", "async = true\nquiet_after = \"1s\"\noffer_timeout", 1);
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await, Browser::start(1440, 900, AWAKE).await);
+    desk(&browser, node.base(), node.agent(0)).await;
+    let first = waits(&node).await;
+    press(&browser, "Go ready").await;
+    press(&browser, "Accept").await;
+    browser.until(&shows(1)).await;
+    browser.keys(FIELD, &format!("Which order?{ENTER}")).await;
+    press(&browser, "Resume now").await;
+    browser.until("document.querySelectorAll('[data-kind=pending]').length === 2").await;
+    waits(&node).await;
+    press(&browser, "Accept").await;
+    browser.until(&shows(2)).await;
+    browser.keys(FIELD, "Hel").await;
+    let (status, said) = crate::talk::post(&node, &first, "messages", &json!({ "client_msg_id": "m", "text": "4711" })).await;
+    assert_eq!(status, 200, "{said}");
+    browser.until("[...document.querySelectorAll('.row .last')].some((one) => one.textContent.includes('4711'))").await;
+    browser.type_keys(&format!("lo{ENTER}")).await;
+    browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
+    assert_eq!([sent_to(&node, 1).await, sent_to(&node, 2).await], [vec!["Which order?", "4711"], vec!["Hello"]]);
+    browser.end().await;
+}

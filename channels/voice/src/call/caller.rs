@@ -387,11 +387,19 @@ impl Call {
                 self.log.event(CallEvent::Answered, SeatId::NONE, "").await?;
             }
             sip::Event::Key(key) => self.on_key(key).await?,
-            sip::Event::Ended(sip::End::Refused(486 | 600 | 603)) => self.end(Cause::Busy).await?,
-            sip::Event::Ended(sip::End::Refused(408 | 480 | 487)) => self.end(Cause::NoAnswer).await?,
             sip::Event::Ended(sip::End::Refused(status)) => {
-                self.line.health.note(format!("the trunk refused an outgoing call with status {status}"));
-                self.end(Cause::Refused).await?;
+                let (cause, reason) = match status {
+                    486 | 600 => (Cause::Busy, "busy"),
+                    603 => (Cause::Busy, "rejected"),
+                    408 | 480 | 487 => (Cause::NoAnswer, "no_answer"),
+                    403 | 607 | 608 => (Cause::Refused, "rejected"),
+                    404 | 410 | 414 | 416 | 484 | 485 | 604 => (Cause::Refused, "invalid"),
+                    _ => (Cause::Refused, "failed"),
+                };
+                if cause == Cause::Refused {
+                    self.line.health.note(format!("the trunk refused an outgoing call with status {status}"));
+                }
+                self.end_with(cause, reason).await?;
             }
             sip::Event::Ended(sip::End::HungUp) => self.end(Cause::Customer).await?,
             sip::Event::Ended(sip::End::Failed) => self.end(Cause::Silence).await?,

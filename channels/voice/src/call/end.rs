@@ -3,9 +3,11 @@
 use super::caller::{Dialling, Stage};
 use super::{Call, Step};
 use crate::{recording, sweep};
-use tidegate_model::SeatId;
 use tidegate_model::call::CallEvent;
-use tidegate_model::input::{InboundAct, SeatAct};
+use tidegate_model::input::{Closing, InboundAct, SeatAct};
+use tidegate_model::internal::since;
+use tidegate_model::output::Item;
+use tidegate_model::{ReasonName, SeatId};
 
 /// Why a call ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +46,19 @@ impl Cause {
 
 impl Call {
     pub(super) async fn end(&mut self, cause: Cause) -> Step {
+        self.end_with(cause, if matches!(cause, Cause::NoAnswer | Cause::Agent) { "no_answer" } else { "failed" }).await
+    }
+
+    /// Whether this call began its contact, which can then end as not connected. Dialling from an open contact never ends it.
+    async fn is_outbound_contact(&self) -> bool {
+        let is_known =
+            self.log.host.ports.ingress.logic_version(self.log.tenant).await.is_ok_and(|version| version >= since::OUTCOMES);
+        let start = sweep::last_call(&self.log).await.ok().and_then(|(_, items)| items.first().map(|start| start.item));
+        is_known && matches!(start, Some(Item::Call { event: CallEvent::Dialled, .. }))
+    }
+
+    /// `unconnected` is the reason to record if the customer was dialled and has not answered.
+    pub(super) async fn end_with(&mut self, cause: Cause, unconnected: &'static str) -> Step {
         if std::mem::replace(&mut self.is_over, true) {
             return Ok(());
         }
@@ -60,14 +75,19 @@ impl Call {
             // Before the contact ends, so that its agent is shown it.
             recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
         }
+        let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.log, Some(&self.line), &self.log.view(0).await?).await?
             }
-            (_, Some(agent))
-                if matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia)) && self.view.is_callback =>
-            {
+            (_, Some(agent)) if was_ringing && self.view.is_callback => {
                 self.log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await?;
+            }
+            (_, Some(agent)) if was_ringing && self.is_outbound_contact().await => {
+                // The cause first: the desk reads no further than the contact's end.
+                self.log.event(CallEvent::Ended, SeatId::NONE, cause.slug()).await?;
+                let exit = Closing::NotConnected(ReasonName::of(unconnected));
+                return self.log.command(agent.seat, SeatAct::Close { claim: agent.offer.claim(), exit }).await.map(drop);
             }
             _ if !self.owns_contact || self.view.contact.is_none() => {}
             // They can go on in writing.

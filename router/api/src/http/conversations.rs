@@ -7,6 +7,7 @@
 //! know queues' rules and who serves whom.
 
 use super::Api;
+use super::assignments::Assignment;
 use super::checks;
 use super::conditions::Etag;
 use super::idempotency::{Answer, Key};
@@ -25,6 +26,7 @@ use tidegate_core::{ContactView, ConversationView, OwnerRole};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::InboundAct;
+use tidegate_model::internal::since;
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
@@ -57,7 +59,7 @@ pub(super) enum ContactState {
     Waiting,
     /// Offered to an agent.
     Offered,
-    /// Being served by an agent.
+    /// Being served by an agent, or kept by one while it is pending or snoozed.
     InService,
     /// Routing failed; the contact needs manual handling.
     Manual,
@@ -76,6 +78,9 @@ pub(super) struct Contact {
     conversation: String,
     account: u32,
     state: ContactState,
+    /// Its status, assignee and direction, and whether an answer is owed. Absent until every node of a cluster is upgraded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    assignment: Option<Assignment>,
     /// The queue's name; null with a bot.
     queue: Option<String>,
     /// The priority class; null with a bot.
@@ -184,12 +189,19 @@ pub(super) fn etag(view: &ConversationView, contact: &ContactView, names: &Names
     Etag::of(&(contact.contact.0, contact.queue.0, contact.class.0, names.skills(view.conversation), view.n))
 }
 
-fn contact_row(view: &ConversationView, contact: &ContactView, names: &Names, data: Shown) -> Contact {
+fn contact_row(
+    view: &ConversationView,
+    contact: &ContactView,
+    names: &Names,
+    data: Shown,
+    assignment: Option<Assignment>,
+) -> Contact {
     let (reference, attributes, attributes_missing) = data;
     Contact {
         reference,
         attributes,
         attributes_missing,
+        assignment,
         etag: etag(view, contact, names).text(),
         customer: customer_text(view),
         contact: contact.contact.0.to_string(),
@@ -246,14 +258,21 @@ async fn rows(
     if kept.is_empty() {
         return Ok(Vec::new());
     }
-    let names = Names::read_with_skills(api, tenant, kept.iter().map(|(view, _)| view.conversation).collect()).await?;
+    let ids: Vec<_> = kept.iter().map(|(view, _)| view.conversation).collect();
+    let names = Names::read_with_skills(api, tenant, ids.clone()).await?;
+    let statuses = api.node(tenant).query(tenant, move |machine| {
+        let known = ids.into_iter().filter(|_| machine.version() >= since::OUTCOMES).filter_map(|id| machine.contact_status(id));
+        known.map(|status| (status.contact(), status)).collect::<HashMap<_, _>>()
+    });
+    let statuses = statuses.await.map_err(|error| Problem::of_port(&error))?;
+    let assignment = |contact: &ContactView| statuses.get(&contact.contact).map(Assignment::from);
     let row = |(view, data): (ConversationView, Shown)| Conversation {
         conversation: id_text(view.conversation),
         account: view.account.0,
         customer: customer_text(&view),
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
-        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data)),
+        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data, assignment(contact))),
     };
     Ok(kept.into_iter().map(row).collect())
 }
@@ -390,12 +409,13 @@ async fn listed(
     Ok((tenant, found, next.map(|at| format!("c{at:x}"))))
 }
 
-/// The contacts that an agent is offered or takes part in.
+/// The contacts that an agent is offered, takes part in or keeps.
 async fn contacts_of(api: &Api, tenant: TenantId, agent: SeatId) -> Result<Vec<ContactId>, Problem> {
-    let seat = api.node(tenant).query(tenant, move |machine| machine.seat_snapshot(agent)).await;
-    let Some(seat) = seat.map_err(|error| Problem::of_port(&error))? else { return Ok(Vec::new()) };
+    let seat =
+        api.node(tenant).query(tenant, move |machine| Some((machine.seat_snapshot(agent)?, machine.assigned_to(agent)))).await;
+    let Some((seat, kept)) = seat.map_err(|error| Problem::of_port(&error))? else { return Ok(Vec::new()) };
     let claims = seat.claims.iter().filter(|claim| claim.wrap_up_until.is_none()).map(|claim| claim.contact);
-    Ok(seat.offers.iter().map(|offer| offer.contact).chain(claims).collect())
+    Ok(seat.offers.iter().map(|offer| offer.contact).chain(claims).chain(kept.iter().map(|status| status.contact())).collect())
 }
 
 /// GET conversations.

@@ -5,6 +5,7 @@
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
 //! restart it has one lease to sign in again. It refuses to know who is offered what.
 
+use super::Api;
 use super::agents::{Filter, PARAMETERS};
 use super::checks;
 use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
@@ -19,13 +20,14 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use tidegate_http::Problem;
-use tidegate_model::Timestamp;
-use tidegate_model::ids::{ClaimId, OfferId, SeatId};
-use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
+use tidegate_model::ids::{ClaimId, ContactId, OfferId, SeatId, TenantId};
+use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
+use tidegate_model::internal::since;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{QueueName, ReasonName};
 use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Refusal, Role};
-use tidegate_model::port::SeatPort as _;
+use tidegate_model::port::{Ingress as _, SeatPort as _};
+use tidegate_model::{Millis, Timestamp};
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -146,6 +148,8 @@ pub(super) struct SeatDetail {
     used_units: u16,
     units: u16,
     desk_here: bool,
+    /// Whether the agent is away, so that their conversations wake for anyone.
+    away: bool,
     /// Log time of this view: count down from `deadline_ms` − `at_ms`.
     at_ms: u64,
     offers: Vec<Offer>,
@@ -192,10 +196,10 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
     let (api, id) = (&asked.api, SeatId(checks::id("seat", &seat)?));
     let question = api.node(tenant).query(tenant, move |machine| {
         let view = machine.seats().into_iter().find(|view| view.seat == id)?;
-        Some((view, machine.agent(id)?, machine.seat_snapshot(id)?))
+        Some((view, machine.agent(id)?, machine.seat_snapshot(id)?, machine.is_away(id)))
     });
     let found = question.await.map_err(|error| Problem::of_port(&error))?;
-    let Some((view, agent, snapshot)) = found else {
+    let Some((view, agent, snapshot, away)) = found else {
         return Err(Problem::not_found("unknown-seat", "the roster has no agent with this id"));
     };
     let names = Names::read(api, tenant).await?;
@@ -239,6 +243,7 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
         used_units: view.used,
         units: view.units,
         desk_here: api.node(tenant).live().has_desk(tenant, id),
+        away,
         at_ms: snapshot.at.0,
         offers: offers.collect(),
         claims: claims.collect(),
@@ -247,6 +252,12 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
 
 /// Latest time of a shift's end, in milliseconds since 1970: the year 5138.
 const TIME_MAX_MS: i64 = 100_000_000_000_000;
+/// A snooze lasts from a second to a year.
+const SNOOZE_MS: std::ops::RangeInclusive<i64> = 1_000..=365 * 86_400_000;
+/// Longest RFC 3339 time.
+const TIME_BYTES_MAX: usize = 64;
+/// Why an agent may close a contact without a reply.
+const CLOSE_REASONS: [&str; 2] = ["spam", "no_reply_needed"];
 
 /// An act, owned.
 enum Act {
@@ -293,10 +304,14 @@ enum Word {
     LeavesAt,
     HandOver,
     TimeOut,
+    Snooze,
+    Take,
+    Close,
+    Away,
 }
 
 /// The acts, as they are written.
-const WORDS: [(&str, Word); 21] = [
+const WORDS: [(&str, Word); 25] = [
     ("sign_in", Word::SignIn),
     ("sign_out", Word::SignOut),
     ("ready", Word::Ready),
@@ -318,9 +333,27 @@ const WORDS: [(&str, Word); 21] = [
     ("leaves_at", Word::LeavesAt),
     ("hand_over", Word::HandOver),
     ("time_out", Word::TimeOut),
+    ("snooze", Word::Snooze),
+    ("take", Word::Take),
+    ("close", Word::Close),
+    ("away", Word::Away),
 ];
 
-fn read(fields: &Fields) -> Result<Act, Problem> {
+/// The log time at which a snooze ends, if it names one.
+fn snooze_end(fields: &Fields, (now, offset_ms): (Timestamp, i64)) -> Result<Option<Timestamp>, Problem> {
+    match (fields.has("for_ms"), fields.optional_text("until", 1..=TIME_BYTES_MAX)?) {
+        (false, None) => Ok(None),
+        (true, Some(_)) => Err(Problem::field("/until", "give either for_ms or until, not both")),
+        (true, None) => Ok(Some(now + Millis(fields.integer("for_ms", SNOOZE_MS, None)?.unsigned_abs()))),
+        (false, Some(text)) => match text.parse::<jiff::Timestamp>() {
+            Ok(real) => Ok(Some(Timestamp(real.as_millisecond().max(0).unsigned_abs()).shifted(offset_ms.saturating_neg()))),
+            Err(_) => Err(Problem::field("/until", "expected an RFC 3339 time, such as 2030-01-31T09:00:00+08:00")),
+        },
+    }
+}
+
+/// `clock` is the log time, and the real time's offset from it.
+fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
     let reason = |field| fields.text(field, 1..=NAME_BYTES_MAX).map(|text| ReasonName::of(&text));
     let claim = || fields.id("claim").map(ClaimId);
     let offer = || fields.id("offer").map(OfferId);
@@ -379,6 +412,15 @@ fn read(fields: &Fields) -> Result<Act, Problem> {
             SeatAct::HandOver { claim: claim()?, queue, why }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
+        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: snooze_end(fields, clock)? },
+        Word::Take => SeatAct::Take { conversation: conversation()?, contact: ContactId(fields.id("contact")?) },
+        Word::Close => {
+            let reason = fields.word("reason", &CLOSE_REASONS.map(|text| (text, ReasonName::of(text))), None)?;
+            SeatAct::Close { claim: claim()?, exit: Closing::Cancelled(reason) }
+        }
+        Word::Away => SeatAct::Away {
+            is_away: fields.flag("away")?.ok_or_else(|| Problem::field("/away", "missing; expected true or false"))?,
+        },
         Word::Pick => SeatAct::Pick { conversation: conversation()? },
         Word::Assign => SeatAct::Assign { conversation: conversation()? },
         Word::CallbackMissed => SeatAct::CallbackMissed { claim: claim()? },
@@ -401,6 +443,7 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         fields.insert(0, ("act", true, shape::words(words)));
         shape::object(&fields)
     };
+    let snooze_ms = shape::signed(*SNOOZE_MS.start(), *SNOOZE_MS.end());
     let to = vec![shape::object(&[("queue", true, name())]), shape::object(&[("seat", true, id())])];
     shape::one_of(vec![
         act(&["sign_in", "sign_out", "ready"], Vec::new()),
@@ -437,7 +480,29 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["transfer"], vec![("claim", true, id()), ("to", true, shape::one_of(to))]),
         act(&["pick", "assign"], vec![("conversation", true, shape::path_parameter("conversation").0)]),
         act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
+        act(&["snooze"], vec![("claim", true, id()), ("for_ms", false, snooze_ms)]),
+        act(&["snooze"], vec![("claim", true, id()), ("until", true, shape::line(1, TIME_BYTES_MAX))]),
+        act(&["take"], vec![("conversation", true, shape::path_parameter("conversation").0), ("contact", true, id())]),
+        act(&["close"], vec![("claim", true, id()), ("reason", true, shape::words(&CLOSE_REASONS))]),
+        act(&["away"], vec![("away", true, shape::switch())]),
     ])
+}
+
+/// Refuses an act that older nodes could not read in the log, and an agent's `take` of a conversation that is not theirs.
+async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_supervisor: bool) -> Result<(), Problem> {
+    let (node, port) = (api.node(tenant), |error| Problem::of_port(&error));
+    let is_newer =
+        matches!(input.act, SeatAct::Snooze { .. } | SeatAct::Take { .. } | SeatAct::Close { .. } | SeatAct::Away { .. });
+    if is_newer && node.logic_version(tenant).await.map_err(port)? < since::ASYNC_QUEUES {
+        return Err(Problem::of("contradictory", "this command needs every node of the cluster to be upgraded"));
+    }
+    if let SeatAct::Take { conversation, .. } = input.act
+        && !is_supervisor
+        && !node.is_assignee(tenant, input.seat, conversation).await.map_err(port)?
+    {
+        return Err(Problem::of("unfit", "an agent can take only a conversation whose assignee they are"));
+    }
+    Ok(())
 }
 
 /// POST a command of a seat.
@@ -448,7 +513,8 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
     let ready = sent.json(grant, ACT_BYTES_MAX).await?;
     let seat = SeatId(checks::id("seat", &seat)?);
     let act = async {
-        let act = read(&Fields::read(&ready.body)?)?;
+        let clock = ready.api.node(tenant).clock(tenant).await.map_err(|error| Problem::of_port(&error))?;
+        let act = read(&Fields::read(&ready.body)?, clock)?;
         let act = match &act {
             Act::Plain(SeatAct::Assign { .. } | SeatAct::Join { .. }) if !is_supervisor => {
                 return Err(checks::forbidden("assign and join need the permission act_at_any_seat"));
@@ -462,6 +528,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             }
         };
         let input = SeatInput { seat, command: key.command(), act };
+        check_assignment(&ready.api, tenant, input, is_supervisor).await?;
         let outcome = ready.api.node(tenant).command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
         if let (SeatAct::SignIn, Outcome::Done { .. }, Some(cluster)) = (act, outcome, ready.api.node(tenant).cluster()) {
             cluster.hold_without_desk(tenant, seat);
@@ -469,6 +536,9 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
         let (contact, n) = match outcome {
             Outcome::Refused(Refusal::UnknownSeat) if ready.api.seat_access(tenant, seat).await?.0.disabled => {
                 return Err(super::tokens::disabled());
+            }
+            Outcome::Refused(Refusal::Malformed) if matches!(act, SeatAct::Snooze { .. }) => {
+                return Err(Problem::field("/until", "expected a time in the future, at most a year from now"));
             }
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),

@@ -15,8 +15,9 @@ use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::record::built_in_reasons;
 use tidegate_model::survey::Question;
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::{Millis, ReasonName, Timestamp};
 use utoipa::ToSchema;
 
 /// What was overtaken by no more than this goes to its place, for whoever asks so.
@@ -36,10 +37,10 @@ pub(super) struct TranscriptRow {
     /// With `queued`.
     #[serde(skip_serializing_if = "Option::is_none")]
     queue: Option<String>,
-    /// With `from_customer` and `from_seat`.
+    /// With `from_customer`, `from_seat`, `from_third_party` and `to_third_party`.
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<String>,
-    /// With `from_seat` and `assigned`: decimal string.
+    /// With `from_seat`, `to_third_party`, `assigned` and `pending`: decimal string.
     #[serde(skip_serializing_if = "Option::is_none")]
     seat: Option<String>,
     /// With `from_customer` and `from_seat`, in place of `text`.
@@ -57,7 +58,11 @@ pub(super) struct TranscriptRow {
     /// With `ended`: how the contact ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     exit: Option<String>,
-    /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With tickets: the deadline.
+    /// With `ended`: why the contact was refused, cancelled or not connected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With tickets: the deadline. With
+    /// `pending`: the end of the snooze.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_ms: Option<u64>,
     /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
@@ -68,6 +73,7 @@ pub(super) struct TranscriptRow {
     of: Option<u32>,
     /// With `undelivered`: `refused`, `reply_budget_spent`, `reply_window_closed`, `recipient`, `content` or `account`. With `handed_over`: `asked`, `marked`, `topic`, `faq`, `approval`, `returned`,
     /// `mood`, `misses`, `long`, `failure` or `budget`. With `explained`: `machine`, `wait`, `hand_over` or `answer`.
+    /// With `woken`: `reply`, `third_party`, `bounce`, `snooze`, `signed_out` or `resumed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<&'static str>,
     /// With `surveyed`: `solved`, `satisfied`, `recommends`.
@@ -199,8 +205,18 @@ pub(super) enum RowKind {
     Profile,
     /// An agent set the conversation's `tags`.
     Tags,
+    /// The visitor signed in during the chat. `text` is the site's verified id of them.
+    SignedIn,
     /// The platform set the contact's reference and attributes.
     Task,
+    /// The contact waits for the customer or is snoozed; `seat` keeps it. Not for customers.
+    Pending,
+    /// The contact needs an agent again; see `why`. Not for customers.
+    Woken,
+    /// The text of an e-mail from somebody other than the customer. Not for customers.
+    FromThirdParty,
+    /// The text of an e-mail that an agent sent to third parties only. Not for customers.
+    ToThirdParty,
     /// An item type from a later release.
     Other,
 }
@@ -293,6 +309,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         expired: false,
         offers: None,
         exit: None,
+        reason: None,
         due_ms: None,
         role: None,
         of: None,
@@ -330,7 +347,17 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::FileFromSeat { seat: by } => TranscriptRow { seat: seat(by), file: file(), ..row(RowKind::FromSeat) },
         Item::Assigned { seat: to } => TranscriptRow { seat: seat(to), ..row(RowKind::Assigned) },
         Item::Transferred => row(RowKind::Transferred),
-        Item::Ended { exit } => TranscriptRow { exit: Some(exit.slug().to_owned()), ..row(RowKind::Ended) },
+        Item::Ended { exit } => {
+            let built_in = built_in_reasons().find(|text| ReasonName::of(text) == exit.reason());
+            let reason = built_in.map(str::to_owned).or_else(|| names.text(exit.reason().0));
+            TranscriptRow { exit: Some(exit.slug().to_owned()), reason, ..row(RowKind::Ended) }
+        }
+        Item::Pending { seat: keeper, until } => {
+            TranscriptRow { seat: seat(keeper), due_ms: until.map(|until| until.0), ..row(RowKind::Pending) }
+        }
+        Item::Woken { why, .. } => TranscriptRow { why: Some(why.slug()), ..row(RowKind::Woken) },
+        Item::FromThirdParty => TranscriptRow { text: text(), ..row(RowKind::FromThirdParty) },
+        Item::ToThirdParty { seat: by } => TranscriptRow { seat: seat(by), text: text(), ..row(RowKind::ToThirdParty) },
         Item::CallbackAsked { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::CallbackAsked) },
         Item::CallbackMissed { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::CallbackMissed) },
         Item::Joined { seat: who, role } => TranscriptRow { seat: seat(who), role: Some(role.slug()), ..row(RowKind::Joined) },
@@ -350,6 +377,9 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::PeakOffer { .. } => TranscriptRow { offers: Some(item.item.offers().collect()), ..row(RowKind::PeakOffer) },
         Item::Annotated { kind: Annotation::Profile } => {
             TranscriptRow { profile: text().map(|text| Profile::read(&text)), ..row(RowKind::Profile) }
+        }
+        Item::Annotated { kind: Annotation::SignIn } => {
+            TranscriptRow { text: text().and_then(|text| Some(text.split_once('\t')?.1.to_owned())), ..row(RowKind::SignedIn) }
         }
         Item::Annotated { kind: Annotation::Tags } => {
             TranscriptRow { tags: text().map(|text| annotation::tags(&text)), ..row(RowKind::Tags) }

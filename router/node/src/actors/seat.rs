@@ -331,6 +331,10 @@ impl SeatHalf {
                 return;
             }
             table.counters.notices.fetch_add(notices.len() as u64, Ordering::Relaxed);
+            if notices.iter().any(|notice| matches!(notice, SeatNotice::Released { .. })) {
+                // A desk reads no further once a claim is released, and a snooze has no wrap-up in which to catch up.
+                wakes.iter().for_each(|(conversation, n)| desk.wake(*conversation, *n));
+            }
             for notice in notices {
                 if matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut }) {
                     desk.guarded(|sink| sink.check_access());

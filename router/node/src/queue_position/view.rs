@@ -49,9 +49,12 @@ impl Event {
     pub(crate) fn of(output: &Output) -> Option<Self> {
         Some(match *output {
             Output::Transcript { conversation, n, at, item, .. } => match item {
-                Item::Began { .. } | Item::Queued { .. } | Item::Assigned { .. } | Item::Ended { .. } => {
-                    Self::Item { conversation, n, at, item }
-                }
+                Item::Began { .. }
+                | Item::Queued { .. }
+                | Item::Assigned { .. }
+                | Item::Pending { .. }
+                | Item::Woken { .. }
+                | Item::Ended { .. } => Self::Item { conversation, n, at, item },
                 _ => return None,
             },
             Output::Seat { notice: SeatNotice::Offered { offer, conversation, deadline, timeout, .. }, .. } => {
@@ -104,7 +107,7 @@ struct Contact {
     class: ClassName,
     skills: Option<Box<Skills>>,
     queue: QueueName,
-    /// When it first asked for an agent; kept by transfers and returns.
+    /// When it first asked for an agent; kept by transfers and returns, and set anew when it wakes.
     seniority: Option<Timestamp>,
     key_ms: u64,
     queued_at: Timestamp,
@@ -275,6 +278,9 @@ impl View {
                 }
                 self.forget_offers(conversation);
             }
+            // As in the machine's rows, a pending contact is with its assignee.
+            Item::Pending { seat, .. } => contact.stage = Stage::Served(seat),
+            Item::Woken { since, .. } => (contact.seniority, contact.stage) = (Some(since), Stage::Apart),
             Item::Ended { .. } => {
                 self.leave(conversation, at, false);
                 self.forget_offers(conversation);
@@ -519,6 +525,19 @@ mod tests {
         assert_eq!(told.view.oldest(), [(RETAIL, Timestamp(120_000))], "handed on, it waits from when it first asked");
         told.assigned(3, 230_000);
         assert!(told.view.oldest().is_empty());
+    }
+
+    #[test]
+    fn a_woken_contact_waits_from_its_unanswered_message_and_not_from_its_first_request() {
+        let mut told = Told::new();
+        told.comes(1, 100_000, REGULAR);
+        told.assigned(1, 101_000);
+        told.item(1, 110_000, Item::Pending { seat: SeatId(8), until: None });
+        assert_eq!((told.place(1), told.view.served_by(ConversationId(1))), (None, Some(SeatId(8))));
+        told.comes(2, 500_000, REGULAR);
+        told.item(1, 900_000, Item::Woken { why: tidegate_model::output::Wake::Reply, since: Timestamp(900_000) });
+        told.item(1, 900_000, Item::Queued { queue: RETAIL });
+        assert_eq!((told.place(1), told.view.oldest()), (Some((2, 2)), vec![(RETAIL, Timestamp(500_000))]));
     }
 
     #[test]

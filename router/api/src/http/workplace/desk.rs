@@ -5,6 +5,7 @@
 use super::library::{self, CannedReplyList};
 use super::live::{self, Person};
 use super::{BODY_BYTES_MAX, port};
+use crate::http::assignments::{self, AgentList};
 use crate::http::checks::{self, Query};
 use crate::http::history::search::{HistoryPage, search_page};
 use crate::http::json::Fields;
@@ -90,6 +91,11 @@ pub(super) fn operations() -> Vec<Op> {
             .query("q", shape::any_text(), "Only agents whose name holds this.")
             .query("seats", shape::pattern(SEATS_PATTERN), "Only these seats, in hexadecimal and separated by commas.")
             .answers::<DeskDirectory>(200, "Agents and queues."),
+        assignments::declare(get("/v1/desk/conversations", conversations).named(
+            "desk",
+            "deskConversations",
+            "List the conversations that the agent keeps or could pick",
+        )),
         get("/v1/desk/replies", replies)
             .named("desk", "deskReplies", "List canned replies")
             .answers::<CannedReplyList>(200, "The replies."),
@@ -105,7 +111,7 @@ pub(super) fn operations() -> Vec<Op> {
         get("/v1/desk/contacts", contacts)
             .named("desk", "deskSearch", "Search the past contacts that the agent may read")
             .says("These are the contacts that the agent handled, or all those of a `conversation` that the agent serves.")
-            .query("q", shape::any_text(), "Words that all occur in an ended contact.")
+            .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
             .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
             .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
@@ -138,12 +144,13 @@ impl Desk {
         Query::read(self.query.as_deref(), known)
     }
 
-    /// A conversation that the agent has a claim on, and its account while it is in memory.
+    /// A conversation that the agent has a claim on or keeps, and its account while it is in memory.
     async fn served(&self, text: &str) -> Result<(ConversationId, Option<AccountId>), Problem> {
         let (conversation, seat) = (checks::conversation(text)?, self.seat);
         let found = self.api.node(self.tenant).query(self.tenant, move |machine| {
             let is_served = machine.seat_snapshot(seat)?.claims.iter().any(|claim| claim.conversation == conversation);
-            is_served.then(|| (conversation, machine.conversation(conversation).map(|view| view.account)))
+            let is_kept = machine.contact_status(conversation).is_some_and(|status| status.assignee() == Some(seat));
+            (is_served || is_kept).then(|| (conversation, machine.conversation(conversation).map(|view| view.account)))
         });
         found.await.map_err(port)?.ok_or_else(|| Problem::of("foreign-conversation", "the agent does not serve this conversation"))
     }
@@ -185,6 +192,10 @@ async fn directory(desk: Desk) -> Result<Json<DeskDirectory>, Problem> {
         queues,
         former: former.collect(),
     }))
+}
+
+async fn conversations(desk: Desk) -> Result<Json<AgentList>, Problem> {
+    assignments::list(&desk.api, desk.tenant, desk.seat, &desk.query(&assignments::PARAMETERS)?).await
 }
 
 async fn replies(desk: Desk) -> Result<Json<CannedReplyList>, Problem> {

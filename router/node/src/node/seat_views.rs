@@ -1,0 +1,65 @@
+//! What a desk reads beside its claims: the versions of the agent's lists, and the other conversations of a customer.
+
+use super::NodeHandle;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use tidegate_core::tenant::ContactStatus;
+use tidegate_core::{LinkedView, Tenant};
+use tidegate_model::call::party;
+use tidegate_model::identity::{Evidence, LINKED_MAX};
+use tidegate_model::ids::{AccountId, ConversationId, SeatId, TenantId};
+use tidegate_model::output::Item;
+use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
+
+/// A change further down the unassigned list is not announced.
+const UNASSIGNED_WATCHED: usize = 100;
+
+/// See [`SeatPort::list_versions`](tidegate_model::port::SeatPort::list_versions).
+pub(super) fn list_versions(machine: &Tenant, seat: SeatId) -> [u64; 2] {
+    let unassigned = machine.unassigned_for(seat, UNASSIGNED_WATCHED).into_iter().map(|(_, status)| status);
+    [version(machine.assigned_to(seat).into_iter()), version(unassigned)]
+}
+
+fn version(list: impl Iterator<Item = ContactStatus>) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    for status in list {
+        (status.contact().0, status.n(), status.state().slug(), status.queue().0).hash(&mut hasher);
+    }
+    hasher.finish()
+}
+
+impl NodeHandle {
+    /// The customer's other conversations, for the agent who serves or keeps this one: those that are linked to it, and for a call
+    /// the latest other calls with that number.
+    pub(super) async fn other_conversations(
+        &self,
+        tenant: TenantId,
+        seat: SeatId,
+        conversation: ConversationId,
+    ) -> Result<Vec<LinkedView>, PortError> {
+        let found =
+            self.query(tenant, move |machine| Some((machine.linked_for(seat, conversation)?, machine.conversation(conversation))));
+        let (mut others, view) = found.await?.ok_or(PortError::Unknown)?;
+        let Some(customer) = view.map(|view| view.customer).filter(|customer| !customer.is_none()) else { return Ok(others) };
+        if !self.is_phone_call(tenant, conversation).await {
+            return Ok(others);
+        }
+        for other in self.conversations_of(tenant, customer).await?.into_iter().take(LINKED_MAX) {
+            let is_new = other != conversation && others.iter().all(|known| known.conversation != other);
+            // Anybody can claim a caller ID, so it opens nothing but calls.
+            if is_new && self.is_phone_call(tenant, other).await {
+                let resident = self.query(tenant, move |machine| machine.conversation(other)).await?;
+                let account = resident.map_or(AccountId::NONE, |view| view.account);
+                others.push(LinkedView { conversation: other, account, by: vec![Evidence::Phone] });
+            }
+        }
+        Ok(others)
+    }
+
+    /// Whether a conversation can be read, and began as a call with a number.
+    async fn is_phone_call(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        let has_number = |item: &TranscriptItem| {
+            matches!(item.item, Item::Call { .. }) && std::str::from_utf8(&item.body).is_ok_and(|text| !party(text).0.is_empty())
+        };
+        self.any_transcript(tenant, conversation, 0, 1).await.is_ok_and(|items| items.first().is_some_and(has_number))
+    }
+}
