@@ -77,6 +77,8 @@ mod compat;
 /// What the workspace's other crates need. It is no part of the stable API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::calibrate::history::{breaks_follow_queue, strict_day};
+    pub use crate::forecast::one_off::one_off_openings;
     pub use crate::scenario::serving::{can_serve, may_get, queues};
     pub use crate::scenario::spread_kind::SpreadKind;
     pub use crate::twin::recorded::WholeRecording;

@@ -155,6 +155,12 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
                 "通话记录不含签入和小休，只能推断，区间因此变宽；可用 --agent-states 读取。",
             )
         }),
+        (result.inferred_shifts > 0.0 && result.breaks_follow_queue == Some(true)).then(|| {
+            lang.say(
+                "Agents pause mostly when nobody waits. The simulated service level may then be several points too high.",
+                "坐席多在无人排队时小休，仿真的服务水平可能因此偏高几个百分点。",
+            )
+        }),
         (result.total.predicted.erlang_c.mean_wait_s.is_none()).then(|| {
             lang.say(
                 "Erlang C has no mean wait: in some intervals the load exceeds the agents.",

@@ -1,7 +1,7 @@
 //! `tidegate capacity`: weekly FTE for up to 18 months and a hiring schedule, from interval or daily history.
 
 use super::columns::aligned;
-use super::forecast::inputs::{add_holidays, read_events};
+use super::forecast::inputs::{add_holidays, one_off_note, read_events};
 use super::forecast::{date, history, text};
 use super::print_json;
 use super::readers::Input;
@@ -157,7 +157,8 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
     let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
     let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);
-    let notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
+    let mut notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
+    notes.extend(one_off_note(history.iter().map(|(series, _)| series), &events, first, lang));
     if let Some((name, _)) = args.event_factor.iter().find(|(name, _)| !events.values().any(|event| event == name)) {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));

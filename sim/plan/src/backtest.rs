@@ -17,6 +17,7 @@ use tidegate_sim::calibrate::scenario::{ScenarioError, policy_text};
 use tidegate_sim::calibrate::{CalibrateError, DayNumber, Ended, History, Observed, calibrate};
 use tidegate_sim::erlang::ErlangError;
 use tidegate_sim::floor::{Setup, SetupError};
+use tidegate_sim::internal::{breaks_follow_queue, strict_day};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::{Crew, RunConfig, simulate};
 use tidegate_sim::scenario::{Group, ROWS_MAX, SPAN_MAX_S, Scenario};
@@ -61,6 +62,9 @@ pub struct Backtest {
     pub interval: Option<Interval>,
     /// The share of the fitted shifts whose sign-ins and breaks are inferred from contacts, for lack of agent states.
     pub inferred_shifts: f64,
+    /// Whether agents began their breaks mostly when nobody waited; none with too few breaks or waits to tell. Inferred breaks are
+    /// simulated in full only if they did not.
+    pub breaks_follow_queue: Option<bool>,
     /// Predicted minus actual, over all days together.
     pub error: Models,
     /// The mean absolute error of single days, weighted by their contacts.
@@ -181,6 +185,8 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
     let mut tally = log.tally_before(split, interval_s);
     tally.close();
     let (logged_shifts, shifts) = tally.presence.logged_shifts();
+    let breaks_follow_queue = breaks_follow_queue(&tally);
+    let recorded_day = if breaks_follow_queue == Some(false) { strict_day } else { History::recorded_day };
     let fitted = calibrate(tally, interval_s, ReadReport::default(), &streams)
         .map_err(|error| if error == CalibrateError::UnrelatedStates { BacktestError::UnrelatedStates } else { too_short() })?;
     let (fit, policy_text) = (FittedPool::new(&fitted), policy_text(&fitted));
@@ -189,7 +195,7 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
 
     let (mut tried, mut compared, mut skipped) = (Vec::new(), Vec::new(), Vec::new());
     for &(day, contacts) in latest.iter().chain(later) {
-        let mut scenario = match log.recorded_day(day, &fitted, &policy_text, &streams) {
+        let mut scenario = match recorded_day(log, day, &fitted, &policy_text, &streams) {
             Err(ScenarioError::NoAgents { .. }) => {
                 skipped.extend((day >= split).then(|| day.date()));
                 continue;
@@ -249,6 +255,7 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
         replications,
         interval: Interval::around(total.predicted.simulated, &tried),
         inferred_shifts: 1.0 - logged_shifts as f64 / shifts.max(1) as f64,
+        breaks_follow_queue,
         error: Models::mean(std::slice::from_ref(&total), |actual, predicted| predicted.minus(actual, |error| error)),
         daily_error: Models::mean(&compared, |actual, predicted| predicted.minus(actual, f64::abs)),
         total,

@@ -10,6 +10,7 @@
 use super::arrivals::Busyness;
 use super::contact::{AgentId, At, DAY_MS, DayNumber, Ended, Names, Observed, Service};
 use super::fit::{CalibrateError, Calibration, fitted};
+use super::presence::Replay;
 use super::read::{ReadReport, Sink};
 use super::scenario::{RecordedDay, ScenarioError, logged_day};
 use super::states::{DayStates, States};
@@ -86,8 +87,19 @@ impl History {
         policy: &str,
         streams: &Streams,
     ) -> Result<Scenario, ScenarioError> {
+        self.replayed(day, Replay::Lenient, fitted, policy, streams)
+    }
+
+    fn replayed(
+        &self,
+        day: DayNumber,
+        replay: Replay,
+        fitted: &Calibration,
+        policy: &str,
+        streams: &Streams,
+    ) -> Result<Scenario, ScenarioError> {
         let of = RecordedDay { day, contacts: self.days.get(&day).map_or(&[], Vec::as_slice), names: &self.names };
-        logged_day(of, self.states.0.get(&day).unwrap_or(&DayStates::new()), fitted, policy, streams)
+        logged_day(of, self.states.0.get(&day).unwrap_or(&DayStates::new()), replay, fitted, policy, streams)
     }
 
     /// The names of the classes and agents.
@@ -148,6 +160,25 @@ impl History {
         drawn.sort_unstable_by_key(|(_, place)| *place);
         drawn
     }
+}
+
+/// Whether the agents of a closed tally begin their breaks mostly when nobody waits; `None` with too few breaks or waits to tell.
+pub fn breaks_follow_queue(tally: &Tally) -> Option<bool> {
+    tally.presence.breaks_follow_queue()
+}
+
+/// As [`History::recorded_day`], for agents who take their breaks whatever the queue: an inferred break is simulated in full.
+///
+/// # Errors
+/// [`ScenarioError`].
+pub fn strict_day(
+    log: &History,
+    day: DayNumber,
+    fitted: &Calibration,
+    policy: &str,
+    streams: &Streams,
+) -> Result<Scenario, ScenarioError> {
+    log.replayed(day, Replay::Strict, fitted, policy, streams)
 }
 
 /// Moves a variance of all draws so that their mean is the whole record's.

@@ -30,7 +30,7 @@ mod states;
 pub mod stats;
 
 mod fit;
-mod history;
+pub(crate) mod history;
 mod ordinary;
 pub mod scenario;
 

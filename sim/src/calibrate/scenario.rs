@@ -12,7 +12,7 @@ use super::fit::{Calibration, FittedClass};
 use super::handle::{Family, Handle};
 use super::idle::HiddenIdle;
 use super::patience::Patience;
-use super::presence::{self, DayServices, logged_shifts};
+use super::presence::{self, DayServices, Replay, logged_shifts};
 use super::states::{DayStates, at_work};
 use crate::kernel::{Purpose, Streams};
 use crate::scenario::{
@@ -83,12 +83,13 @@ pub struct RecordedDay<'a> {
 /// # Errors
 /// [`ScenarioError`].
 pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
-    logged_day(of, &DayStates::new(), fitted, policy, streams)
+    logged_day(of, &DayStates::new(), Replay::Lenient, fitted, policy, streams)
 }
 
 pub(super) fn logged_day(
     of: RecordedDay<'_>,
     states: &DayStates,
+    replay: Replay,
     fitted: &Calibration,
     policy: &str,
     streams: &Streams,
@@ -106,6 +107,9 @@ pub(super) fn logged_day(
             continue;
         }
         services.asked.entry(contact.class).or_default().push(contact.asked.0);
+        if let Some(waited_ms @ 1..) = contact.waited_ms() {
+            services.waits.entry(contact.class).or_default().push((contact.asked.0, contact.asked.later(waited_ms).0));
+        }
         let high = match contact.standing {
             Standing::High => true,
             Standing::Regular => false,
@@ -133,7 +137,7 @@ pub(super) fn logged_day(
     }
     let steps_away = steps_away_of(fitted);
     let demands: Vec<String> = demand.iter().map(|demand| demand.name.clone()).collect();
-    let group = logged_shifts(&services, states)
+    let group = logged_shifts(&services, states, replay)
         .0
         .into_iter()
         .map(|shift| {
@@ -145,9 +149,10 @@ pub(super) fn logged_day(
             let from = shift.present.from.since(midnight);
             let until = shift.present.until.since(midnight).min(DAY_MS as u64);
             let own = &services.services[&shift.agent];
-            let logged_work_ms = at_work(states, shift.agent, own).map(|_| at_work_ms(&shift, own));
+            let is_strict = replay == Replay::Strict || at_work(states, shift.agent, own).is_some();
+            let work_ms = is_strict.then(|| at_work_ms(&shift, own));
             let pause = |pause: &Service| {
-                let early_ms = logged_work_ms.map_or(0, |at_work_ms| overrun_ms(*pause, own, at_work_ms));
+                let early_ms = work_ms.map_or(0, |at_work_ms| overrun_ms(*pause, own, at_work_ms));
                 let after_ms = pause.from.since(shift.present.from).saturating_sub(early_ms);
                 let lasts_ms = pause.until.since(shift.present.from) - after_ms;
                 Pause { after: span(after_ms as f64 / 1_000.0), lasts: span(lasts_ms as f64 / 1_000.0), stagger: Span::ZERO }
@@ -191,9 +196,9 @@ pub(super) fn logged_day(
     Ok(whole(&format!("{date} as recorded"), policy, demand, group))
 }
 
-/// How long before a logged break the simulated agent has to stop taking contacts, to be away for as long on average.
+/// How long before a break the simulated agent has to stop taking contacts, to be away for as long on average.
 ///
-/// A logged break began when a contact was over. A simulated one begins by the clock, and the contact runs on into it, at most
+/// A real break began when a contact was over. A simulated one begins by the clock, and the contact runs on into it, at most
 /// to its end.
 fn overrun_ms(pause: Service, services: &[(Service, ClassId)], at_work_ms: f64) -> u64 {
     // The mean of what is left of a contact at a random time, up to a limit.

@@ -6,6 +6,7 @@
 
 use super::factors::{Factors, Total, is_outlier, local_level};
 use super::holidays::{weekday_like, without_factor};
+use super::one_off::in_usual_hours;
 use super::profile;
 use super::recent::four_week_mean;
 use super::series::Series;
@@ -51,6 +52,7 @@ pub struct Model {
 impl Model {
     /// Fits the days before `before`; `None` with fewer than eight open ones. O(days · intervals · choices).
     pub fn fit(series: &Series, events: &Events, before: DayNumber) -> Option<Self> {
+        let series = &*in_usual_hours(series, events, before);
         let mut model = Self::seasonal(series, events, before)?;
         // Weeks count from the end of the history, however far ahead the first day lies.
         let end = DayNumber(series.days.range(..before).next_back()?.0.0 + 1);

@@ -13,7 +13,7 @@ const OUTLIER_FACTOR: f64 = 2.0;
 /// The days on each side that give a day its local level.
 const NEIGHBOURS: usize = 7;
 /// A weekday is closed if it had no contact this many times in a row.
-const CLOSED_AFTER: usize = 4;
+pub(super) const CLOSED_AFTER: usize = 4;
 
 /// A day of the history and its contacts.
 pub(super) type Total = (DayNumber, f64);

@@ -75,14 +75,19 @@ impl FromStr for Calendar {
 pub fn weekday_like(day: DayNumber, events: &Events) -> usize {
     match events.get(&day).map(String::as_str) {
         Some(WORKING_DAY) => 2,
-        Some(DAY_OFF) => 6,
+        Some(name) if is_day_off(name) => 6,
         _ => day.weekday(),
     }
 }
 
-/// The two names that choose a weekday, where `events` has them. They have no factor of their own.
+/// Whether the name is [`DAY_OFF`], or a holiday's name followed by it in brackets.
+fn is_day_off(name: &str) -> bool {
+    name.strip_suffix(')').and_then(|name| name.rsplit_once('(')).map_or(name, |(_, kind)| kind) == DAY_OFF
+}
+
+/// The names that choose a weekday, where `events` has them. They have no factor of their own.
 pub(super) fn without_factor(events: &Events) -> impl Iterator<Item = (String, f64)> {
-    events.values().filter(|name| [WORKING_DAY, DAY_OFF].contains(&name.as_str())).map(|name| (name.clone(), 1.0))
+    events.values().filter(|name| *name == WORKING_DAY || is_day_off(name)).map(|name| (name.clone(), 1.0))
 }
 
 impl Calendar {
@@ -111,7 +116,8 @@ impl Calendar {
                 if is_weekend {
                     continue;
                 }
-                assumed.unseen.insert(std::mem::replace(&mut name, DAY_OFF.to_owned()));
+                assumed.unseen.insert(name.clone());
+                name = format!("{name} ({DAY_OFF})");
             }
             events.insert(day, name);
         }

@@ -4,10 +4,12 @@
 //! fitted in turn. A history that is too short for a season or for growth gives a model without it, never a guess.
 
 use super::core::Events;
+use super::factors::CLOSED_AFTER;
 use super::holidays::{weekday_like, without_factor};
+use super::one_off::in_usual_hours;
 use super::series::Series;
 use crate::calibrate::DayNumber;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const YEAR_DAYS: f64 = 365.2425;
 /// 52 weeks: the same weekday a year earlier.
@@ -40,7 +42,9 @@ pub struct LongRange {
 impl LongRange {
     /// Fits a history; `None` with fewer than [`DAYS_MIN`] ordinary days, or without recent contacts.
     pub fn fit(series: &Series, events: &Events) -> Option<Self> {
-        let days: BTreeMap<DayNumber, f64> = series.days.keys().filter_map(|day| Some((*day, series.total(*day)?))).collect();
+        let series = in_usual_hours(series, events, DayNumber(i64::MAX));
+        let mut days: BTreeMap<DayNumber, f64> = series.days.keys().filter_map(|day| Some((*day, series.total(*day)?))).collect();
+        keep_current_weekdays(&mut days, events);
         let ordinary: BTreeMap<DayNumber, f64> = days.clone().into_iter().filter(|(day, _)| !events.contains_key(day)).collect();
         let (first, last) = (*days.keys().next()?, *days.keys().next_back()?);
         if ordinary.len() < DAYS_MIN {
@@ -60,7 +64,7 @@ impl LongRange {
             model.season = None;
             model.season = Some(model.smoothed(&ordinary));
         }
-        for name in events.values().collect::<std::collections::BTreeSet<_>>() {
+        for name in events.values().collect::<BTreeSet<_>>() {
             if let Some(factor) = model.ratio(days.iter().filter(|(day, _)| events.get(day) == Some(name)), &none) {
                 model.events.insert(name.clone(), factor);
             }
@@ -121,6 +125,29 @@ impl LongRange {
             if expected > 0.0 { observed / expected } else { 0.0 }
         };
         (0..365).map(around).collect()
+    }
+}
+
+/// Makes the history agree with the weekdays on which the centre opens now, so that a change is not taken for growth or a season.
+///
+/// A weekday that has closed never had contacts, and one that has opened is unknown until then. Weeks in which the whole centre is
+/// closed change nothing.
+fn keep_current_weekdays(days: &mut BTreeMap<DayNumber, f64>, events: &Events) {
+    let week = |day: &DayNumber| day.0 - day.weekday() as i64;
+    let open_weeks: BTreeSet<i64> = days.iter().filter(|(_, total)| **total > 0.0).map(|(day, _)| week(day)).collect();
+    for weekday in 0..7 {
+        let is_own = |day: &DayNumber| day.weekday() == weekday;
+        let telling = days.iter().filter(|(day, _)| is_own(day) && !events.contains_key(day) && open_weeks.contains(&week(day)));
+        let telling: Vec<(DayNumber, bool)> = telling.map(|(day, total)| (*day, *total > 0.0)).collect();
+        if telling.iter().rev().take_while(|(_, is_open)| !is_open).count() >= CLOSED_AFTER {
+            days.iter_mut().filter(|(day, _)| is_own(day)).for_each(|(_, total)| *total = 0.0);
+        } else if let Some(first) = telling.iter().position(|(_, is_open)| *is_open)
+            && first >= CLOSED_AFTER
+            // A quiet weekday begins with empty days by chance, and has more of them later.
+            && telling[first..].iter().take(CLOSED_AFTER).filter(|(_, is_open)| *is_open).count() >= (telling.len() - first).clamp(2, CLOSED_AFTER)
+        {
+            days.retain(|day, _| !is_own(day) || *day >= telling[first].0);
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use crate::cli::IntervalFile;
 use crate::commands::readers;
 use crate::failure::Failure;
 use crate::say::Lang;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::Path;
 use tidegate_exchange::problem::Problem;
@@ -13,6 +13,7 @@ use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::Series;
+use tidegate_sim::internal::one_off_openings;
 
 /// Reads a table of special days, written the same way as the history.
 pub fn read_events(path: &Path, like: &IntervalFile, lang: Lang) -> Result<Events, Failure> {
@@ -56,6 +57,22 @@ pub fn add_holidays<'a>(
         ],
     };
     notes.into_iter().zip([unseen, years]).filter(|(_, list)| !list.is_empty()).map(|(note, _)| note).collect()
+}
+
+/// Names the latest days before `first` whose contacts outside the usual hours are left out.
+pub fn one_off_note<'a>(
+    history: impl Iterator<Item = &'a Series>,
+    events: &Events,
+    first: DayNumber,
+    lang: Lang,
+) -> Option<String> {
+    let days: BTreeSet<DayNumber> = history.flat_map(|series| one_off_openings(series, events, first).into_keys()).collect();
+    let dates = days.iter().skip(days.len().saturating_sub(8)).map(|day| day.date()).collect::<Vec<_>>().join(", ");
+    let more = if days.len() > 8 { "…, " } else { "" };
+    (!days.is_empty()).then(|| match lang {
+        Lang::En => format!("Contacts outside the usual opening hours are taken as one-offs, and left out: {more}{dates}."),
+        Lang::Zh => format!("以下日期在通常营业时间之外的来量视为偶发，不予计入：{more}{dates}。"),
+    })
 }
 
 /// Reads another engine's points, sample paths or quantiles, by queue.

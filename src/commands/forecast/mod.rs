@@ -161,7 +161,9 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, |scenario| days_of(scenario.base()))));
     let last = series.iter().filter_map(|series| series.days.keys().next_back()).max().map_or(0, |day| day.0);
     let first = args.begin.unwrap_or(DayNumber(last + i64::from(!args.today)));
-    let notes = inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
+    let mut notes =
+        inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
+    notes.extend(inputs::one_off_note(series.iter(), &events, first, lang));
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {

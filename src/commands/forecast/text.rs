@@ -75,7 +75,9 @@ pub(super) fn print(of: &Forecasted<'_>, args: &Forecast, events: &Events, lang:
 
 /// Each event with its factor, except those that stand for another weekday.
 pub fn event_factors(events: &std::collections::BTreeMap<String, f64>) -> Vec<String> {
-    let own = events.iter().filter(|(name, _)| ![WORKING_DAY, DAY_OFF].contains(&name.as_str()));
+    let own = events
+        .iter()
+        .filter(|(name, _)| ![WORKING_DAY, DAY_OFF].contains(&name.as_str()) && !name.ends_with(&format!("({DAY_OFF})")));
     own.map(|(name, factor)| format!("{name} ×{factor:.2}")).collect()
 }
 

@@ -1,4 +1,4 @@
-//! `backtest` on generated logs with agents' states, and on the bank's months.
+//! `backtest` on generated logs whose agents pause, with and without their states, and on the bank's months.
 
 mod centre;
 
@@ -32,6 +32,22 @@ fn assert_covered(found: &Backtest) {
 }
 
 #[test]
+fn unlogged_pauses_cost_at_most_one_and_a_half_points() {
+    let plain = Centre { size: 1, pauses: (0.0, 0.0), lunch_s: 0, logs_states: false };
+    let pausing = Centre { pauses: (0.08, 300.0), ..plain };
+    for (centre, weeks) in
+        [(plain, 6), (pausing, 6), (Centre { lunch_s: 900, ..pausing }, 6), (Centre { size: 4, lunch_s: 1_800, ..pausing }, 3)]
+    {
+        let found = run(&centre.log(i64::from(weeks) * 14, 3), weeks);
+        assert_covered(&found);
+        assert_eq!(found.breaks_follow_queue, (centre.pauses.0 > 0.0).then_some(false), "{centre:?}");
+        assert!(found.error.simulated.service_level.abs() <= 0.015, "{centre:?}: {:?}", found.error.simulated);
+        let interval = found.interval.expect("an interval");
+        assert!(interval.high.service_level - interval.low.service_level < 0.12, "{interval:?}");
+    }
+}
+
+#[test]
 fn logged_states_give_the_true_share_of_breaks() {
     let log = Centre { size: 1, pauses: (0.08, 300.0), lunch_s: 0, logs_states: true }.log(84, 3);
     let found = run(&log, 6);
@@ -56,7 +72,9 @@ fn the_intervals_cover_the_banks_june_and_july() {
         read_bank(&Path::new(&data).join(format!("anonymous-bank/{month}.txt.gz")), Limits::default(), &mut log).expect("a month");
         // The log begins on 1 January, so these weeks end on 27 May and 1 July.
         if let Some((_, weeks)) = [("june", 21), ("july", 26)].into_iter().find(|(name, _)| *name == month) {
-            assert_covered(&run(&log, weeks));
+            let found = run(&log, weeks);
+            assert_covered(&found);
+            assert_eq!(found.breaks_follow_queue, Some(true));
         }
     }
 }
