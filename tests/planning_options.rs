@@ -36,6 +36,9 @@ fn a_wide_table_reads_like_its_long_form() {
     }
     let titled = "Period,2026-03-02,2026-03-03\nstart,calls\n2026-03-02 09:00,100\n2026-03-02 09:30,60\n";
     assert_eq!(staffed(titled).1[0], json!([100.0, 60.0]));
+    let by_queue = with_file("Time,Sales,Support\n2026-03-02 09:00,100,80\n2026-03-02 09:30,60,40\n");
+    run(&by_queue, "staff ./in.csv --aht 180")
+        .ends(3, &["--map offered=Support", "leaves out the others", "one row for each queue"]);
 }
 
 #[test]
@@ -80,6 +83,31 @@ fn a_roster_has_a_row_for_each_shift_with_its_breaks() {
         fs::write(dir.path().join("in.csv"), format!("{roster}{wrong}")).expect("written");
         run(&dir, &format!("plan {scenario} --roster ./in.csv")).ends(3, &[message]);
     }
+}
+
+#[test]
+fn training_and_meetings_in_a_rosters_columns_are_not_work() {
+    let roster = "Name,Start,End,Training,Meeting start,Meeting (min),Meeting room\nAnn,0:00,8:00,02:00-04:00,6:00,30,Blue\nCy,08:00,24:00,No,,,\n";
+    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/planner/round-the-clock-24h.toml");
+    let ran = run(&with_file(roster), &format!("plan {scenario} --roster ./in.csv --json")).ends(1, &[]);
+    let scored: Value = serde_json::from_str(&ran.out).expect("JSON");
+    // They are paid, and a contact may run on into them.
+    assert_near(&scored["hours"][0], 24.0, 1e-9);
+    for (hour, staffed) in [1.0, 1.0, 0.0, 0.0, 1.0, 1.0, 0.5, 1.0, 1.0].into_iter().enumerate() {
+        assert_near(&scored["report"]["intervals"][hour]["staffed"]["mean"], staffed, 0.1);
+    }
+}
+
+#[test]
+fn a_printed_service_level_never_exceeds_100_percent() {
+    let shifts: String = (0..7).map(|agent| format!("a{agent},0:00,12:00\nb{agent},12:00,24:00\n")).collect();
+    let dir = with_file(&format!("Name,Start,End\n{shifts}"));
+    let line = concat!("plan ", env!("CARGO_MANIFEST_DIR"), "/tests/cases/planner/round-the-clock-24h.toml --roster ./in.csv");
+    let hours = json_of(&dir, line)["report"]["intervals"].clone();
+    assert!(hours.as_array().expect("hours").iter().any(|hour| hour["served_within_of_offered"]["ci95"][1].as_f64() > Some(1.001)));
+    let text = run(&dir, line).ends(0, &[]).out;
+    let highs = text.lines().filter_map(|line| line.strip_suffix(')')?.rsplit_once(", ")?.1.parse::<f64>().ok());
+    assert_eq!(highs.reduce(f64::max), Some(100.0), "{text}");
 }
 
 #[test]
@@ -137,6 +165,11 @@ fn a_calendar_closes_holidays_and_opens_make_up_days() {
     let weeks = &json_of(&dir, "capacity ./in.csv --holidays us --aht 300 --open-hours 10 --begin 2026-11-23 --weeks 1")["weeks"];
     assert_eq!(weeks[0]["events"], json!(["thanksgiving"]));
     assert_near(&weeks[0]["contacts"], 6.0 * 900.0 + 90.0, 10.0);
+
+    let dir = with_file(&daily("2026-07-20", 42, |day| if day.weekday() < 6 { 900 } else { 100 }));
+    let weeks = &json_of(&dir, "capacity ./in.csv --holidays us --aht 300 --open-hours 10 --begin 2026-11-23 --weeks 1")["weeks"];
+    assert_eq!(weeks[0]["events"], json!(["thanksgiving (day-off)"]), "a holiday that the history lacks keeps its name");
+    assert_near(&weeks[0]["contacts"], 5.0 * 900.0 + 200.0, 10.0);
 }
 
 #[test]
@@ -245,6 +278,49 @@ fn intervals_that_are_regularly_missing_are_closed() {
         let found = json_of(&with_file(&text), "forecast ./in.csv --days 7");
         assert_near(&numbers(&found["series"][0]["days"], "expected").iter().sum::<f64>().into(), week, 120.0);
         assert_eq!(found["input"].to_string().contains("had no contacts"), is_assumed);
+    }
+}
+
+#[test]
+fn one_late_opening_is_not_forecast_again_but_new_hours_are() {
+    let forecast = |is_late: fn(i64) -> bool| {
+        let dir = with_file(&half_hours(|day, half| day % 7 < 5 && (18..if is_late(day) { 46 } else { 34 }).contains(&half)));
+        let (found, planned) = (json_of(&dir, "forecast ./in.csv --days 7"), json_of(&dir, "capacity ./in.csv --weeks 1"));
+        let days = found["series"][0]["days"].as_array().expect("days");
+        let thursday = days.iter().find(|day| day["date"] == "2026-05-28").expect("a Thursday")["expected"].clone();
+        (thursday, planned["weeks"][0]["contacts"].clone(), found["notes"].to_string())
+    };
+    for (is_late, date) in [((|day| day == 66) as fn(i64) -> bool, "2026-05-07"), (|day| day == 80, "2026-05-21")] {
+        let (thursday, week, notes) = forecast(is_late);
+        assert_near(&thursday, 1_600.0, 8.0);
+        assert_near(&week, 8_000.0, 40.0);
+        assert!(notes.contains(date), "{notes}");
+    }
+    for is_late in [(|day| day >= 77) as fn(i64) -> bool, |day| day >= 70 && day % 7 == 3] {
+        let (thursday, _, notes) = forecast(is_late);
+        assert!(thursday.as_f64() > Some(1_800.0) && notes == "[]", "{thursday} {notes}");
+    }
+}
+
+#[test]
+fn capacity_follows_a_weekday_that_has_closed_or_opened() {
+    let first = DayNumber::of_date("2025-01-06").expect("a date").0;
+    for (weeks, saturdays, expected) in [(12, 0..6, 5_000.0), (70, 0..65, 5_000.0), (12, 7..12, 5_600.0), (70, 60..70, 5_600.0)] {
+        let calls = |day: DayNumber| match day.weekday() {
+            0..5 => 1_000,
+            5 if saturdays.contains(&((day.0 - first) / 7)) => 600,
+            _ => 0,
+        };
+        let found = json_of(&with_file(&daily("2025-01-06", weeks * 7, calls)), "capacity ./in.csv --aht 300 --open-hours 8");
+        found["weeks"].as_array().expect("weeks").iter().for_each(|week| assert_near(&week["contacts"], expected, 15.0));
+    }
+}
+
+#[test]
+fn a_table_of_ds_and_y_is_a_history() {
+    let commas = daily("2026-03-02", 28, |_| 400).replace("date,calls", "ds,y");
+    for text in [commas.replace(',', ";").replace("400", "400,0"), commas] {
+        assert_near(&json_of(&with_file(&text), "forecast ./in.csv --days 1")["series"][0]["days"][0]["expected"], 400.0, 1.0);
     }
 }
 

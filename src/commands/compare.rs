@@ -148,7 +148,8 @@ fn part<'a>(
 pub fn shown(goal: Goal, figure: &Figure, signed: bool) -> String {
     let (scale, digits, _) = unit(goal);
     let number = |x: f64| if signed { format!("{:+.digits$}", x * scale) } else { format!("{:.digits$}", x * scale) };
-    match (figure.mean, figure.ci95) {
+    let is_share = !signed && matches!(goal, Goal::ServiceLevel | Goal::Abandonment | Goal::Fairness);
+    match (figure.mean, figure.ci95.map(|ends| if is_share { ends.map(|end| end.clamp(0.0, 1.0)) } else { ends })) {
         (Some(mean), Some([low, high])) => format!("{:>9} ({}, {})", number(mean), number(low), number(high)),
         (Some(mean), None) => format!("{:>9}", number(mean)),
         _ => format!("{:>9}", "-"),

@@ -220,8 +220,11 @@ fn table(
     let each = report.demands.iter().enumerate().map(|(at, demand)| (at..at + 1, demand));
     for (demands, demand) in each.chain((!alone).then_some((0..report.demands.len(), &report.all))) {
         writeln!(out, "\n{} ({intervals})", demand.name)?;
+        // Only later turns make more later waits than transfers.
+        let mut counts = outcome.replications.iter().flat_map(|row| &row.demands[demands.clone()]);
+        let has_turns = counts.any(|demand| demand.waits_again > demand.transfers);
         let unserved = unserved(outcome, demands, policy, lang);
-        figures(demand, &unserved, alone || demand.name != "all", lang, out)?;
+        figures(demand, &unserved, has_turns, alone || demand.name != "all", lang, out)?;
     }
     for (i, row) in outcome.blocking().iter().take(if alone { 1 } else { usize::MAX }).enumerate() {
         if i == 0 {
@@ -319,7 +322,14 @@ fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, l
     ]
 }
 
-fn figures(demand: &DemandReport, unserved: &[(&str, Figure)], one: bool, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+fn figures(
+    demand: &DemandReport,
+    unserved: &[(&str, Figure)],
+    has_turns: bool,
+    one: bool,
+    lang: Lang,
+    out: &mut impl Write,
+) -> std::io::Result<()> {
     line(out, lang.say("offered", "人工请求量"), &demand.offered, 1.0, "")?;
     line(out, lang.say("answered", "接通量"), &demand.served, 1.0, "")?;
     line(out, lang.say("abandonment rate", "放弃率"), &demand.abandoned_share, 100.0, "%")?;
@@ -346,7 +356,12 @@ fn figures(demand: &DemandReport, unserved: &[(&str, Figure)], one: bool, lang: 
     line(out, lang.say("mean wait", "平均等待"), &demand.wait_s.mean, 1.0, "s")?;
     percentiles(out, lang.say("wait percentiles", "等待时长百分位"), &demand.wait_s)?;
     line(out, lang.say("average speed of answer (ASA)", "平均应答速度（ASA）"), &demand.answer_s.mean, 1.0, "s")?;
-    if demand.wait_again_s.mean.is_some() {
+    if has_turns {
+        if demand.transfers.mean.is_some_and(|mean| mean > 0.0) {
+            line(out, lang.say("transfers", "转接量"), &demand.transfers, 1.0, "")?;
+        }
+        line(out, lang.say("mean wait after a reply or transfer", "客户回复或转接后平均等待"), &demand.wait_again_s, 1.0, "s")?;
+    } else if demand.wait_again_s.mean.is_some() {
         line(out, lang.say("transfers", "转接量"), &demand.transfers, 1.0, "")?;
         line(out, lang.say("mean wait after a transfer", "转接后平均等待"), &demand.wait_again_s, 1.0, "s")?;
         line(out, lang.say("abandonment after a transfer", "转接后放弃率"), &demand.left_again_share, 100.0, "%")?;
@@ -367,7 +382,8 @@ fn percentiles(out: &mut impl Write, name: &str, wait: &WaitReport) -> std::io::
 fn line(out: &mut impl Write, name: &str, figure: &Figure, scale: f64, unit: &str) -> std::io::Result<()> {
     let name = left(name, 36);
     match (figure.mean, figure.ci95) {
-        (Some(mean), Some([low, high])) => {
+        (Some(mean), Some(ends)) => {
+            let [low, high] = if unit == "%" { ends.map(|end| end.clamp(0.0, mean.max(1.0))) } else { ends };
             writeln!(out, "  {name} {:>12.4} {unit:2} ({:.4}, {:.4})", mean * scale, low * scale, high * scale)
         }
         (Some(mean), None) => writeln!(out, "  {name} {:>12.4} {unit}", mean * scale),

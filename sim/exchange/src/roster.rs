@@ -90,14 +90,17 @@ pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_m
             Written::Local(clock) => dates::with_offset(clock, defaults.offset_s),
         });
         let shift = (from.local_s().rem_euclid(86_400) as u32, u32::try_from(until.utc_s - from.utc_s).unwrap_or(0));
-        let mut away: Vec<(u32, u32)> =
-            breaks.iter().filter_map(|one| one.within(&row, shift).transpose()).collect::<Result<_, _>>()?;
+        let mut away = Vec::new();
+        for one in &breaks {
+            away.extend(one.within(&row, shift)?.map(|(leaves, returns)| (leaves, returns, one.activity())));
+        }
         away.sort_unstable();
         let what = if activity.is_some() { row.text(activity)?.unwrap_or_default().to_lowercase() } else { "work".to_owned() };
         let (mut spells, mut begins) = (Vec::new(), from);
-        for [leaves, returns] in away.iter().map(|(leaves, returns)| [leaves, returns].map(|after| from.later(i64::from(*after)))) {
+        for &(leaves, returns, instead) in &away {
+            let [leaves, returns] = [leaves, returns].map(|after| from.later(i64::from(after)));
             spells.extend((begins.utc_s < leaves.utc_s).then_some((what.as_str(), begins, leaves)));
-            spells.push(("break", leaves, returns));
+            spells.push((instead, leaves, returns));
             begins = returns;
         }
         spells.extend((away.is_empty() || begins.utc_s < until.utc_s).then_some((what.as_str(), begins, until)));

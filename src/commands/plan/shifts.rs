@@ -259,8 +259,8 @@ fn scored(scenario: &Scenario, scored: &Scored, checks: &Checks, lang: Lang, out
                 out,
                 "  {clock}  {there:>6.1} {at_work}, {served} {:.1} % ({:.1}, {:.1}){mark}",
                 100.0 * mean,
-                100.0 * low,
-                100.0 * high
+                100.0 * low.max(0.0),
+                100.0 * high.min(1.0)
             )?;
         }
     }

@@ -193,7 +193,7 @@ fn amount(scenario: &Scenario, held: &Held, value: Option<f64>) -> String {
     match (value, target.is_some_and(|target| target.wait.is_some())) {
         (None, _) => "-".into(),
         (Some(value), true) => format!("{value:.1} s"),
-        (Some(value), false) => format!("{:.1} %", 100.0 * value),
+        (Some(value), false) => format!("{:.1} %", 100.0 * value.clamp(0.0, 1.0)),
     }
 }
 

@@ -4,6 +4,7 @@ use crate::commands::intervals::told;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::anyhow;
+use std::collections::BTreeSet;
 use tidegate_exchange::intake::{ReadError, Reading};
 use tidegate_exchange::problem::Problem;
 use tidegate_exchange::table::{Options, Source};
@@ -35,6 +36,16 @@ pub fn refused(error: ReadError, source: &mut Source, reading: &Reading, options
         ),
     });
     lines.extend(ways.iter().map(|way| format!("  {}", command(way))));
+    let volumes: BTreeSet<&String> =
+        ways.iter().flatten().map(|(_, value)| value).filter(|value| value.starts_with("offered=")).collect();
+    if volumes.len() > 1 {
+        let advice = lang.say(
+            "Each reads one column and leaves out the others. If the columns are queues, write one row for each queue and interval instead. \
+             If they are days, head each with only its date or weekday.",
+            "每条命令只读取一列，其余各列不予计入。如果各列是不同的技能组，请改为每个技能组、每个时段一行；如果各列是不同的日期，列名请只写日期或星期。",
+        );
+        lines.push(advice.to_owned());
+    }
     Failure::Input(anyhow!(lines.iter().map(|line| visible(line)).collect::<Vec<_>>().join("\n")))
 }
 

@@ -14,7 +14,8 @@ fn number(value: Option<f64>, look: Look) -> Field {
 }
 
 fn with_interval(figure: &Figure, look: Look) -> [Field; 3] {
-    let [low, high] = figure.ci95.map_or([None, None], |ends| ends.map(Some));
+    let within = |end: f64| if look == Look::Share { end.clamp(0.0, figure.mean.unwrap_or(0.0).max(1.0)) } else { end };
+    let [low, high] = figure.ci95.map_or([None, None], |ends| ends.map(within).map(Some));
     [number(figure.mean, look), number(low, look), number(high, look)]
 }
 

@@ -112,7 +112,12 @@ pub(crate) fn has_volumes(table: &Table<'_>) -> bool {
     let tiers = || ROLES.iter().filter(|(role, ..)| telling(*role)).flat_map(|(.., tiers)| tiers);
     let is_number = |at| table.mostly(at, |row| row.duration(at, 1.0, false).is_ok());
     let tells = |(at, name): (usize, &Name)| name.key == "intervalstart" || tiers().any(|tier| name.is_in(tier)) && is_number(at);
-    dialect_of(table) != Dialect::Generic || table.names().iter().enumerate().any(tells)
+    dialect_of(table) != Dialect::Generic || is_single_series(table) || table.names().iter().enumerate().any(tells)
+}
+
+/// Whether it is a forecasting engine's table of one series. Without `ds`, a `y` may be anything, such as a coordinate.
+fn is_single_series(table: &Table<'_>) -> bool {
+    ["ds", "y"].iter().all(|key| table.names().iter().any(|name| name.key == *key))
 }
 
 /// The dialect that a table's header or first row shows.
@@ -194,6 +199,13 @@ impl Columns {
             }
         }
         let has = |roles: &[(usize, Column)], wanted: &[Role]| roles.iter().any(|(_, column)| wanted.contains(&column.role));
+        let offered = Role::Measure(Measure::Offered);
+        if !has(&roles, &[offered])
+            && is_single_series(table)
+            && let Some(at) = table.pick("offered", &["y"], true, &|_, _| true)?
+        {
+            roles.push((at, Column { name: "offered", role: offered, required: false }));
+        }
         let is_whole = has(&roles, &[Role::AverageHandle, Role::HandleTotal, Role::Measure(Measure::Handle)]);
         if dialect == Dialect::Generic && !is_whole && has(&roles, &[Role::AverageTalk, Role::Measure(Measure::Talk)]) {
             // A bare “Hold” or “ACW” is an average or a total, as the talk time is.
